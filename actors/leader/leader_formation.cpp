@@ -115,12 +115,19 @@ bool Leader::incomplete(const Configuration& now) const {
 }
 
 // Appends what has become known since: a newer version that all members know, the cluster's id, a
-// member's data directory.
+// member's data directory. The latter does not wait until the configuration before it is committed:
+// majorities before and after it are majorities of the same directories. And without it there may
+// be none that could commit.
 void Leader::complete_configuration() {
     const Configuration& now = log_.configurations().in_force().configuration;
     const bool behind = now.version < options_.versions.newest;
     if ((!behind && !incomplete(now)) || transfer_.under_way() || log_.out_of_space()) return;
-    if (now.joint() || !changes_.settled(no_op_)) return;
+    if (now.joint() || log_.commit() < no_op_) return;
+    if (!changes_.settled(no_op_)) {
+        const Configuration more = now.formed ? formation().bound(now) : now;
+        if (more != now) append_configuration(more);
+        return;
+    }
     const auto raised =
         behind ? raised_version(now, self_, options_.versions, speaks_) : std::nullopt;
     if (!raised && !incomplete(now)) return;

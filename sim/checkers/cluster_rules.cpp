@@ -417,9 +417,17 @@ bool ClusterRules::on_majorities_of_disks(EntryId entry, const Configuration& co
 
 // ---- membership
 
+// `next` only binds members to directories that were bound to none, which changes no majority.
+bool ClusterRules::only_binds(Configuration before, const Configuration& next) {
+    for (Member& member : before.members)
+        if (const Member* bound = next.find(member.node); bound && !member.disk)
+            member.disk = bound->disk;
+    return before == next;
+}
+
 // Raft §6. The last configuration in the log is in force, committed or not. A leader has at most
 // one that is not committed, and makes none before it has committed an entry of its term. Those
-// that form the cluster are exempt: they add directories to its members and change no majority.
+// that form the cluster or bind members are exempt.
 Broken ClusterRules::check_configuration(NodeId id, const Node& node, const Replicator& replicator,
                                          const NodeView& view) const {
     const Configurations::Entry& believed = replicator.log().configurations().in_force();
@@ -432,9 +440,13 @@ Broken ClusterRules::check_configuration(NodeId id, const Node& node, const Repl
     // What a survivor's log held before does not matter once it is the only voter.
     const Incarnation& now = believed.configuration.incarnation;
     const LogIndex since = now.cause == Incarnation::Cause::recovered ? now.since : LogIndex();
-    const auto uncommitted = std::count_if(
-        node.configurations.begin(), node.configurations.end(),
-        [&](const auto& entry) { return entry.first > commit() && entry.first >= since; });
+    std::size_t uncommitted = 0;
+    const Configuration* before = nullptr;
+    for (const auto& [index, configuration] : node.configurations) {
+        const bool binds = before && only_binds(*before, configuration);
+        uncommitted += index > commit() && index >= since && !binds;
+        before = &configuration;
+    }
     if (uncommitted > 1) return named(id, "makes a change before the last one is committed");
     if (view.tail->term_at(last) == view.fence && view.tail->term_at(view.commit) != view.fence)
         return named(id, "makes a change before it has committed an entry of its term");

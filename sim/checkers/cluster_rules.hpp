@@ -125,6 +125,7 @@ private:
     Broken commit_next(NodeId id, const Mark& mark, const NodeView& view, Moment now);
     Broken check_leader(NodeId id, const Node& node, Term term) const;
     Broken follow_incarnation(NodeId id, const Incarnation& next);
+    static bool only_binds(Configuration before, const Configuration& next);
     Broken check_configuration(NodeId id, const Node& node, const Replicator& replicator,
                                const NodeView& view) const;
     Broken check_elected(NodeId id, const Node& node, Term term) const;

@@ -47,6 +47,19 @@ TEST_P(Identity, AClusterGetsAnIdAndItsDisksAreKnown) {
     EXPECT_EQ(known(scene, 1).cluster, known(scene, 3).cluster);
 }
 
+// Two nodes formed the cluster, and one of them is gone before that is committed.
+TEST_P(Identity, ANodeThatAnswersLateCountsAtOnce) {
+    Scene scene(options_);
+    scene.cluster.cut(1, 2);
+    scene.cluster.cut(1, 3);
+    const std::uint32_t leader = scene.wait_for_leader(5s);
+    ASSERT_TRUE(scene.cluster.run_until([&] { return known(scene, leader).formed; }, 1s));
+    ASSERT_EQ(known(scene, leader).find(NodeId(1))->disk, 0u);
+    scene.cluster.kill(leader == 2 ? 3 : 2);
+    scene.cluster.heal();
+    scene.client.set("k", "v", 5s);
+}
+
 TEST_P(Identity, AnEmptiedDiskNeitherVotesNorCounts) {
     Scene scene(options_);
     scene.wait_for_leader();
