@@ -106,22 +106,31 @@ void tell_plan(const Output& output, const Inspection& found, const SoleSurvivor
         plan.configuration.members.front().peer);
 }
 
+void refuse_damaged(const Inspection& found) {
+    if (!found.sound())
+        throw Failure(Exit::refused, "the cluster cannot continue with damaged data",
+                      "choose another survivor; if there is none, restore a backup into a new "
+                      "cluster");
+}
+
 Exit run_recover(Session& session) {
     const std::string& directory = session.options.words[0];
     const bool yes = session.options.on("yes");
     const OwnerKept kept(directory);
     const NewAddress address = new_address(session.options);
     try {
-        // Held until the end: a node that started in between would write entries that are then
-        // lost.
-        const auto disk = open_existing(directory, yes ? Access::write : Access::read);
-        const Inspection found = inspect_directory(session, *disk, directory);
+        auto disk = open_existing(directory, Access::read);
+        Inspection found = inspect_directory(session, *disk, directory);
         if (session.output.format != Format::json)
             print_inspection(session.output, directory, found);
-        if (!found.sound())
-            throw Failure(Exit::refused, "the cluster cannot continue with damaged data",
-                          "choose another survivor; if there is none, restore a backup into a new "
-                          "cluster");
+        refuse_damaged(found);
+        if (yes) {
+            // A node may have written to it before it is locked for good, so it is read again.
+            disk.reset();
+            disk = open_existing(directory, Access::write);
+            found = inspect_directory(session, *disk, directory);
+            refuse_damaged(found);
+        }
         std::random_device random;
         Result<SoleSurvivor> plan =
             plan_sole_survivor(found, std::uint64_t{random()} << 32 | random());
