@@ -36,6 +36,7 @@ add_library(raftbus_actors STATIC
     replicator/replicator.cpp
     replicator/replicator_identity.cpp
     state_machine/backup_reader.cpp
+    state_machine/open_snapshot.cpp
     state_machine/snapshot_reader.cpp
     state_machine/state_machine.cpp
     state_machine/state_machine_damage.cpp
@@ -46,4 +47,3 @@ add_library(raftbus_actors STATIC
     storage/storage_actor.cpp
 )
 target_link_libraries(raftbus_actors PUBLIC raftbus_storage absl::btree)
-raftbus_precompile(raftbus_actors actors/context.hpp <algorithm> <map>)

@@ -8,25 +8,19 @@
 #pragma once
 
 #include <deque>
-#include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "actors/context.hpp"
-#include "actors/timer.hpp"
-#include "storage/kv/snapshot.hpp"
+#include "actors/state_machine/open_snapshot.hpp"
 
 namespace raftbus {
 
 class BackupReader {
 public:
-    using Make = std::function<std::function<std::shared_ptr<Snapshot>()>()>;
-
-    // `make` begins a snapshot of the flushed state (KvState::begin_snapshot). Nothing else uses
-    // the two jobs and the timer.
-    BackupReader(Context& context, Make make, JobId make_job, JobId read_job, TimerId idle_timer);
+    BackupReader(Context& context, OpenSnapshot::Means means)
+        : context_(context), snapshot_(context, std::move(means)) {}
 
     // Answers now, or keeps the request until it can.
     void on(const ReadBackup& read, const Envelope& envelope);
@@ -45,8 +39,8 @@ public:
     // True if the job was this object's.
     bool on_job_done(JobId job);
     // What a job could not read of the state; empty: nothing was damaged. Returns it once.
-    std::string take_damage() { return std::exchange(damage_, {}); }
-    void on_timer(TimerId timer);
+    std::string take_damage() { return snapshot_.take_damage(); }
+    void on_timer(TimerId timer) { snapshot_.on_timer(timer); }
 
 private:
     struct Asked {
@@ -57,17 +51,9 @@ private:
         std::uint64_t digest;
         WallTime clock;
     };
-    // Both are shared with the job that works on them, but for `dropped`: the result is useless.
     struct Reading {
         Asked asked;
-        BackupPiece piece;
-        std::string damage;
-        bool dropped = false;
-    };
-    struct Made {
-        std::shared_ptr<Snapshot> snapshot;
-        std::string damage;
-        bool dropped = false;
+        BackupPiece piece;  // without its bytes
     };
     void begin(Asked asked);
     bool in_use() const;
@@ -77,20 +63,14 @@ private:
     void answer(const Asked& asked, std::variant<BackupPiece, NoBackup> outcome);
 
     Context& context_;
-    const Make make_;
-    const JobId make_job_;
-    const JobId read_job_;
+    OpenSnapshot snapshot_;
     std::optional<Asked> asked_;      // the request for a new backup that waits for it
     std::optional<Covered> covered_;  // what it will hold; nullopt: its flush has not begun
-    std::shared_ptr<Made> made_;      // null: none is being made
-    std::string damage_;
-    std::shared_ptr<Snapshot> snapshot_;  // null: there is none
-    BackupPiece head_;                    // what its pieces have in common
+    BackupPiece head_;                // what its pieces have in common
     bool read_to_its_end_ = false;
     Moment asked_at_;  // when a piece of it was last requested
     std::deque<Asked> waiting_;
-    std::shared_ptr<Reading> reading_;  // null: no piece is being read
-    Timer idle_;
+    std::optional<Reading> reading_;  // nullopt: no piece is being read
 };
 
 }  // namespace raftbus

@@ -9,61 +9,38 @@
 #pragma once
 
 #include <deque>
-#include <functional>
-#include <memory>
 #include <string>
 #include <utility>
 
 #include "actors/context.hpp"
-#include "actors/timer.hpp"
-#include "storage/kv/snapshot.hpp"
+#include "actors/state_machine/open_snapshot.hpp"
 
 namespace raftbus {
 
 class SnapshotReader {
 public:
-    using Make = std::function<std::function<std::shared_ptr<Snapshot>()>()>;
-
-    // `make` begins a snapshot of the flushed state (KvState::begin_snapshot). Nothing else uses
-    // the two jobs and the timer.
-    SnapshotReader(Context& context, Make make, JobId make_job, JobId read_job, TimerId idle_timer);
+    SnapshotReader(Context& context, OpenSnapshot::Means means)
+        : context_(context), snapshot_(context, std::move(means)) {}
 
     void on(const ReadSnapshot& read);
     // True if the job was this object's.
     bool on_job_done(JobId job);
     // What a job could not read of the state; empty: nothing was damaged. Returns it once.
-    std::string take_damage() { return std::exchange(damage_, {}); }
+    std::string take_damage() { return snapshot_.take_damage(); }
     // The state is damaged: drops the snapshot and the requests. The leader asks again.
     void drop();
-    void on_timer(TimerId timer);
+    void on_timer(TimerId timer) { snapshot_.on_timer(timer); }
 
 private:
-    // Both are shared with the job that works on them.
-    struct Piece {
-        ReadSnapshot asked;
-        SnapshotRead read;
-        std::string damage;
-    };
-    struct Made {
-        std::shared_ptr<Snapshot> snapshot;
-        std::string damage;
-    };
     void work();
-    void read_next();
+    bool made();
+    bool piece_read();
 
     Context& context_;
-    const Make make_;
-    const JobId make_job_;
-    const JobId read_job_;
-    std::shared_ptr<Snapshot> snapshot_;  // null: there is none
-    SnapshotName name_;
+    OpenSnapshot snapshot_;
     std::deque<ReadSnapshot> waiting_;
-    bool working_ = false;  // one of the jobs is under way
-    bool dropped_ = false;  // and its result is useless
-    std::shared_ptr<Made> made_;
-    std::shared_ptr<Piece> piece_;
-    std::string damage_;
-    Timer idle_;
+    LogIndex wanted_;     // the snapshot that is being made has to cover this
+    SnapshotRead reply_;  // for the piece that is being read, without its bytes
 };
 
 }  // namespace raftbus

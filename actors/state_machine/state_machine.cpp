@@ -31,12 +31,10 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
       next_turn_(context, kNextTurn),
       log_end_(log_end),
       flush_again_(context, kFlushAgain),
-      snapshots_(
-          context, [&state] { return state.begin_snapshot(); }, kMakeSnapshot, kReadSnapshot,
-          kSnapshotIdle),
-      backups_(
-          context, [&state] { return state.begin_snapshot(); }, kMakeBackup, kReadBackup,
-          kBackupIdle),
+      snapshots_(context, {[&state] { return state.begin_snapshot(); }, kMakeSnapshot,
+                           kReadSnapshot, kSnapshotIdle}),
+      backups_(context, {[&state] { return state.begin_snapshot(); }, kMakeBackup, kReadBackup,
+                         kBackupIdle}),
       incoming_(context, [&state] { return state.receive_snapshot(); }),
       past_piece_bytes_(past_piece_bytes) {
     CHECK(work_max > 0, "a burst without work gets nowhere");

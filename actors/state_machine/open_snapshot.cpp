@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "actors/state_machine/open_snapshot.hpp"
+
+#include "messages/check.hpp"
+#include "messages/crc32c.hpp"
+#include "storage/disk/disk.hpp"
+
+namespace raftbus {
+
+OpenSnapshot::OpenSnapshot(Context& context, Means means)
+    : context_(context), means_(std::move(means)), idle_(context, means_.idle_timer) {
+    CHECK(means_.make_job != means_.read_job, "a finished job is known by its number");
+}
+
+void OpenSnapshot::make() {
+    CHECK(!making(), "one snapshot at a time");
+    close();  // its files have to go before the next one's are made
+    making_ = std::make_shared<Job>();
+    context_.run_in_background(means_.make_job, [job = making_, make = means_.begin()] {
+        job->damage = damage_in([&] { job->made = make(); });
+    });
+}
+
+OpenSnapshot::Made OpenSnapshot::finish_making() {
+    const auto job = finish(making_);
+    if (!job) return Made::damaged;
+    if (!job->made) return Made::no_room;
+    snapshot_ = std::move(job->made);
+    // Clients send the id back, so it is a number that every language can hold.
+    name_ = {snapshot_->last(), context_.random(kIndexEnd - 1) + 1, snapshot_->size()};
+    return Made::done;
+}
+
+void OpenSnapshot::read(std::uint64_t offset, std::uint64_t bytes_max) {
+    CHECK(is_open());
+    CHECK(!reading(), "one piece at a time");
+    reading_ = std::make_shared<Job>();
+    context_.run_in_background(means_.read_job, [=, job = reading_, snapshot = snapshot_] {
+        Piece& piece = job->piece;
+        job->damage =
+            damage_in([&] { piece.bytes = SharedBytes::own(snapshot->read(offset, bytes_max)); });
+        piece.crc = crc32c(piece.bytes.view());
+    });
+}
+
+std::optional<OpenSnapshot::Piece> OpenSnapshot::finish_reading() {
+    if (const auto job = finish(reading_)) return std::move(job->piece);
+    close();
+    return std::nullopt;
+}
+
+// Null if the job has failed. Damage that a dropped job found is no news.
+std::shared_ptr<OpenSnapshot::Job> OpenSnapshot::finish(std::shared_ptr<Job>& under_way) {
+    CHECK(under_way != nullptr, "a job that is done was begun");
+    auto job = std::exchange(under_way, nullptr);
+    idle_.start(kClosedAfter);
+    if (job->dropped) return nullptr;
+    damage_ = std::move(job->damage);
+    return damage_.empty() ? job : nullptr;
+}
+
+void OpenSnapshot::drop() {
+    close();
+    if (making_) making_->dropped = true;
+    if (reading_) reading_->dropped = true;
+}
+
+void OpenSnapshot::on_timer(TimerId timer) {
+    if (idle_.fired(timer) && !reading()) close();
+}
+
+}  // namespace raftbus

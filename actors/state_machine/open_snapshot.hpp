@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: MPL-2.0
+// open_snapshot: a snapshot of the flushed state that is being read, for a peer or for a backup.
+//
+// Owns: the snapshot and its name; the two background jobs that make it and read a piece of it; the
+// timer that closes it when it is no longer read. Must not know: who reads it, the state.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "actors/context.hpp"
+#include "actors/timer.hpp"
+#include "storage/kv/snapshot.hpp"
+
+namespace raftbus {
+
+class OpenSnapshot {
+public:
+    // Nothing else uses the two jobs and the timer.
+    struct Means {
+        // Begins a snapshot, and returns the rest of the work (KvState::begin_snapshot).
+        std::function<std::function<std::shared_ptr<Snapshot>()>()> begin;
+        JobId make_job;
+        JobId read_job;
+        TimerId idle_timer;
+    };
+    enum class Made : std::uint8_t { done, no_room, damaged };
+    struct Piece {
+        SharedBytes bytes;
+        std::uint32_t crc = 0;
+    };
+    static constexpr Duration kClosedAfter = std::chrono::seconds(30);  // without a read
+
+    OpenSnapshot(Context& context, Means means);
+
+    bool is_open() const { return snapshot_ != nullptr; }
+    // Of the last one that was made.
+    const SnapshotName& name() const { return name_; }
+
+    // Closes it, and makes a new one in the background. CHECKs that none is being made.
+    void make();
+    bool making() const { return making_ != nullptr; }
+    bool made_by(JobId job) const { return job == means_.make_job; }
+    // To be called when that job is done.
+    Made finish_making();
+
+    // Reads a piece in the background. CHECKs that it is open, and that none is being read.
+    void read(std::uint64_t offset, std::uint64_t bytes_max);
+    bool reading() const { return reading_ != nullptr; }
+    bool read_by(JobId job) const { return job == means_.read_job; }
+    // To be called when that job is done. nullopt: the state is damaged, and the snapshot closed.
+    std::optional<Piece> finish_reading();
+
+    // Its files are removed once no job reads them.
+    void close() { snapshot_.reset(); }
+    // The state is damaged: closes it, and makes the jobs under way fail.
+    void drop();
+    // What a job could not read of the state; empty: nothing was damaged. Returns it once.
+    std::string take_damage() { return std::exchange(damage_, {}); }
+    void on_timer(TimerId timer);
+
+private:
+    // Shared with the thread that works on it, but for `dropped`.
+    struct Job {
+        std::shared_ptr<Snapshot> made;
+        Piece piece;
+        std::string damage;
+        bool dropped = false;
+    };
+    std::shared_ptr<Job> finish(std::shared_ptr<Job>& under_way);
+
+    Context& context_;
+    const Means means_;
+    std::shared_ptr<Snapshot> snapshot_;  // null: closed
+    SnapshotName name_;
+    std::shared_ptr<Job> making_;
+    std::shared_ptr<Job> reading_;
+    std::string damage_;
+    Timer idle_;
+};
+
+}  // namespace raftbus
