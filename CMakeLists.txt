@@ -26,7 +26,6 @@ if(RAFTBUS_TESTS AND NOT RAFTBUS_SIM)
 endif()
 
 include(cmake/dependencies.cmake)
-include(cmake/precompile.cmake)
 include(cmake/unity.cmake)
 
 add_compile_options(-Wall -Wextra -Wpedantic -Wno-missing-field-initializers)
@@ -56,19 +55,4 @@ endif()
 if(RAFTBUS_TESTS)
     enable_testing()
     add_subdirectory(tests)
-endif()
-
-# Each of these has a name in an anonymous namespace that another source of its floor uses, too.
-raftbus_alone(
-    storage/log/applied_mark.cpp storage/log/identity.cpp storage/rocksdb/rocksdb_state.cpp storage/log/recovery.cpp
-    storage/commands/sessions.cpp storage/rocksdb/snapshot_files.cpp storage/rocksdb/state_directory.cpp
-    storage/commands/transaction.cpp
-    actors/gateway/writes.cpp actors/leader/snapshot_sender.cpp actors/state_machine/snapshot_reader.cpp actors/storage/storage_actor.cpp
-    bus/peers/link.cpp bus/peers/port.cpp
-    cli/commands/trace.cpp cli/commands/write.cpp cli/shell/completion.cpp cli/guarded_command.cpp cli/node/join.cpp
-    cli/sim/commands.cpp cli/sim/members.cpp cli/sim/progress.cpp cli/sim/run.cpp cli/sim/seeds.cpp
-    cli/sim/settings.cpp cli/commands/state_copy.cpp cli/trace/diagram.cpp cli/trace/filter.cpp
-    cli/trace/source.cpp cli/trace/traced_request.cpp client/watch_feed.cpp)
-if(RAFTBUS_SIM)
-    raftbus_alone(sim/sim_context.cpp)
 endif()

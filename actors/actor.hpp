@@ -2,7 +2,7 @@
 // actor: what all actors have in common, and how a message finds its handler.
 //
 // Owns: the interface that bus/ and sim/ drive. Each actor names the messages that it takes in a
-// closed std::variant, its inbox, and derives from ActorOf<Itself, Inbox>; without an
+// closed list, its inbox, and derives from ActorOf<Itself, Inbox>; without an
 // `on(const Message&, const Envelope&)` for each of them it does not compile. The dispatch is in
 // actors/dispatch.hpp, which only the actor's source includes. Must not know: which actors there
 // are.
@@ -32,10 +32,10 @@ public:
     virtual std::string describe() const { return {}; }
 };
 
-template <class Self, class InboxVariant>
+template <class Self, class Taken>
 class ActorOf : public Actor {
 public:
-    using Inbox = InboxVariant;
+    using Inbox = Taken;
 
     bool receive(const Envelope& envelope, const AnyMessage& message) final;
 };

@@ -26,4 +26,3 @@ add_library(raftbus_bus STATIC
 # Of actors/ it knows the interface alone, which is in headers.
 target_link_libraries(raftbus_bus
     PUBLIC raftbus_messages raftbus_process cppzmq spdlog::spdlog Threads::Threads)
-raftbus_precompile(raftbus_bus bus/shared.hpp <fmt/format.h>)

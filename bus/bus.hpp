@@ -24,7 +24,7 @@
 namespace raftbus {
 
 class Bus final
-    : public ActorOf<Bus, std::variant<ClientReplies, Stopped, Reconfigured, StreamReplies>>,
+    : public ActorOf<Bus, Messages<ClientReplies, Stopped, Reconfigured, StreamReplies>>,
       public LinkEvents {
 public:
     // `worker` serves the bus. `finished` is called in its thread when the node has stopped.

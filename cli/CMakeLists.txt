@@ -56,6 +56,8 @@ add_library(raftbus_cli STATIC
     trace/source.cpp
     trace/traced_request.cpp
 )
+# The largest floor, and no request passes through it.
+target_compile_options(raftbus_cli PRIVATE $<$<CONFIG:Release>:-O1>)
 target_compile_definitions(raftbus_cli PRIVATE RAFTBUS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(raftbus_cli
     PUBLIC raftbus_client raftbus_load raftbus_bus raftbus_actors raftbus_storage
@@ -95,4 +97,3 @@ target_link_libraries(raftbus_test_program PRIVATE raftbus_cli)
 set_target_properties(raftbus_test_program PROPERTIES
     OUTPUT_NAME raftbus-test RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 raftbus_alone(cli/node/test_hooks.cpp)
-raftbus_precompile(raftbus_cli client/display.hpp cli/verb.hpp <fmt/format.h> <algorithm> <map>)

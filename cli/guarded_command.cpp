@@ -50,7 +50,7 @@ std::vector<std::string> environment_with(const GuardedCommand::Variables& varia
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() == parent) execvpe(words[0], words, variables);
     const int error = errno;
-    (void)!write(errors, &error, sizeof error);
+    (void)!::write(errors, &error, sizeof error);
     _exit(kNotFound);
 }
 

@@ -11,14 +11,14 @@
 namespace raftbus::cli {
 namespace {
 
-constexpr std::size_t kValueColumns = 60;  // if the width of the terminal is unknown
-constexpr std::size_t kOtherColumns = 40;  // of the other cells, and between them
-constexpr std::size_t kLeastColumns = 8;   // of a value
+constexpr std::size_t kValueColumns = 60;        // if the width of the terminal is unknown
+constexpr std::size_t kColumnsBesideValue = 40;  // of the other cells, and between them
+constexpr std::size_t kLeastColumns = 8;         // of a value
 constexpr std::size_t kCellColumns = 32;
 
 std::size_t value_columns(const Output& output) {
     if (output.columns == 0) return kValueColumns;
-    return std::max(output.columns, kOtherColumns + kLeastColumns) - kOtherColumns;
+    return std::max(output.columns, kColumnsBesideValue + kLeastColumns) - kColumnsBesideValue;
 }
 
 // The header line never changes, so that scripts can look for it. Cells are at least as wide as

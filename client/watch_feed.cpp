@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 
 constexpr std::uint64_t kProgressMs = 1'000;
 constexpr auto kSilence = 4s;  // then another node is asked
-constexpr auto kRetryPause = 100ms;
+constexpr auto kResumePause = 100ms;
 // Behind a proxy, only these tell a node that the client is still there.
 constexpr std::uint64_t kKeepaliveMs = 15'000;
 constexpr auto kSpeakEvery = 4s;
@@ -129,7 +129,7 @@ void WatchFeed::give_up(const std::string& why) {
     if (begun_ && asked_) note_(fmt::format("continuing at another node: {}", why_));
     connection_.reset();
     endpoint_ = (endpoint_ + 1) % endpoints_.size();
-    again_ = Clock::now() + (endpoint_ == 0 || begun_ ? kRetryPause : 0ms);
+    again_ = Clock::now() + (endpoint_ == 0 || begun_ ? kResumePause : 0ms);
 }
 
 // True if the reply is a new change.
@@ -185,7 +185,7 @@ void WatchFeed::refuse(const Value& reply) const {
 }
 
 void WatchFeed::wait(Clock::time_point deadline) {
-    auto until = std::min(deadline, Clock::now() + kRetryPause);
+    auto until = std::min(deadline, Clock::now() + kResumePause);
     std::vector<zmq::pollitem_t> items;
     if (connection_) items = {connection_->incoming(), connection_->events()};
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now());

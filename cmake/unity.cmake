@@ -1,14 +1,14 @@
-# unity: compiles several sources of a floor together, so that common headers are read once. A full
-# build then takes a third of the processor time.
+# unity: compiles many sources of a floor together, so that common headers are read, and common
+# templates made, once. A full build then takes a third of the processor time.
 #
-# Sources must include what they use all the same: -DRAFTBUS_UNITY=OFF checks that. Names in
-# anonymous namespaces of one floor should differ; where they do not, one of the sources is compiled
-# alone.
-option(RAFTBUS_UNITY "compile several sources of a floor together" ON)
+# Sources must include what they use all the same: -DRAFTBUS_UNITY=OFF checks that. Names in the
+# anonymous namespaces of one floor have to differ. Each test source has a namespace of its own name.
+option(RAFTBUS_UNITY "compile many sources of a floor together" ON)
 set(CMAKE_UNITY_BUILD ${RAFTBUS_UNITY})
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 24)
 
-# raftbus_alone(source...): compiles these sources one by one. Paths from the top of the tree.
+# raftbus_alone(source...): compiles these sources one by one, so that a program for tests can
+# replace them. Paths from the top of the tree.
 function(raftbus_alone)
     foreach(source ${ARGN})
         string(REGEX REPLACE "/.*" "" floor ${source})

@@ -21,3 +21,4 @@ add_library(raftbus_messages STATIC
     raft/membership.cpp
 )
 target_link_libraries(raftbus_messages PUBLIC ${MSGPACK_TARGET})
+target_compile_definitions(raftbus_messages PUBLIC MSGPACK_NO_BOOST)  # its adaptors are slow to compile

@@ -2,40 +2,67 @@
 #include "messages/catalog.hpp"
 
 #include <array>
-#include <utility>
 
 namespace raftbus {
 namespace {
 
-using Put = void (*)(MessageVariant&, void* message);
+// What is known of a message's type without a message.
+struct MessageKind {
+    std::string_view name;
+    void (*make)(std::byte* place);
+};
 
-template <std::size_t I>
-void put(MessageVariant& into, void* message) {
-    using M = std::variant_alternative_t<I, MessageVariant>;
-    into.emplace<I>(std::move(*static_cast<M*>(message)));
+template <class M>
+void make_message(std::byte* place) {
+    static_assert(alignof(M) <= alignof(std::uint64_t));
+    static_assert(std::is_nothrow_move_constructible_v<M>);
+    new (place) M();
 }
 
-template <std::size_t... I>
-constexpr std::array<Put, sizeof...(I)> all_puts(std::index_sequence<I...>) {
-    return {put<I>...};
+template <class... M>
+constexpr auto kinds_of(Messages<M...>) {
+    return std::array{MessageKind{M::kName, make_message<M>}...};
 }
+constexpr auto kMessageKinds = kinds_of(AllMessages());
 
 }  // namespace
 
-AnyMessage::AnyMessage(std::size_t index, void* message) {
-    static constexpr auto kPuts = all_puts(std::make_index_sequence<kMessageCount>());
-    kPuts[index](*this, message);
+std::string_view name_of(MessageType type) {
+    return kMessageKinds.at(type).name;
 }
 
-AnyMessage::AnyMessage() = default;
-AnyMessage::AnyMessage(const AnyMessage&) = default;
-AnyMessage::AnyMessage(AnyMessage&&) noexcept = default;
-AnyMessage& AnyMessage::operator=(const AnyMessage&) = default;
-AnyMessage& AnyMessage::operator=(AnyMessage&&) noexcept = default;
-AnyMessage::~AnyMessage() = default;
+AnyMessage::AnyMessage(MessageType type) : type_(type) {
+    CHECK(type < kMessageCount);
+    kMessageKinds[type].make(bytes_);
+}
+
+AnyMessage::AnyMessage(const AnyMessage& other) : type_(other.type_) {
+    other.visit([this]<class M>(const M& message) { new (bytes_) M(message); });
+}
+
+AnyMessage::AnyMessage(AnyMessage&& other) noexcept : type_(other.type_) {
+    other.visit([this]<class M>(M& message) { new (bytes_) M(std::move(message)); });
+}
+
+AnyMessage& AnyMessage::operator=(const AnyMessage& other) {
+    if (this != &other) *this = AnyMessage(other);
+    return *this;
+}
+
+AnyMessage& AnyMessage::operator=(AnyMessage&& other) noexcept {
+    if (this == &other) return *this;
+    this->~AnyMessage();
+    return *new (this) AnyMessage(std::move(other));
+}
+
+AnyMessage::~AnyMessage() {
+    visit([]<class M>(M& message) { message.~M(); });
+}
 
 bool AnyMessage::operator==(const AnyMessage& other) const {
-    return static_cast<const MessageVariant&>(*this) == static_cast<const MessageVariant&>(other);
+    bool same = type_ == other.type_;
+    if (same) visit([&]<class M>(const M& message) { same = message == *other.get_if<M>(); });
+    return same;
 }
 
 }  // namespace raftbus

@@ -3,10 +3,13 @@
 // append at the end of its list, and raise kWireVersion when that is not possible.
 #pragma once
 
+#include <algorithm>
+#include <cstddef>
+#include <new>
 #include <type_traits>
 #include <utility>
-#include <variant>
 
+#include "messages/check.hpp"
 #include "messages/envelope.hpp"
 #include "messages/local/backups.hpp"
 #include "messages/local/local.hpp"
@@ -17,60 +20,67 @@ namespace raftbus {
 
 inline constexpr std::uint32_t kWireVersion = 1;
 
+// A message's number: its place in AllMessages.
+using MessageType = std::size_t;
+
+// A list of message types.
+template <class... M>
+struct Messages {
+    static constexpr std::size_t kCount = sizeof...(M);
+    static constexpr std::size_t kBytesMax = std::max({sizeof(M)...});
+
+    // kCount if it is not in the list.
+    template <class One>
+    static consteval std::size_t place_of() {
+        constexpr bool same[] = {__is_same(One, M)...};
+        std::size_t place = 0;
+        while (place < kCount && !same[place]) ++place;
+        return place;
+    }
+    template <class... More>
+    Messages<M..., More...> operator+(Messages<More...>) const;
+};
+
 // Accepted from peers, and from actors of this node.
-using PeerMessage =
-    std::variant<PreVote, PreVoteReply, RequestVote, RequestVoteReply, TimeoutNow, Campaign,
-                 CampaignReply, AppendEntries, AppendEntriesReply, Heartbeat, HeartbeatReply,
-                 NewerTerm, TransferLeadership, Introduction, Propose, ProposeRefused, ReadIndex,
-                 ReadIndexReply, ReadRefused, InstallSnapshot, InstallSnapshotReply, ChangeMembers,
-                 MembersChanged, ChangeRefused, CompareDigest, CompareDigestReply, DigestVerdict>;
+using PeerMessages =
+    Messages<PreVote, PreVoteReply, RequestVote, RequestVoteReply, TimeoutNow, Campaign,
+             CampaignReply, AppendEntries, AppendEntriesReply, Heartbeat, HeartbeatReply, NewerTerm,
+             TransferLeadership, Introduction, Propose, ProposeRefused, ReadIndex, ReadIndexReply,
+             ReadRefused, InstallSnapshot, InstallSnapshotReply, ChangeMembers, MembersChanged,
+             ChangeRefused, CompareDigest, CompareDigestReply, DigestVerdict>;
 
 // Accepted only from actors of this node.
-using LocalMessage =
-    std::variant<Fence, Fenced, TermSaved, Lead, TermSeen, LeaderHeard, QuorumLost, SaveHardState,
-                 HardStateSaved, Append, Appended, AppendRefused, ReadLog, LogRead, Apply, Applied,
-                 OutcomesReady, ReadState, StateRead, LeaderChanged, AskReport, ElectionReport,
-                 ReplicatorReport, StateReport, PeerUp, PeerLost, Stop, Stopped, ClientRequests,
-                 ClientReplies, FlushState, Flushed, Compact, Compacted, StateFlushed, ReadSnapshot,
-                 SnapshotRead, WriteSnapshot, SnapshotWritten, InstallState, StateInstalled,
-                 RestartLog, Reconfigured, RemovalTold, Resign, Watch, Unwatch, WatchCredit,
-                 Watching, WatchEvents, WatchEnded, LogCompacted, StreamReplies, StreamsTaken,
-                 ReadBackup, BackupRead, StateJudged, RepliesTaken, ClientsConnected, PeerSpeaks,
-                 LongestTurn, PeersUnreachable, KeptOut, ClusterChanged>;
+using LocalMessages =
+    Messages<Fence, Fenced, TermSaved, Lead, TermSeen, LeaderHeard, QuorumLost, SaveHardState,
+             HardStateSaved, Append, Appended, AppendRefused, ReadLog, LogRead, Apply, Applied,
+             OutcomesReady, ReadState, StateRead, LeaderChanged, AskReport, ElectionReport,
+             ReplicatorReport, StateReport, PeerUp, PeerLost, Stop, Stopped, ClientRequests,
+             ClientReplies, FlushState, Flushed, Compact, Compacted, StateFlushed, ReadSnapshot,
+             SnapshotRead, WriteSnapshot, SnapshotWritten, InstallState, StateInstalled, RestartLog,
+             Reconfigured, RemovalTold, Resign, Watch, Unwatch, WatchCredit, Watching, WatchEvents,
+             WatchEnded, LogCompacted, StreamReplies, StreamsTaken, ReadBackup, BackupRead,
+             StateJudged, RepliesTaken, ClientsConnected, PeerSpeaks, LongestTurn, PeersUnreachable,
+             KeptOut, ClusterChanged>;
 
-namespace detail {
-template <class... Variants>
-struct Joined;
-template <class... A, class... B>
-struct Joined<std::variant<A...>, std::variant<B...>> {
-    using type = std::variant<A..., B...>;
-};
-}  // namespace detail
-
-using MessageVariant = detail::Joined<PeerMessage, LocalMessage>::type;
-
-namespace detail {
-// The place of M in the variant; the number of alternatives if it has none.
-template <class M, class... Messages>
-constexpr std::size_t place_in(const std::variant<Messages...>*) {
-    constexpr bool same[] = {std::is_same_v<M, Messages>...};
-    std::size_t place = 0;
-    while (place < sizeof...(Messages) && !same[place]) ++place;
-    return place;
-}
+using AllMessages = decltype(PeerMessages() + LocalMessages());
+inline constexpr MessageType kPeerMessageCount = PeerMessages::kCount;
+inline constexpr MessageType kMessageCount = AllMessages::kCount;
 template <class M>
-inline constexpr std::size_t kPlace = place_in<M>(static_cast<const MessageVariant*>(nullptr));
-}  // namespace detail
+inline constexpr MessageType kTypeOf = AllMessages::place_of<M>();
+template <class M>
+concept IsMessage = (kTypeOf<M> < kMessageCount);
 
-// Any one message. A variant whose constructors, assignments, comparison and destructor are
-// compiled once, not in every file that sends a message.
-struct AnyMessage : MessageVariant {
-    template <class M>
-    requires(detail::kPlace<M> < std::variant_size_v<MessageVariant>) AnyMessage(M message)
-        : AnyMessage(detail::kPlace<M>, &message) {}
-    template <std::size_t I>
-    explicit AnyMessage(std::in_place_index_t<I> kind) : MessageVariant(kind) {}
-    AnyMessage();
+// Any one message, by value. A std::variant of this many alternatives would do the same, but takes
+// seconds to compile wherever it is used.
+class AnyMessage {
+public:
+    template <IsMessage M>
+    AnyMessage(M message) : type_(kTypeOf<M>) {
+        new (bytes_) M(std::move(message));
+    }
+    // A message of that type, whose fields have their defaults. CHECKs that there is such a type.
+    explicit AnyMessage(MessageType type);
+    AnyMessage() : AnyMessage(MessageType{0}) {}
     AnyMessage(const AnyMessage&);
     AnyMessage(AnyMessage&&) noexcept;
     AnyMessage& operator=(const AnyMessage&);
@@ -78,15 +88,52 @@ struct AnyMessage : MessageVariant {
     ~AnyMessage();
     bool operator==(const AnyMessage&) const;
 
+    MessageType type() const { return type_; }
+    template <IsMessage M>
+    bool is() const {
+        return type_ == kTypeOf<M>;
+    }
+    // Null if it is another message.
+    template <IsMessage M>
+    M* get_if() {
+        return is<M>() ? std::launder(reinterpret_cast<M*>(bytes_)) : nullptr;
+    }
+    template <IsMessage M>
+    const M* get_if() const {
+        return is<M>() ? std::launder(reinterpret_cast<const M*>(bytes_)) : nullptr;
+    }
+    // CHECKs that it is this message.
+    template <IsMessage M>
+    const M& get() const {
+        CHECK(is<M>());
+        return *get_if<M>();
+    }
+    // Calls `use` with the message as its own type.
+    template <class Use>
+    void visit(Use use) {
+        visit(bytes_, use, AllMessages());
+    }
+    template <class Use>
+    void visit(Use use) const {
+        visit(bytes_, use, AllMessages());
+    }
+
 private:
-    // Moves from `message`, which points at the alternative of that index.
-    AnyMessage(std::size_t index, void* message);
+    template <class M, class Byte, class Use>
+    static void call(Byte* bytes, Use& use) {
+        using Held = std::conditional_t<std::is_const_v<Byte>, const M, M>;
+        use(*std::launder(reinterpret_cast<Held*>(bytes)));
+    }
+    template <class Byte, class Use, class... M>
+    void visit(Byte* bytes, Use& use, Messages<M...>) const {
+        static constexpr void (*kCalls[])(Byte*, Use&) = {call<M, Byte, Use>...};
+        kCalls[type_](bytes, use);
+    }
+
+    alignas(std::uint64_t) std::byte bytes_[AllMessages::kBytesMax];
+    MessageType type_;
 };
 
-// A message's number: its index in AnyMessage. Those of PeerMessage come first.
-using MessageType = std::size_t;
-inline constexpr MessageType kPeerMessageCount = std::variant_size_v<PeerMessage>;
-inline constexpr MessageType kMessageCount = std::variant_size_v<MessageVariant>;
 constexpr bool from_peers_too(MessageType type) {
     return type < kPeerMessageCount;
 }

@@ -11,9 +11,9 @@ EncodedMessage encode(const Envelope& envelope, const AnyMessage& message) {
     wire::Packer packer(out);
     packer.array(4);
     packer.put(kWireVersion);
-    packer.put(message.index());
+    packer.put(message.type());
     packer.put(envelope);
-    std::visit([&](const auto& m) { packer.put(m); }, message);
+    message.visit([&](const auto& m) { packer.put(m); });
     return out;
 }
 
@@ -30,7 +30,9 @@ Result<Delivery> decode(const SharedBytes& head, const std::vector<SharedBytes>&
         std::size_t type = 0;
         unpacker.get(type);
         unpacker.get(delivery.envelope);
-        unpacker.get_alternative(type, delivery.message);
+        if (type >= kMessageCount) throw wire::Malformed{"no such kind: " + std::to_string(type)};
+        delivery.message = AnyMessage(type);
+        delivery.message.visit([&](auto& m) { unpacker.get(m); });
         unpacker.skip(count - 4);
         const Envelope& envelope = delivery.envelope;
         for (const Address& address : {envelope.from, envelope.to, envelope.cause.sender})

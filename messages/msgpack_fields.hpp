@@ -8,7 +8,7 @@
 #pragma once
 
 #include <concepts>
-#include <msgpack.hpp>
+#include <msgpack/pack.hpp>
 #include <optional>
 #include <string>
 #include <type_traits>
@@ -31,7 +31,7 @@ concept StrongNumber = requires(T& t) {
     { t.value } -> std::convertible_to<typename T::rep>;
 };
 template <class T>
-concept Number = std::is_arithmetic_v<T>;
+concept Number = std::is_integral_v<T>;
 template <class T>
 concept Enumerator = std::is_enum_v<T>;
 
@@ -62,24 +62,29 @@ public:
     void array(std::size_t size) { packer_.pack_array(static_cast<std::uint32_t>(size)); }
     template <Number T>
     void put(T v) {
-        packer_.pack(v);
+        if constexpr (std::is_same_v<T, bool>)
+            v ? packer_.pack_true() : packer_.pack_false();
+        else if constexpr (std::is_signed_v<T>)
+            packer_.pack_int64(v);
+        else
+            packer_.pack_uint64(v);
     }
     template <Enumerator T>
     void put(T v) {
-        packer_.pack(static_cast<std::underlying_type_t<T>>(v));
+        put(static_cast<std::underlying_type_t<T>>(v));
     }
     template <StrongNumber T>
     void put(const T& v) {
-        packer_.pack(v.value);
+        put(v.value);
     }
-    void put(Duration v) { packer_.pack(v.count()); }
+    void put(Duration v) { put(v.count()); }
     void put(const std::string& v) {
         packer_.pack_str(static_cast<std::uint32_t>(v.size()));
         packer_.pack_str_body(v.data(), static_cast<std::uint32_t>(v.size()));
     }
     void put(const SharedBytes& v) {
         if (v.size() >= kInlineBytesMax) {
-            packer_.pack(out_.bodies.size());
+            put(out_.bodies.size());
             out_.bodies.push_back(v);
         } else {
             packer_.pack_bin(static_cast<std::uint32_t>(v.size()));
@@ -146,7 +151,6 @@ public:
             if (value.kind != MsgpackKind::boolean) throw Malformed{"a boolean was expected"};
             v = value.boolean;
         } else {
-            static_assert(std::is_integral_v<T>, "messages hold whole numbers only");
             const bool negative = value.kind == MsgpackKind::negative_integer;
             if (!negative && value.kind != MsgpackKind::unsigned_integer)
                 throw Malformed{"a number was expected"};
@@ -218,12 +222,7 @@ public:
     template <Composite T>
     void get(T& v) {
         std::uint64_t count = array();
-        const auto one = [&](auto& field) {
-            if (count == 0) return;
-            get(field);
-            --count;
-        };
-        with_parts(v, [&](auto&... field) { (one(field), ...); });
+        with_parts(v, [&](auto&... field) { (get_field(field, count), ...); });
         skip(count);
     }
     // Makes the index-th alternative of `v` and fills it.
@@ -250,6 +249,12 @@ public:
     bool done() const { return reader_.done(); }
 
 private:
+    template <class T>
+    void get_field(T& field, std::uint64_t& left) {
+        if (left == 0) return;
+        get(field);
+        --left;
+    }
     // One value; of an array or map only its head.
     MsgpackValue next(const char* expected) {
         MsgpackValue value;

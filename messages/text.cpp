@@ -2,7 +2,6 @@
 #include "messages/text.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 
 namespace raftbus {
@@ -98,49 +97,43 @@ public:
     template <class T>
     void fields(const T& v) {
         std::string_view names = T::kFieldNames;
-        bool first = true;
-        auto field = [&]<class F>(const F& f) {
-            constexpr std::string_view kBetween = ", ";
-            const std::size_t end = std::min(names.find(','), names.size());
-            const std::string_view name = names.substr(0, end);
-            names = names.substr(std::min(end + kBetween.size(), names.size()));
-            if constexpr (std::is_same_v<F, std::uint64_t>)
-                if (name == "disk" && f == 0) return;
-            if constexpr (std::is_same_v<F, LogIndex>)
-                if (name == "state_wanted" && !f) return;
-            if constexpr (std::is_same_v<F, Duration>)
-                if (name == "promised" && f == Duration()) return;
-            if (!first) text += ' ';
-            first = false;
-            text += name;
-            text += '=';
-            value(f);
-        };
-        v.with_fields([&](const auto&... f) { (field(f), ...); });
+        const std::size_t begin = text.size();
+        v.with_fields([&](const auto&... f) { (field(take_name(names), f, begin), ...); });
+    }
+
+private:
+    // Removes the first name from "a, b, c".
+    static std::string_view take_name(std::string_view& names) {
+        constexpr std::string_view kBetween = ", ";
+        const std::string_view name = names.substr(0, names.find(','));
+        names.remove_prefix(std::min(name.size() + kBetween.size(), names.size()));
+        return name;
+    }
+    // `begin`: where the fields of its struct begin in the text.
+    template <class F>
+    void field(std::string_view name, const F& f, std::size_t begin) {
+        if constexpr (std::is_same_v<F, std::uint64_t>)
+            if (name == "disk" && f == 0) return;
+        if constexpr (std::is_same_v<F, LogIndex>)
+            if (name == "state_wanted" && !f) return;
+        if constexpr (std::is_same_v<F, Duration>)
+            if (name == "promised" && f == Duration()) return;
+        if (text.size() > begin) text += ' ';
+        text += name;
+        text += '=';
+        value(f);
     }
 };
 
-template <std::size_t... I>
-constexpr auto make_names(std::index_sequence<I...>) {
-    return std::array{std::variant_alternative_t<I, MessageVariant>::kName...};
-}
-constexpr auto kNames = make_names(std::make_index_sequence<kMessageCount>());
-
 }  // namespace
-
-std::string_view name_of(MessageType type) {
-    return kNames.at(type);
-}
 
 std::string to_text(const AnyMessage& message) {
     Line line;
-    line.text = name_of(message.index());
-    std::visit(
-        [&]<class M>(const M& m) {
-            if (!M::kFieldNames.empty()) line.text += ' ';
-            line.fields(m);
-        },
-        message);
+    line.text = name_of(message.type());
+    message.visit([&]<class M>(const M& m) {
+        if (!M::kFieldNames.empty()) line.text += ' ';
+        line.fields(m);
+    });
     return std::move(line.text);
 }
 

@@ -52,25 +52,18 @@ Result<TraceEvent> decode_trace(std::string_view bytes) {
 }
 
 Term term_of(const AnyMessage& message) {
-    return std::visit(
-        []<class M>(const M& m) {
-            if constexpr (requires {
-                              { m.term } -> std::convertible_to<Term>;
-                          })
-                return m.term;
-            else
-                return Term(0);
-        },
-        message);
+    Term term;
+    message.visit([&](const auto& m) {
+        if constexpr (requires { term = m.term; }) term = m.term;
+    });
+    return term;
 }
 
 std::uint64_t body_bytes(const AnyMessage& message) {
-    return std::visit(
-        [](const auto& m) {
-            return m.with_fields(
-                [](const auto&... field) { return (std::uint64_t(0) + ... + bytes_in(field)); });
-        },
-        message);
+    std::uint64_t bytes = 0;
+    const auto add = [&](const auto&... field) { ((bytes += bytes_in(field)), ...); };
+    message.visit([&](const auto& m) { m.with_fields(add); });
+    return bytes;
 }
 
 }  // namespace raftbus

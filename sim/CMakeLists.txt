@@ -19,6 +19,7 @@ add_library(raftbus_sim STATIC
     checkers/register_model.cpp
     checkers/register_moves.cpp
     checkers/register_search.cpp
+    checkers/reply_rules.cpp
     checkers/revision_order.cpp
     checkers/search_plan.cpp
     checkers/visited_states.cpp
@@ -43,4 +44,3 @@ add_library(raftbus_sim STATIC
     faults/shrink.cpp
 )
 target_link_libraries(raftbus_sim PUBLIC raftbus_actors absl::btree)
-raftbus_precompile(raftbus_sim sim/cluster.hpp)

@@ -162,8 +162,9 @@ void Cluster::heal() {
 void Cluster::post(SimNode& from, const Envelope& envelope, const AnyMessage& message,
                    Moment sent) {
     demand(rules_.on_said(from.id(), message, envelope.to, sent));
+    demand(reply_rules_.on_said(from.id(), message));
     // First election stops, then the gateway.
-    if (std::get_if<Stopped>(&message) && envelope.from.actor == ActorName::election)
+    if (message.get_if<Stopped>() && envelope.from.actor == ActorName::election)
         return tell_actors(from.id(), Stop{}, {ActorName::gateway});
     if (envelope.to.actor == ActorName::bus) return hear(from, message);
     const Mail::PipeNumber pipe = mail_.pipe(envelope.from, envelope.to);
@@ -268,14 +269,14 @@ void Cluster::follow(NodeId node, const Reconfigured& reconfigured) {
 
 // What an actor tells the bus of its node.
 void Cluster::hear(SimNode& node, const AnyMessage& message) {
-    if (auto* replies = std::get_if<ClientReplies>(&message)) {
+    if (auto* replies = message.get_if<ClientReplies>()) {
         if (listener_)
             for (const ClientFrame& frame : replies->frames) listener_->on_reply(node.id(), frame);
-    } else if (auto* streams = std::get_if<StreamReplies>(&message)) {
+    } else if (auto* streams = message.get_if<StreamReplies>()) {
         hear_streams(node.id(), *streams);
-    } else if (auto* reconfigured = std::get_if<Reconfigured>(&message)) {
+    } else if (auto* reconfigured = message.get_if<Reconfigured>()) {
         follow(node.id(), *reconfigured);
-    } else if (std::get_if<Stopped>(&message) && stopping_.erase(node.id())) {
+    } else if (message.get_if<Stopped>() && stopping_.erase(node.id())) {
         schedule_.add(now(), [this, id = node.id(), life = node.life()] {
             if (this->node(id).life() == life) stop_when_idle(id);
         });
@@ -361,6 +362,8 @@ void Cluster::delivered(SimNode& node, const Opened& letter) {
                      static_cast<std::uint64_t>(now().time_since_epoch().count()));
     if (letter.delivery.envelope.to.actor == ActorName::storage)
         rules_.on_asked(node.id(), letter.delivery.message);
+    if (letter.delivery.envelope.to.actor == ActorName::replicator)
+        reply_rules_.on_delivery(letter.delivery, node.replicator());
     if (on_delivery) on_delivery(letter.delivery);
 }
 
@@ -370,7 +373,9 @@ void Cluster::stepped(SimNode& node, ActorName actor) {
         case ActorName::replicator:
         case ActorName::storage:
             demand(rules_.on_step(node.id(), node.election(), node.replicator(), now()));
-            if (actor == ActorName::replicator && options_.node.raft.lease) demand(check_leases());
+            if (actor != ActorName::replicator) return;
+            demand(reply_rules_.on_step(node.id(), node.replicator()));
+            if (options_.node.raft.lease) demand(check_leases());
             return;
         case ActorName::state_machine:
             demand(check_turn(node));
@@ -404,6 +409,7 @@ void Cluster::on_starting(SimNode& node) {
     found.before_first = log.before_first();
     if (log.first() <= log.last().index) found.log = node.log().read(log.first(), ~0ULL);
     found.hard_state = log.recovered().hard_state;
+    found.newest_time = log.recovered().newest_time;
     found.applied = node.kv().applied().index;
     found.base = configuration_of(node.options().raft.members);
     demand(rules_.on_start(node.id(), found, node.disk().busy_until()));
@@ -417,6 +423,7 @@ void Cluster::on_up(SimNode& node) {
 void Cluster::on_down(SimNode& node) {
     stopping_.erase(node.id());
     rules_.on_end(node.id(), now());
+    reply_rules_.on_end(node.id());
     if (!options_.by_hand) network_.on_node_down(node.id());
 }
 

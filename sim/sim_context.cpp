@@ -98,7 +98,7 @@ void SimContext::trace(TraceKind kind, const Envelope& envelope, const AnyMessag
                        Moment sent) {
     TraceEvent event = new_event(kind);
     event.other = kind == TraceKind::sent ? envelope.to : envelope.from;
-    event.type = name_of(message.index());
+    event.type = name_of(message.type());
     event.term = term_of(message);
     event.message = envelope.id();
     event.cause = envelope.cause;

@@ -36,4 +36,3 @@ add_library(raftbus_storage STATIC
     rocksdb/state_files.cpp
 )
 target_link_libraries(raftbus_storage PUBLIC raftbus_messages absl::btree absl::flat_hash_set PRIVATE RocksDB::rocksdb-shared Threads::Threads)
-raftbus_precompile(raftbus_storage messages/raft/batch.hpp <algorithm> <map>)

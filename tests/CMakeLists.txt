@@ -1,4 +1,3 @@
-set(CMAKE_UNITY_BUILD OFF)  # names of tests in anonymous namespaces are alike in many of them
 include(GoogleTest)
 # raftbus_test(name libraries... ) with the sources in <name>/*_test.cpp listed one by one.
 function(raftbus_test name)

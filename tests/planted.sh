@@ -34,16 +34,17 @@ esac
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 page=docs/simulator.md
 build=${RAFTBUS_BUILD:-build}
-programs=$build/tests/planted
-jobs=$(nproc)
-((jobs <= 3)) || jobs=3
+program=$build/tests/planted/planted
+# shellcheck source=launch/jobs.sh
+source launch/jobs.sh
+jobs=$(build_jobs)
 
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
 if ! {
     cmake -S . -B "$build" -G Ninja -DCMAKE_BUILD_TYPE=Release &&
-        cmake --build "$build" --target planted_all -j "$jobs"
+        cmake --build "$build" --target planted -j "$jobs"
 } >"$scratch/build.log" 2>&1; then
     tail -n 30 "$scratch/build.log" >&2
     exit 1
@@ -51,22 +52,19 @@ fi
 
 # hunt BUG: writes its row into a file of its own.
 hunt() {
-    local program=$programs/planted_$1 seed=
-    [[ -x $program ]] || program=$programs/planted
+    local seed=
     [[ -n $write ]] || seed=$(sed -n "s/^| $1 |[^|]*|[^|]*| *\([0-9]*\) of .*/\1/p" "$page")
-    tests/planted/one.sh "$program" "$programs/planted" "$1" "$seed" >"$scratch/$1.row" 2>&1 ||
-        touch "$scratch/failed"
+    "$program" hunt "$1" ${seed:+"$seed"} >"$scratch/$1.row" 2>&1 || touch "$scratch/failed"
 }
 export -f hunt
-export programs scratch write page
+export program scratch write page
 
-"$programs/planted" control || touch "$scratch/failed"
-"$programs/planted" list | xargs -P "$jobs" -I {} bash -c 'hunt {}'
+"$program" list | xargs -P "$jobs" -I {} bash -c 'hunt {}'
 
 {
     echo "| bug | what goes wrong | planted in | seeds | virtual time | wall time | caught by |"
     echo "| --- | --- | --- | --- | --- | --- | --- |"
-    "$programs/planted" list | while read -r bug; do cat "$scratch/$bug.row"; done
+    "$program" list | while read -r bug; do cat "$scratch/$bug.row"; done
 } | tee "$scratch/table.md"
 
 if [[ -e $scratch/failed ]]; then

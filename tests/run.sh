@@ -16,7 +16,8 @@ usage: tests/run.sh [SUITE...]
   sim      a thousand simulated minutes under all faults; planted bugs that must be found
   bats     launch/cluster.sh and the commands, as typed
   system   real clusters: the protocol, failures, random faults, garbage
-  all      all four (default)
+  lint     clang-tidy over the sources that have changed
+  all      all five (default)
 
 Ends with the line "N passed, N failed", and with exit code 1 if anything failed. Asks no questions,
 and leaves no node or file behind. tests/soak.sh runs for hours.
@@ -148,6 +149,11 @@ suite_sim() {
     fi
 }
 
+suite_lint() {
+    title clang-tidy
+    if run "$scratch/lint.log" tests/clang_tidy.sh; then count lint 1 0 0; else broken lint; fi
+}
+
 suite_bats() {
     local log=$scratch/bats.log
     title bats
@@ -237,7 +243,7 @@ run_suites() {
     local suite computing=() waiting=()
     for suite in "$@"; do
         case $suite in
-        unit | sim) computing+=("$suite") ;;
+        unit | sim | lint) computing+=("$suite") ;;
         *) waiting+=("$suite") ;;
         esac
     done
@@ -268,8 +274,8 @@ main() {
     local suite suites=()
     for suite in "${@:-all}"; do
         case $suite in
-        unit | sim | bats | system) suites+=("$suite") ;;
-        all) suites+=(unit sim bats system) ;;
+        unit | sim | lint | bats | system) suites+=("$suite") ;;
+        all) suites+=(unit sim lint bats system) ;;
         -h | --help | help)
             usage
             return 0
@@ -289,7 +295,7 @@ main() {
     : >"$scratch/counts"
     export TMPDIR=$scratch RAFTBUS_TEST_CLUSTERS=$scratch/clusters
     mkdir "$RAFTBUS_TEST_CLUSTERS"
-    if [[ " ${suites[*]} " == " unit " ]] || build_program; then
+    if [[ ! ${suites[*]} =~ sim|bats|system ]] || build_program; then
         run_suites "${suites[@]}"
     else
         broken "build/raftbus"

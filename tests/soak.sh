@@ -20,8 +20,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
               nodes of its cluster by those of build/raftbus, one by one, under load
   fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5); does nothing if
               clang is not installed
-  clang-tidy  looks for suspicious code in all sources (.clang-tidy), an hour or more; does nothing
-              if clang-tidy is not installed
+  clang-tidy  looks for suspicious code in all sources (.clang-tidy)
 
   TIME    how long: 30m, 8h (default 1h)
 
@@ -97,19 +96,7 @@ if [[ ${1:-} == fuzz ]]; then
 fi
 
 if [[ ${1:-} == clang-tidy ]]; then
-    if ! command -v clang-tidy-14 >/dev/null; then
-        echo "skipped: there is no clang-tidy-14"
-        exit 0
-    fi
-    cd "$(dirname "${BASH_SOURCE[0]}")/.."
-    # shellcheck source=launch/jobs.sh
-    source launch/jobs.sh
-    # Only for its list of compiler commands, one for each source. Builds nothing.
-    cmake -S . -B build/tidy -G Ninja -DRAFTBUS_UNITY=OFF -DRAFTBUS_BENCH=ON >/dev/null
-    git ls-files '*.cpp' |
-        xargs -P "$(build_jobs)" -n 1 clang-tidy-14 --quiet -p build/tidy \
-            2> >(grep -v 'warnings generated' >&2)
-    exit
+    exec "$(dirname "${BASH_SOURCE[0]}")/clang_tidy.sh" --all
 fi
 
 time=1h

@@ -33,10 +33,9 @@
 
 namespace raftbus {
 
-using ElectionInbox =
-    std::variant<PreVote, PreVoteReply, RequestVote, RequestVoteReply, TimeoutNow, Campaign, Fenced,
-                 TermSeen, LeaderHeard, QuorumLost, HardStateSaved, AskReport, PeerUp, PeerLost,
-                 Stop, Reconfigured, Resign>;
+using ElectionInbox = Messages<PreVote, PreVoteReply, RequestVote, RequestVoteReply, TimeoutNow,
+                               Campaign, Fenced, TermSeen, LeaderHeard, QuorumLost, HardStateSaved,
+                               AskReport, PeerUp, PeerLost, Stop, Reconfigured, Resign>;
 
 class Election : public ActorOf<Election, ElectionInbox> {
 public:

@@ -7,8 +7,7 @@
 // deadline, whichever comes first. Must not know: sockets; how Raft works; what a command does.
 //
 // Takes: ClientRequests, RepliesTaken, StreamsTaken, ClientsConnected, LongestTurn, PeerUp,
-// PeerLost,
-//   PeerSpeaks, PeersUnreachable, Stop (bus); LeaderChanged, ElectionReport (election);
+//   PeerLost, PeerSpeaks, PeersUnreachable, Stop (bus); LeaderChanged, ElectionReport (election);
 //   CampaignReply (elections of all nodes); ReplicatorReport, StateFlushed, ClusterChanged
 //   (replicator); ProposeRefused, ReadIndexReply, ReadRefused, MembersChanged, ChangeRefused (the
 //   leader's replicator); StateRead, OutcomesReady, StateReport, StateJudged, BackupRead, Watching,
@@ -42,12 +41,12 @@
 namespace raftbus {
 
 using GatewayInbox =
-    std::variant<ClientRequests, LeaderChanged, ProposeRefused, OutcomesReady, ReadIndexReply,
-                 ReadRefused, StateRead, LogRead, ElectionReport, ReplicatorReport, StateReport,
-                 CampaignReply, Introduction, PeerUp, PeerLost, Stop, StateFlushed, MembersChanged,
-                 ChangeRefused, BackupRead, StateJudged, RepliesTaken, ClientsConnected,
-                 LongestTurn, PeersUnreachable, ClusterChanged, PeerSpeaks, Watching, WatchEvents,
-                 WatchEnded, StreamsTaken>;
+    Messages<ClientRequests, LeaderChanged, ProposeRefused, OutcomesReady, ReadIndexReply,
+             ReadRefused, StateRead, LogRead, ElectionReport, ReplicatorReport, StateReport,
+             CampaignReply, Introduction, PeerUp, PeerLost, Stop, StateFlushed, MembersChanged,
+             ChangeRefused, BackupRead, StateJudged, RepliesTaken, ClientsConnected, LongestTurn,
+             PeersUnreachable, ClusterChanged, PeerSpeaks, Watching, WatchEvents, WatchEnded,
+             StreamsTaken>;
 
 class Gateway : public ActorOf<Gateway, GatewayInbox> {
 public:

@@ -14,9 +14,9 @@ using client::Failure;
 
 // A change takes a few round trips, and longer if it waits for another change or for a learner to
 // catch up.
-constexpr Duration kRetryAfter = std::chrono::milliseconds(100);
+constexpr Duration kChangeAgainAfter = std::chrono::milliseconds(100);
 constexpr Duration kSayWhereEvery = std::chrono::seconds(1);
-static_assert(kRetryAfter < kSayWhereEvery, "the retry timer also repeats a new address");
+static_assert(kChangeAgainAfter < kSayWhereEvery, "the retry timer also repeats a new address");
 
 ErrorCode code_of(Refusal why) {
     switch (why) {
@@ -70,7 +70,7 @@ void GatewayMembers::add(RequestKey key, MemberChange wanted) {
     CHECK(in_flight_.has(key));
     wanted_.push_back({.key = key, .change = std::move(wanted)});
     ask(wanted_.back());
-    if (!retry_.running()) retry_.start(kRetryAfter);
+    if (!retry_.running()) retry_.start(kChangeAgainAfter);
 }
 
 void GatewayMembers::ask(Wanted& wanted) {
@@ -98,7 +98,7 @@ void GatewayMembers::on_leader_changed(const LeaderChanged& leader) {
 // until an answer arrives.
 void GatewayMembers::tell_address() {
     if (!moved_ || !leader_.leader) return;
-    if (!retry_.running()) retry_.start(kRetryAfter);
+    if (!retry_.running()) retry_.start(kChangeAgainAfter);
     if (moved_asked_ && context_.now() - moved_said_ < kSayWhereEvery) return;
     moved_said_ = context_.now();
     moved_asked_ = last_change_ = last_change_.next();
@@ -161,7 +161,7 @@ void GatewayMembers::on_timer(TimerId id) {
     prune();
     for (Wanted& wanted : wanted_)
         if (!wanted.asked) ask(wanted);
-    if (!wanted_.empty()) retry_.start(kRetryAfter);
+    if (!wanted_.empty()) retry_.start(kChangeAgainAfter);
     tell_address();
 }
 

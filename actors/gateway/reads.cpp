@@ -13,10 +13,10 @@ namespace {
 using namespace std::chrono_literals;
 using client::ErrorCode;
 
-constexpr Duration kHold = 10ms;                 // between a refusal and the next question
-constexpr Duration kPatience = 100ms;            // for the first confirmation; doubles each time
-constexpr std::uint64_t kAnswerBytes = 4 << 20;  // of one ReadState's answers
-constexpr std::size_t kReadingMax = 256;         // groups of reads that the state machine has
+constexpr Duration kHold = 10ms;                   // between a refusal and the next question
+constexpr Duration kConfirmationPatience = 100ms;  // for the first confirmation; doubles each time
+constexpr std::uint64_t kAnswerBytes = 4 << 20;    // of one ReadState's answers
+constexpr std::size_t kReadingMax = 256;           // groups of reads that the state machine has
 constexpr ReadMode kModes[] = {ReadMode::confirm, ReadMode::lease};
 
 // Numbers of reads start at a random point, so that a late answer to a question from before a
@@ -25,7 +25,7 @@ constexpr std::uint64_t kNumbersFrom = std::uint64_t{1} << 62;
 
 }  // namespace
 
-GatewayReads::Group::Group() : patience(kPatience) {}
+GatewayReads::Group::Group() : patience(kConfirmationPatience) {}
 
 GatewayReads::GatewayReads(Context& context, InFlight& in_flight, Replies& replies,
                            TimerId retry_timer)

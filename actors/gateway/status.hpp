@@ -35,7 +35,7 @@ public:
     void on_report(const StateReport& report);
     void on_introduction(const Introduction& introduction, NodeId peer);
     void on_peer_up(NodeId peer);
-    // This node may have been removed without hearing of it. Who knows will refuse what it sends.
+    // This node may have been removed without hearing of it. Peers that know refuse its messages.
     void on_no_leader();
     void on_connected(const ClientsConnected& connected) { connected_ = connected; }
     void on_turn(const LongestTurn& turn) { turn_ = turn; }

@@ -60,7 +60,7 @@ inline Failure not_done(const ConditionFailed& failed) {
         failed.found
             ? "the condition did not hold: the key's revision is " + std::to_string(failed.revision)
             : "the condition did not hold: the key is absent");
-    failure.stands = failed;
+    failure.current = failed;
     return failure;
 }
 
@@ -83,7 +83,7 @@ inline Failure not_done(const SessionExpired&, const Incarnation& incarnation) {
 // ---- `executed`: "unknown". The write may be committed, or was, and its outcome is lost.
 
 inline Failure maybe_executed(ErrorCode code, std::string message) {
-    return {.code = code, .message = std::move(message), .stands = {}, .unknown = true};
+    return {.code = code, .message = std::move(message), .current = {}, .unknown = true};
 }
 
 // The deadline has passed, and a proposal of the write may be in the log.

@@ -16,7 +16,7 @@ constexpr Duration kHoldMax = 20ms;
 static_assert(kHoldMin <= kHoldMax);
 
 // Numbers of proposals start at a random point, so that those of before a restart are not reused.
-constexpr std::uint64_t kNumbersFrom = std::uint64_t{1} << 62;
+constexpr std::uint64_t kProposalsFrom = std::uint64_t{1} << 62;
 
 client::WriteReply success(client::Op op, const Written& written) {
     if (op == client::Op::erase) return {written.revision, written.found};
@@ -41,7 +41,8 @@ GatewayWrites::GatewayWrites(Context& context, const GatewayOptions& options, In
     : context_(context),
       in_flight_(in_flight),
       replies_(replies),
-      proposals_(in_flight, options.batch_bytes_max, ProposalNumber(context.random(kNumbersFrom))),
+      proposals_(in_flight, options.batch_bytes_max,
+                 ProposalNumber(context.random(kProposalsFrom))),
       hold_for_(kHoldMin),
       retry_(context, retry_timer),
       more_(context, more_timer) {}

@@ -10,7 +10,7 @@ namespace raftbus {
 namespace {
 
 // For how long the log is kept for a peer that makes no progress with its snapshot.
-constexpr Duration kPatience = 10s;
+constexpr Duration kHoldLogFor = 10s;
 
 }  // namespace
 
@@ -142,7 +142,7 @@ std::optional<EntryId> SnapshotSender::on(const InstallSnapshotReply& reply, Nod
 std::optional<LogIndex> SnapshotSender::holds_log_at() const {
     std::optional<LogIndex> lowest;
     for (const auto& [peer, feed] : feeds_)
-        if (feed.snapshot.id && context_.now() - feed.progressed < kPatience)
+        if (feed.snapshot.id && context_.now() - feed.progressed < kHoldLogFor)
             lowest = std::min(lowest.value_or(feed.snapshot.last.index), feed.snapshot.last.index);
     return lowest;
 }

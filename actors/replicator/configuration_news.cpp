@@ -31,7 +31,7 @@ ConfigurationNews::Known ConfigurationNews::known(const Partners& partners) cons
             partners.leader};
 }
 
-// Who votes, as a hint: votes themselves are judged under the fence.
+// The voters, as a hint: votes themselves are judged under the fence.
 void ConfigurationNews::tell_election(const Configured& now, const Reconfigured& news) {
     if (std::exchange(election_told_, now) != now) context_.tell(ActorName::election, news);
 }

@@ -16,7 +16,7 @@
 //   ChangeRefused (gateways of all nodes); ReplicatorReport, StateFlushed (gateway); LogCompacted
 //   (state machine); and what Follower, Leader, RaftLog and ConfigurationNews send.
 // Implements: the fence of docs/architecture.md, rules 1 to 8. There are two terms: `fence`, below
-//   which nothing is done, and `open`, the newest that election has saved. Work is done only in a
+//   which nothing is done, and `saved`, the newest that election has saved. Work is done only in a
 //   term that is both.
 #pragma once
 
@@ -38,12 +38,11 @@
 namespace raftbus {
 
 using ReplicatorInbox =
-    std::variant<Fence, TermSaved, Lead, Appended, AppendRefused, LogRead, Applied, AppendEntries,
-                 AppendEntriesReply, Heartbeat, HeartbeatReply, NewerTerm, TransferLeadership,
-                 Propose, ReadIndex, AskReport, PeerUp, PeerLost, InstallSnapshot,
-                 InstallSnapshotReply, SnapshotRead, SnapshotWritten, StateInstalled, Flushed,
-                 Compacted, ChangeMembers, RemovalTold, CompareDigestReply, StateJudged, PeerSpeaks,
-                 KeptOut>;
+    Messages<Fence, TermSaved, Lead, Appended, AppendRefused, LogRead, Applied, AppendEntries,
+             AppendEntriesReply, Heartbeat, HeartbeatReply, NewerTerm, TransferLeadership, Propose,
+             ReadIndex, AskReport, PeerUp, PeerLost, InstallSnapshot, InstallSnapshotReply,
+             SnapshotRead, SnapshotWritten, StateInstalled, Flushed, Compacted, ChangeMembers,
+             RemovalTold, CompareDigestReply, StateJudged, PeerSpeaks, KeptOut>;
 
 class Replicator : public ActorOf<Replicator, ReplicatorInbox> {
 public:

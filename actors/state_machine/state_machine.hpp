@@ -37,9 +37,9 @@
 namespace raftbus {
 
 using StateMachineInbox =
-    std::variant<Apply, ReadState, AskReport, FlushState, ReadSnapshot, WriteSnapshot, InstallState,
-                 ReadBackup, CompareDigest, DigestVerdict, LogCompacted, Watch, Unwatch,
-                 WatchCredit, LogRead>;
+    Messages<Apply, ReadState, AskReport, FlushState, ReadSnapshot, WriteSnapshot, InstallState,
+             ReadBackup, CompareDigest, DigestVerdict, LogCompacted, Watch, Unwatch, WatchCredit,
+             LogRead>;
 
 class StateMachine : public ActorOf<StateMachine, StateMachineInbox> {
 public:

@@ -26,7 +26,7 @@
 
 namespace raftbus {
 
-using StorageInbox = std::variant<SaveHardState, Append, ReadLog, RestartLog, Compact>;
+using StorageInbox = Messages<SaveHardState, Append, ReadLog, RestartLog, Compact>;
 
 class StorageActor : public ActorOf<StorageActor, StorageInbox> {
 public:

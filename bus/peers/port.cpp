@@ -33,7 +33,7 @@ std::vector<NodeId> peers_of(const NodeConfig& config) {
 // Why this peer may not send the message here; empty: it may.
 std::string_view misaddressed(const Delivery& delivery, const NodeShared& shared, NodeId peer) {
     const Envelope& envelope = delivery.envelope;
-    if (!from_peers_too(delivery.message.index())) return "its type is used only inside a node";
+    if (!from_peers_too(delivery.message.type())) return "its type is used only inside a node";
     if (envelope.from.node != peer) return "its envelope names another sender";
     if (envelope.to.node != shared.config.id) return "its envelope names another receiver";
     if (envelope.to.actor == ActorName::bus) return "it is for no actor";
@@ -119,7 +119,7 @@ void PeerPort::take_admitted(const Preamble& preamble, Moment now) {
     if (!post_->take_from_peer(*delivery))
         complain("receiver",
                  fmt::format("{} takes no {}", to_string(delivery->envelope.to.actor),
-                             name_of(delivery->message.index())),
+                             name_of(delivery->message.type())),
                  now);
 }
 

@@ -10,15 +10,14 @@ constexpr const char* kPeerInbox = "inproc://peers";
 
 bool Router::stays_a_value(const Envelope& envelope, const AnyMessage& message) const {
     if (!local_.serves(envelope.to.actor)) return false;
-    return std::holds_alternative<ClientRequests>(message) ||
-           std::holds_alternative<ClientReplies>(message) ||
-           std::holds_alternative<StreamReplies>(message);
+    return message.is<ClientRequests>() || message.is<ClientReplies>() ||
+           message.is<StreamReplies>();
 }
 
 void Router::send(const Envelope& envelope, const AnyMessage& message) {
     const NodeId node = envelope.to.node;
     if (node != shared_.config.id) {
-        CHECK(from_peers_too(message.index()), "a message for inside the node only");
+        CHECK(from_peers_too(message.type()), "a message for inside the node only");
         CHECK(peers_ != nullptr);
         peers_->send(node, encode(envelope, message));
     } else if (stays_a_value(envelope, message)) {

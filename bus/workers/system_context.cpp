@@ -20,7 +20,7 @@ void SystemContext::begin_message(const Envelope& envelope, const AnyMessage& me
                             .kind = FlightKind::handled,
                             .actor = self_.actor,
                             .other = envelope.from,
-                            .type = static_cast<std::uint32_t>(message.index()),
+                            .type = static_cast<std::uint32_t>(message.type()),
                             .term = term_of(message),
                             .number = envelope.number,
                             .cause = envelope.cause,
@@ -62,7 +62,7 @@ void SystemContext::post(Address to, AnyMessage&& message, const Cause& cause) {
                             .kind = FlightKind::sent,
                             .actor = self_.actor,
                             .other = to,
-                            .type = static_cast<std::uint32_t>(message.index()),
+                            .type = static_cast<std::uint32_t>(message.type()),
                             .term = term_of(message),
                             .number = envelope.number,
                             .cause = cause.message,
@@ -108,7 +108,7 @@ void SystemContext::trace_message(TraceKind kind, const Envelope& envelope,
     if (parts_.trace == nullptr) return;
     TraceEvent event = new_event(kind);
     event.other = kind == TraceKind::sent ? envelope.to : envelope.from;
-    event.type = name_of(message.index());
+    event.type = name_of(message.type());
     event.term = term_of(message);
     event.message = envelope.id();
     event.cause = envelope.cause;

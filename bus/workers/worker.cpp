@@ -183,7 +183,7 @@ bool Worker::deliver(const Envelope& envelope, const AnyMessage& message) {
     slot.touched = true;
     slot.context.begin_message(envelope, message);
     gauge_.begin(slot.context.now(), slot.name, TurnKind::message,
-                 static_cast<std::uint32_t>(message.index()));
+                 static_cast<std::uint32_t>(message.type()));
     const bool taken = slot.actor->receive(envelope, message);
     slot.busy = false;
     handling_ = outer;
@@ -192,7 +192,7 @@ bool Worker::deliver(const Envelope& envelope, const AnyMessage& message) {
     const bool optional =
         envelope.from.node != shared_.config.id || envelope.from.actor == ActorName::bus;
     CHECK(taken || optional,
-          fmt::format("{} takes no {}", to_text(envelope.to), name_of(message.index())));
+          fmt::format("{} takes no {}", to_text(envelope.to), name_of(message.type())));
     return taken;
 }
 

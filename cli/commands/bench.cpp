@@ -21,10 +21,10 @@ using namespace std::chrono_literals;
 using bench::Histogram;
 using bench::LoadOptions;
 
-constexpr std::uint64_t kClientsMax = 20'000;
+constexpr std::uint64_t kBenchClientsMax = 20'000;
 constexpr std::uint64_t kInFlightMax = 1 << 20;  // of all clients
 constexpr std::uint64_t kPrepareInFlight = 1'000;
-constexpr auto kSurveyPatience = 2s;
+constexpr auto kBenchSurveyPatience = 2s;
 
 std::uint64_t number_within(const Options& options, std::string_view name, std::uint64_t fallback,
                             std::uint64_t least, std::uint64_t most) {
@@ -46,7 +46,7 @@ std::vector<std::string> targets(Session& session) {
     const std::string to = session.options.text("to", "all");
     if (to == "endpoints") return session.client->endpoints();
     std::vector<std::string> chosen;
-    for (const NodeView& node : survey(*session.client, kSurveyPatience)) {
+    for (const NodeView& node : survey(*session.client, kBenchSurveyPatience)) {
         if (!node.status) continue;
         const bool leads = (*node.status)["role"].text() == "leader";
         if (to == "all" || leads == (to == "leader")) chosen.push_back(node.client);
@@ -61,7 +61,7 @@ std::vector<std::string> targets(Session& session) {
 
 LoadOptions load_options(const Options& options) {
     LoadOptions load;
-    load.clients = number_within(options, "clients", 1, 1, kClientsMax);
+    load.clients = number_within(options, "clients", 1, 1, kBenchClientsMax);
     load.in_flight = number_within(options, "in-flight", 1, 1, kInFlightMax);
     if (load.clients * load.in_flight > kInFlightMax)
         throw Failure(Exit::refused,

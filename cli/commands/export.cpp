@@ -15,11 +15,10 @@
 #include "cli/verb.hpp"
 #include "client/bulk.hpp"
 #include "client/display.hpp"
+#include "messages/types.hpp"
 
 namespace raftbus::cli {
 namespace {
-
-constexpr std::uint64_t kNumbersEnd = std::uint64_t{1} << 53;
 
 std::string line_of(std::string_view key, const KvFound& found, WallTime clock) {
     Value::Map map{{"key", Blob{std::string(key)}},
@@ -91,7 +90,7 @@ Result<Value::Map> request_of(const std::string& line) {
             (name == "key" ? has_key : has_value) = true;
         } else if (name == "ttl_ms") {
             const std::uint64_t ttl = field.number();
-            if (ttl == 0 || ttl >= kNumbersEnd)
+            if (ttl == 0 || ttl >= kIndexEnd)
                 return Error{"the field 'ttl_ms' is not a whole number from 1 up"};
             request.emplace_back(name, ttl);
         } else if (name != "revision") {

@@ -40,7 +40,7 @@ struct Step {
     }
 };
 
-std::uint64_t node_from(std::string_view word) {
+std::uint64_t member_from(std::string_view word) {
     std::string_view digits = word;
     if (digits.starts_with('n')) digits.remove_prefix(1);
     const auto node = number_from(digits);
@@ -154,27 +154,28 @@ std::vector<Step> plan(Session& session, std::vector<Known> members) {
                    "only members update does; members add takes the addresses as plain arguments");
     if (words[0] == "update") {
         takes(2, "NODE, and --peer, --client or both");
-        return {step(members, "UPDATE", node_from(words[1]), addresses_from(session.options))};
+        return {step(members, "UPDATE", member_from(words[1]), addresses_from(session.options))};
     }
     if (words[0] == "add") {
         takes(4, "NODE PEER CLIENT");
-        return {step(members, "ADD", node_from(words[1]),
+        return {step(members, "ADD", member_from(words[1]),
                      {{"peer", endpoint_from("members add", words[2])},
                       {"client", endpoint_from("members add", words[3])},
                       {"learner", session.options.on("learner")}})};
     }
     if (words[0] == "demote") {
         takes(2, "NODE");
-        return {step(members, "DEMOTE", node_from(words[1]),
+        return {step(members, "DEMOTE", member_from(words[1]),
                      {{"learner", session.options.on("learner")}})};
     }
     if (words[0] == "remove" || words[0] == "promote") {
         takes(2, "NODE");
-        return {step(members, words[0] == "remove" ? "REMOVE" : "PROMOTE", node_from(words[1]))};
+        return {step(members, words[0] == "remove" ? "REMOVE" : "PROMOTE", member_from(words[1]))};
     }
     if (words[0] == "replace") {
         takes(3, "OLD NEW");
-        return plan_replace(session, std::move(members), node_from(words[1]), node_from(words[2]));
+        return plan_replace(session, std::move(members), member_from(words[1]),
+                            member_from(words[2]));
     }
     refuse("members", words[0], "is not add, remove, promote, demote, replace or update",
            "see raftbus members --help");

@@ -11,6 +11,7 @@
 #include "cli/progress.hpp"
 #include "client/endpoints.hpp"
 #include "messages/crc32c.hpp"
+#include "messages/types.hpp"
 #include "storage/disk/disk.hpp"
 
 namespace raftbus::cli {
@@ -21,7 +22,6 @@ namespace fs = std::filesystem;
 
 // A large state takes time to flush.
 constexpr std::chrono::microseconds kBeginPatience = 60s;
-constexpr std::uint64_t kNumbersEnd = std::uint64_t{1} << 53;
 
 std::string fresh_directory(const Options& options) {
     std::error_code error;
@@ -77,7 +77,7 @@ void fetch_backup(Session& session, const std::function<void(const BackupHead&)>
     Client patient({read.endpoint}, std::max(session.client->timeout(), kBeginPatience));
     Value piece = succeeded(patient.call({{"op", "BACKUP"}}, Effect::writes)).body;
     const std::uint64_t backup = piece["backup"].number(), size = piece["size"].number();
-    CHECK(backup < kNumbersEnd);
+    CHECK(backup < kIndexEnd);
     begin(head_of(piece, status));
     Progress progress(session.output);
     for (std::uint64_t at = 0;;) {

@@ -20,7 +20,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::uint64_t kDefaultCount = 1000;
 constexpr auto kReorderWindow = 100ms;
-constexpr auto kSurveyPatience = 300ms;
+constexpr auto kTraceSurveyPatience = 300ms;
 constexpr auto kSurveyEvery = 2s;  // while some member's trace endpoint is unknown
 
 class LiveTrace {
@@ -69,7 +69,7 @@ private:
         nodes_missing_ = false;
         next_survey_ = Clock::now() + kSurveyEvery;
         try {
-            for (const NodeView& view : survey(*session_.client, kSurveyPatience)) {
+            for (const NodeView& view : survey(*session_.client, kTraceSurveyPatience)) {
                 const std::string endpoint = view.trace();
                 nodes_missing_ = nodes_missing_ || endpoint.empty();
                 source_.connect(endpoint);

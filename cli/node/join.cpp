@@ -15,7 +15,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto kPatience = 10s;
+constexpr auto kJoinPatience = 10s;
 
 class Joining {
 public:
@@ -25,7 +25,7 @@ public:
           settings_(settings),
           begun_(begun),
           log_(log),
-          client_({settings.join}, kPatience),
+          client_({settings.join}, kJoinPatience),
           self_{settings.id, false, settings.peer, reachable(settings.client, settings.peer)} {}
 
     Identity run() {

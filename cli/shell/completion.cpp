@@ -13,13 +13,13 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t kKeysShown = 50;
-constexpr auto kPatience = 300ms;
+constexpr auto kCompletionPatience = 300ms;
 
 // The first successful answer; empty if there is none.
 Value ask_anyone(Client& client, const Value::Map& request) {
     std::vector<std::string> first = {client.preferred()};
     for (const auto& endpoints : {first, client.endpoints()}) {
-        for (const Answer& answer : client.ask_each(endpoints, request, kPatience)) {
+        for (const Answer& answer : client.ask_each(endpoints, request, kCompletionPatience)) {
             if (answer.reply && answer.reply->ok()) return answer.reply->body;
         }
     }

@@ -22,7 +22,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kPatience = 10s;  // virtual, for an answer or an effect
+constexpr Duration kEffectPatience = 10s;  // virtual, for an answer or an effect
 constexpr std::size_t kEntriesShown = 20;
 
 std::string text_of(const Command& command) {
@@ -176,7 +176,7 @@ Exit SimConsole::ask(sim::Ask ask, const std::string& key) {
             answer = answer_to(client);
             return answer.has_value();
         },
-        kPatience);
+        kEffectPatience);
     if (simulation_.done()) return exit_of(simulation_.result().ending);
     if (!answer)
         throw Failure(Exit::unknown,
@@ -216,7 +216,7 @@ Exit SimConsole::start(const Words& words) {
         throw Failure(Exit::refused, fmt::format("node {} is already running", number),
                       fmt::format("kill {} ends it", number));
     act([&] { node.boot(); });
-    run_until([&] { return node.state() != sim::SimNode::State::starting; }, kPatience);
+    run_until([&] { return node.state() != sim::SimNode::State::starting; }, kEffectPatience);
     if (node.runs()) return Exit::done;
     throw Failure(Exit::refused, fmt::format("node {} does not start: {}", number, node.refusal()));
 }
@@ -225,7 +225,7 @@ Exit SimConsole::stop(const Words& words) {
     const std::uint32_t node = alive_node_in(words);
     sim::Cluster& cluster = simulation_.cluster();
     act([&] { cluster.stop(node); });
-    if (run_until([&] { return !cluster.node(node).alive(); }, kPatience)) return Exit::done;
+    if (run_until([&] { return !cluster.node(node).alive(); }, kEffectPatience)) return Exit::done;
     throw Failure(Exit::not_executed, fmt::format("node {} has not stopped yet", node),
                   fmt::format("kill {} does not wait for it", node));
 }
@@ -246,7 +246,7 @@ Exit SimConsole::elect(const Words& words) {
     const NodeId node(alive_node_in(words));
     sim::Cluster& cluster = simulation_.cluster();
     act([&] { cluster.send({node, ActorName::bus}, {node, ActorName::election}, Campaign{}); });
-    if (run_until([&] { return cluster.leader() == node; }, kPatience)) return Exit::done;
+    if (run_until([&] { return cluster.leader() == node; }, kEffectPatience)) return Exit::done;
     throw Failure(
         Exit::not_executed, fmt::format("node {} did not become the leader", node.value),
         "show tells which node leads; a leader's log must be at least as new as a majority's");

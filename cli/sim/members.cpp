@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kPatience = 10s;
+constexpr Duration kChangePatience = 10s;
 
 }  // namespace
 
@@ -28,7 +28,7 @@ std::size_t SimConsole::nodes() const {
 void SimConsole::change(const MemberChange& wanted,
                         const std::function<bool(const Configuration&)>& done) {
     sim::Cluster& cluster = simulation_.cluster();
-    if (!run_until([&] { return cluster.leader().has_value(); }, kPatience))
+    if (!run_until([&] { return cluster.leader().has_value(); }, kChangePatience))
         throw Failure(Exit::not_executed, "there is no leader", "run 2s lets time pass");
     act([&] {
         cluster.send({*cluster.leader(), ActorName::gateway},
@@ -39,7 +39,7 @@ void SimConsole::change(const MemberChange& wanted,
         const auto now = cluster.configuration();
         return now && !now->joint() && done(*now);
     };
-    if (run_until(is_done, kPatience)) return;
+    if (run_until(is_done, kChangePatience)) return;
     const auto now = cluster.configuration();
     throw Failure(Exit::not_executed,
                   now ? fmt::format("the change is not complete: the members are {}", to_text(*now))
@@ -61,7 +61,7 @@ Exit SimConsole::add(const Words& words) {
         const auto now = cluster.configuration();
         return now && !now->joint() && now->voter(NodeId(node));
     };
-    if (run_until(votes, kPatience)) return Exit::done;
+    if (run_until(votes, kChangePatience)) return Exit::done;
     throw Failure(Exit::not_executed, fmt::format("node {} is still a learner", node),
                   "it becomes a voter once it has caught up");
 }

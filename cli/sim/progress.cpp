@@ -8,13 +8,13 @@
 namespace raftbus::cli {
 namespace {
 
-constexpr std::uint64_t kBarColumns = 20;
+constexpr std::uint64_t kProgressColumns = 20;
 
 std::string bar(const SeedTotals& totals, bool unicode) {
     const std::uint64_t full =
-        totals.planned == 0 ? 0 : totals.played * kBarColumns / totals.planned;
+        totals.planned == 0 ? 0 : totals.played * kProgressColumns / totals.planned;
     std::string text = "[";
-    for (std::uint64_t column = 0; column < kBarColumns; ++column)
+    for (std::uint64_t column = 0; column < kProgressColumns; ++column)
         text += column < full ? (unicode ? "█" : "#") : (unicode ? "·" : ".");
     return text + "]";
 }

@@ -30,7 +30,7 @@ using Clock = std::chrono::steady_clock;
 constexpr std::size_t kNewsShown = 6;
 constexpr std::size_t kTriesMax = 200;    // to make a failure smaller
 constexpr auto kFrame = 50ms;             // between two frames
-constexpr Duration kSlice = 100ms;        // of virtual time, between two checks of the clock
+constexpr Duration kRunSlice = 100ms;     // of virtual time, between two checks of the clock
 constexpr Duration kFrameSliceMax = 10s;  // of virtual time, at most, between two frames
 
 double seconds_since(Clock::time_point start) {
@@ -111,7 +111,7 @@ private:
             return std::min(frame_end, Duration(static_cast<std::int64_t>(due)));
         };
         while (!simulation_.done() && simulation_.elapsed() < goal() && Clock::now() < next)
-            simulation_.advance(std::min(kSlice, goal() - simulation_.elapsed() + 1us));
+            simulation_.advance(std::min(kRunSlice, goal() - simulation_.elapsed() + 1us));
         if (drawn()) draw();
         output_.out.flush();
         if (settings_.speed != 0) std::this_thread::sleep_until(next);

@@ -25,8 +25,8 @@ using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
 constexpr auto kBarEvery = 100ms;
-constexpr auto kLineEvery = 10s;  // where there is no terminal
-constexpr Duration kSlice = 1s;   // of virtual time, between two checks whether to stop
+constexpr auto kLineEvery = 10s;     // where there is no terminal
+constexpr Duration kSeedSlice = 1s;  // of virtual time, between two checks whether to stop
 
 // Threads that take seed after seed.
 class SeedWorkers {
@@ -97,7 +97,7 @@ private:
         sim::Simulation simulation(run);
         while (!simulation.done()) {
             if (stop_) return std::nullopt;
-            simulation.advance(kSlice);
+            simulation.advance(kSeedSlice);
         }
         return report_of(simulation, std::chrono::duration<double>(Clock::now() - start).count());
     }

@@ -16,8 +16,8 @@ namespace {
 struct Strokes {
     std::string_view life, departs_right, departs_left, crosses, line, right, left;
 };
-constexpr Strokes kUnicode{"│", "├", "┤", "┼", "─", "►", "◄"};
-constexpr Strokes kAscii{"|", "|", "|", "+", "-", ">", "<"};
+constexpr Strokes kUnicodeStrokes{"│", "├", "┤", "┼", "─", "►", "◄"};
+constexpr Strokes kAsciiStrokes{"|", "|", "|", "+", "-", ">", "<"};
 
 bool is_arrival(const TraceEvent& event) {
     return event.kind == TraceKind::handled && event.other.node != event.node;
@@ -26,7 +26,7 @@ bool is_arrival(const TraceEvent& event) {
 class Diagram {
 public:
     Diagram(const Output& output, const std::vector<TraceEvent>& arrivals)
-        : output_(output), strokes_(output.unicode ? kUnicode : kAscii) {
+        : output_(output), strokes_(output.unicode ? kUnicodeStrokes : kAsciiStrokes) {
         std::set<NodeId> nodes;
         for (const TraceEvent& event : arrivals) {
             nodes.insert({event.node, event.other.node});

@@ -219,7 +219,7 @@ constexpr bool may_be_executed(ErrorCode code) {
 struct Failure {
     ErrorCode code = ErrorCode::bad_request;
     std::string message;  // the cause and, where there is one, the next step; UTF-8
-    std::optional<ConditionFailed> stands;  // condition_failed: the key as it is
+    std::optional<ConditionFailed> current;  // condition_failed: the key as it is
     bool unknown = false;  // it may have been executed all the same, whatever the code says
     std::optional<LogIndex> first = {};  // compacted: the oldest revision that is left
     // Of a watch: every change up to this revision was sent. bad_revision: the cluster's newest.

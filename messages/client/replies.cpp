@@ -139,15 +139,15 @@ private:
 
 void append_reply(std::string& out, const ReplyHead& head, const Failure& failure) {
     MapWriter map(out, head, false,
-                  3 + (failure.stands ? 2 : 0) + failure.first.has_value() +
+                  3 + (failure.current ? 2 : 0) + failure.first.has_value() +
                       failure.told.has_value() + (failure.seq != 0) + (failure.incarnation != 0));
     map.field("error", to_string(failure.code))
         .field("message", std::string_view(failure.message))
         .field(
             "executed",
             std::string_view(may_be_executed(failure.code) || failure.unknown ? "unknown" : "no"));
-    if (failure.stands)
-        map.field("revision", failure.stands->revision).field("found", failure.stands->found);
+    if (failure.current)
+        map.field("revision", failure.current->revision).field("found", failure.current->found);
     if (failure.first) map.field("first", *failure.first);
     if (failure.told) map.field("revision", *failure.told);
     if (failure.seq) map.field("seq", failure.seq);

@@ -56,6 +56,8 @@ Broken ClusterRules::on_start(NodeId id, const Found& found, Moment done) {
         if (Broken broken = add(id, node, batch)) return broken;
     if (const auto lost = node.disk.found(found.hard_state, ends_of(node.log), done))
         return named(id, "restarts: " + *lost);
+    if (found.newest_time > (node.log.empty() ? WallTime() : node.log.back().time))
+        return named(id, "restarts with the time of entries that are not in its log");
     node.applied = found.applied;
     node.committed = count_up_to(node.log, found.applied);
     if (node.committed > committed_.size())
@@ -158,40 +160,40 @@ bool ClusterRules::holds(Node& node, std::uint64_t bound, EntryId entry, Moment 
 // ---- messages that nodes send
 
 void ClusterRules::on_asked(NodeId id, const AnyMessage& message) {
-    if (auto* append = std::get_if<Append>(&message))
+    if (auto* append = message.get_if<Append>())
         at(id).appends[append->request] = *append;
-    else if (auto* save = std::get_if<SaveHardState>(&message))
+    else if (auto* save = message.get_if<SaveHardState>())
         at(id).saves[save->request] = {save->term, save->vote};
 }
 
 Broken ClusterRules::on_said(NodeId id, const AnyMessage& message, Address to, Moment sent) {
     if (Broken broken = check_rejoined(id, message)) return broken;
     Node& node = at(id);
-    if (auto* appended = std::get_if<Appended>(&message)) {
+    if (auto* appended = message.get_if<Appended>()) {
         if (auto asked = node.appends.extract(appended->request))
             node.disk.wrote(asked.mapped(), sent);
-    } else if (auto* refused = std::get_if<AppendRefused>(&message)) {
+    } else if (auto* refused = message.get_if<AppendRefused>()) {
         node.appends.erase(refused->request);
-    } else if (auto* saved = std::get_if<HardStateSaved>(&message)) {
+    } else if (auto* saved = message.get_if<HardStateSaved>()) {
         if (auto asked = node.saves.extract(saved->request)) node.disk.saved(asked.mapped(), sent);
-    } else if (auto* vote = std::get_if<RequestVoteReply>(&message)) {
+    } else if (auto* vote = message.get_if<RequestVoteReply>()) {
         if (vote->granted) return check_vote(id, {vote->term, to.node}, sent);
-    } else if (auto* ask = std::get_if<RequestVote>(&message)) {
+    } else if (auto* ask = message.get_if<RequestVote>()) {
         return check_vote(id, {ask->term, id}, sent);
-    } else if (auto* change = std::get_if<ChangeMembers>(&message)) {
+    } else if (auto* change = message.get_if<ChangeMembers>()) {
         if (change->wanted.kind == ChangeKind::incarnate)
             above_[change->wanted.incarnation] = change->wanted.above;
-    } else if (auto* open = std::get_if<TermSaved>(&message)) {
+    } else if (auto* open = message.get_if<TermSaved>()) {
         if (node.disk.hard_state(sent).term < open->term)
             return named(id, "opens a term that is not saved");
-    } else if (auto* reply = std::get_if<AppendEntriesReply>(&message)) {
+    } else if (auto* reply = message.get_if<AppendEntriesReply>()) {
         if (const auto* matched = std::get_if<Matched>(&reply->outcome))
             return check_acknowledged(id, reply->term, matched->index, sent);
-    } else if (auto* read = std::get_if<ReadIndex>(&message)) {
+    } else if (auto* read = message.get_if<ReadIndex>()) {
         reads_[{id, read->read}] = commit();
-    } else if (auto* answer = std::get_if<ReadIndexReply>(&message)) {
+    } else if (auto* answer = message.get_if<ReadIndexReply>()) {
         return check_read(id, *answer, to.node);
-    } else if (auto* beat = std::get_if<HeartbeatReply>(&message)) {
+    } else if (auto* beat = message.get_if<HeartbeatReply>()) {
         Round& round = node.said[beat->term].round;
         round = std::max(round, beat->round);
         return check_acknowledged(id, beat->term, beat->matched, sent);
@@ -203,11 +205,10 @@ Broken ClusterRules::on_said(NodeId id, const AnyMessage& message, Address to, M
 Broken ClusterRules::check_rejoined(NodeId id, const AnyMessage& message) const {
     const Node& node = nodes_[id.value - 1];
     if (!node.rejoin_at) return std::nullopt;
-    const auto* vote = std::get_if<RequestVoteReply>(&message);
-    const auto* pre_vote = std::get_if<PreVoteReply>(&message);
+    const auto* vote = message.get_if<RequestVoteReply>();
+    const auto* pre_vote = message.get_if<PreVoteReply>();
     const bool takes_part = (vote && vote->granted) || (pre_vote && pre_vote->granted) ||
-                            std::holds_alternative<RequestVote>(message) ||
-                            std::holds_alternative<PreVote>(message);
+                            message.is<RequestVote>() || message.is<PreVote>();
     const LogIndex last = node.log.empty() ? LogIndex() : node.log.back().last.index;
     if (!takes_part || last >= node.rejoin_at) return std::nullopt;
     return named(id, "takes part in an election before its log reaches what it had promised");

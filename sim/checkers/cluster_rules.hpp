@@ -43,6 +43,7 @@ public:
         LogIndex applied;
         Configuration base;           // in force while the log holds no configuration
         std::uint64_t directory = 0;  // the id of its data directory; 0: it has none
+        WallTime newest_time;         // of its entries, as the log believes
     };
     // Before `done` it takes no part.
     Broken on_start(NodeId node, const Found& found, Moment done);

@@ -17,7 +17,7 @@ struct Overloaded : Functions... {
 template <class... Functions>
 Overloaded(Functions...) -> Overloaded<Functions...>;
 
-std::string_view name_of(Reading reading) {
+std::string_view consistency_of(Reading reading) {
     switch (reading) {
         case Reading::linearizable:
             return "linearizable";
@@ -86,7 +86,7 @@ OpFields fields_of(const Ask& ask, std::string_view key, Reading reading, const 
     return std::visit(
         Overloaded{
             [&](const Get&) {
-                return OpFields{"GET", {{"key", key}, {"consistency", name_of(reading)}}};
+                return OpFields{"GET", {{"key", key}, {"consistency", consistency_of(reading)}}};
             },
             [&](const Set& set) {
                 if (manner.as_transaction) return transaction(set, key, manner.ttl_ms);
@@ -101,7 +101,7 @@ OpFields fields_of(const Ask& ask, std::string_view key, Reading reading, const 
                 return made;
             },
             [&](const ScanAll&) {
-                return OpFields{"SCAN", {{"prefix", ""}, {"consistency", name_of(reading)}}};
+                return OpFields{"SCAN", {{"prefix", ""}, {"consistency", consistency_of(reading)}}};
             },
             [](const NoOperation&) { return OpFields{"NO-OP"}; },
             [](const AskStatus&) { return OpFields{"STATUS"}; },

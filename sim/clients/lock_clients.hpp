@@ -31,7 +31,7 @@ public:
     LockClients(Cluster& cluster, const LockOptions& options);
 
     void start();
-    // From now on no client wants another lock. Who waits for one gets it first.
+    // From now on no client wants another lock. Those that wait for one get it first.
     void calm_down() { calm_ = true; }
     // No client holds a lock or wants one.
     bool idle() const;

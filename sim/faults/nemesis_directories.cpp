@@ -20,7 +20,7 @@ bool known_by_their_disks(const Configuration& now) {
 // Before its members are bound to their disks, a cluster takes the loss of one for a first start,
 // and a node whose log does not say yet that it is bound votes for nobody.
 bool Nemesis::all_are_bound() {
-    if (bound_) return true;  // for good: who joins or is rebuilt is bound when it first answers
+    if (bound_) return true;  // for good: a new or rebuilt node is bound when it first answers
     for (std::uint32_t n = 1; n <= cluster_.size(); ++n) {
         if (!cluster_.born(n)) continue;
         const SimNode& node = cluster_.node(n);

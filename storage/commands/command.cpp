@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/commands/command.hpp"
 
-#include <msgpack/pack.hpp>
-
 #include "messages/check.hpp"
 #include "messages/msgpack_reader.hpp"
+#include "storage/commands/packer.hpp"
 
 namespace raftbus {
 namespace {
@@ -30,13 +29,6 @@ bool has_value(CommandKind kind) {
     return kind == CommandKind::set || kind == CommandKind::transaction;
 }
 
-// What msgpack::packer writes to.
-struct Sink {
-    std::string& out;
-    void write(const char* bytes, std::size_t size) { out.append(bytes, size); }
-};
-using Packer = msgpack::packer<Sink>;
-
 std::uint32_t fields_of(const Command& command) {
     if (command.seq) return kSeq + 1;
     if (command.ttl_ms) return kTtl + 1;
@@ -44,13 +36,6 @@ std::uint32_t fields_of(const Command& command) {
     if (command.if_revision) return kIfRevision + 1;
     if (has_value(command.kind)) return kValue + 1;
     return has_key(command.kind) ? kKey + 1 : kKind + 1;
-}
-
-void pack_bytes(Packer& packer, std::string_view bytes) {
-    const auto size = static_cast<std::uint32_t>(bytes.size());
-    CHECK(size == bytes.size(), "msgpack's bin ends at 4 GiB");
-    packer.pack_bin(size);
-    packer.pack_bin_body(bytes.data(), size);
 }
 
 Error malformed(std::string_view what) {

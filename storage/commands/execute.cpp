@@ -50,7 +50,7 @@ bool holds(const Command& command, const std::optional<KvFound>& found) {
     return true;
 }
 
-// So many commands are read before the first of them is carried out: their keys lie anywhere in
+// This many commands are read before the first of them is carried out: their keys are anywhere in
 // memory, and one wait for all of it is much shorter than one for each.
 constexpr std::uint64_t kReadAhead = 16;
 

@@ -3,29 +3,14 @@
 
 #include <algorithm>
 #include <bit>
-#include <msgpack/pack.hpp>
 
 #include "messages/msgpack_reader.hpp"
+#include "storage/commands/packer.hpp"
 #include "storage/kv/numbers.hpp"
 #include "storage/kv/table.hpp"
 
 namespace raftbus {
 namespace {
-
-struct Sink {  // what msgpack::packer writes to
-    std::string& out;
-    void write(const char* bytes, std::size_t size) { out.append(bytes, size); }
-};
-using Packer = msgpack::packer<Sink>;
-
-void pack_bytes(Packer& packer, std::string_view bytes) {
-    const auto size = static_cast<std::uint32_t>(bytes.size());
-    packer.pack_bin(size).pack_bin_body(bytes.data(), size);
-}
-
-void pack_bool(Packer& packer, bool truth) {
-    truth ? packer.pack_true() : packer.pack_false();
-}
 
 // ---- outcomes: an array of the kind and its fields. A Written fits into a string without an
 // allocation.

@@ -2,13 +2,13 @@
 #include "storage/commands/transaction.hpp"
 
 #include <algorithm>
-#include <msgpack/pack.hpp>
 #include <utility>
 
 #include "messages/check.hpp"
 #include "messages/client/replies.hpp"
 #include "messages/msgpack_reader.hpp"
 #include "storage/commands/execute.hpp"
+#include "storage/commands/packer.hpp"
 #include "storage/kv/scan_gaps.hpp"
 
 namespace raftbus {
@@ -17,11 +17,6 @@ namespace {
 // ---- bytes: [items_max, bytes_max, [condition, ...], [step, ...], [step, ...]], where a condition
 // is [key, value or nil, revision or nil, present or nil], and a step [kind, key, value, ttl_ms,
 // end or nil, limit, keys_only].
-
-struct Sink {  // what msgpack::packer writes to
-    std::string& out;
-    void write(const char* bytes, std::size_t size) { out.append(bytes, size); }
-};
 
 class Writer {
 public:
@@ -32,12 +27,8 @@ public:
         packer_.pack_array(static_cast<std::uint32_t>(size));
     }
     void put(std::uint64_t number) { packer_.pack_uint64(number); }
-    void put(bool truth) { truth ? packer_.pack_true() : packer_.pack_false(); }
-    void put(std::string_view bytes) {
-        const auto size = static_cast<std::uint32_t>(bytes.size());
-        CHECK(size == bytes.size(), "msgpack's bin ends at 4 GiB");
-        packer_.pack_bin(size).pack_bin_body(bytes.data(), size);
-    }
+    void put(bool truth) { pack_bool(packer_, truth); }
+    void put(std::string_view bytes) { pack_bytes(packer_, bytes); }
     template <class T>
     void put(const std::optional<T>& value) {
         if (value)
@@ -73,7 +64,7 @@ public:
 
 private:
     Sink sink_;
-    msgpack::packer<Sink> packer_;
+    Packer packer_;
 };
 
 // Every member returns false if the next value is not of that type.

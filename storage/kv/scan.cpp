@@ -47,7 +47,7 @@ ScanAnswer ScanCollector::finish() {
 
 namespace {
 
-// So many deleted keys in a row are worth remembering.
+// This many deleted keys in a row are worth remembering.
 constexpr std::uint64_t kWorthAGap = 8;
 
 class LayeredScan {
@@ -96,7 +96,7 @@ public:
 
 private:
     KvCursor* find_newest() const {
-        KvCursor* newest = nullptr;  // of those that stand at the smallest key
+        KvCursor* newest = nullptr;  // of those that are at the smallest key
         for (const auto& layer : layers_)
             if (layer->valid() && (!newest || layer->key() < newest->key())) newest = layer.get();
         return newest;
@@ -136,7 +136,7 @@ private:
     bool hop() {
         const KvGaps::End* gap = gaps_.find(run_from_);
         if (!gap) return false;
-        // What lies behind the last key can't be sought: no key begins with more than these.
+        // There is no place after the last key to seek: no key begins with more than these.
         const std::string to = gap->value_or(std::string(kBehindAllKeys, '\xff'));
         work_.spend(Work::kFind);
         for (const auto& layer : layers_) {
@@ -154,7 +154,7 @@ private:
     void end_run_at(std::string_view key) {
         if (run_ >= kWorthAGap) end_run(std::string(key));
     }
-    // From where the run began no key lies before `to`.
+    // There is no key between the beginning of the run and `to`.
     void end_run(const KvGaps::End& to) {
         if (run_ < kWorthAGap || (to && *to <= run_from_)) return;
         gaps_.add(run_from_, to);
@@ -165,7 +165,7 @@ private:
         return std::string(query_.end->view());
     }
 
-    // What lies before the key that was stepped from, or sought, is known.
+    // The range before the key that was stepped from, or sought, is known.
     ScanStep lost() {
         std::string from = run_from_;
         if (const KvGaps::End* gap = gaps_.find(run_from_)) from = gap->value_or(from);

@@ -10,7 +10,7 @@
 namespace raftbus {
 namespace {
 
-constexpr const char* kFileName = "applied";
+constexpr const char* kAppliedFile = "applied";
 
 std::string to_file(std::uint64_t identity, EntryId applied) {
     const std::string text = "# What the last orderly stop had applied. Written by raftbus.\nlog=" +
@@ -35,13 +35,13 @@ std::uint64_t number_in(const std::string& text, const std::string& name) {
 
 void save_applied_mark(Disk& disk, std::uint64_t identity, EntryId applied) {
     CHECK(bool(applied.index), "0 means that there is no mark");
-    disk.replace(kFileName, to_file(identity, applied));
+    disk.replace(kAppliedFile, to_file(identity, applied));
 }
 
 EntryId load_applied_mark(Disk& disk, std::uint64_t identity) {
     const std::vector<std::string> names = disk.list();
-    if (!std::binary_search(names.begin(), names.end(), kFileName)) return {};
-    const std::unique_ptr<DiskFile> file = disk.open(kFileName);
+    if (!std::binary_search(names.begin(), names.end(), kAppliedFile)) return {};
+    const std::unique_ptr<DiskFile> file = disk.open(kAppliedFile);
     const std::string text = file->read(0, file->size());
     const EntryId applied{LogIndex(number_in(text, "index")), Term(number_in(text, "term"))};
     // Only an undamaged file is the same when it is written again from what was read.

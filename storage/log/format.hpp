@@ -123,4 +123,10 @@ std::string segment_name(std::uint64_t number);
 // nullopt if it is not the name of a segment.
 std::optional<std::uint64_t> segment_number(std::string_view name);
 
+// The offset after the last byte that is not zero.
+inline std::size_t used_bytes(std::string_view bytes) {
+    const std::size_t last = bytes.find_last_not_of('\0');
+    return last == std::string_view::npos ? 0 : last + 1;
+}
+
 }  // namespace raftbus

@@ -14,7 +14,7 @@
 namespace raftbus {
 namespace {
 
-constexpr const char* kFileName = "identity";
+constexpr const char* kIdentityFile = "identity";
 constexpr std::string_view kVersion = "1";
 constexpr std::string_view kChecksumKey = "crc32c=";
 
@@ -116,26 +116,27 @@ Result<Identity> parse(std::string_view text) {
 
 Result<std::optional<Identity>> load_identity(Disk& disk) {
     const std::vector<std::string> names = disk.list();
-    if (!std::binary_search(names.begin(), names.end(), kFileName)) {
+    if (!std::binary_search(names.begin(), names.end(), kIdentityFile)) {
         const bool in_use = std::any_of(names.begin(), names.end(), [](const auto& name) {
             return segment_number(name).has_value();
         });
-        if (in_use) return damage(kFileName, 0, "the file is missing, but there are log segments");
+        if (in_use)
+            return damage(kIdentityFile, 0, "the file is missing, but there are log segments");
         return std::optional<Identity>{};
     }
-    const std::unique_ptr<DiskFile> file = disk.open(kFileName);
+    const std::unique_ptr<DiskFile> file = disk.open(kIdentityFile);
     Result<Identity> identity = parse(file->read(0, file->size()));
-    if (!identity) return damage(kFileName, 0, identity.error().message);
+    if (!identity) return damage(kIdentityFile, 0, identity.error().message);
     return std::optional<Identity>(std::move(identity.value()));
 }
 
 bool save_identity(Disk& disk, const Identity& identity) {
     CHECK(bool(identity.node), "a file without it would be refused as damaged");
-    return disk.replace(kFileName, to_file(identity));
+    return disk.replace(kIdentityFile, to_file(identity));
 }
 
 void forget_identity(Disk& disk) {
-    disk.remove(kFileName);
+    disk.remove(kIdentityFile);
 }
 
 std::uint64_t identity_hash(const Identity& identity) {

@@ -14,12 +14,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The offset after the last byte that is not zero.
-std::size_t used_bytes(std::string_view bytes) {
-    const std::size_t last = bytes.find_last_not_of('\0');
-    return last == std::string_view::npos ? 0 : last + 1;
-}
-
 class Inspector {
 public:
     Inspector(Disk& disk, std::string directory, const InspectionProgress& progress)
@@ -151,7 +145,7 @@ private:
     // ---- the state
 
     void look_at_state() {
-        std::string path = state_directory(directory_);
+        std::string path = state_path(directory_);
         std::error_code error;
         leftover(path + "-incoming", "a snapshot that was being received");
         if (fs::exists(path, error)) {
@@ -223,7 +217,7 @@ Inspection inspect(Disk& disk, const std::string& directory, const InspectionPro
     return Inspector(disk, directory, progress).run();
 }
 
-std::string state_directory(const std::string& directory) {
+std::string state_path(const std::string& directory) {
     std::string path = directory;
     while (path.size() > 1 && path.back() == '/') path.pop_back();
     return path + "/state";

@@ -49,6 +49,6 @@ using InspectionProgress =
 Inspection inspect(Disk& disk, const std::string& directory, const InspectionProgress& progress);
 
 // The path of the state in a node's data directory.
-std::string state_directory(const std::string& directory);
+std::string state_path(const std::string& directory);
 
 }  // namespace raftbus

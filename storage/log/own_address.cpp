@@ -10,7 +10,7 @@
 namespace raftbus {
 namespace {
 
-constexpr const char* kFileName = "address";
+constexpr const char* kAddressFile = "address";
 
 std::string to_file(const OwnAddress& address) {
     std::string text =
@@ -56,8 +56,8 @@ OwnAddress follow_command_line(OwnAddress address, const std::string& listed,
 
 OwnAddress load_own_address(Disk& disk) {
     const std::vector<std::string> names = disk.list();
-    if (!std::binary_search(names.begin(), names.end(), kFileName)) return {};
-    const std::unique_ptr<DiskFile> file = disk.open(kFileName);
+    if (!std::binary_search(names.begin(), names.end(), kAddressFile)) return {};
+    const std::unique_ptr<DiskFile> file = disk.open(kAddressFile);
     const std::string text = file->read(0, file->size());
     const OwnAddress address{value_in(text, "listed"), value_in(text, "peer"),
                              value_in(text, "client"), value_in(text, "at"),
@@ -67,7 +67,7 @@ OwnAddress load_own_address(Disk& disk) {
 }
 
 bool save_own_address(Disk& disk, const OwnAddress& address) {
-    return disk.replace(kFileName, to_file(address));
+    return disk.replace(kAddressFile, to_file(address));
 }
 
 }  // namespace raftbus

@@ -16,12 +16,6 @@ namespace {
 
 constexpr std::uint64_t kZerosAtOnce = 1 << 20;
 
-// The offset after the last byte that is not zero.
-std::uint64_t used_bytes(std::string_view bytes) {
-    const std::size_t last = bytes.find_last_not_of('\0');
-    return last == std::string_view::npos ? 0 : last + 1;
-}
-
 // Overwrites the rest of the file with zeros, so that nothing of it is ever read again. Even where
 // zeros are read now: they may be in the page cache only, and the disk may still hold part of an
 // unfinished group.

@@ -10,16 +10,10 @@
 #include "storage/commands/expiries.hpp"
 #include "storage/commands/sessions.hpp"
 #include "storage/kv/records.hpp"
+#include "storage/rocksdb/state_files.hpp"
 
 namespace raftbus {
 namespace {
-
-std::string_view view(const rocksdb::Slice& slice) {
-    return {slice.data(), slice.size()};
-}
-rocksdb::Slice slice(std::string_view bytes) {
-    return {bytes.data(), bytes.size()};
-}
 
 // Keeps RocksDB from writing a log of its own to the directory.
 class Silent final : public rocksdb::Logger {

@@ -48,13 +48,6 @@ static_assert(kUserPrefix < kConfigurationKey[0] && kConfigurationKey < kProgres
                   OutcomeNotes::kSpace < Sessions::kSpace && Sessions::kSpace < Expiries::kSpace,
               "a flush writes its parts in this order");
 
-rocksdb::Slice slice(std::string_view bytes) {
-    return {bytes.data(), bytes.size()};
-}
-std::string_view view(const rocksdb::Slice& slice) {
-    return {slice.data(), slice.size()};
-}
-
 [[noreturn]] void throw_damaged(const std::string& directory, const std::string& cause) {
     throw StateDamaged("the state in " + directory + " is damaged: " + cause);
 }

@@ -30,7 +30,7 @@ std::string other_version(std::string_view bytes) {
            ": run the same release on both nodes";
 }
 
-[[noreturn]] void fail(const std::string& what, const std::string& path, int error) {
+[[noreturn]] void cannot(const std::string& what, const std::string& path, int error) {
     throw DiskFailed("cannot " + what + " " + path + ": " + std::generic_category().message(error));
 }
 
@@ -50,10 +50,10 @@ bool take_number(std::string_view& bytes, std::uint64_t& number) {
 
 void sync_path(const std::string& path, int flags) {
     const int fd = ::open(path.c_str(), flags | O_CLOEXEC);
-    if (fd < 0) fail("open", path, errno);
+    if (fd < 0) cannot("open", path, errno);
     const int error = ::fsync(fd) == 0 ? 0 : errno;
     ::close(fd);
-    if (error != 0) fail("sync", path, error);
+    if (error != 0) cannot("sync", path, error);
 }
 
 bool is_plain_name(std::string_view name) {
@@ -66,13 +66,13 @@ bool is_plain_name(std::string_view name) {
 void remove_directory(const std::string& directory) {
     std::error_code error;
     fs::remove_all(directory, error);
-    if (error) fail("remove", directory, error.value());
+    if (error) cannot("remove", directory, error.value());
 }
 
 void move_directory(const std::string& from, const std::string& to) {
     std::error_code error;
     fs::rename(from, to, error);
-    if (error) fail("rename", from, error.value());
+    if (error) cannot("rename", from, error.value());
 }
 
 void sync_directory(const std::string& directory) {
@@ -132,7 +132,7 @@ void DirectorySnapshot::read_part(Part& part, std::uint64_t from, std::size_t co
     out.resize(before + count);
     file_.seekg(static_cast<std::streamoff>(from));
     if (!file_.read(out.data() + before, static_cast<std::streamsize>(count)))
-        fail("read", part.path, EIO);
+        cannot("read", part.path, EIO);
 }
 
 // ---- receiving
@@ -141,7 +141,7 @@ DirectoryIntake::DirectoryIntake(std::string directory) : directory_(std::move(d
     remove_directory(directory_);
     std::error_code error;
     fs::create_directory(directory_, error);
-    if (error) fail("make", directory_, error.value());
+    if (error) cannot("make", directory_, error.value());
 }
 
 DirectoryIntake::~DirectoryIntake() {
@@ -199,7 +199,7 @@ bool DirectoryIntake::fill(std::string_view& bytes) {
     const std::string path = directory_ + "/" + part.name;
     if (!file_.is_open()) {
         file_.open(path, std::ios::binary | std::ios::trunc);
-        if (!file_) fail("make", path, errno);
+        if (!file_) cannot("make", path, errno);
     }
     const std::size_t count = std::min<std::uint64_t>(bytes.size(), part.size - written_);
     errno = 0;
@@ -207,7 +207,7 @@ bool DirectoryIntake::fill(std::string_view& bytes) {
     if (file_ && written_ + count == part.size) file_.close();
     if (!file_) {
         if (errno == ENOSPC || errno == EDQUOT) return false;
-        fail("write", path, errno);
+        cannot("write", path, errno);
     }
     bytes.remove_prefix(count);
     written_ += count;

@@ -15,6 +15,14 @@
 
 namespace raftbus {
 
+// Bytes as RocksDB takes them, and back.
+inline rocksdb::Slice slice(std::string_view bytes) {
+    return {bytes.data(), bytes.size()};
+}
+inline std::string_view view(const rocksdb::Slice& slice) {
+    return {slice.data(), slice.size()};
+}
+
 // Calls `failed`, in the thread concerned and before RocksDB learns of it, when a write, sync,
 // truncation, rename or new file fails although the disk has room. It need not return.
 std::shared_ptr<rocksdb::FileSystem> make_state_files(

@@ -39,5 +39,3 @@ raftbus_test(raft_test
     LIBRARIES raftbus_testing raftbus_actors GTest::gmock
 )
 target_compile_definitions(raft_test PRIVATE SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/../scenarios")
-raftbus_precompile(actors_test <gtest/gtest.h> tests/testing/gateway_scene.hpp)
-raftbus_precompile(raft_test <gtest/gtest.h> tests/testing/stage.hpp)

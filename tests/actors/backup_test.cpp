@@ -10,7 +10,7 @@
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace backup_test {
 
 constexpr Address kGateway{NodeId(1), ActorName::gateway};
 constexpr Address kStateMachine{NodeId(1), ActorName::state_machine};
@@ -237,5 +237,5 @@ TEST(GatewayBackups, ReportWhyTheyFail) {
     expect_failure(node.reply(), "BAD_REQUEST", "no");
 }
 
-}  // namespace
+}  // namespace backup_test
 }  // namespace raftbus::testing

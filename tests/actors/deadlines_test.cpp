@@ -9,7 +9,7 @@
 #include <random>
 
 namespace raftbus::testing {
-namespace {
+namespace deadlines_test {
 
 using Things = std::vector<Deadlines::Thing>;
 
@@ -64,5 +64,5 @@ TEST(Deadlines, AreThoseOfAMap) {
     }
 }
 
-}  // namespace
+}  // namespace deadlines_test
 }  // namespace raftbus::testing

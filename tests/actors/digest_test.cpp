@@ -15,7 +15,7 @@
 #include "tests/testing/makers.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace digest_test {
 
 using namespace std::chrono_literals;
 
@@ -100,7 +100,7 @@ protected:
         comparison_.ask_if_due(view());
         std::vector<std::uint32_t> asked;
         for (const auto& sent : context_.sent) {
-            if (!std::holds_alternative<CompareDigest>(sent.message)) continue;
+            if (!sent.message.is<CompareDigest>()) continue;
             EXPECT_EQ(sent.to.actor, ActorName::state_machine);
             asked.push_back(sent.to.node.value);
         }
@@ -115,7 +115,7 @@ protected:
     std::string told() {
         std::string text;
         for (const auto& sent : context_.sent)
-            if (const auto* verdict = std::get_if<DigestVerdict>(&sent.message))
+            if (const auto* verdict = sent.message.get_if<DigestVerdict>())
                 text += (text.empty() ? "n" : ", n") + std::to_string(sent.to.node.value) +
                         (verdict->by_majority ? " expects " : " expects ~") +
                         std::to_string(verdict->expected);
@@ -270,5 +270,5 @@ TEST(GatewayDigest, AnswersNothingFromAStateThatDiffers) {
     EXPECT_EQ(scene.count<ReadIndex>(), 1u) << "sound again";
 }
 
-}  // namespace
+}  // namespace digest_test
 }  // namespace raftbus::testing

@@ -13,7 +13,7 @@
 #include "tests/testing/stage.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace forged_test {
 
 std::string two_commands() {
     std::string body;
@@ -197,5 +197,5 @@ TEST(CommandBody, ATransactionClaimsNoMoreStepsThanItHasBytes) {
     EXPECT_FALSE(read_transaction(claims).ok());
 }
 
-}  // namespace
+}  // namespace forged_test
 }  // namespace raftbus::testing

@@ -6,7 +6,7 @@
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {
-namespace {
+namespace gateway_bounds_test {
 
 using namespace testing;
 
@@ -107,5 +107,5 @@ TEST(GatewayBounds, ListsForgetWhatWasAnswered) {
     EXPECT_LE(longest, InFlight::kPruneFrom);
 }
 
-}  // namespace
+}  // namespace gateway_bounds_test
 }  // namespace raftbus

@@ -5,7 +5,7 @@
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {
-namespace {
+namespace gateway_members_test {
 
 using namespace testing;
 
@@ -133,5 +133,5 @@ TEST(GatewayMembers, AChangeThatMayHaveBeenLostWithTheConnectionIsAskedAgain) {
     EXPECT_EQ(node.count<ChangeMembers>(), 1u);
 }
 
-}  // namespace
+}  // namespace gateway_members_test
 }  // namespace raftbus

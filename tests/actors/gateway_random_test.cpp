@@ -15,7 +15,7 @@
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {
-namespace {
+namespace gateway_random_test {
 
 using namespace testing;
 
@@ -135,8 +135,8 @@ void World::collect() {
         asked.reply = reply;
     }
     for (Sent& sent : std::exchange(node.context.sent, {})) {
-        if (std::holds_alternative<Introduction>(sent.message)) continue;
-        if (auto* read = std::get_if<ReadState>(&sent.message))
+        if (sent.message.is<Introduction>()) continue;
+        if (auto* read = sent.message.get_if<ReadState>())
             reads_.push_back(std::move(*read));
         else
             to_replicator_[sent.to.node.value].push_back(std::move(sent.message));
@@ -151,7 +151,7 @@ void World::replicator_takes(std::uint32_t at, const AnyMessage& message) {
     if (!healed_ && chance(2)) why = Refusal::busy;
     if (!healed_ && chance(5)) why = Refusal::transferring;
     if (at != leader_) why = Refusal::not_leader;
-    if (const auto* propose = std::get_if<Propose>(&message)) {
+    if (const auto* propose = message.get_if<Propose>()) {
         if (propose->term != term_) why = Refusal::not_leader;
         const auto [answer, fresh] = answered_.try_emplace({at, propose->proposal}, why);
         if (answer->second) return refuse(at, message, *answer->second);
@@ -159,17 +159,17 @@ void World::replicator_takes(std::uint32_t at, const AnyMessage& message) {
     } else if (why) {
         refuse(at, message, *why);
     } else {
-        const ReadNumber read = std::get<ReadIndex>(message).read;
+        const ReadNumber read = message.get<ReadIndex>().read;
         say({NodeId(at), ActorName::replicator}, ReadIndexReply{read, committed_index(), term_, 1});
     }
 }
 
 void World::refuse(std::uint32_t at, const AnyMessage& message, Refusal why) {
     const Address from{NodeId(at), ActorName::replicator};
-    if (const auto* propose = std::get_if<Propose>(&message))
+    if (const auto* propose = message.get_if<Propose>())
         say(from, ProposeRefused{propose->proposal, why});
     else
-        say(from, ReadRefused{std::get<ReadIndex>(message).read, why});
+        say(from, ReadRefused{message.get<ReadIndex>().read, why});
 }
 
 void World::append(BatchKind kind, const Propose& propose) {
@@ -310,5 +310,5 @@ TEST(GatewayRandom, EachRequestHasExactlyOneTrueAnswer) {
     }
 }
 
-}  // namespace
+}  // namespace gateway_random_test
 }  // namespace raftbus

@@ -5,7 +5,7 @@
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {
-namespace {
+namespace gateway_reads_test {
 
 using namespace testing;
 
@@ -146,5 +146,5 @@ TEST(GatewayReads, AScanIsAnsweredWithItsItems) {
     EXPECT_EQ(reply.at("more"), true);
 }
 
-}  // namespace
+}  // namespace gateway_reads_test
 }  // namespace raftbus

@@ -6,7 +6,7 @@
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {
-namespace {
+namespace gateway_reports_test {
 
 using namespace testing;
 
@@ -275,5 +275,5 @@ TEST(GatewayElections, WithoutALeaderInTimeItFails) {
     expect_failure(node.reply(), "NO_LEADER", "no");
 }
 
-}  // namespace
+}  // namespace gateway_reports_test
 }  // namespace raftbus

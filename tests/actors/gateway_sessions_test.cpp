@@ -9,7 +9,7 @@
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {
-namespace {
+namespace gateway_sessions_test {
 
 using namespace testing;
 
@@ -119,5 +119,5 @@ TEST_F(GatewaySessions, AWriteThatIsNotKnownToBeCommittedMayStillHappen) {
     expect_failure(node.reply(), "TIMEOUT", "unknown");
 }
 
-}  // namespace
+}  // namespace gateway_sessions_test
 }  // namespace raftbus

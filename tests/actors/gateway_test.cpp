@@ -6,7 +6,7 @@
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {
-namespace {
+namespace gateway_test {
 
 using namespace testing;
 
@@ -100,7 +100,7 @@ TEST(GatewayStop, WhatIsInFlightGetsHalfASecondAndThenAnAnswer) {
     EXPECT_EQ(node.count<Stopped>(), 0u);
     node.pass(500ms);
     ASSERT_EQ(node.context.sent.size(), 2u);
-    EXPECT_TRUE(std::holds_alternative<Stopped>(node.context.sent[1].message)) << "replies first";
+    EXPECT_TRUE(node.context.sent[1].message.is<Stopped>()) << "replies first";
     const auto replies = node.take_replies();
     ASSERT_EQ(replies.size(), 2u);
     for (const auto& [route, reply] : replies) {
@@ -129,5 +129,5 @@ TEST(GatewayTrace, AReplyNamesTheRequestAndTheBatchServesTheFirstThatAsked) {
     EXPECT_TRUE(node.context.marks.back().second.starts_with("Reply"));
 }
 
-}  // namespace
+}  // namespace gateway_test
 }  // namespace raftbus

@@ -3,7 +3,7 @@
 #include "tests/testing/watch_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace gateway_watch_ends_test {
 
 // ---- numbers, which show a client that messages were lost
 
@@ -295,5 +295,5 @@ TEST(GatewayWatches, DoNotBeginWhileTheClientsQueueIsFull) {
     expect_failure(scene.reply(), "BUSY", "no");
 }
 
-}  // namespace
+}  // namespace gateway_watch_ends_test
 }  // namespace raftbus::testing

@@ -3,7 +3,7 @@
 #include "tests/testing/watch_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace gateway_watches_test {
 
 TEST(GatewayWatches, TheFirstAnswerAndThenAStreamUnderItsId) {
     WatchScene scene;
@@ -355,5 +355,5 @@ TEST(GatewayWatches, AllClientsHaveTheirTurnAtTheBus) {
     EXPECT_EQ(bursts[0].frames.front().route.view(), "client 17");
 }
 
-}  // namespace
+}  // namespace gateway_watches_test
 }  // namespace raftbus::testing

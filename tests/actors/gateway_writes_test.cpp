@@ -7,7 +7,7 @@
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {
-namespace {
+namespace gateway_writes_test {
 
 using namespace testing;
 
@@ -376,5 +376,5 @@ TEST(GatewayWrites, LongRepliesBeyondTwiceWhatAClientMayLeaveUnreadAreDropped) {
     EXPECT_NE(replies[2].second.value("message", "").find("not been read"), std::string::npos);
 }
 
-}  // namespace
+}  // namespace gateway_writes_test
 }  // namespace raftbus

@@ -11,7 +11,7 @@
 #include "tests/testing/fake_context.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace identity_test {
 
 constexpr Address at(std::uint32_t node, ActorName actor) {
     return {NodeId(node), actor};
@@ -210,5 +210,5 @@ TEST(Votes, CountWithTheDirectoryThatTheVoterIsBoundTo) {
     EXPECT_TRUE(tally.won());
 }
 
-}  // namespace
+}  // namespace identity_test
 }  // namespace raftbus::testing

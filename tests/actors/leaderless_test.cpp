@@ -11,7 +11,7 @@
 #include "tests/testing/stage.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace leaderless_test {
 
 using ::testing::AllOf;
 using ::testing::HasSubstr;
@@ -119,5 +119,5 @@ TEST(TermInTheWay, ALeaderNamesTheNodeWhoseTermEndsItsOwn) {
                 AllOf(HasSubstr("n3 is in term 9"), HasSubstr("this leader's 4")));
 }
 
-}  // namespace
+}  // namespace leaderless_test
 }  // namespace raftbus::testing

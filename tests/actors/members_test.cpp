@@ -14,7 +14,7 @@
 #include "tests/testing/stage.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace members_test {
 
 Member member(std::uint32_t n, bool voter = true) {
     const std::string id = std::to_string(n);
@@ -335,7 +335,7 @@ TEST_F(Members, ElectionIsToldAtStartWhatTheLogSays) {
     begin(log);
     std::size_t told = 0;
     for (const Sent& sent : context_.sent)
-        if (auto* news = std::get_if<Reconfigured>(&sent.message); news && sent.to == election(1)) {
+        if (auto* news = sent.message.get_if<Reconfigured>(); news && sent.to == election(1)) {
             EXPECT_EQ(news->configuration, two);
             ++told;
         }
@@ -372,7 +372,7 @@ TEST_F(Members, ARemovedPeerIsToldSo) {
     acknowledge(3);
     Heartbeat told;
     for (const Sent& sent : context_.sent)
-        if (auto* beat = std::get_if<Heartbeat>(&sent.message); beat && sent.to == replicator(3))
+        if (auto* beat = sent.message.get_if<Heartbeat>(); beat && sent.to == replicator(3))
             told = *beat;
     EXPECT_EQ(told.commit, commit());
     tick();
@@ -485,5 +485,5 @@ TEST_F(Members, IdsThatWereRemovedAreBounded) {
     EXPECT_TRUE(context_.take<ChangeRefused>().empty()) << "members can still be removed";
 }
 
-}  // namespace
+}  // namespace members_test
 }  // namespace raftbus::testing

@@ -11,7 +11,7 @@
 #include "tests/testing/stage.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace paper_test {
 
 // A command that sets a key to `value`.
 Propose proposal(Term term, ProposalNumber number, const std::string& value) {
@@ -366,7 +366,7 @@ TEST_F(Figure2, Leader_ASlowPeerIsSentNoMoreThanItsCredit) {  // R5
         give(proposal(Term(1), ProposalNumber(i), body), gateway(1));
     std::size_t to_peer = 0;
     for (const Sent& s : context_.sent)
-        if (s.to == replicator(2) && std::holds_alternative<AppendEntries>(s.message)) ++to_peer;
+        if (s.to == replicator(2) && s.message.is<AppendEntries>()) ++to_peer;
     EXPECT_EQ(to_peer, 1u + 3u) << "the first, and what fits into the credit";
 }
 
@@ -481,5 +481,5 @@ TEST_F(Figure2, Read_WithALeaseTheRoundIsSkippedWhileItHolds) {
     EXPECT_TRUE(context_.take<ReadIndexReply>().empty()) << "it has expired: a round is needed";
 }
 
-}  // namespace
+}  // namespace paper_test
 }  // namespace raftbus::testing

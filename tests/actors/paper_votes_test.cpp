@@ -8,7 +8,7 @@
 #include "tests/testing/stage.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace paper_votes_test {
 
 class Votes : public ::testing::Test {
 protected:
@@ -112,5 +112,5 @@ TEST_F(Votes, ElectionSafety_EveryNodeCampaigningAgainAndAgainMakesProgress) {  
     EXPECT_EQ(leaders, 1);
 }
 
-}  // namespace
+}  // namespace paper_votes_test
 }  // namespace raftbus::testing

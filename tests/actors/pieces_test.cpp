@@ -14,7 +14,7 @@
 #include "tests/testing/makers.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace pieces_test {
 
 using namespace std::chrono_literals;
 
@@ -372,5 +372,5 @@ TEST(LeaderPreference, ANodeOfEqualPriorityIsNotPreferred) {
     EXPECT_EQ(preference.successor({{NodeId(2), 4, true}}, Moment(2s)), NodeId(2));
 }
 
-}  // namespace
+}  // namespace pieces_test
 }  // namespace raftbus::testing

@@ -10,7 +10,7 @@
 #include "tests/testing/stage.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace raft_bounds_test {
 
 constexpr std::uint64_t kBatchBytes = 100;
 
@@ -182,5 +182,5 @@ TEST(ElectionBounds, OneFenceIsUnderWayAndOneQuestionOfEachKindAndPeerWaits) {
     EXPECT_NE(votes[0].granted, votes[1].granted);
 }
 
-}  // namespace
+}  // namespace raft_bounds_test
 }  // namespace raftbus::testing

@@ -16,7 +16,7 @@
 #include "tests/testing/temp_directory.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace snapshot_test {
 
 constexpr NodeId kSelf{1}, kPeer{2};
 constexpr Term kTerm{7};
@@ -429,5 +429,5 @@ TEST(LogTailBeginning, RestartsAfterASnapshot) {
     EXPECT_EQ(tail.term_at(LogIndex(100)), Term(5));
 }
 
-}  // namespace
+}  // namespace snapshot_test
 }  // namespace raftbus::testing

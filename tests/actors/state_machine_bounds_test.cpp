@@ -14,7 +14,7 @@
 #include "tests/testing/fake_context.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace state_machine_bounds_test {
 
 class StateMachineBounds : public ::testing::Test {
 protected:
@@ -95,5 +95,5 @@ TEST_F(StateMachineBounds, AnswersOfOneBurstHaveALimitAndTheRestFollowsInTheNext
     EXPECT_EQ(actor_->waiting(), 0U);
 }
 
-}  // namespace
+}  // namespace state_machine_bounds_test
 }  // namespace raftbus::testing

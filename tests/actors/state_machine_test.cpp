@@ -11,7 +11,7 @@
 #include "tests/testing/temp_directory.hpp"
 
 namespace raftbus {
-namespace {
+namespace state_machine_test {
 
 using testing::erase;
 using testing::if_revision;
@@ -50,7 +50,7 @@ public:
 
 protected:
     void post(Address to, AnyMessage&& message, const Cause& cause) override {
-        if (std::holds_alternative<StateRead>(message)) answered.push_back(cause.message.number);
+        if (message.is<StateRead>()) answered.push_back(cause.message.number);
         FakeContext::post(to, std::move(message), cause);
     }
 
@@ -135,11 +135,10 @@ TEST_F(StateMachineTest, TellsReplicatorAndGatewayTheAppliedIndex) {
                      testing::batch_of(LogIndex(2), Term(4), {set("a", "1"), set("b", "2")}))});
     ASSERT_EQ(node.sent.size(), 2U);
     EXPECT_EQ(node.sent[0].to, kReplicator);
-    EXPECT_EQ(std::get<Applied>(node.sent[0].message),
+    EXPECT_EQ(node.sent[0].message.get<Applied>(),
               (Applied{LogIndex(3), WallTime(), std::nullopt, state.digest()}));
     EXPECT_EQ(node.sent[1].to, kGateway);
-    EXPECT_EQ(std::get<OutcomesReady>(node.sent[1].message),
-              (OutcomesReady{LogIndex(3), Term(4), {}}))
+    EXPECT_EQ(node.sent[1].message.get<OutcomesReady>(), (OutcomesReady{LogIndex(3), Term(4), {}}))
         << "sent even without a batch of this node: it settles older proposals";
 }
 
@@ -438,12 +437,12 @@ TEST_F(StateMachineTest, Reports) {
     EXPECT_EQ(node.sent[0].to, kGateway);
     StateReport expected{12, LogIndex(2), state.digest(), 2};
     expected.most_work = 2 * Work::kCommand;
-    EXPECT_EQ(std::get<StateReport>(node.sent[0].message), expected);
+    EXPECT_EQ(node.sent[0].message.get<StateReport>(), expected);
 }
 
 TEST_F(StateMachineTest, TakesNoOtherMessages) {
     EXPECT_FALSE(node.actor.receive(Envelope{}, Fence{Term(1)}));
 }
 
-}  // namespace
+}  // namespace state_machine_test
 }  // namespace raftbus

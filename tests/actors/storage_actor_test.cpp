@@ -9,7 +9,7 @@
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace storage_actor_test {
 
 using namespace std::chrono_literals;
 
@@ -254,5 +254,5 @@ TEST_F(StorageActorTest, compacts_the_log_after_earlier_appends_are_durable) {
     EXPECT_EQ(scene.log->first(), LogIndex(3));
 }
 
-}  // namespace
+}  // namespace storage_actor_test
 }  // namespace raftbus::testing

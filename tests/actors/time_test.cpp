@@ -10,7 +10,7 @@
 #include "tests/testing/stage.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace time_test {
 
 constexpr WallTime kNewest{5'000'000};
 
@@ -203,5 +203,5 @@ TEST_F(TimeInTheLog, AFollowerAppendsNoTicks) {
     EXPECT_TRUE(pass(3s).empty());
 }
 
-}  // namespace
+}  // namespace time_test
 }  // namespace raftbus::testing

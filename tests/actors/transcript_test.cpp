@@ -15,7 +15,7 @@
 #include "tests/testing/stage.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace transcript_test {
 
 std::vector<std::string> words_of(const std::string& line) {
     std::istringstream in(line);
@@ -167,5 +167,5 @@ TEST_P(Transcript, IsAsWritten) {
 INSTANTIATE_TEST_SUITE_P(Scenarios, Transcript, ::testing::ValuesIn(scenarios()),
                          [](const auto& info) { return info.param.stem().string(); });
 
-}  // namespace
+}  // namespace transcript_test
 }  // namespace raftbus::testing

@@ -11,7 +11,7 @@
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace unread_test {
 
 std::string route(std::string_view connection, std::string_view own = {}) {
     if (own.empty()) return pack_route(std::vector<std::string_view>{connection, ""});
@@ -212,5 +212,5 @@ TEST(GatewayUnread, StatusCountsWhatIsInFlight) {
     EXPECT_FALSE(status.contains("diverged"));
 }
 
-}  // namespace
+}  // namespace unread_test
 }  // namespace raftbus::testing

@@ -11,7 +11,7 @@
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace versions_test {
 
 constexpr Address at(std::uint32_t node, ActorName actor) {
     return {NodeId(node), actor};
@@ -204,5 +204,5 @@ TEST(GatewayVersions, WhatNeedsANewerVersionIsRefusedUntilTheClusterSpeaksIt) {
     EXPECT_EQ(scene.count<Propose>(), 1u);
 }
 
-}  // namespace
+}  // namespace versions_test
 }  // namespace raftbus::testing

@@ -9,7 +9,7 @@
 #include "tests/testing/commands.hpp"
 
 namespace raftbus {
-namespace {
+namespace watches_test {
 
 using testing::erase;
 using testing::set;
@@ -234,5 +234,5 @@ TEST_F(WatchesTest, AWatchThatEndsLosesItsTurn) {
     EXPECT_EQ(watches.size(), 0U);
 }
 
-}  // namespace
+}  // namespace watches_test
 }  // namespace raftbus

@@ -149,7 +149,7 @@ takes_what_it_says() {
     local said taken
     said=$(sed -n 's|^// *||p' "actors/$1" | tr '\n' ' ' | grep -oP 'Takes: \K.*?(?= [A-Z][a-z]+: )' |
         sed 's/([^)]*)//g' | grep -oE '\w+' | sort)
-    taken=$(tr '\n' ' ' <"actors/$1" | grep -oP 'Inbox =\s*std::variant<\K[^>]+' | grep -oE '\w+' | sort)
+    taken=$(tr '\n' ' ' <"actors/$1" | grep -oP 'Inbox =\s*Messages<\K[^>]+' | grep -oE '\w+' | sort)
     [[ -n $taken ]]
     diff <(echo "$said") <(echo "$taken")
 }
@@ -164,7 +164,17 @@ takes_what_it_says() {
 
 @test "the gateway takes what its head says" { takes_what_it_says gateway/gateway.hpp; }
 
+@test "each actor sends what the heads of its sources say" {
+    local folders
+    for folders in election 'replicator actors/leader' storage state_machine 'gateway actors/clients'; do
+        # shellcheck disable=SC2086
+        python3 tests/bats/sends.py actors/$folders 2>&1
+    done | none
+}
+
 # ---- tests
+
+@test "every mutant finds its place in the sources" { cmake -P tests/planted/check.cmake; }
 
 @test "every test source is built" {
     local file

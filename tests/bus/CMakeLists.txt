@@ -17,4 +17,3 @@ raftbus_test(bus_test
         wire.cpp
     LIBRARIES raftbus_bus
 )
-raftbus_precompile(bus_test tests/bus/toy_node.hpp)

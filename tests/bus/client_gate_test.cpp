@@ -12,7 +12,7 @@
 #include "tests/bus/wire.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace client_gate_test {
 
 using namespace std::chrono_literals;
 
@@ -89,7 +89,7 @@ TEST_F(Count, ADescriptorThatComesAgainIsAnotherConnection) {
 
 // Answers each frame with its body.
 void echo(Context& me, const Envelope& from, const AnyMessage& message) {
-    const auto* requests = std::get_if<ClientRequests>(&message);
+    const auto* requests = message.get_if<ClientRequests>();
     if (requests == nullptr) return;
     ClientReplies replies;
     for (const ClientFrame& frame : requests->frames)
@@ -204,5 +204,5 @@ TEST(ClientGate, TellsTheGatewayWhatIsTakenOfLongReplies) {
               100'013u);  // the frames of its route count, too
 }
 
-}  // namespace
+}  // namespace client_gate_test
 }  // namespace raftbus::testing

@@ -9,13 +9,13 @@
 #include "tests/bus/wire.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace client_port_test {
 
 using Message = std::vector<std::string>;
 
 // Answers each frame with its body, or says that there was none.
 void echo(Context& me, const Envelope& from, const AnyMessage& message) {
-    const auto* requests = std::get_if<ClientRequests>(&message);
+    const auto* requests = message.get_if<ClientRequests>();
     if (requests == nullptr) return;
     ClientReplies replies;
     for (const ClientFrame& frame : requests->frames)
@@ -107,7 +107,7 @@ TEST_F(ClientPortTest, AClientThatReadsNothingHoldsUpNobody) {
     node.config.client_port.replies_waiting_max = 10;
     node.scripts[ActorName::gateway].receive = [](Context& me, const Envelope& from,
                                                   const AnyMessage& message) {
-        const auto* requests = std::get_if<ClientRequests>(&message);
+        const auto* requests = message.get_if<ClientRequests>();
         if (requests == nullptr) return;
         ClientReplies replies;
         for (const ClientFrame& frame : requests->frames) {
@@ -150,7 +150,7 @@ TEST_F(ClientPortTest, OfAClientThatIsNotServedOnlySomeRequestsAreReadAndNoneIsL
     node.scripts[ActorName::gateway].receive = [begin = served.get_future().share()](
                                                    Context& me, const Envelope& from,
                                                    const AnyMessage& message) {
-        if (std::holds_alternative<ClientRequests>(message)) begin.wait();
+        if (message.is<ClientRequests>()) begin.wait();
         echo(me, from, message);
     };
     node.start();
@@ -174,7 +174,7 @@ TEST_F(ClientPortTest, ShortRepliesThatAClientDoesNotReadAreDroppedBeyondTheirNu
     node.config.client_port.replies_waiting_max = 10;
     node.scripts[ActorName::gateway].receive = [](Context& me, const Envelope&,
                                                   const AnyMessage& message) {
-        const auto* requests = std::get_if<ClientRequests>(&message);
+        const auto* requests = message.get_if<ClientRequests>();
         if (requests == nullptr) return;
         ClientReplies replies;
         for (std::uint64_t i = 0; i < kReplies; ++i) {
@@ -206,7 +206,7 @@ TEST_F(ClientPortTest, AReplyToAClientThatHasGoneIsDropped) {
     auto kept = std::make_shared<std::vector<ClientFrame>>();
     node.scripts[ActorName::gateway].receive = [=](Context& me, const Envelope& from,
                                                    const AnyMessage& message) {
-        if (const auto* requests = std::get_if<ClientRequests>(&message)) {
+        if (const auto* requests = message.get_if<ClientRequests>()) {
             // The first request is answered only when the second comes, by then to a client that
             // has gone.
             for (const ClientFrame& frame : requests->frames)
@@ -251,10 +251,10 @@ void ClientStreamTest::expect_that_one_stops_and_loses_nothing() {
     };
     auto& script = node.scripts[ActorName::gateway];
     script.receive = [=](Context& me, const Envelope&, const AnyMessage& message) {
-        if (const auto* requests = std::get_if<ClientRequests>(&message)) {
+        if (const auto* requests = message.get_if<ClientRequests>()) {
             *route = requests->frames.front().route;
             send(me);
-        } else if (const auto* taken = std::get_if<StreamsTaken>(&message)) {
+        } else if (const auto* taken = message.get_if<StreamsTaken>()) {
             if (taken->stopped.empty()) return;
             *sent += taken->stopped.front().taken;
             me.set_timer(1, Duration(1'000));
@@ -293,7 +293,7 @@ TEST_F(ClientStreamTest, StopAtTheBytesThatMayWaitForAllClients) {
 TEST_F(ClientPortTest, AStreamToAClientThatHasGoneIsToldSo) {
     node.scripts[ActorName::gateway].receive = [](Context& me, const Envelope& from,
                                                   const AnyMessage& message) {
-        if (!std::holds_alternative<ClientRequests>(message)) return;
+        if (!message.is<ClientRequests>()) return;
         const std::string_view nobody[] = {"nobody", ""};
         const SharedBytes route = SharedBytes::own(pack_route(nobody));
         me.send(from.from, StreamReplies{7, {{3, route, SharedBytes::own("x")}}});
@@ -332,5 +332,5 @@ TEST(Route, PacksFramesAndUnpacksThemAgain) {
     EXPECT_FALSE(take_frame(rest));
 }
 
-}  // namespace
+}  // namespace client_port_test
 }  // namespace raftbus::testing

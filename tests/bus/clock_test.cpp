@@ -11,7 +11,7 @@
 #include <fstream>
 
 namespace raftbus {
-namespace {
+namespace clock_test {
 
 constexpr int kNoNamespaces = 77;
 
@@ -39,5 +39,5 @@ TEST(Clock, GoesOnWhileTheMachineIsSuspended) {
     EXPECT_EQ(WEXITSTATUS(status), 0);
 }
 
-}  // namespace
+}  // namespace clock_test
 }  // namespace raftbus

@@ -13,7 +13,7 @@
 #include "tests/bus/wire.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace lifecycle_test {
 
 constexpr auto A = ActorName::election;
 constexpr auto B = ActorName::replicator;
@@ -113,7 +113,7 @@ TEST_F(Lifecycle, StopGoesToElectionThenToTheGatewayThenEnds) {
     auto order = std::make_shared<std::vector<std::string>>();
     for (const ActorName actor : {A, ActorName::gateway})
         one.scripts[actor].receive = [=](Context& me, const Envelope& from, const AnyMessage& m) {
-            if (!std::holds_alternative<Stop>(m)) return;
+            if (!m.is<Stop>()) return;
             order->push_back(std::string(to_string(me.self().actor)));
             me.send(from.from, Stopped{});
         };
@@ -135,12 +135,12 @@ TEST_F(Lifecycle, StopDoesNotWaitForEverForAnActorThatDoesNotAnswer) {
 TEST_F(Lifecycle, WhatTheGatewaySaysLastReachesTheClient) {
     auto waiting = std::make_shared<ClientRequests>();
     one.scripts[A].receive = [](Context& me, const Envelope& from, const AnyMessage& m) {
-        if (std::holds_alternative<Stop>(m)) me.send(from.from, Stopped{});
+        if (m.is<Stop>()) me.send(from.from, Stopped{});
     };
     one.scripts[ActorName::gateway].receive = [=](Context& me, const Envelope& from,
                                                   const AnyMessage& m) {
-        if (const auto* requests = std::get_if<ClientRequests>(&m)) *waiting = *requests;
-        if (!std::holds_alternative<Stop>(m)) return;
+        if (const auto* requests = m.get_if<ClientRequests>()) *waiting = *requests;
+        if (!m.is<Stop>()) return;
         me.send(from.from, ClientReplies{waiting->frames});
         me.send(from.from, Stopped{});
     };
@@ -190,7 +190,7 @@ TEST_F(Lifecycle, AfterAFailureNoMessageLeavesTheNode) {
     auto failed = std::make_shared<std::atomic<bool>>(false);
     one.config.on_fatal = [=](const std::string&) { *failed = true; };
     one.scripts[A].receive = [=](Context& me, const Envelope&, const AnyMessage& m) {
-        if (!std::holds_alternative<PeerUp>(m)) return;
+        if (!m.is<PeerUp>()) return;
         me.send({NodeId(2), B}, Heartbeat{.round = Round(1)});
         me.tell(C, TermSaved{});
         while (!*failed) std::this_thread::yield();
@@ -214,5 +214,5 @@ TEST_F(Lifecycle, AFailureShowsWhatHappenedJustBefore) {
     one.logged("n1.replicator <- n1.election Fence term=66");
 }
 
-}  // namespace
+}  // namespace lifecycle_test
 }  // namespace raftbus::testing

@@ -5,7 +5,7 @@
 #include "tests/bus/toy_node.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace mailbox_test {
 
 constexpr auto A = ActorName::election;
 constexpr auto B = ActorName::replicator;
@@ -13,7 +13,7 @@ constexpr auto C = ActorName::storage;  // on the other worker
 
 template <class M>
 const M* as(const AnyMessage& message) {
-    return std::get_if<M>(&message);
+    return message.get_if<M>();
 }
 
 class OneNode : public ::testing::Test {
@@ -207,5 +207,5 @@ TEST_F(OneNode, RemembersWhatHappenedLast) {
     EXPECT_FALSE(toys.logged("recent: ").empty());
 }
 
-}  // namespace
+}  // namespace mailbox_test
 }  // namespace raftbus::testing

@@ -7,7 +7,7 @@
 #include "tests/bus/wire.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace malformed_test {
 
 class Malformed : public ::testing::Test {
 protected:
@@ -19,7 +19,7 @@ protected:
         node.config.client_bind = loopback(client_port);
         node.scripts[ActorName::gateway].receive = [](Context& me, const Envelope& from,
                                                       const AnyMessage& m) {
-            const auto* requests = std::get_if<ClientRequests>(&m);
+            const auto* requests = m.get_if<ClientRequests>();
             if (requests == nullptr) return;
             ClientReplies replies;
             for (const ClientFrame& frame : requests->frames)
@@ -194,5 +194,5 @@ TEST_F(Malformed, MessagesThatAPeerMayNotSendAreDroppedBeforeAnyActor) {
     EXPECT_EQ(node.count<Stop>(ActorName::election), 0u);
 }
 
-}  // namespace
+}  // namespace malformed_test
 }  // namespace raftbus::testing

@@ -3,7 +3,7 @@
 #include "tests/bus/toy_node.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace members_test {
 
 using namespace std::chrono_literals;
 
@@ -183,9 +183,8 @@ TEST_F(ThreeNodes, AStrangerThatKnowsALaterConfigurationIsHeardAndAnswered) {
         reconfigure(me, {.index = LogIndex(9), .peers = {member(1), member(2)}});
     };
     one.scripts[A].receive = [](Context& me, const Envelope& envelope, const AnyMessage& m) {
-        if (std::holds_alternative<PeerUp>(m)) me.send({NodeId(3), B}, NewerTerm{Term(4)});
-        const bool connection =
-            std::holds_alternative<PeerUp>(m) || std::holds_alternative<PeerLost>(m);
+        if (m.is<PeerUp>()) me.send({NodeId(3), B}, NewerTerm{Term(4)});
+        const bool connection = m.is<PeerUp>() || m.is<PeerLost>();
         EXPECT_TRUE(connection || envelope.from.node == NodeId(3)) << to_text(m);
     };
     one.start();
@@ -195,5 +194,5 @@ TEST_F(ThreeNodes, AStrangerThatKnowsALaterConfigurationIsHeardAndAnswered) {
     EXPECT_EQ(three.received<NewerTerm>(B).second.term, Term(4));
 }
 
-}  // namespace
+}  // namespace members_test
 }  // namespace raftbus::testing

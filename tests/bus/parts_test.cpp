@@ -19,7 +19,7 @@
 #include "process/scheduling.hpp"
 
 namespace raftbus {
-namespace {
+namespace parts_test {
 
 using namespace std::chrono_literals;
 
@@ -46,7 +46,7 @@ struct OneMailbox {
     zmq::context_t context;
     std::vector<std::uint64_t> taken;
     Mailbox mailbox{context, ActorName::storage, [this](const Delivery& delivery) {
-                        taken.push_back(std::get<AskReport>(delivery.message).ask);
+                        taken.push_back(delivery.message.get<AskReport>().ask);
                     }};
     Outboxes outboxes;
 };
@@ -183,7 +183,7 @@ TEST(TurnGauge, ATurnTakesNoMoreThanPassed) {
 }
 
 TEST(TurnGauge, NamesWhatTheActorDid) {
-    const auto apply = static_cast<std::uint32_t>(AnyMessage(Apply{}).index());
+    const auto apply = static_cast<std::uint32_t>(kTypeOf<Apply>);
     EXPECT_EQ(to_text(Turn{ActorName::state_machine, TurnKind::message, apply, 1ms}),
               "state_machine, Apply");
     EXPECT_EQ(to_text(Turn{ActorName::storage, TurnKind::job, 4, 1ms}), "storage, end of job 4");
@@ -407,5 +407,5 @@ TEST(FlightRecorder, KeepsTheLastEventsWhole) {
     EXPECT_EQ(last.other, expected.other);
 }
 
-}  // namespace
+}  // namespace parts_test
 }  // namespace raftbus

@@ -6,7 +6,7 @@
 #include "tests/bus/wire.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace peers_test {
 
 constexpr auto A = ActorName::election;
 constexpr auto B = ActorName::replicator;
@@ -28,7 +28,7 @@ protected:
     template <class M>
     void send_when_up(ActorName to, M message) {
         one.scripts[A].receive = [=](Context& me, const Envelope&, const AnyMessage& m) {
-            if (std::holds_alternative<PeerUp>(m)) me.send({NodeId(2), to}, message);
+            if (m.is<PeerUp>()) me.send({NodeId(2), to}, message);
         };
     }
 };
@@ -57,7 +57,7 @@ TEST_F(TwoNodes, AMessageReachesAnActorOfAnotherWorker) {
 TEST_F(TwoNodes, AnActorWithoutNetworkSocketsSendsThroughTheWorkerThatHasThem) {
     const SharedBytes body = SharedBytes::own(std::string(5000, 'x'));
     one.scripts[A].receive = [](Context& me, const Envelope&, const AnyMessage& m) {
-        if (std::holds_alternative<PeerUp>(m)) me.tell(C, TermSaved{});
+        if (m.is<PeerUp>()) me.tell(C, TermSaved{});
     };
     one.scripts[C].receive = [=](Context& me, const Envelope&, const AnyMessage&) {
         me.send({NodeId(2), B}, Propose{.term = Term(1), .body = body});
@@ -71,7 +71,7 @@ TEST_F(TwoNodes, AnActorWithoutNetworkSocketsSendsThroughTheWorkerThatHasThem) {
 TEST_F(TwoNodes, OrderIsKeptOnTheWay) {
     constexpr std::uint64_t count = 500;
     one.scripts[A].receive = [](Context& me, const Envelope&, const AnyMessage& m) {
-        if (!std::holds_alternative<PeerUp>(m)) return;
+        if (!m.is<PeerUp>()) return;
         for (std::uint64_t i = 1; i <= count; ++i)
             me.send({NodeId(2), B}, Heartbeat{.round = Round(i)});
     };
@@ -118,7 +118,7 @@ TEST_F(TwoNodes, WhatAPeerDoesNotReadIsDroppedBeyondALimit) {
     one.config.link.messages_waiting_max = 10;
     const SharedBytes body = SharedBytes::own(std::string(1 << 20, 'x'));
     one.scripts[A].receive = [=](Context& me, const Envelope&, const AnyMessage& m) {
-        if (!std::holds_alternative<PeerUp>(m)) return;
+        if (!m.is<PeerUp>()) return;
         for (int i = 0; i < 100; ++i) me.send({NodeId(2), B}, Propose{.body = body});
         me.send(me.self(), TermSaved{});
     };
@@ -130,7 +130,7 @@ TEST_F(TwoNodes, WhatAPeerDoesNotReadIsDroppedBeyondALimit) {
 }
 
 TEST_F(TwoNodes, WhatTheReceiverDoesNotTakeIsDropped) {
-    two.scripts[B].takes = [](const AnyMessage& m) { return std::holds_alternative<PeerLost>(m); };
+    two.scripts[B].takes = [](const AnyMessage& m) { return m.is<PeerLost>(); };
     send_when_up(B, Heartbeat{});
     start_both();
     two.logged("replicator takes no Heartbeat");
@@ -171,7 +171,7 @@ TEST_F(TwoNodes, ANodeThatIsMistakenForAnotherSaysWhoItIs) {
     // Node 1's list gives node 2's address to node 3.
     one.config.members = {one.config.members[0], {.node = NodeId(3), .peer = loopback(ports[1])}};
     one.scripts[A].receive = [](Context& me, const Envelope&, const AnyMessage& m) {
-        if (std::holds_alternative<PeerUp>(m)) me.send({NodeId(3), B}, Heartbeat{});
+        if (m.is<PeerUp>()) me.send({NodeId(3), B}, Heartbeat{});
     };
     one.start();
     two.start();
@@ -191,7 +191,7 @@ TEST_F(TwoNodes, AStrangerIsRefused) {
 TEST_F(TwoNodes, AClientsPortInPlaceOfAPeersIsNamed) {
     two.scripts[ActorName::gateway].receive = [](Context& me, const Envelope& from,
                                                  const AnyMessage& m) {
-        const auto* requests = std::get_if<ClientRequests>(&m);
+        const auto* requests = m.get_if<ClientRequests>();
         if (requests == nullptr) return;
         ClientReplies replies;
         for (const ClientFrame& frame : requests->frames)
@@ -251,5 +251,5 @@ TEST_F(TwoNodes, ANodeThatMeetsItselfSaysSo) {
     two.logged("two processes run with node id 2");
 }
 
-}  // namespace
+}  // namespace peers_test
 }  // namespace raftbus::testing

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 namespace raftbus {
-namespace {
+namespace places_test {
 
 using namespace std::chrono_literals;
 
@@ -83,5 +83,5 @@ TEST(PeerPlaces, OfManyThatAreToldTheNewestAreKeptAndTheConfigurations) {
     EXPECT_EQ(known, 5);
 }
 
-}  // namespace
+}  // namespace places_test
 }  // namespace raftbus

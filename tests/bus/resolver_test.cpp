@@ -14,7 +14,7 @@
 #include <vector>
 
 namespace raftbus {
-namespace {
+namespace resolver_test {
 
 // A name server that answers when it is told to. Shared with the threads that wait for it.
 class SlowNames {
@@ -78,5 +78,5 @@ TEST(Resolver, LooksUpEightNamesAtATimeAndEachOfThemOnce) {
     EXPECT_EQ(names->asked(), kNames);
 }
 
-}  // namespace
+}  // namespace resolver_test
 }  // namespace raftbus

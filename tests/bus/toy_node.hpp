@@ -100,16 +100,15 @@ public:
     // The next message of type M that this actor was given.
     template <class M>
     std::pair<Envelope, M> received(ActorName by) {
-        auto found = received_->take(
-            [&](const Received& r) { return r.by == by && std::holds_alternative<M>(r.message); });
+        auto found =
+            received_->take([&](const Received& r) { return r.by == by && r.message.is<M>(); });
         if (!found) ADD_FAILURE() << to_string(by) << " was given no " << M::kName;
         if (!found) return {};
-        return {found->envelope, std::get<M>(found->message)};
+        return {found->envelope, found->message.template get<M>()};
     }
     template <class M>
     std::size_t count(ActorName by) const {
-        return received_->count(
-            [&](const Received& r) { return r.by == by && std::holds_alternative<M>(r.message); });
+        return received_->count([&](const Received& r) { return r.by == by && r.message.is<M>(); });
     }
     // The next line of the log that holds `part`; empty, and a failure, if none comes.
     std::string logged(const std::string& part);

@@ -5,7 +5,7 @@
 #include "tests/bus/wire.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace trace_port_test {
 
 constexpr auto A = ActorName::election;
 constexpr auto C = ActorName::storage;  // on the other worker
@@ -25,7 +25,7 @@ protected:
             me.set_timer(1, 1ms);
         };
         node.scripts[C].receive = [](Context& me, const Envelope& from, const AnyMessage& m) {
-            if (!std::holds_alternative<SaveHardState>(m)) return;
+            if (!m.is<SaveHardState>()) return;
             me.mark(from.request, "the vote is cast");
             me.send(from.from, HardStateSaved{});
         };
@@ -93,5 +93,5 @@ TEST_F(Trace, ATopicFiltersAtTheSource) {
     for (int i = 0; i < 20; ++i) EXPECT_EQ(hear(listener).type, "HardStateSaved");
 }
 
-}  // namespace
+}  // namespace trace_port_test
 }  // namespace raftbus::testing

@@ -23,4 +23,3 @@ raftbus_test(cli_test
         words_test.cpp
     LIBRARIES raftbus_cli GTest::gmock)
 target_compile_definitions(cli_test PRIVATE RAFTBUS_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-raftbus_precompile(cli_test <gtest/gtest.h> <gmock/gmock.h> client/display.hpp)

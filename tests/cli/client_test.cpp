@@ -7,7 +7,7 @@
 #include "tests/cli/test_server.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace client_test {
 
 using namespace std::chrono_literals;
 using testing::ElementsAre;
@@ -273,5 +273,5 @@ TEST(Client, RefusalsHaveTheirExitCodes) {
     EXPECT_EQ(exit("SOMETHING_NEW", "unknown"), Exit::unknown);
 }
 
-}  // namespace
+}  // namespace client_test
 }  // namespace raftbus::cli

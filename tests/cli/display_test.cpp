@@ -6,7 +6,7 @@
 #include "cli/json.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace display_test {
 
 TEST(Display, EscapesWhatDoesNotPrint) {
     EXPECT_EQ(escaped("plain grün"), "plain grün");
@@ -42,5 +42,5 @@ TEST(Json, Base64PadsToFours) {
     EXPECT_EQ(base64("foobar"), "Zm9vYmFy");
 }
 
-}  // namespace
+}  // namespace display_test
 }  // namespace raftbus::cli

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 namespace raftbus::cli {
-namespace {
+namespace endpoints_test {
 
 using testing::ElementsAre;
 using testing::HasSubstr;
@@ -47,5 +47,5 @@ TEST(Endpoints, AnAddressOfAllInterfacesIsReplacedByWhereItWasSeen) {
     EXPECT_EQ(reachable("", "tcp://10.0.0.7:7238"), "");
 }
 
-}  // namespace
+}  // namespace endpoints_test
 }  // namespace raftbus::cli

@@ -6,7 +6,7 @@
 #include <sstream>
 
 namespace raftbus::cli {
-namespace {
+namespace log_table_test {
 
 Value entry(std::uint64_t index, std::uint64_t term, const char* kind, const char* key = "",
             const char* value = "") {
@@ -48,5 +48,5 @@ TEST(LogTable, SideBySideMarksWhereLogsDiffer) {
               "3 !    t1 set b = 1 (open)  t2 no-op (open)  \n");
 }
 
-}  // namespace
+}  // namespace log_table_test
 }  // namespace raftbus::cli

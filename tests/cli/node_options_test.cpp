@@ -13,7 +13,7 @@
 #include "client/failure.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace node_options_test {
 
 using testing::AllOf;
 using testing::HasSubstr;
@@ -294,5 +294,5 @@ TEST(NodeLogger, TakesALineApart) {
     EXPECT_EQ(logfmt_value("a \"b\"\n"), R"("a \"b\"\n")");
 }
 
-}  // namespace
+}  // namespace node_options_test
 }  // namespace raftbus::cli

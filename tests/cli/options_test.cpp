@@ -10,7 +10,7 @@
 #include "client/suggest.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace options_test {
 
 using namespace std::chrono_literals;
 using testing::ElementsAre;
@@ -126,5 +126,5 @@ TEST(Suggest, FindsWhatWasMeant) {
     EXPECT_EQ(edit_distance("abcd", "abdc"), 1U);
 }
 
-}  // namespace
+}  // namespace options_test
 }  // namespace raftbus::cli

@@ -7,7 +7,7 @@
 #include <sstream>
 
 namespace raftbus::cli {
-namespace {
+namespace output_test {
 
 const Records kNodes{{"node", "role"},
                      {{std::uint64_t(1), "leader"}, {std::uint64_t(12), Value()}}};
@@ -91,5 +91,5 @@ TEST(Output, NotesGoToStderr) {
     EXPECT_EQ(written.err.str(), "there is more\n");
 }
 
-}  // namespace
+}  // namespace output_test
 }  // namespace raftbus::cli

@@ -6,7 +6,7 @@
 #include <sstream>
 
 namespace raftbus::cli {
-namespace {
+namespace progress_test {
 
 TEST(Progress, BytesReadInTheirOwnWords) {
     EXPECT_EQ(bytes_text(0), "0 bytes");
@@ -39,5 +39,5 @@ TEST(Progress, IsShownOnATerminalAloneAndGoesWithTheObject) {
     EXPECT_EQ(out.str(), "");
 }
 
-}  // namespace
+}  // namespace progress_test
 }  // namespace raftbus::cli

@@ -10,7 +10,7 @@
 #include "tests/cli/test_server.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace runner_test {
 
 using testing::AllOf;
 using testing::HasSubstr;
@@ -223,5 +223,5 @@ TEST_F(Commands, AShellOnAPipeFailsWithItsFirstFailure) {
                 AllOf(HasSubstr("line 4: get failed (exit 1)"), HasSubstr("frobnicate")));
 }
 
-}  // namespace
+}  // namespace runner_test
 }  // namespace raftbus::cli

@@ -9,7 +9,7 @@
 #include "cli/sim/console.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace sim_console_test {
 
 using namespace std::chrono_literals;
 using testing::AllOf;
@@ -111,5 +111,5 @@ TEST_F(Console, HelpListsEveryCommand) {
         if (name != "exit") EXPECT_THAT(out.str(), HasSubstr("  " + name + " "));
 }
 
-}  // namespace
+}  // namespace sim_console_test
 }  // namespace raftbus::cli

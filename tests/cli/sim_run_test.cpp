@@ -12,7 +12,7 @@
 #include "messages/check.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace sim_run_test {
 
 using namespace std::chrono_literals;
 using testing::AllOf;
@@ -24,7 +24,7 @@ using testing::StartsWith;
 class NoVotes : public sim::Tamper {
 public:
     bool on_receive(sim::SimNode&, Envelope&, AnyMessage& message) override {
-        return !std::holds_alternative<PreVoteReply>(message);
+        return !message.is<PreVoteReply>();
     }
 };
 
@@ -32,7 +32,7 @@ public:
 class NoCandidates : public sim::Tamper {
 public:
     bool on_receive(sim::SimNode&, Envelope&, AnyMessage& message) override {
-        CHECK(!std::holds_alternative<RequestVote>(message), "a candidate");
+        CHECK(!message.is<RequestVote>(), "a candidate");
         return true;
     }
 };
@@ -126,5 +126,5 @@ TEST_F(Simulations, ManySeedsUntilOneFails) {
                                  HasSubstr(R"("failures":[{"verdict":"crashed",)")));
 }
 
-}  // namespace
+}  // namespace sim_run_test
 }  // namespace raftbus::cli

@@ -7,7 +7,7 @@
 #include "client/failure.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace sim_settings_test {
 
 using namespace std::chrono_literals;
 using sim::Fault;
@@ -120,5 +120,5 @@ TEST(SimReplay, TheCommandAsksForTheSameRun) {
     EXPECT_EQ(replay_command(settings(words).run), command);
 }
 
-}  // namespace
+}  // namespace sim_settings_test
 }  // namespace raftbus::cli

@@ -10,7 +10,7 @@
 #include "cli/sim/summary.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace sim_summary_test {
 
 using namespace std::chrono_literals;
 using sim::Ending;
@@ -101,5 +101,5 @@ TEST(SimScreen, DrawsOverWhatItDrewBefore) {
     EXPECT_EQ(out.str(), "");
 }
 
-}  // namespace
+}  // namespace sim_summary_test
 }  // namespace raftbus::cli

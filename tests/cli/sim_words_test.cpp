@@ -6,7 +6,7 @@
 #include "client/failure.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace sim_words_test {
 
 using testing::ElementsAre;
 using testing::Pair;
@@ -35,5 +35,5 @@ TEST(SimWords, WhatCutsNothingIsRefused) {
         EXPECT_THROW(sim_cuts_from(wrong, 3), Failure) << wrong;
 }
 
-}  // namespace
+}  // namespace sim_words_test
 }  // namespace raftbus::cli

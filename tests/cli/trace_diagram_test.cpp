@@ -6,7 +6,7 @@
 #include "cli/trace/diagram.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace trace_diagram_test {
 
 TraceEvent arrival(std::uint32_t from, std::uint32_t to, const std::string& type) {
     TraceEvent event;
@@ -53,5 +53,5 @@ TEST(TraceDiagram, WhatStaysInANodeHasNoArrow) {
     EXPECT_EQ(drawn({arrival(1, 1, "Fence"), sent}), "");
 }
 
-}  // namespace
+}  // namespace trace_diagram_test
 }  // namespace raftbus::cli

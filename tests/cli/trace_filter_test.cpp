@@ -7,7 +7,7 @@
 #include "tests/cli/trace_events.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace trace_filter_test {
 
 TraceFilter filter_of(const std::vector<std::string>& arguments) {
     return TraceFilter::from(parse_arguments(options_of(*find_verb("trace")), arguments));
@@ -82,5 +82,5 @@ TEST(TraceFilter, ATypeThatNoMessageHasIsRefusedWithWhatWasMeant) {
     EXPECT_EQ(refusal("Mark,AppendEntries"), "");
 }
 
-}  // namespace
+}  // namespace trace_filter_test
 }  // namespace raftbus::cli

@@ -6,7 +6,7 @@
 #include "tests/cli/trace_events.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace trace_merge_test {
 
 using namespace std::chrono_literals;
 using testing::ElementsAre;
@@ -80,5 +80,5 @@ TEST(TraceMerge, ASendingThatNeverCameHoldsNothingUp) {
     EXPECT_THAT(names(merge.take_all()), ElementsAre("n2 Append"));
 }
 
-}  // namespace
+}  // namespace trace_merge_test
 }  // namespace raftbus::cli

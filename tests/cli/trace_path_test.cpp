@@ -7,7 +7,7 @@
 #include "tests/cli/trace_events.hpp"
 
 namespace raftbus::cli {
-namespace {
+namespace trace_path_test {
 
 const RequestId kRequest{NodeId(1), (std::uint64_t(0x7f3a) << 32) | 42};
 
@@ -147,5 +147,5 @@ TEST(TracePath, WithoutEventsThereIsNothingToDraw) {
     EXPECT_EQ(drawn(Story{}), "  no events of this request were received\n");
 }
 
-}  // namespace
+}  // namespace trace_path_test
 }  // namespace raftbus::cli

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 namespace raftbus::cli {
-namespace {
+namespace trouble_test {
 
 using Texts = std::vector<std::string>;
 
@@ -35,5 +35,5 @@ TEST(Trouble, AHealthyOrAnOlderNodeHasNone) {
     EXPECT_EQ(troubles_of(Value::Map{{"role", "follower"}}), Texts{});
 }
 
-}  // namespace
+}  // namespace trouble_test
 }  // namespace raftbus::cli

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 namespace raftbus::cli {
-namespace {
+namespace words_test {
 
 using testing::ElementsAre;
 
@@ -49,5 +49,5 @@ TEST(Words, TheLastWordIsTheOneBeingTyped) {
     EXPECT_EQ(last_word_start("ge"), 0U);
 }
 
-}  // namespace
+}  // namespace words_test
 }  // namespace raftbus::cli

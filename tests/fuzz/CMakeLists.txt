@@ -2,6 +2,7 @@
 # fuzz_test runs all of them on a fixed set of inputs. With RAFTBUS_FUZZ each is a libFuzzer program
 # instead; `tests/soak.sh fuzz` builds and runs those.
 option(RAFTBUS_FUZZ "build the fuzz targets as libFuzzer programs; takes clang" OFF)
+set(CMAKE_UNITY_BUILD OFF)  # each target is a program's only source, too
 set(targets batch_body client_request log_recovery peer_message snapshot)
 
 # With the parts of the simulator that are needed here, and no more: clang would have to compile all

@@ -19,18 +19,13 @@ using Inputs = std::vector<std::string>;
 
 // ---- peer_message
 
-// One of each kind, with its defaults.
-template <std::size_t... I>
-std::vector<AnyMessage> one_of_each(std::index_sequence<I...>) {
-    return {AnyMessage(std::in_place_index<I>)...};
-}
-
 Inputs peer_messages() {
     const Batch batch = testing::batch_of(LogIndex(10), Term(7), {testing::set("key", "value")});
     const Batch large = testing::make_batch(11, 7, std::string(2 * kInlineBytesMax, 'x'));
     const Member member{NodeId(2), true, "tcp://127.0.0.1:1", "tcp://127.0.0.1:2"};
     const EntryId last{LogIndex(9), Term(6)};
-    std::vector<AnyMessage> messages = one_of_each(std::make_index_sequence<kMessageCount>());
+    std::vector<AnyMessage> messages;
+    for (MessageType type = 0; type < kMessageCount; ++type) messages.emplace_back(type);
     messages.insert(
         messages.end(),
         {AppendEntries{Term(7), last, LogIndex(8), {batch, large}},

@@ -5,7 +5,7 @@
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace found_test {
 
 // Its checksum is right, and its last index is 2^64 further than it should be.
 TEST(Found, ABatchThatEndsBeforeItBeginsIsRefused) {
@@ -25,5 +25,5 @@ TEST(Found, ABatchThatEndsBeforeItBeginsIsRefused) {
     }
 }
 
-}  // namespace
+}  // namespace found_test
 }  // namespace raftbus::testing

@@ -47,7 +47,7 @@ struct Applied {
     bool operator==(const Applied&) const = default;
 };
 
-// Applies the batch after `before`, with so much work in each turn.
+// Applies the batch after `before`, with this much work in each turn.
 Applied apply(const Batch& before, const Batch& batch, std::uint64_t work_in_a_turn) {
     KvLayers state(std::make_shared<sim::SimBase>(), {});
     state.apply(before, nullptr);

@@ -31,8 +31,8 @@ void check_message(std::string_view head) {
     const auto& [envelope, message] = *decoded;
     for (const Address& address : {envelope.from, envelope.to, envelope.cause.sender})
         CHECK(address.actor <= ActorName::bus, "actors that do not exist are refused");
-    CHECK(to_text(message).starts_with(name_of(message.index())));
-    if (const auto* append = std::get_if<AppendEntries>(&message))
+    CHECK(to_text(message).starts_with(name_of(message.type())));
+    if (const auto* append = message.get_if<AppendEntries>())
         for (const Batch& batch : append->batches) check_batch(batch);
 
     const EncodedMessage encoded = encode(envelope, message);

@@ -21,7 +21,7 @@ int fuzz_snapshot(const std::uint8_t* data, std::size_t size);
 }
 
 namespace raftbus::fuzz {
-namespace {
+namespace fuzz_test {
 
 struct Target {
     const char* name;
@@ -136,5 +136,5 @@ TEST_P(Fuzz, ChangedInputsBreakNoPromise) {
     EXPECT_LT(valid, inputs) << "no change is refused";
 }
 
-}  // namespace
+}  // namespace fuzz_test
 }  // namespace raftbus::fuzz

@@ -9,7 +9,7 @@
 #include <vector>
 
 namespace raftbus::bench {
-namespace {
+namespace histogram_test {
 
 using namespace std::chrono_literals;
 
@@ -68,5 +68,5 @@ TEST(Histogram, CountsWhatLiesBetween) {
     EXPECT_EQ(histogram.between(2ms, 5ms), 5u);
 }
 
-}  // namespace
+}  // namespace histogram_test
 }  // namespace raftbus::bench

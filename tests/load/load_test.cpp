@@ -12,7 +12,7 @@
 #include <zmq.hpp>
 
 namespace raftbus::bench {
-namespace {
+namespace load_test {
 
 using namespace std::chrono_literals;
 
@@ -195,5 +195,5 @@ TEST(Load, EndsWhenItIsTold) {
     EXPECT_LT(result.seconds, 3000);
 }
 
-}  // namespace
+}  // namespace load_test
 }  // namespace raftbus::bench

@@ -8,7 +8,7 @@
 #include <string>
 
 namespace raftbus::bench {
-namespace {
+namespace requests_test {
 
 using Fields = std::map<std::string, msgpack::object>;
 
@@ -85,5 +85,5 @@ TEST_F(RequestsTest, WhatIsNoReplyIsNone) {
     EXPECT_FALSE(read_reply(packed(2, "ok", true, "id", "three")));
 }
 
-}  // namespace
+}  // namespace requests_test
 }  // namespace raftbus::bench

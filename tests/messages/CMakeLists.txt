@@ -11,4 +11,3 @@ raftbus_test(messages_test
 )
 # Tests that read docs/ find it here.
 target_compile_definitions(messages_test PRIVATE RAFTBUS_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-raftbus_precompile(messages_test <gtest/gtest.h> messages/catalog.hpp)

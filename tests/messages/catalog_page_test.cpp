@@ -11,7 +11,7 @@
 #include "messages/catalog.hpp"
 
 namespace raftbus {
-namespace {
+namespace catalog_page_test {
 
 // The cells of a table row, without the spaces around them.
 std::vector<std::string> cells(const std::string& row) {
@@ -40,15 +40,14 @@ std::vector<std::pair<std::string, std::string>> page() {
     return rows;
 }
 
-template <std::size_t... I>
-std::vector<std::pair<std::string, std::string>> code(std::index_sequence<I...>) {
-    return {{std::string(std::variant_alternative_t<I, MessageVariant>::kName),
-             std::string(std::variant_alternative_t<I, MessageVariant>::kFieldNames)}...};
+template <class... M>
+std::vector<std::pair<std::string, std::string>> code(Messages<M...>) {
+    return {{std::string(M::kName), std::string(M::kFieldNames)}...};
 }
 
 TEST(ArchitecturePage, ListsEveryMessageInOrderWithItsFields) {
-    EXPECT_EQ(page(), code(std::make_index_sequence<kMessageCount>()));
+    EXPECT_EQ(page(), code(AllMessages()));
 }
 
-}  // namespace
+}  // namespace catalog_page_test
 }  // namespace raftbus

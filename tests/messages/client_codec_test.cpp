@@ -12,7 +12,7 @@
 #include "tests/messages/client_bodies.hpp"
 
 namespace raftbus::client {
-namespace {
+namespace client_codec_test {
 
 TEST(ClientRequest, KeysAndValuesAreTakenAsStrAndAsBin) {
     const std::vector<char> bin{'r', '\0', '\xff'};
@@ -359,5 +359,5 @@ TEST(ClientReply, AFailureMayBeUnknownWhateverItsCode) {
     EXPECT_EQ(map.at("error").as<std::string>(), "BAD_REQUEST");
 }
 
-}  // namespace
+}  // namespace client_codec_test
 }  // namespace raftbus::client

@@ -6,7 +6,7 @@
 #include "tests/messages/client_bodies.hpp"
 
 namespace raftbus::client {
-namespace {
+namespace client_txn_test {
 
 TEST(ClientRequest, ASetMayHaveATime) {
     const Body set = op("SET").field("key", "k").field("value", "v");
@@ -104,5 +104,5 @@ TEST(ClientRequest, WhatIsWrongWithATransactionIsNamedWithItsPlace) {
               128U);
 }
 
-}  // namespace
+}  // namespace client_txn_test
 }  // namespace raftbus::client

@@ -9,7 +9,7 @@
 #include "messages/trace.hpp"
 
 namespace raftbus {
-namespace {
+namespace codec_test {
 
 const Envelope kEnvelope{.from = {NodeId(1), ActorName::replicator},
                          .to = {NodeId(2), ActorName::replicator},
@@ -39,14 +39,24 @@ Delivery round_trip(const AnyMessage& message) {
     return decoded.value();
 }
 
-// One of each kind, with its defaults.
-template <std::size_t... I>
-std::vector<AnyMessage> one_of_each(std::index_sequence<I...>) {
-    return {AnyMessage(std::in_place_index<I>)...};
+TEST(AnyMessage, IsAValue) {
+    const Introduction long_one{std::string(100, 'c'), std::string(100, 't')};
+    AnyMessage message = long_one, copy = message;
+    message.get_if<Introduction>()->client = "another";
+    EXPECT_NE(message, copy);
+    message = Stop{};
+    EXPECT_EQ(message.get_if<Introduction>(), nullptr);
+    EXPECT_THROW(message.get<Introduction>(), CheckFailed);
+    EXPECT_NE(message, AnyMessage(Stopped{}));
+    message = copy;
+    EXPECT_EQ(AnyMessage(std::move(copy)), message);
+    EXPECT_EQ(message.get<Introduction>(), long_one);
+    EXPECT_THROW(AnyMessage{kMessageCount}, CheckFailed);
 }
 
 TEST(Codec, EveryMessageComesBack) {
-    for (const AnyMessage& message : one_of_each(std::make_index_sequence<kMessageCount>())) {
+    for (MessageType type = 0; type < kMessageCount; ++type) {
+        const AnyMessage message(type);
         const Delivery delivery = round_trip(message);
         EXPECT_EQ(delivery.envelope, kEnvelope);
         EXPECT_EQ(delivery.message, message) << to_text(message);
@@ -87,7 +97,7 @@ TEST(Codec, ALongBodyTravelsByReference) {
     EXPECT_EQ(encoded.bodies[0].data(), big.body.data());
     EXPECT_LT(encoded.head.size(), 200u);
     const auto decoded = decode(SharedBytes::own(encoded.head), encoded.bodies);
-    EXPECT_EQ(std::get<Append>(decoded->message).batches[0].body.data(), big.body.data());
+    EXPECT_EQ(decoded->message.get<Append>().batches[0].body.data(), big.body.data());
 }
 
 TEST(Codec, AShortBodyPointsIntoTheHead) {
@@ -96,7 +106,7 @@ TEST(Codec, AShortBodyPointsIntoTheHead) {
     EXPECT_TRUE(encoded.bodies.empty());
     const SharedBytes head = SharedBytes::own(encoded.head);
     const auto decoded = decode(head, {});
-    const char* const body = std::get<Append>(decoded->message).batches[0].body.data();
+    const char* const body = decoded->message.get<Append>().batches[0].body.data();
     EXPECT_GE(body, head.data());
     EXPECT_LT(body, head.data() + head.size());
 }
@@ -145,7 +155,7 @@ TEST(Codec, NoFlippedBitPassesUnseen) {
         if (!decoded.ok()) continue;
         EXPECT_FALSE(decoded->envelope == kEnvelope && decoded->message == message)
             << "bit " << bit << ": " << to_text(decoded->message);
-        const auto* append = std::get_if<AppendEntries>(&decoded->message);
+        const auto* append = decoded->message.get_if<AppendEntries>();
         if (!append || append->batches.size() != 1 || append->batches[0].body == sent.body)
             continue;
         EXPECT_FALSE(intact(append->batches[0])) << "bit " << bit;
@@ -282,5 +292,5 @@ TEST(Trace, TermAndSizeAreReadOffTheMessage) {
     EXPECT_EQ(body_bytes(append), 8u);
 }
 
-}  // namespace
+}  // namespace codec_test
 }  // namespace raftbus

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace raftbus {
-namespace {
+namespace endpoint_test {
 
 std::string fault_of(std::string_view text) {
     const auto parsed = parse_reachable(text);
@@ -73,5 +73,5 @@ TEST(Endpoint, TheCauseIsNamed) {
         says("tcp://host:" + std::string(port), "port is not from 1 to 65535");
 }
 
-}  // namespace
+}  // namespace endpoint_test
 }  // namespace raftbus

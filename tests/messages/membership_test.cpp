@@ -11,7 +11,7 @@
 #include "messages/text.hpp"
 
 namespace raftbus {
-namespace {
+namespace membership_test {
 
 Member voter(std::uint32_t n) {
     const std::string id = std::to_string(n);
@@ -296,5 +296,5 @@ TEST(Membership, ACompleteClusterIsSaidToBeSo) {
     EXPECT_TRUE(planned(now, add(learner(65))));
 }
 
-}  // namespace
+}  // namespace membership_test
 }  // namespace raftbus

@@ -13,7 +13,7 @@
 #include "messages/client/replies.hpp"
 
 namespace raftbus::client {
-namespace {
+namespace protocol_page_test {
 
 // ---- docs/protocol-vectors.json
 
@@ -107,7 +107,7 @@ std::string reply_of(const nlohmann::json& vector) {
         for (int code = 0; to_string(failure.code) != reply.at("error");)
             failure.code = static_cast<ErrorCode>(++code);
         if (reply.contains("revision"))
-            failure.stands = ConditionFailed{reply.at("found"), reply.at("revision")};
+            failure.current = ConditionFailed{reply.at("found"), reply.at("revision")};
         append_reply(bytes, head, failure);
     }
     return bytes;
@@ -161,5 +161,5 @@ TEST(ProtocolPage, EveryHexDumpIsATestVector) {
     EXPECT_GT(dumps, 10u);
 }
 
-}  // namespace
+}  // namespace protocol_page_test
 }  // namespace raftbus::client

@@ -4,8 +4,8 @@
 // Owns: what is known of a planted bug before it is played. Must not know: how it is played (hunt).
 //
 // A bug is planted from outside, without touching an actor: by a liar, which is between the actors
-// and their world (sim::Tamper), or by a mutant, a separate executable in which one source file
-// differs from the tree's in one place (planted_bug() in CMakeLists.txt).
+// and their world (sim::Tamper), or by a mutant, a change in a copy of a source file
+// (mutants.cmake).
 #pragma once
 
 #include <functional>
@@ -23,10 +23,10 @@ using MakeTamper = std::function<std::unique_ptr<sim::Tamper>()>;
 struct Bug {
     std::string_view name;
     std::string_view what;     // goes wrong, in a sentence
-    std::string_view planted;  // what lies: "message", "disk", "state", or a mutated source file
+    std::string_view planted;  // where: "message", "disk", "state", or a mutated source file
     std::size_t seeds_max;     // it is found with one of the seeds from 1 to this one
     sim::RunOptions options;   // except for seed and tamper
-    MakeTamper liar;           // makes one for a run; empty: the executable is a mutant
+    MakeTamper liar;           // makes one for a run; empty: it is a mutant
     void (*script)(Script&) = nullptr;  // played instead of seeds, on five nodes
 };
 

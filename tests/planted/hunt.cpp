@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "messages/check.hpp"
+#include "tests/planted/planted.hpp"
 
 namespace raftbus::planted {
 namespace {
@@ -27,8 +28,12 @@ sim::RunResult play_script(void (*script)(Script&), sim::Tamper* tamper) {
     return result;
 }
 
-sim::RunResult play(const Bug& bug, std::uint64_t seed, const MakeTamper& make) {
-    const std::unique_ptr<sim::Tamper> tamper = make ? make() : nullptr;
+enum class Code : std::uint8_t { honest, with_the_bug };
+
+sim::RunResult play(const Bug& bug, std::uint64_t seed, Code code) {
+    const bool planted = code == Code::with_the_bug;
+    mutant = planted ? bug.name : "";
+    const std::unique_ptr<sim::Tamper> tamper = planted && bug.liar ? bug.liar() : nullptr;
     sim::RunOptions options = bug.options;
     options.seed = seed;
     options.tamper = tamper.get();
@@ -69,7 +74,7 @@ std::optional<Catch> hunt(const Bug& bug, std::uint64_t known) {
     Catch caught;
     for (std::uint64_t played = known ? 0 : 1; played <= bug.seeds_max; ++played) {
         caught.seed = played ? played : known;
-        caught.result = play(bug, caught.seed, bug.liar);
+        caught.result = play(bug, caught.seed, Code::with_the_bug);
         caught.virtual_time += caught.result.at;
         if (!shows_a_bug(caught.result)) continue;
         caught.wall_time = std::chrono::steady_clock::now() - begin;
@@ -78,14 +83,11 @@ std::optional<Catch> hunt(const Bug& bug, std::uint64_t known) {
     return std::nullopt;
 }
 
-std::optional<std::string> control(const Bug& bug, std::uint64_t from, std::uint64_t to) {
-    for (std::uint64_t seed = from; seed <= to; ++seed) {
-        const sim::RunResult result = play(bug, seed, {});
-        if (shows_a_bug(result))
-            return std::string(bug.name) + " is not there, but seed " + std::to_string(seed) +
-                   " ends: " + std::string(to_string(result.ending)) + ": " + result.what;
-    }
-    return std::nullopt;
+std::optional<std::string> control(const Bug& bug, std::uint64_t seed) {
+    const sim::RunResult result = play(bug, seed, Code::honest);
+    if (!shows_a_bug(result)) return std::nullopt;
+    return std::string(bug.name) + " is not there, but seed " + std::to_string(seed) +
+           " ends: " + std::string(to_string(result.ending)) + ": " + result.what;
 }
 
 std::string row_of(const Bug& bug, const Catch& caught) {

@@ -24,9 +24,9 @@ struct Catch {
 // nullopt if none up to seeds_max shows the bug. A history that is too hard to judge shows nothing.
 std::optional<Catch> hunt(const Bug& bug, std::uint64_t known);
 
-// Plays the bug's options without the bug. nullopt if the seeds `from` to `to` pass, or else what
-// failed. To be called in a program without a mutant.
-std::optional<std::string> control(const Bug& bug, std::uint64_t from, std::uint64_t to);
+// Plays the seed with the bug's options, and without the bug. nullopt if it passes, or else what
+// failed.
+std::optional<std::string> control(const Bug& bug, std::uint64_t seed);
 
 // A row of the table in docs/simulator.md.
 std::string row_of(const Bug& bug, const Catch& caught);

@@ -14,7 +14,7 @@ using sim::SimNode;
 // Storage is not told the vote that it should save.
 class VoteForgotten : public Liar {
     bool on_receive(SimNode&, Envelope&, AnyMessage& message) override {
-        if (auto* save = std::get_if<SaveHardState>(&message)) save->vote = NodeId();
+        if (auto* save = message.get_if<SaveHardState>()) save->vote = NodeId();
         return true;
     }
 };
@@ -22,12 +22,12 @@ class VoteForgotten : public Liar {
 // Election hears that term and vote are saved when they have only been sent to storage.
 class VoteAnsweredEarly : public Liar {
     bool on_send(SimNode& node, Envelope&, AnyMessage& message) override {
-        if (auto* save = std::get_if<SaveHardState>(&message))
+        if (auto* save = message.get_if<SaveHardState>())
             forge(node, ActorName::storage, ActorName::election, HardStateSaved{save->request});
         return true;
     }
     bool on_receive(SimNode&, Envelope& envelope, AnyMessage& message) override {
-        return !std::get_if<HardStateSaved>(&message) || forged(envelope);
+        return !message.get_if<HardStateSaved>() || forged(envelope);
     }
 };
 
@@ -38,7 +38,7 @@ class StaleTail : public Liar {
         EntryId at_its_begin, before_that;
     };
     bool on_receive(SimNode& node, Envelope&, AnyMessage& message) override {
-        auto* fenced = std::get_if<Fenced>(&message);
+        auto* fenced = message.get_if<Fenced>();
         auto* standing = fenced ? std::get_if<LogStatus>(&fenced->outcome) : nullptr;
         if (!standing) return true;
         const auto found = known_.try_emplace({node.id(), node.life()},
@@ -54,7 +54,7 @@ class StaleTail : public Liar {
 // The fence alone opens a term: the replicator does not wait until election has saved it.
 class FenceOpens : public Liar {
     bool on_send(SimNode& node, Envelope&, AnyMessage& message) override {
-        auto* fenced = std::get_if<Fenced>(&message);
+        auto* fenced = message.get_if<Fenced>();
         if (fenced && std::get_if<LogStatus>(&fenced->outcome) &&
             fenced->term > node.replicator().saved_term())
             forge(node, ActorName::election, ActorName::replicator, TermSaved{fenced->term});
@@ -65,7 +65,7 @@ class FenceOpens : public Liar {
 // Once a leader was heard it counts as heard for ever.
 class LeaderAlwaysHeard : public Liar {
     bool on_receive(SimNode& node, Envelope&, AnyMessage& message) override {
-        auto* fenced = std::get_if<Fenced>(&message);
+        auto* fenced = message.get_if<Fenced>();
         auto* standing = fenced ? std::get_if<LogStatus>(&fenced->outcome) : nullptr;
         if (!standing) return true;
         const std::pair life{node.id(), node.life()};
@@ -79,7 +79,7 @@ class LeaderAlwaysHeard : public Liar {
 // A node that is asked for a pre-vote enters that term.
 class PreVoteBumpsTerm : public Liar {
     bool on_receive(SimNode& node, Envelope&, AnyMessage& message) override {
-        if (auto* ask = std::get_if<PreVote>(&message))
+        if (auto* ask = message.get_if<PreVote>())
             forge(node, ActorName::replicator, ActorName::election, TermSeen{ask->term});
         return true;
     }
@@ -100,7 +100,7 @@ void leader_missed_by_one(Script& script) {
 // Election uses the log status from before the fence, and does not wait until the fence is raised.
 class FenceNotAwaited : public Liar {
     bool on_send(SimNode& node, Envelope&, AnyMessage& message) override {
-        auto* fence = std::get_if<Fence>(&message);
+        auto* fence = message.get_if<Fence>();
         if (!fence || fence->term <= node.replicator().fence()) return true;
         fence->forced = true;
         forge(node, ActorName::replicator, ActorName::election,
@@ -111,7 +111,7 @@ class FenceNotAwaited : public Liar {
         return true;
     }
     bool on_receive(SimNode& node, Envelope& envelope, AnyMessage& message) override {
-        auto* fenced = std::get_if<Fenced>(&message);
+        auto* fenced = message.get_if<Fenced>();
         if (!fenced || forged(envelope)) return true;
         return !answered_.contains({node.id(), node.life(), fenced->term});
     }
@@ -121,7 +121,7 @@ class FenceNotAwaited : public Liar {
 // A leader that hears no majority leads on.
 class QuorumNotChecked : public Liar {
     bool on_send(SimNode&, Envelope&, AnyMessage& message) override {
-        return !std::get_if<QuorumLost>(&message);
+        return !message.get_if<QuorumLost>();
     }
 };
 

@@ -14,7 +14,7 @@ using sim::SimNode;
 // A leader answers without asking whether it still leads.
 class ReadUnconfirmed : public Liar {
     bool on_receive(SimNode& node, Envelope& envelope, AnyMessage& message) override {
-        auto* read = std::get_if<ReadIndex>(&message);
+        auto* read = message.get_if<ReadIndex>();
         if (!read || !node.replicator().leads()) return true;
         send(node, envelope.to, envelope.from,
              ReadIndexReply{read->read, node.replicator().log().commit(),
@@ -27,11 +27,11 @@ class ReadUnconfirmed : public Liar {
 // newest.
 class ReadNumberReused : public Liar {
     bool on_send(SimNode& node, Envelope&, AnyMessage& message) override {
-        if (auto* read = std::get_if<ReadIndex>(&message)) newest_[node.id()] = read->read;
+        if (auto* read = message.get_if<ReadIndex>()) newest_[node.id()] = read->read;
         return true;
     }
     bool on_receive(SimNode& node, Envelope&, AnyMessage& message) override {
-        if (auto* reply = std::get_if<ReadIndexReply>(&message)) reply->read = newest_[node.id()];
+        if (auto* reply = message.get_if<ReadIndexReply>()) reply->read = newest_[node.id()];
         return true;
     }
     std::map<NodeId, ReadNumber> newest_;
@@ -40,7 +40,7 @@ class ReadNumberReused : public Liar {
 // The state machine answers before it has applied what the leader named.
 class ReadBeforeApplied : public Liar {
     bool on_send(SimNode&, Envelope&, AnyMessage& message) override {
-        if (auto* read = std::get_if<ReadState>(&message)) read->at = LogIndex();
+        if (auto* read = message.get_if<ReadState>()) read->at = LogIndex();
         return true;
     }
 };
@@ -48,7 +48,7 @@ class ReadBeforeApplied : public Liar {
 // Answers to an older term's heartbeats confirm reads of this one.
 class OldHeartbeatsCounted : public Liar {
     bool on_receive(SimNode& node, Envelope&, AnyMessage& message) override {
-        if (auto* reply = std::get_if<HeartbeatReply>(&message); reply && node.replicator().leads())
+        if (auto* reply = message.get_if<HeartbeatReply>(); reply && node.replicator().leads())
             reply->term = node.replicator().fence();
         return true;
     }
@@ -57,11 +57,11 @@ class OldHeartbeatsCounted : public Liar {
 // All rounds have the same number, so a late answer to an old one confirms the newest.
 class RoundReused : public Liar {
     bool on_send(SimNode& node, Envelope&, AnyMessage& message) override {
-        if (auto* beat = std::get_if<Heartbeat>(&message)) newest_[node.id()] = beat->round;
+        if (auto* beat = message.get_if<Heartbeat>()) newest_[node.id()] = beat->round;
         return true;
     }
     bool on_receive(SimNode& node, Envelope&, AnyMessage& message) override {
-        if (auto* reply = std::get_if<HeartbeatReply>(&message)) reply->round = newest_[node.id()];
+        if (auto* reply = message.get_if<HeartbeatReply>()) reply->round = newest_[node.id()];
         return true;
     }
     std::map<NodeId, Round> newest_;

@@ -17,12 +17,12 @@ using sim::SimNode;
 // The replicator hears that entries are durable when they have only been sent to storage.
 class AckBeforeSync : public Liar {
     bool on_send(SimNode& node, Envelope&, AnyMessage& message) override {
-        if (auto* append = std::get_if<Append>(&message))
+        if (auto* append = message.get_if<Append>())
             forge(node, ActorName::storage, ActorName::replicator, Appended{append->request});
         return true;
     }
     bool on_receive(SimNode&, Envelope& envelope, AnyMessage& message) override {
-        const bool answer = std::get_if<Appended>(&message) || std::get_if<AppendRefused>(&message);
+        const bool answer = message.get_if<Appended>() || message.get_if<AppendRefused>();
         return !answer || forged(envelope);
     }
 };
@@ -30,10 +30,10 @@ class AckBeforeSync : public Liar {
 // A follower acknowledges its whole log instead of what it was sent.
 class WholeLogAcked : public Liar {
     bool on_send(SimNode& node, Envelope&, AnyMessage& message) override {
-        if (auto* reply = std::get_if<AppendEntriesReply>(&message)) {
+        if (auto* reply = message.get_if<AppendEntriesReply>()) {
             if (auto* matched = std::get_if<Matched>(&reply->outcome))
                 matched->index = node.replicator().log().durable();
-        } else if (auto* beat = std::get_if<HeartbeatReply>(&message)) {
+        } else if (auto* beat = message.get_if<HeartbeatReply>()) {
             beat->matched = node.replicator().log().durable();
         }
         return true;
@@ -44,7 +44,7 @@ class WholeLogAcked : public Liar {
 // never repeated.
 class LostAckNotRepeated : public Liar {
     bool on_receive(SimNode&, Envelope&, AnyMessage& message) override {
-        if (auto* reply = std::get_if<HeartbeatReply>(&message)) reply->matched = LogIndex();
+        if (auto* reply = message.get_if<HeartbeatReply>()) reply->matched = LogIndex();
         return true;
     }
 };
@@ -52,8 +52,7 @@ class LostAckNotRepeated : public Liar {
 // What did not fit on the disk is acknowledged.
 class FullDiskAcked : public Liar {
     bool on_send(SimNode&, Envelope&, AnyMessage& message) override {
-        if (auto* refused = std::get_if<AppendRefused>(&message))
-            message = Appended{refused->request};
+        if (auto* refused = message.get_if<AppendRefused>()) message = Appended{refused->request};
         return true;
     }
 };
@@ -61,7 +60,7 @@ class FullDiskAcked : public Liar {
 // A message with many batches lacks one in the middle.
 class GapInAppend : public Liar {
     bool on_send(SimNode&, Envelope&, AnyMessage& message) override {
-        auto* append = std::get_if<AppendEntries>(&message);
+        auto* append = message.get_if<AppendEntries>();
         if (append && append->batches.size() >= 3)
             append->batches.erase(append->batches.begin() + 1);
         return true;
@@ -76,14 +75,14 @@ class AckedByEntry : public Liar {
         EntryId entry;
     };
     bool on_send(SimNode& node, Envelope&, AnyMessage& message) override {
-        if (auto* append = std::get_if<Append>(&message))
+        if (auto* append = message.get_if<Append>())
             asked_[node.id()].push_back({append->request, append->batches.empty()
                                                               ? EntryId{}
                                                               : append->batches.back().last()});
         return true;
     }
     bool on_receive(SimNode& node, Envelope& envelope, AnyMessage& message) override {
-        auto* appended = std::get_if<Appended>(&message);
+        auto* appended = message.get_if<Appended>();
         if (!appended || forged(envelope)) return true;
         std::deque<Asked>& asked = asked_[node.id()];
         if (asked.empty() || asked.front().request != appended->request) return false;
@@ -122,7 +121,7 @@ void entry_comes_back(Script& script) {
 // Acknowledgements of an earlier leadership of this node count in the present one.
 class OldAcksCounted : public Liar {
     bool on_receive(SimNode& node, Envelope&, AnyMessage& message) override {
-        auto* reply = std::get_if<AppendEntriesReply>(&message);
+        auto* reply = message.get_if<AppendEntriesReply>();
         if (reply && std::get_if<Matched>(&reply->outcome) && node.replicator().leads())
             reply->term = node.replicator().fence();
         return true;

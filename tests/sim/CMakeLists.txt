@@ -34,5 +34,3 @@ raftbus_test(scenes_test
         scenes_watches_test.cpp
     LIBRARIES raftbus_sim
 )
-raftbus_precompile(sim_test <gtest/gtest.h> sim/cluster.hpp)
-raftbus_precompile(scenes_test tests/sim/scene.hpp)

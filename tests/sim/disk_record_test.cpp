@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace raftbus::sim {
-namespace {
+namespace disk_record_test {
 
 Moment at(int ms) {
     return Moment(std::chrono::milliseconds(ms));
@@ -76,5 +76,5 @@ TEST(DiskRecord, ACutUnderWayExcusesWhatItCuts) {
     EXPECT_NE(DiskRecord(record).found({}, {}, at(40)), std::nullopt);
 }
 
-}  // namespace
+}  // namespace disk_record_test
 }  // namespace raftbus::sim

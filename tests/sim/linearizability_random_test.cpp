@@ -8,7 +8,7 @@
 #include "tests/sim/random_history.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace linearizability_random_test {
 
 // Tries every order that real time permits, with and without each operation of unknown outcome, and
 // every revision that an unknown write might have got. Nothing is clever here.
@@ -175,5 +175,5 @@ TEST(LinearizabilityOfLargeHistories, IsDecidedWhenOneOutcomeIsWrong) {
     EXPECT_GT(bad, 10);
 }
 
-}  // namespace
+}  // namespace linearizability_random_test
 }  // namespace raftbus::sim

@@ -8,7 +8,7 @@
 #include "tests/sim/history_maker.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace linearizability_test {
 
 class Linearizability : public testing::Test, protected HistoryMaker {
 protected:
@@ -417,5 +417,5 @@ TEST(History, AnOperationOnOneLine) {
               "c1 set k7= if rev 3 -> condition failed: found rev 4 [0.000s .. 0.001s] (op 5)");
 }
 
-}  // namespace
+}  // namespace linearizability_test
 }  // namespace raftbus::sim

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace raftbus::sim {
-namespace {
+namespace lock_clients_test {
 
 using namespace std::chrono_literals;
 
@@ -58,5 +58,5 @@ TEST_F(Locks, ALockThatIsLostEarlyIsNoticed) {
     EXPECT_THROW(meddle(), RuleBroken);
 }
 
-}  // namespace
+}  // namespace lock_clients_test
 }  // namespace raftbus::sim

@@ -9,7 +9,7 @@
 #include <string>
 
 namespace raftbus::sim {
-namespace {
+namespace network_test {
 
 using namespace std::chrono_literals;
 using What = Network::Fate::What;
@@ -135,5 +135,5 @@ TEST_F(Net, WeatherLosesDoublesAndReorders) {
     EXPECT_NEAR(doubled, 210, 100);
 }
 
-}  // namespace
+}  // namespace network_test
 }  // namespace raftbus::sim

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace raftbus::sim {
-namespace {
+namespace renewed_keys_test {
 
 using namespace std::chrono_literals;
 
@@ -96,5 +96,5 @@ TEST_F(Renewed, WhatIsThereInTheEndWasSetWithoutATime) {
     EXPECT_TRUE(keys_.outlasted([](const std::string&) { return false; }));
 }
 
-}  // namespace
+}  // namespace renewed_keys_test
 }  // namespace raftbus::sim

@@ -7,7 +7,7 @@
 #include "tests/sim/history_maker.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace revision_order_test {
 
 class RevisionOrder : public testing::Test, protected HistoryMaker {
 protected:
@@ -127,5 +127,5 @@ TEST_F(RevisionOrder, Rule6AConditionThatHeldAndFailed) {
     EXPECT_EQ(broken(), "c1 erase k if rev 5 failed, although the key had rev 5");
 }
 
-}  // namespace
+}  // namespace revision_order_test
 }  // namespace raftbus::sim

@@ -7,7 +7,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_clients_test {
 
 class Clients : public SceneTest {};
 INSTANTIATE_TEST_SUITE_P(Seeds, Clients, ::testing::Range<std::uint64_t>(1, 6));
@@ -89,5 +89,5 @@ TEST_P(Clients, G3_ManyClientsSeeOneHistoryWhileLeadersComeAndGo) {
     EXPECT_TRUE(std::holds_alternative<Linearizable>(verdict)) << to_text(verdict);
 }
 
-}  // namespace
+}  // namespace scenes_clients_test
 }  // namespace raftbus::sim

@@ -5,7 +5,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_digests_test {
 
 // Has one node forget one batch.
 class Forgetting : public Tamper {
@@ -130,5 +130,5 @@ TEST_P(Digests, ASnapshotRepairsIt) {
     EXPECT_TRUE(serves(scene, wrong)) << "and stays so";
 }
 
-}  // namespace
+}  // namespace scenes_digests_test
 }  // namespace raftbus::sim

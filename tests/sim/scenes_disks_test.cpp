@@ -7,7 +7,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_disks_test {
 
 class Disks : public SceneTest {};
 INSTANTIATE_TEST_SUITE_P(Seeds, Disks, ::testing::Range<std::uint64_t>(1, 6));
@@ -180,5 +180,5 @@ TEST_P(Disks, D3_AFileOfAnotherNodeIsNotTakenForItsOwn) {
     scene.client.set("k", "v", kRecovery);
 }
 
-}  // namespace
+}  // namespace scenes_disks_test
 }  // namespace raftbus::sim

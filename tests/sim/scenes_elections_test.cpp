@@ -4,7 +4,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_elections_test {
 
 class Elections : public SceneTest {};
 INSTANTIATE_TEST_SUITE_P(Seeds, Elections, ::testing::Range<std::uint64_t>(1, 6));
@@ -171,5 +171,5 @@ TEST_P(Elections, E9_FiveNodesInARingAndFlappingLinks) {
     scene.wait_until_equal();
 }
 
-}  // namespace
+}  // namespace scenes_elections_test
 }  // namespace raftbus::sim

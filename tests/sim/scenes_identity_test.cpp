@@ -5,7 +5,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_identity_test {
 
 class Identity : public SceneTest {
 protected:
@@ -237,5 +237,5 @@ TEST_P(Identity, FirstStartsMinutesApartNeedNothingByHand) {
     EXPECT_EQ(scene.client.get("k"), "v");
 }
 
-}  // namespace
+}  // namespace scenes_identity_test
 }  // namespace raftbus::sim

@@ -4,7 +4,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_leaders_test {
 
 class Leaders : public SceneTest {};
 INSTANTIATE_TEST_SUITE_P(Seeds, Leaders, ::testing::Range<std::uint64_t>(1, 6));
@@ -92,5 +92,5 @@ TEST_P(Leaders, ALeaderThatStopsHandsOverToThePreferredNode) {
     EXPECT_TRUE(scene.cluster.run_until(leads(scene, 4), kRecovery));
 }
 
-}  // namespace
+}  // namespace scenes_leaders_test
 }  // namespace raftbus::sim

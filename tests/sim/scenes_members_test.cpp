@@ -5,7 +5,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_members_test {
 
 class Members : public SceneTest {};
 INSTANTIATE_TEST_SUITE_P(Seeds, Members, ::testing::Range<std::uint64_t>(1, 6));
@@ -129,7 +129,7 @@ TEST_P(Members, M5_ANodeIsRebuiltFromASnapshot) {
     ASSERT_GT(scene.cluster.node(leader).log().first(), LogIndex(1)) << "the log was compacted";
     scene.cluster.crash(lost);
     scene.cluster.on_delivery = [&](const Delivery& delivery) {
-        const auto* done = std::get_if<StateInstalled>(&delivery.message);
+        const auto* done = delivery.message.get_if<StateInstalled>();
         installed += done && done->installed;
     };
     scene.repair(lost);
@@ -406,5 +406,5 @@ TEST_P(Members, ALearnerNeitherLeadsNorCounts) {
     EXPECT_FALSE(scene.cluster.leader());
 }
 
-}  // namespace
+}  // namespace scenes_members_test
 }  // namespace raftbus::sim

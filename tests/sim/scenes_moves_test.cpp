@@ -3,7 +3,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_moves_test {
 
 class Moves : public SceneTest {
 protected:
@@ -75,5 +75,5 @@ TEST_P(Moves, ANodeThatWasAwayWhileAllOthersMovedIsFoundByThem) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, Moves, ::testing::Values(1, 2, 3));
 
-}  // namespace
+}  // namespace scenes_moves_test
 }  // namespace raftbus::sim

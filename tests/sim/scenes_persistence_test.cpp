@@ -7,7 +7,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_persistence_test {
 
 class Persistence : public SceneTest {};
 INSTANTIATE_TEST_SUITE_P(Seeds, Persistence, ::testing::Range<std::uint64_t>(1, 6));
@@ -127,7 +127,7 @@ TEST_P(Persistence, P3_AVoterDiesBeforeWhileAndAfterItSavesItsVote) {
         scene.client.set("k", "v");
         std::uint32_t voter = 0;
         scene.cluster.on_delivery = [&](const Delivery& delivery) {
-            if (voter != 0 || !std::holds_alternative<RequestVote>(delivery.message)) return;
+            if (voter != 0 || !delivery.message.is<RequestVote>()) return;
             voter = delivery.envelope.to.node.value;
             scene.after(late, [&cluster = scene.cluster, voter] {
                 cluster.crash(voter);
@@ -165,5 +165,5 @@ TEST_P(Persistence, P4_AFailedSyncEndsTheNodeAtOnce) {
     }
 }
 
-}  // namespace
+}  // namespace scenes_persistence_test
 }  // namespace raftbus::sim

@@ -5,7 +5,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_reads_test {
 
 class Reads : public SceneTest {};
 INSTANTIATE_TEST_SUITE_P(Seeds, Reads, ::testing::Range<std::uint64_t>(1, 6));
@@ -213,5 +213,5 @@ TEST_P(Reads, L4_AVoterThatRestartsKeepsThePromiseThatItForgot) {
     expect_refused_or("new", stale);
 }
 
-}  // namespace
+}  // namespace scenes_reads_test
 }  // namespace raftbus::sim

@@ -7,7 +7,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_replication_test {
 
 class Replication : public SceneTest {};
 INSTANTIATE_TEST_SUITE_P(Seeds, Replication, ::testing::Range<std::uint64_t>(1, 6));
@@ -54,8 +54,8 @@ class KeepsEntriesTo final : public Tamper {
 public:
     bool on_send(SimNode& node, Envelope&, AnyMessage& message) override {
         if (!keeper) return true;
-        if (node.id() == keeper) return !std::holds_alternative<AppendEntries>(message);
-        return !std::holds_alternative<PreVote>(message);
+        if (node.id() == keeper) return !message.is<AppendEntries>();
+        return !message.is<PreVote>();
     }
     NodeId keeper{1};
 };
@@ -86,7 +86,7 @@ TEST_P(Replication, R2_ALongTailOfManyTermsIsReplacedInAFewRoundTrips) {
     ASSERT_GE(scene.cluster.node(2).replicator().log().last().index, LogIndex(11 * kTerms / 2));
     int refusals = 0;
     scene.cluster.on_delivery = [&](const Delivery& delivery) {
-        if (const auto* reply = std::get_if<AppendEntriesReply>(&delivery.message))
+        if (const auto* reply = delivery.message.get_if<AppendEntriesReply>())
             refusals += std::holds_alternative<Conflict>(reply->outcome);
     };
     scene.cluster.start(1);
@@ -176,5 +176,5 @@ TEST_P(Replication, O3_TwentySecondsOfOldTrafficAtOnceAreDroppedByTheirTerm) {
     EXPECT_EQ(scene.client.get("k", kRecovery), "fresh");
 }
 
-}  // namespace
+}  // namespace scenes_replication_test
 }  // namespace raftbus::sim

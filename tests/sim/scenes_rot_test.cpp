@@ -4,7 +4,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_rot_test {
 
 // Damages "key 0" at some nodes, until another state replaces theirs.
 class Rot : public Tamper {
@@ -182,5 +182,5 @@ TEST_P(RotTest, AloneItSaysSoAndLives) {
     EXPECT_EQ(read_at(scene, 1, "key 1"), "DAMAGED");
 }
 
-}  // namespace
+}  // namespace scenes_rot_test
 }  // namespace raftbus::sim

@@ -7,7 +7,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_sessions_test {
 
 class Sessions : public SceneTest {
 protected:
@@ -221,5 +221,5 @@ TEST_P(Sessions, C1_ManyClientsRepeatTheirWritesWhileLeadersComeAndGo) {
     EXPECT_TRUE(std::holds_alternative<Linearizable>(verdict)) << to_text(verdict);
 }
 
-}  // namespace
+}  // namespace scenes_sessions_test
 }  // namespace raftbus::sim

@@ -4,7 +4,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_snapshots_test {
 
 class Snapshots : public ::testing::TestWithParam<std::uint64_t> {
 protected:
@@ -32,8 +32,8 @@ struct Traffic {
 
     explicit Traffic(Cluster& cluster) : cluster(cluster) {
         cluster.on_delivery = [this](const Delivery& delivery) {
-            pieces += std::holds_alternative<InstallSnapshot>(delivery.message);
-            if (const auto* done = std::get_if<StateInstalled>(&delivery.message))
+            pieces += delivery.message.is<InstallSnapshot>();
+            if (const auto* done = delivery.message.get_if<StateInstalled>())
                 installed += done->installed;
         };
     }
@@ -144,7 +144,7 @@ TEST_P(Snapshots, AConnectionThatBreaksCostsNothingThatWasSent) {
     write(scene, 200);
     std::uint64_t sent = 0, size = 0;
     scene.cluster.on_delivery = [&](const Delivery& delivery) {
-        if (const auto* piece = std::get_if<InstallSnapshot>(&delivery.message)) {
+        if (const auto* piece = delivery.message.get_if<InstallSnapshot>()) {
             sent += piece->bytes.size();
             size = piece->snapshot.size;
         }
@@ -212,7 +212,7 @@ TEST_P(Snapshots, ALogThatBeginsInsideAFollowersDivergentTail) {
     ASSERT_GT(scene.cluster.node(leader).log().first(), LogIndex(20)) << "the log was cut";
     int refusals = 0;
     scene.cluster.on_delivery = [&](const Delivery& delivery) {
-        if (const auto* reply = std::get_if<AppendEntriesReply>(&delivery.message))
+        if (const auto* reply = delivery.message.get_if<AppendEntriesReply>())
             refusals += std::holds_alternative<Conflict>(reply->outcome);
     };
     scene.cluster.start(old);
@@ -235,5 +235,5 @@ TEST_P(Snapshots, S5_TheLogStaysBounded) {
     scene.wait_until_equal();
 }
 
-}  // namespace
+}  // namespace scenes_snapshots_test
 }  // namespace raftbus::sim

@@ -6,7 +6,7 @@
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {
-namespace {
+namespace scenes_watches_test {
 
 // Watches all keys at one node, from a revision on.
 class SceneWatch final {
@@ -105,5 +105,5 @@ TEST_P(WatchRegistry, AnOrderlyStopEndsThemAndAnotherNodeGoesOn) {
     EXPECT_TRUE(next.wait_for("set a=2@" + std::to_string(later))) << next.text();
 }
 
-}  // namespace
+}  // namespace scenes_watches_test
 }  // namespace raftbus::sim

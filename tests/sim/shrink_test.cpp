@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace raftbus::sim {
-namespace {
+namespace shrink_test {
 
 using namespace std::chrono_literals;
 
@@ -53,5 +53,5 @@ TEST(Shrink, StopsWhenTold) {
     EXPECT_EQ(shrink(options, failed, 200, [] { return false; }).tries, 0u);
 }
 
-}  // namespace
+}  // namespace shrink_test
 }  // namespace raftbus::sim

@@ -7,7 +7,7 @@
 #include <set>
 
 namespace raftbus::sim {
-namespace {
+namespace sim_disk_test {
 
 using Work = SimDisk::Work;
 
@@ -345,5 +345,5 @@ TEST(SimDiskDamage, is_not_healed_by_what_is_still_to_be_synced) {
     EXPECT_EQ(s.durable(), "acaxx...........");
 }
 
-}  // namespace
+}  // namespace sim_disk_test
 }  // namespace raftbus::sim

@@ -11,7 +11,7 @@
 #include <set>
 
 namespace raftbus::sim {
-namespace {
+namespace simulation_test {
 
 using namespace std::chrono_literals;
 
@@ -175,5 +175,5 @@ INSTANTIATE_TEST_SUITE_P(
         Mark{"a proposal that cannot be read", Fault::forge, 1s},
         Mark{"the state is flushed", std::nullopt}));
 
-}  // namespace
+}  // namespace simulation_test
 }  // namespace raftbus::sim

@@ -28,4 +28,3 @@ raftbus_test(storage_test
     LIBRARIES raftbus_sim raftbus_storage
 )
 target_compile_definitions(storage_test PRIVATE RAFTBUS_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-raftbus_precompile(storage_test <gtest/gtest.h> tests/testing/log_scene.hpp)

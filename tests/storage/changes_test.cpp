@@ -9,7 +9,7 @@
 #include "tests/storage/kv_subject.hpp"
 
 namespace raftbus {
-namespace {
+namespace changes_test {
 
 using testing::Kind;
 using testing::Subject;
@@ -208,5 +208,5 @@ TEST(OutcomeNotes, TheOldestAreDroppedWhenThereAreTooMany) {
     EXPECT_EQ(notes.between(notes.first(), LogIndex(1'000)).size(), 1'001 - notes.first().value);
 }
 
-}  // namespace
+}  // namespace changes_test
 }  // namespace raftbus

@@ -8,7 +8,7 @@
 #include "tests/testing/commands.hpp"
 
 namespace raftbus {
-namespace {
+namespace command_test {
 
 using namespace std::string_literals;
 using testing::erase;
@@ -173,5 +173,5 @@ TEST(Command, OfAnyBytesEndsInACommandOrARefusal) {
     EXPECT_GT(taken, 0U);
 }
 
-}  // namespace
+}  // namespace command_test
 }  // namespace raftbus

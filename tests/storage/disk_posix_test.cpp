@@ -18,7 +18,7 @@
 #include "tests/testing/temp_directory.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace disk_posix_test {
 
 class DiskPosixTest : public ::testing::Test {
 protected:
@@ -312,5 +312,5 @@ TEST_F(DiskPosixTest, carries_a_log_over_restarts) {
     }
 }
 
-}  // namespace
+}  // namespace disk_posix_test
 }  // namespace raftbus::testing

@@ -8,7 +8,7 @@
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace identity_test {
 
 Identity three_nodes() {
     return {"prod-eu",
@@ -108,5 +108,5 @@ TEST(IdentityTest, nodes_and_clusters_have_hashes_of_their_own) {
               identity_hash({"a", NodeId(1), three_nodes().members}));
 }
 
-}  // namespace
+}  // namespace identity_test
 }  // namespace raftbus::testing

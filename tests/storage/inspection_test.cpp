@@ -18,7 +18,7 @@
 #include "tests/testing/temp_directory.hpp"
 
 namespace raftbus {
-namespace {
+namespace inspection_test {
 
 namespace fs = std::filesystem;
 using testing::set;
@@ -40,7 +40,7 @@ protected:
         ASSERT_TRUE(save_identity(**disk, identity()));
         auto log = open_log(**disk, identity(), {.segment_bytes = 4096});
         ASSERT_TRUE(log.ok()) << log.error().message;
-        auto state = KvRocksdb::open(state_directory(path()), {});
+        auto state = KvRocksdb::open(state_path(path()), {});
         ASSERT_TRUE(state.ok());
         ASSERT_TRUE((*log)->stage(HardState{Term(3), NodeId(1)}));
         for (std::uint64_t i = 1; i <= 40; ++i) {
@@ -289,5 +289,5 @@ TEST_F(InspectionTest, ARemovedNodeCannotBeTheSurvivor) {
     EXPECT_NE(plan.error().message.find("no longer a member"), std::string::npos);
 }
 
-}  // namespace
+}  // namespace inspection_test
 }  // namespace raftbus

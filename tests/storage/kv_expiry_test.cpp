@@ -7,7 +7,7 @@
 #include "tests/storage/kv_subject.hpp"
 
 namespace raftbus {
-namespace {
+namespace kv_expiry_test {
 
 using testing::erase;
 using testing::if_revision;
@@ -191,5 +191,5 @@ TEST(KvExpiries, AreTheSameWhereverTheyFlush) {
     }
 }
 
-}  // namespace
+}  // namespace kv_expiry_test
 }  // namespace raftbus

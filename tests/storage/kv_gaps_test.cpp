@@ -9,7 +9,7 @@
 #include "storage/kv/scan_gaps.hpp"
 
 namespace raftbus {
-namespace {
+namespace kv_gaps_test {
 
 std::string text(const KvGaps::End* end) {
     return end ? end->value_or("(all)") : "none";
@@ -112,5 +112,5 @@ TEST(ScanTest, GoesOnWhereAStepHasLearnedNothing) {
     FAIL() << "ten steps, and no answer";
 }
 
-}  // namespace
+}  // namespace kv_gaps_test
 }  // namespace raftbus

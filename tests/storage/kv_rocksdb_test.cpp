@@ -13,7 +13,7 @@
 #include "tests/testing/temp_directory.hpp"
 
 namespace raftbus {
-namespace {
+namespace kv_rocksdb_test {
 
 using testing::erase;
 using testing::set;
@@ -407,5 +407,5 @@ TEST_F(KvRocksdbTest, WhatCannotBeReadIsReportedAsDamage) {
     EXPECT_EQ(state->applied(), before) << "it is not applied";
 }
 
-}  // namespace
+}  // namespace kv_rocksdb_test
 }  // namespace raftbus

@@ -8,7 +8,7 @@
 #include "tests/storage/kv_subject.hpp"
 
 namespace raftbus {
-namespace {
+namespace kv_sessions_test {
 
 using namespace std::chrono_literals;
 using testing::erase;
@@ -392,5 +392,5 @@ TEST_F(SessionsTest, AreNotBoundedBeforeAllMembersAgree) {
         EXPECT_EQ(sessions.open(id, ++index, 1s, WallTime(1)), Ids());
 }
 
-}  // namespace
+}  // namespace kv_sessions_test
 }  // namespace raftbus

@@ -11,7 +11,7 @@
 #include "tests/storage/kv_subject.hpp"
 
 namespace raftbus {
-namespace {
+namespace kv_state_test {
 
 using namespace std::string_literals;
 using testing::erase;
@@ -385,5 +385,5 @@ TEST(KvStates, HaveEqualDigestsWhereverTheyFlush) {
     }
 }
 
-}  // namespace
+}  // namespace kv_state_test
 }  // namespace raftbus

@@ -12,7 +12,7 @@
 #include "storage/kv/table.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace kv_table_test {
 
 // Short keys are stored in the entry, long ones elsewhere; some are prefixes of others.
 std::string key_of(std::uint32_t number) {
@@ -86,5 +86,5 @@ TEST(KvTable, OneThatIsMovedKeepsItsEntries) {
     EXPECT_EQ(moved.find("key")->record->revision, 3u);
 }
 
-}  // namespace
+}  // namespace kv_table_test
 }  // namespace raftbus::testing

@@ -7,7 +7,7 @@
 #include "tests/storage/kv_subject.hpp"
 
 namespace raftbus {
-namespace {
+namespace kv_transaction_test {
 
 using testing::in_session;
 using testing::Kind;
@@ -219,5 +219,5 @@ TEST(Transaction, ComesBackAsItWasPacked) {
     EXPECT_FALSE(read_transaction(bytes + "x"));
 }
 
-}  // namespace
+}  // namespace kv_transaction_test
 }  // namespace raftbus

@@ -8,7 +8,7 @@
 #include "tests/storage/kv_subject.hpp"
 
 namespace raftbus {
-namespace {
+namespace kv_turns_test {
 
 using testing::erase;
 using testing::Kind;
@@ -352,5 +352,5 @@ TEST_P(KvTurnsTest, InVersion2KeysCountWithTheirValues) {
     EXPECT_LT(keys_of(), all);
 }
 
-}  // namespace
+}  // namespace kv_turns_test
 }  // namespace raftbus

@@ -9,7 +9,7 @@
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace log_compact_test {
 
 EntryId entry(std::uint64_t index, std::uint64_t term) {
     return {LogIndex(index), Term(term)};
@@ -208,5 +208,5 @@ TEST(Restart, a_disk_without_room_refuses_and_keeps_the_log) {
     EXPECT_EQ(scene.crash_and_open().last(), entry(60, 1));
 }
 
-}  // namespace
+}  // namespace log_compact_test
 }  // namespace raftbus::testing

@@ -8,7 +8,7 @@
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace log_crash_test {
 
 struct Contents {
     HardState saved;
@@ -366,5 +366,5 @@ TEST(LogCrash, segments_created_ahead_are_kept_for_later) {
     EXPECT_EQ(scene.disk.list().size(), files);
 }
 
-}  // namespace
+}  // namespace log_crash_test
 }  // namespace raftbus::testing

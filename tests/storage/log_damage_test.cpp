@@ -8,7 +8,7 @@
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace log_damage_test {
 
 bool is_prefix(const std::vector<Batch>& part, const std::vector<Batch>& whole) {
     return part.size() <= whole.size() && std::equal(part.begin(), part.end(), whole.begin());
@@ -307,5 +307,5 @@ TEST(Rot, a_file_that_is_shorter_than_any_segment_is_refused) {
     EXPECT_NE(opened.error().message.find("shorter than any segment"), std::string::npos);
 }
 
-}  // namespace
+}  // namespace log_damage_test
 }  // namespace raftbus::testing

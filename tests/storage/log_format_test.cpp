@@ -12,7 +12,7 @@
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace log_format_test {
 
 std::string the_page() {
     std::ifstream file(std::string(RAFTBUS_SOURCE_DIR) + "/docs/log-format.md");
@@ -215,5 +215,5 @@ TEST(LogFormat, segment_names) {
         EXPECT_FALSE(segment_number(name).has_value()) << name;
 }
 
-}  // namespace
+}  // namespace log_format_test
 }  // namespace raftbus::testing

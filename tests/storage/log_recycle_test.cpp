@@ -7,7 +7,7 @@
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace log_recycle_test {
 
 // A log of small segments whose oldest were dropped, so that the next ones reuse their files.
 struct Worn : LogScene {
@@ -146,5 +146,5 @@ TEST(Recycled, a_segment_of_another_size_is_not_kept) {
         EXPECT_EQ(scene.disk.content(name).size(), 1024U) << name;
 }
 
-}  // namespace
+}  // namespace log_recycle_test
 }  // namespace raftbus::testing

@@ -7,7 +7,7 @@
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace log_space_test {
 
 // Appends until the log refuses; returns the last index that it accepted.
 std::uint64_t fill_up(LogScene& scene, std::uint64_t next = 1) {
@@ -129,5 +129,5 @@ TEST(FullDisk, opens_again_whatever_room_there_is_at_any_step) {
     }
 }
 
-}  // namespace
+}  // namespace log_space_test
 }  // namespace raftbus::testing

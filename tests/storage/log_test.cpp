@@ -7,7 +7,7 @@
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace log_test {
 
 TEST(LogTest, a_new_log_is_empty) {
     LogScene scene;
@@ -254,5 +254,5 @@ TEST(LogTest, sealing_costs_no_sync_and_happens_once) {
     EXPECT_EQ(scene.crash_and_open().last().index, LogIndex(2));
 }
 
-}  // namespace
+}  // namespace log_test
 }  // namespace raftbus::testing

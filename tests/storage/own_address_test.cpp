@@ -7,7 +7,7 @@
 #include "sim/sim_disk.hpp"
 
 namespace raftbus {
-namespace {
+namespace own_address_test {
 
 const OwnAddress kFirst{
     .listed = "tcp://a:1", .peer = {}, .client = "tcp://a:2", .at = "tcp://a:1"};
@@ -50,5 +50,5 @@ TEST(OwnAddress, ItIsRememberedWithItsNews) {
     EXPECT_EQ(load_own_address(disk), OwnAddress()) << "damaged";
 }
 
-}  // namespace
+}  // namespace own_address_test
 }  // namespace raftbus

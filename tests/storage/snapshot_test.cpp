@@ -18,7 +18,7 @@
 #include "tests/testing/temp_directory.hpp"
 
 namespace raftbus {
-namespace {
+namespace snapshot_test {
 
 using testing::set;
 
@@ -338,5 +338,5 @@ TEST_F(Startup, ALogThatBeginsAfterTheStateIsRefused) {
     EXPECT_NE(refused.error().message.find("the log begins at 101"), std::string::npos);
 }
 
-}  // namespace
+}  // namespace snapshot_test
 }  // namespace raftbus

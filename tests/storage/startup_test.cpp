@@ -6,7 +6,7 @@
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
-namespace {
+namespace startup_test {
 
 // A node that was started once, with --peers, and stopped.
 class FirstStart : public ::testing::Test {
@@ -48,5 +48,5 @@ TEST_F(FirstStart, ANodeThatJoinedOrIsRebuiltCounts) {
     EXPECT_FALSE(never_took_part(disk_, rebuilt));
 }
 
-}  // namespace
+}  // namespace startup_test
 }  // namespace raftbus::testing

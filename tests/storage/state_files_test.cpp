@@ -39,7 +39,7 @@ extern "C" int fdatasync(int fd) {
 }
 
 namespace raftbus {
-namespace {
+namespace state_files_test {
 
 class StateFilesTest : public ::testing::Test {
 protected:
@@ -112,5 +112,5 @@ TEST_F(StateFilesTest, AFailedSyncIsReportedWithItsCauseBeforeAnythingElseHappen
         "the state in .*/state cannot be read or written: .*check that");
 }
 
-}  // namespace
+}  // namespace state_files_test
 }  // namespace raftbus

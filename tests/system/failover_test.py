@@ -12,7 +12,7 @@ from load import Load
 
 class AFreshCluster(unittest.TestCase):
     def test_every_node_takes_writes_as_soon_as_it_knows_the_leader(self):
-        """The connections between the nodes need not all stand by then."""
+        """The connections between the nodes need not all be up by then."""
         for _ in range(8):
             with Cluster() as cluster:
                 cluster.wait_until_ready()

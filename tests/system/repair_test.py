@@ -210,7 +210,7 @@ class MajorityLost(unittest.TestCase):
                     self.assertEqual(client.done("GET", key=f"k{i}")["value"], str(i).encode())
                 client.done("SET", key="after", value="v")
 
-            # Who comes back has been removed, and is told so.
+            # A node that comes back has been removed, and is told so.
             cluster.start(lost[0])
             eventually(lambda: (cluster.status(lost[0]) or {}).get("member") is False,
                        lambda: f"it knows that it was removed: {cluster.describe()}")

@@ -70,7 +70,7 @@ public:
         std::vector<M> found;
         std::vector<Sent> rest;
         for (Sent& s : sent) {
-            if (auto* m = std::get_if<M>(&s.message))
+            if (auto* m = s.message.get_if<M>())
                 found.push_back(std::move(*m));
             else
                 rest.push_back(std::move(s));

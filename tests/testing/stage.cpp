@@ -64,8 +64,7 @@ bool Stage::on_send(sim::SimNode& node, Envelope& envelope, AnyMessage& message)
 
 bool Stage::on_receive(sim::SimNode& node, Envelope& envelope, AnyMessage& message) {
     if (envelope.to.actor == ActorName::gateway) answers_[node.id()].push_back(message);
-    if (auto* save = std::get_if<SaveHardState>(&message))
-        stored_[node.id()] = {save->term, save->vote};
+    if (auto* save = message.get_if<SaveHardState>()) stored_[node.id()] = {save->term, save->vote};
     if (told_ && !quiet(envelope.from, envelope.to))
         told_(to_text(envelope.from) + " > " + to_text(envelope.to) + "  " + to_text(message));
     return true;

@@ -71,7 +71,7 @@ public:
     std::vector<M> take_from_gateway(NodeId node) {
         std::vector<M> found;
         std::erase_if(answers_[node], [&](const AnyMessage& message) {
-            if (auto* m = std::get_if<M>(&message)) return found.push_back(*m), true;
+            if (auto* m = message.get_if<M>()) return found.push_back(*m), true;
             return false;
         });
         return found;

@@ -6,7 +6,7 @@
 // BACKING. SIGUSR1 cuts the power: what was not flushed is lost; with "keep", each write request is kept or
 // lost by a coin, as disks reorder. From then on every call is EIO. A request is never torn.
 //
-// Owns: the cache. Must not know: what file system lies on it.
+// Owns: the cache. Must not know: what file system is on it.
 #define FUSE_USE_VERSION 31
 #include <errno.h>
 #include <fcntl.h>

@@ -1,0 +1,47 @@
+#!/usr/bin/env bash
+# clang_tidy.sh: looks for suspicious code (.clang-tidy). Builds nothing.
+#
+# Owns: which sources are looked at. Those of one floor are read together, which is many times faster.
+set -euo pipefail
+
+usage() {
+    cat <<'END'
+usage: tests/clang_tidy.sh [REVISION | --all]
+
+Looks at the sources that have changed since REVISION, committed or not. The default is the upstream
+branch, or the commit before the last one if there is no such branch or nothing is ahead of it.
+Exit code 1 if anything is found.
+END
+}
+
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+git() { command git -c safe.directory="$PWD" "$@"; }
+paths=('*.?pp' ':!bench' ':!tests/fuzz') # each of those is a program of its own
+
+default_base() {
+    local base
+    base=$(git merge-base HEAD '@{upstream}' 2>/dev/null) || base=
+    [[ -n $base && $base != "$(git rev-parse HEAD)" ]] || base=$(git rev-list -2 HEAD | tail -n 1)
+    echo "$base"
+}
+
+case ${1:-} in
+-h | --help)
+    usage
+    exit 0
+    ;;
+--all) sources=$(git ls-files -- "${paths[@]}") ;;
+*) sources=$(git diff --name-only --diff-filter=d "${1:-$(default_base)}" -- "${paths[@]}") ;;
+esac
+
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+for source in $sources; do
+    floor=${source/#tests\//tests_}
+    echo "#include \"$source\"  // NOLINT" >>"$scratch/${floor%%/*}.cpp"
+done
+echo "clang-tidy: $(wc -w <<<"$sources") sources"
+find "$scratch" -name '*.cpp' -print0 | xargs -0 -P "$(nproc)" -I {} \
+    clang-tidy-14 --quiet --config-file=.clang-tidy {} -- -std=c++20 -I. -fno-caret-diagnostics \
+    -DMSGPACK_NO_BOOST -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
+    -DRAFTBUS_SIM -DRAFTBUS_VERSION='"0"' -DRAFTBUS_SOURCE_DIR='"."' -DSCENARIOS='"."' || exit 1
