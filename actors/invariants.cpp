@@ -95,4 +95,13 @@ Broken check_state_machine(NodeId node, const KvState& state) {
     return std::nullopt;
 }
 
+Broken check_storage(NodeId node, const Log& log, const KvState& state) {
+    const EntryId before = log.before_first(), last = log.last();
+    if (last.index < before.index || last.term < before.term)
+        return to_text(node) + ": its log ends before it begins";
+    if (before.index > state.flushed().index)
+        return to_text(node) + ": compacts entries that are not flushed";
+    return std::nullopt;
+}
+
 }  // namespace raftbus

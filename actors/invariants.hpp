@@ -53,5 +53,7 @@ Broken check_step(const NodeView& before, const NodeView& after);
 Broken check_gateway(NodeId node, const Gateway& gateway);
 // The state rules for the state machine, whose state this is.
 Broken check_state_machine(NodeId node, const KvState& state);
+// The state rules for the storage actor, whose log this is.
+Broken check_storage(NodeId node, const Log& log, const KvState& state);
 
 }  // namespace raftbus

@@ -79,15 +79,16 @@ std::optional<OptionFault> fault_in(const RaftOptions& options) {
 }
 
 void check_usable(const RaftOptions& options) {
-    CHECK(options.heartbeat > 0s && options.heartbeat < options.election_timeout_min,
+    CHECK(options.heartbeat > 0s);
+    CHECK(options.heartbeat < options.election_timeout_min,
           "followers hear a leader before they time out");
     CHECK(options.election_timeout_min <= options.election_timeout_max,
           "election timeouts are drawn from a range");
     CHECK(!options.lease || *options.lease <= options.election_timeout_min,
           "a lease ends before followers vote for another leader");
-    CHECK(options.snapshot_bytes_per_second > 0 && options.snapshot_piece_bytes > 0 &&
-              options.snapshot_in_flight_max > 0,
-          "snapshots make progress");
+    CHECK(options.snapshot_bytes_per_second > 0);
+    CHECK(options.snapshot_piece_bytes > 0);
+    CHECK(options.snapshot_in_flight_max > 0, "snapshots make progress");
 }
 
 std::optional<OptionFault> fault_in(const GatewayOptions& options) {
@@ -104,6 +105,8 @@ std::optional<OptionFault> fault_in(const GatewayOptions& options) {
         {"watches-per-client-max", options.watches_per_client_max}};
     for (const auto& [name, limit] : limits)
         if (limit == 0) return OptionFault{{name}, "must be at least 1"};
+    if (options.batch_bytes_max > kPayloadBytesMax)
+        return OptionFault{{"batch-bytes-max"}, "must be at most 15MiB"};
     // A write may have the value of a condition as well as the new one.
     if (options.key_bytes_max > kPayloadBytesMax ||
         options.value_bytes_max > (kPayloadBytesMax - options.key_bytes_max) / 2)

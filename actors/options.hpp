@@ -84,7 +84,7 @@ struct GatewayOptions {
     // This node's new address, which the cluster may not know yet; nullopt if it has not moved.
     std::optional<Member> moved;
     // Drawn when the process started, below 2^16: the upper bits of request ids.
-    std::uint64_t incarnation = 0;
+    std::uint64_t life = 0;
     bool leases = false;  // clients may ask for consistency `lease`
     std::uint64_t key_bytes_max = 4 << 10;
     std::uint64_t value_bytes_max = 1 << 20;

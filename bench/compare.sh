@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: MPL-2.0
 # compare.sh: runs the same loads against raftbus, other stores and lower bounds, in turns.
 #
 # Owns: the order of the loads, the raw results, the directory with all contestants' data.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Two plots of the loads, as a script for gnuplot: throughput over concurrency, latency over
 throughput; SET on the left, GET on the right.
 

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Turns results.tsv into table.md, and into a script for gnuplot that draws two plots.
 
     compare_table.py DIRECTORY [--gnuplot FILE]

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # figures: what is measured of a contestant besides its loads: failover, memory, disk, restart, an
 # idle cluster, connections. Sourced by compare.sh.

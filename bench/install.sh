@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # install: the packages and programs that compare.sh needs. Sourced by it.
 #

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Measures nodes from outside, for compare.sh: how long until they answer, how many they serve.
 
 Owns: the connections. Must not know: how nodes are started. Prints what was measured, or fails.

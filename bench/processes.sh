@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # processes: starts, queries and ends the processes of compare.sh. Sourced by it.
 #

@@ -5,6 +5,7 @@ add_library(raftbus_bus STATIC
     node.cpp
     node_log.cpp
     open_files.cpp
+    port_limit.cpp
     trace_port.cpp
     clients/client_gate.cpp
     clients/client_port.cpp

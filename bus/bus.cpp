@@ -24,6 +24,10 @@ constexpr TimerId kLookAtNames = 5;
 constexpr Duration kCheckInterval = std::chrono::milliseconds(250);
 constexpr Duration kTellTakenEvery = std::chrono::milliseconds(10);
 
+PortLimit::Marks marks_at(std::size_t connections_max) {
+    return {connections_max, connections_max - 1};
+}
+
 }  // namespace
 
 Bus::Bus(NodeShared& shared, Worker& worker, Context& context, std::function<void()> finished)
@@ -45,9 +49,16 @@ Bus::Bus(NodeShared& shared, Worker& worker, Context& context, std::function<voi
                   context_.set_timer(kLookAtNames, Duration(0));
               tell({ActorName::replicator, ActorName::gateway}, speaks);
           }),
-      client_port_(shared, complaints_, [this](ClientRequests requests) {
-          context_.send(shared_.address(ActorName::gateway), std::move(requests));
-      }) {}
+      client_port_(shared, complaints_,
+                   [this](ClientRequests requests) {
+                       context_.send(shared_.address(ActorName::gateway), std::move(requests));
+                   }),
+      peer_limit_(shared.zmq, "peers", marks_at(shared.config.peer_connections_max), complaints_),
+      trace_limit_(shared.zmq, "tracers", marks_at(shared.config.trace_connections_max),
+                   complaints_) {
+    peer_limit_.guard(peer_port_.socket());
+    trace_limit_.guard(trace_port_.socket());
+}
 
 Status Bus::open() {
     const NodeConfig& config = shared_.config;
@@ -63,6 +74,7 @@ Status Bus::open() {
         trace_endpoint_ = *traces;
         worker_.set_trace(trace_port_);
         worker_.add(trace_port_, Rank::rest);
+        worker_.add(trace_limit_.source(), Rank::control);
         worker_.add(trace_inbox_, Rank::rest);
     }
     warn_of_ephemeral_ports();
@@ -72,6 +84,7 @@ Status Bus::open() {
     peer_port_.set_post(worker_.post());
     for (EventSource* link : links_.sources()) worker_.add(*link, Rank::control);
     worker_.add(peer_port_, Rank::peers);
+    worker_.add(peer_limit_.source(), Rank::control);
     worker_.add(client_port_, Rank::clients);
     for (EventSource* source : client_port_.gate().sources()) worker_.add(*source, Rank::clients);
     worker_.add(peer_inbox_, Rank::rest);
@@ -85,6 +98,8 @@ Result<std::string> Bus::bind(zmq::socket_t& socket, const std::string& endpoint
 
 void Bus::close() {
     links_.close();
+    peer_limit_.close();
+    trace_limit_.close();
     peer_port_.socket().close();
     client_port_.gate().close();
     client_port_.socket().close();
@@ -97,8 +112,7 @@ void Bus::warn_of_ephemeral_ports() {
     std::vector<std::string> endpoints{peer_endpoint_, client_endpoint_, trace_endpoint_};
     for (const Member& member : shared_.config.members) endpoints.push_back(member.peer);
     std::ranges::sort(endpoints);
-    const auto [repeated, end] = std::ranges::unique(endpoints);
-    endpoints.erase(repeated, end);
+    endpoints.erase(std::unique(endpoints.begin(), endpoints.end()), endpoints.end());
     for (const std::string& endpoint : endpoints) {
         const auto port = port_of(endpoint);
         if (!port || *port < range->first || *port > range->second) continue;
@@ -134,6 +148,8 @@ void Bus::on_timer(TimerId id) {
         links_.check(context_.now(), worker_.sources());
         tell_connected();
         client_port_.gate().look(context_.now());
+        peer_limit_.look(context_.now());
+        trace_limit_.look(context_.now());
         tell_longest_turn();
         tell_unreachable();
         scheduling_.look(context_.now());

@@ -17,6 +17,7 @@
 #include "bus/peers/links.hpp"
 #include "bus/peers/port.hpp"
 #include "bus/peers/reachability.hpp"
+#include "bus/port_limit.hpp"
 #include "bus/trace_port.hpp"
 #include "bus/workers/worker.hpp"
 #include "process/scheduling.hpp"
@@ -88,6 +89,8 @@ private:
     PeerInbox peer_inbox_;
     PeerPort peer_port_;
     ClientPort client_port_;
+    PortLimit peer_limit_;
+    PortLimit trace_limit_;
     std::string peer_endpoint_;
     std::string client_endpoint_;
     std::string trace_endpoint_;

@@ -85,12 +85,15 @@ struct NodeConfig {
     ThreadOptions threads;
     LinkOptions link;
     ClientPortOptions client_port;
+    // At these numbers the two other ports are closed to further connections; at least 1.
+    std::size_t peer_connections_max = SIZE_MAX;
+    std::size_t trace_connections_max = SIZE_MAX;
     Duration stop_election_limit = 2s;  // for handing leadership over
     Duration stop_gateway_limit = 1s;   // for answering clients
 
-    std::optional<std::uint64_t> seed;         // of all random numbers; nullopt: drawn
-    std::optional<std::uint64_t> incarnation;  // of this process, from 1; nullopt: drawn
-    std::shared_ptr<spdlog::logger> logger;    // thread-safe; null: log to stderr
+    std::optional<std::uint64_t> seed;       // of all random numbers; nullopt: drawn
+    std::optional<std::uint64_t> life;       // of this process, from 1; nullopt: drawn
+    std::shared_ptr<spdlog::logger> logger;  // thread-safe; null: log to stderr
     // Called once, from the thread that failed, after the reason is in the log. By default it ends
     // the process with status 70. If it returns, no further message leaves the node.
     std::function<void(const std::string&)> on_fatal;

@@ -44,16 +44,15 @@ Status check_config(const NodeConfig& config) {
 Result<std::unique_ptr<Node>> Node::open(NodeConfig config, const ActorFactory& make) {
     if (auto fine = check_config(config); !fine) return fine.error();
     const std::uint64_t seed = config.seed.value_or(draw());
-    const std::uint64_t incarnation =
-        config.incarnation.value_or(std::max<std::uint64_t>(draw() & kIncarnationMask, 1));
-    std::unique_ptr<Node> node(new Node(std::move(config), seed, incarnation));
+    const std::uint64_t life =
+        config.life.value_or(std::max<std::uint64_t>(draw() & kIncarnationMask, 1));
+    std::unique_ptr<Node> node(new Node(std::move(config), seed, life));
     if (auto fine = node->assemble(make); !fine) return fine.error();
     return node;
 }
 
-Node::Node(NodeConfig config, std::uint64_t seed, std::uint64_t incarnation)
-    : shared_(std::move(config), seed, incarnation,
-              [this](const Failure& failure) { fail(failure); }) {}
+Node::Node(NodeConfig config, std::uint64_t seed, std::uint64_t life)
+    : shared_(std::move(config), seed, life, [this](const Failure& failure) { fail(failure); }) {}
 
 Status Node::assemble(const ActorFactory& make) {
     const WorkerLayout& layout = shared_.config.layout;

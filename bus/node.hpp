@@ -45,7 +45,7 @@ public:
     const std::string& trace_endpoint() const { return bus_->trace_endpoint(); }
 
 private:
-    Node(NodeConfig config, std::uint64_t seed, std::uint64_t incarnation);
+    Node(NodeConfig config, std::uint64_t seed, std::uint64_t life);
     Status assemble(const ActorFactory& make);
     Worker& network_worker() { return *workers_.front(); }
     void on_woken();

@@ -58,10 +58,10 @@ struct Failure {
 struct NodeShared {
     using Fail = std::function<void(const Failure&)>;
 
-    NodeShared(NodeConfig config_, std::uint64_t seed_, std::uint64_t incarnation_, Fail fail_)
+    NodeShared(NodeConfig config_, std::uint64_t seed_, std::uint64_t life_, Fail fail_)
         : config(std::move(config_)),
           seed(seed_),
-          incarnation(incarnation_),
+          life(life_),
           log(config.id, config.logger),
           fail(std::move(fail_)),
           jobs(zmq, [this](ActorName actor, const std::exception& error) {
@@ -84,7 +84,7 @@ struct NodeShared {
 
     const NodeConfig config;
     const std::uint64_t seed;
-    const std::uint64_t incarnation;
+    const std::uint64_t life;
     std::vector<ActorName> actors;  // all of this node's, the bus included
     const NodeLog log;
     TraceSwitch tracing;

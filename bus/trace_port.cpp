@@ -37,7 +37,7 @@ bool TracePort::take(std::size_t bound) {
     for (std::size_t i = 0; i < bound; ++i) {
         const Receipt receipt = receive_frames(socket_, incoming, {1, kTopicBytesMax});
         if (receipt == Receipt::nothing) return false;
-        if (receipt == Receipt::oversized || incoming[0].size() == 0) continue;
+        if (receipt == Receipt::oversized || incoming[0].empty()) continue;
         // ZeroMQ reports the first subscription to a topic, and the end of the last one.
         const std::string_view news = view_of(incoming[0]);
         if (news[0] == 1) ++subscriptions_;

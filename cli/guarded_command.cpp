@@ -16,8 +16,6 @@
 #include "client/display.hpp"
 #include "client/failure.hpp"
 
-extern char** environ;
-
 namespace raftbus::cli {
 namespace {
 

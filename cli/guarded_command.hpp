@@ -12,11 +12,13 @@
 #include <utility>
 #include <vector>
 
+#include "process/clock.hpp"
+
 namespace raftbus::cli {
 
 class GuardedCommand {
 public:
-    using Clock = std::chrono::steady_clock;
+    using Clock = BootClock;
     using Variables = std::vector<std::pair<std::string, std::string>>;
 
     // Starts the command with these variables in addition to the environment. If this process dies

@@ -11,12 +11,13 @@
 #include <string>
 
 #include "client/client.hpp"
+#include "process/clock.hpp"
 
 namespace raftbus::cli {
 
 class HeldLock {
 public:
-    using Clock = std::chrono::steady_clock;
+    using Clock = BootClock;
 
     // Sends nothing yet.
     HeldLock(const std::string& name, std::chrono::microseconds ttl);

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: MPL-2.0
 # cluster.sh: a raftbus cluster on this machine, for trying it, breaking it and watching it heal.
 #
 # Owns: the nodes' processes, and RAFTBUS_HOME with their data, logs and pids.

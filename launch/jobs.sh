@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # jobs: how many compilers this machine can run at the same time. Sourced by cluster.sh and
 # tests/run.sh.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # packages: installs the Debian packages that are missing. Sourced by cluster.sh and tests/run.sh.
 #

@@ -10,6 +10,8 @@
 #include <utility>
 #include <zmq.hpp>
 
+#include "messages/random.hpp"
+
 namespace raftbus::bench {
 namespace {
 
@@ -30,18 +32,6 @@ double cpu_seconds() {
     };
     return seconds(usage.ru_utime) + seconds(usage.ru_stime);
 }
-
-class Random {
-public:
-    explicit Random(std::uint64_t seed) : state_(seed) {}
-    std::uint64_t below(std::uint64_t end) {
-        state_ = state_ * 6364136223846793005ULL + 1442695040888963407ULL;
-        return (state_ >> 24) % end;
-    }
-
-private:
-    std::uint64_t state_;
-};
 
 }  // namespace
 

@@ -167,12 +167,11 @@ std::string to_text(const Configuration& configuration) {
 
 std::string to_text(const RequestId& request) {
     if (!request) return "none";
-    constexpr int kIncarnationShift = 32;
-    char incarnation[17];
-    const auto end = std::to_chars(incarnation, incarnation + sizeof incarnation,
-                                   request.number >> kIncarnationShift, 16);
-    return "n" + std::to_string(request.node.value) + "-" + std::string(incarnation, end.ptr) +
-           "-" + std::to_string(request.number & 0xffffffffU);
+    constexpr int kLifeShift = 32;
+    char life[17];
+    const auto end = std::to_chars(life, life + sizeof life, request.number >> kLifeShift, 16);
+    return "n" + std::to_string(request.node.value) + "-" + std::string(life, end.ptr) + "-" +
+           std::to_string(request.number & 0xffffffffU);
 }
 
 std::optional<RequestId> request_from_text(std::string_view text) {
@@ -185,12 +184,12 @@ std::optional<RequestId> request_from_text(std::string_view text) {
     };
     const char* at = text.data();
     RequestId request;
-    std::uint32_t incarnation = 0;
+    std::uint32_t life = 0;
     std::uint32_t count = 0;
-    if (!number(at, 'n', 10, request.node.value) || !number(at, '-', 16, incarnation) ||
+    if (!number(at, 'n', 10, request.node.value) || !number(at, '-', 16, life) ||
         !number(at, '-', 10, count) || at != end)
         return std::nullopt;
-    request.number = (std::uint64_t(incarnation) << 32) | count;
+    request.number = (std::uint64_t(life) << 32) | count;
     return request;
 }
 

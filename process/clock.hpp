@@ -23,6 +23,13 @@ inline Moment steady_now() {
     return Moment(Duration(detail::read_us(CLOCK_BOOTTIME)));
 }
 
+// The same as a clock of std::chrono, whose steady_clock stops while the machine is suspended.
+struct BootClock {
+    using duration = std::chrono::nanoseconds;
+    using time_point = std::chrono::time_point<BootClock>;
+    static time_point now() { return time_point(steady_now().time_since_epoch()); }
+};
+
 // The system's idea of the time of day; may jump.
 inline WallTime wall_now() {
     return WallTime(detail::read_us(CLOCK_REALTIME));

@@ -369,9 +369,11 @@ void Cluster::delivered(SimNode& node, const Opened& letter) {
 
 void Cluster::stepped(SimNode& node, ActorName actor) {
     switch (actor) {
+        case ActorName::storage:
+            demand(check_storage(node.id(), node.log(), node.kv()));
+            [[fallthrough]];
         case ActorName::election:
         case ActorName::replicator:
-        case ActorName::storage:
             demand(rules_.on_step(node.id(), node.election(), node.replicator(), now()));
             if (actor != ActorName::replicator) return;
             demand(reply_rules_.on_step(node.id(), node.replicator()));

@@ -102,7 +102,7 @@ void SimNode::open_process() {
     }
     const RecoveredLog& recovered = process->log->recovered();
     process->gateway = options_.gateway;
-    process->gateway.incarnation = random_.below(0xffff) + 1;
+    process->gateway.life = random_.below(0xffff) + 1;
     for (ActorName name : kActors)
         process->slots[static_cast<std::size_t>(name)] =
             std::make_unique<Slot>(world_, *this, name, random_.next());

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: MPL-2.0
 # clang_tidy.sh: looks for suspicious code (.clang-tidy). Builds nothing.
 #
 # Owns: which sources are looked at. Those of one floor are read together, which is many times faster.

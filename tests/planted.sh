@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: MPL-2.0
 # planted.sh: has the simulator search for every planted bug, and prints a table of the results.
 #
 # Owns: the table's head, and its place in docs/simulator.md. Must not know: the single bugs.

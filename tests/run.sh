@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: MPL-2.0
 # run.sh: installs what is missing, builds, runs the tests, and ends with one line of counts.
 #
 # Owns: the order of the suites and the sum. Must not know: what a test is about.

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: MPL-2.0
 # shard.sh: runs one part of a test program's tests, and shows their output if one fails.
 #
 # Owns: one run of one program. Must not know: how many parts run at the same time.

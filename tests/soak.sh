@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: MPL-2.0
 # soak.sh: the long tests: simulates new seeds for a given time, and keeps the failures.
 # tests/run.sh is for every change, and ends within 40 minutes.
 #

@@ -69,7 +69,8 @@ bool Election::is_bound(const LogStatus& status) const {
 
 // Diss. §9.6: would a majority vote for this node?
 void Election::start_pre_vote(const LogStatus& status) {
-    CHECK(!is<Candidate>() && !is<Leader>(), "only a follower needs to ask");
+    CHECK(!is<Candidate>());
+    CHECK(!is<Leader>(), "only a follower needs to ask");
     const bool heard = leader_is_heard(status);
     if (!may_campaign() || status.removed || status.forgetful || !is_bound(status)) {
         if (!heard) set_leader(NodeId());  // clients need not wait for it
@@ -154,7 +155,8 @@ void Election::on(const RequestVote& request, const Envelope& envelope) {
 // Raft §5.2, §5.4.1: one vote a term, first come first served, for a log that is not behind. A node
 // that has forgotten what it acknowledged cannot tell whose log is.
 void Election::decide_vote(const HandleRequestVote& task, const LogStatus& status) {
-    CHECK(!is<Candidate>() && !is<Leader>(), "those refuse without a fence");
+    CHECK(!is<Candidate>());
+    CHECK(!is<Leader>(), "those refuse without a fence");
     const NodeId candidate = task.asked.from.node;
     const bool free = !vote() || vote() == candidate;
     if (task.request.term == term() && free && !status.forgetful &&
@@ -251,7 +253,8 @@ void Election::begin_next() {
 // refused it: then nothing has changed, not even the term.
 void Election::on(const Fenced& fenced, const Envelope&) {
     auto* fencing = std::get_if<Fencing>(&under_way_);
-    CHECK(fencing && fencing->fence.term == fenced.term, "one fence at a time, answered in order");
+    CHECK(fencing);
+    CHECK(fencing->fence.term == fenced.term, "one fence at a time, answered in order");
     const auto [fence, task] = std::move(*fencing);
     under_way_ = std::monostate{};
     if (auto* promised = std::get_if<Promised>(&fenced.outcome)) {
@@ -301,7 +304,8 @@ void Election::save(Task task) {
 
 void Election::on(const HardStateSaved& done, const Envelope&) {
     auto* saving = std::get_if<Saving>(&under_way_);
-    CHECK(saving && saving->request == done.request, "one save at a time, answered in order");
+    CHECK(saving);
+    CHECK(saving->request == done.request, "one save at a time, answered in order");
     CHECK(saving->state == hard_state_, "term and vote change only under a fence");
     const Task task = std::move(saving->task);
     under_way_ = std::monostate{};

@@ -29,6 +29,12 @@ client::Failure learner(NodeId target) {
 
 void GatewayElections::add(RequestKey key, const client::Elect& elect) {
     CHECK(in_flight_.has(key));
+    constexpr std::size_t kElectsMax = 64;  // each reply is compared with all of them
+    prune();
+    if (wanted_.size() >= kElectsMax)
+        return replies_.give(
+            key, client::Failure{client::ErrorCode::busy,
+                                 "64 ELECTs are waiting at this node: try again later"});
     wanted_.push_back({key, elect.node.value_or(context_.self().node)});
     context_.tell(ActorName::replicator, AskReport{});
 }

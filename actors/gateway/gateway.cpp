@@ -129,7 +129,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
       stop_(context, kStop) {
     const auto fault = fault_in(options);
     CHECK(!fault, fault->reason);
-    CHECK(options.incarnation <= UINT16_MAX, "numbers of requests have 16 bits for it");
+    CHECK(options.life <= UINT16_MAX, "numbers of requests have 16 bits for it");
     watches_.ask_newest_by([this](RequestKey key) { reads_.add_newest(key); });
     reads_.on_newest([this](RequestKey key, LogIndex newest) { watches_.on_newest(key, newest); });
 }
@@ -190,7 +190,7 @@ RequestKey Gateway::admit(const ClientFrame& frame, const client::Decoded& decod
 
 RequestId Gateway::next_request() {
     ++requests_taken_;
-    return {context_.self().node, options_.incarnation << 32 | requests_taken_};
+    return {context_.self().node, options_.life << 32 | requests_taken_};
 }
 
 // Copies what is kept of the request: its frame may share the memory of a whole burst.

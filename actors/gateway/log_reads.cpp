@@ -64,7 +64,8 @@ void GatewayLogReads::ask() {
 }
 
 void GatewayLogReads::on_read(const LogRead& read) {
-    CHECK(reading_ && read.request == last_request_, "one piece is read at a time");
+    CHECK(reading_);
+    CHECK(read.request == last_request_, "one piece is read at a time");
     const bool nothing = read.batches.empty();
     if (nothing && reading_->next < read.first) {
         reading_->next = read.first;  // the log was compacted up to there

@@ -68,6 +68,12 @@ MemberChange change_of(ChangeKind kind, NodeId node) {
 
 void GatewayMembers::add(RequestKey key, MemberChange wanted) {
     CHECK(in_flight_.has(key));
+    constexpr std::size_t kChangesMax = 64;  // all of them are repeated at each retry
+    prune();
+    if (wanted_.size() >= kChangesMax)
+        return replies_.give(
+            key, Failure{ErrorCode::busy,
+                         "64 changes of the members are waiting at this node: try again later"});
     wanted_.push_back({.key = key, .change = std::move(wanted)});
     ask(wanted_.back());
     if (!retry_.running()) retry_.start(kChangeAgainAfter);

@@ -35,7 +35,7 @@ public:
         : context_(context),
           in_flight_(in_flight),
           replies_(replies),
-          last_change_(options.incarnation << 32),
+          last_change_(options.life << 32),
           moved_(options.moved),
           retry_(context, retry_timer) {}
 

@@ -28,8 +28,10 @@ BatchNumber Proposals::add(RequestKey key, const Command& command) {
     ++gathering_.unanswered;
     const InFlightRequest* request = in_flight_.find(key);
     CHECK(request != nullptr);
+    // A batch of several requests names none, unless a client has asked to follow its own.
     if (!gathering_.traced) {
-        gathering_.request = request->request;
+        const bool named = request->trace || gathering_.commands.size() == 1;
+        gathering_.request = named ? request->request : RequestId();
         gathering_.traced = request->trace;
     }
     return gathering_number_;

@@ -362,11 +362,4 @@ void GatewayWatches::send_waiting() {
     restart_timer();
 }
 
-template <class Reply>
-void GatewayWatches::say(const Watched& watched, const Reply& reply, WatchNumber mark) {
-    std::string bytes;
-    client::append_reply(bytes, {watched.id, {}}, reply);
-    streams_.add(watched.route, SharedBytes::own(std::move(bytes)), mark);
-}
-
 }  // namespace raftbus

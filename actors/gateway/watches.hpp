@@ -185,4 +185,11 @@ private:
     LogIndex applied_;
 };
 
+template <class Reply>
+void GatewayWatches::say(const Watched& watched, const Reply& reply, WatchNumber mark) {
+    std::string bytes;
+    client::append_reply(bytes, {watched.id, {}}, reply);
+    streams_.add(watched.route, SharedBytes::own(std::move(bytes)), mark);
+}
+
 }  // namespace raftbus

@@ -118,7 +118,7 @@ void Leader::append(BatchHeader header, SharedBytes body, RequestId request) {
     log_.append({header, std::move(body)}, request);
 }
 
-// What expires must not wait until somebody writes: an entry that carries the time is enough,
+// Expiry must not wait until somebody writes: an entry that carries the time is enough,
 // applied or not.
 void Leader::append_tick_if_due() {
     const Moment now = context_.now();

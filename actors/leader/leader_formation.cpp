@@ -58,7 +58,7 @@ void Leader::lacks_acknowledged(NodeId node, PeerProgress& peer) {
 // A voter that becomes a learner may have lost its log.
 void Leader::forget_demoted(const Configuration& configuration) {
     for (auto& [node, peer] : peers_) {
-        const bool voted = std::ranges::any_of(voter_sets_, [&](const auto& voters) {
+        const bool voted = std::ranges::any_of(voter_sets_, [node = node](const auto& voters) {
             return std::ranges::binary_search(voters, node);
         });
         if (!voted || configuration.voter(node) || !configuration.find(node)) continue;

@@ -55,6 +55,10 @@ std::optional<Configuration> Reconfiguration::on(const ChangeMembers& ask, const
                        std::to_string(now.removed.size()) +
                            " nodes were removed from this cluster, and it can keep no more ids: "
                            "restore a backup into a new cluster");
+    if (ask.wanted.kind == ChangeKind::incarnate && log_.last().index.value >= kIndexEnd / 2)
+        return refused(Refusal::invalid,
+                       "no revisions are left for another incarnation: export the keys, and import "
+                       "them into a new cluster");
     // A node that was just started will be heard in a moment, so the client should ask again.
     const NodeId node = ask.wanted.member.node;
     if (ask.wanted.kind == ChangeKind::promote && !hears(node, view))

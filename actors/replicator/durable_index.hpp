@@ -26,16 +26,16 @@ public:
 
     // Storage answers in the order it was asked.
     void acknowledged(StorageNumber request) {
-        CHECK(!outstanding_.empty() && outstanding_.front().request == request,
-              "storage answers in order");
+        CHECK(!outstanding_.empty());
+        CHECK(outstanding_.front().request == request, "storage answers in order");
         outstanding_.pop_front();
     }
 
     // The disk was full, and nothing of the request was written. Returns the index from which on
     // the log has to be written again; nullopt if a later request has done so.
     std::optional<LogIndex> refused(StorageNumber request) {
-        CHECK(!outstanding_.empty() && outstanding_.front().request == request,
-              "storage answers in order");
+        CHECK(!outstanding_.empty());
+        CHECK(outstanding_.front().request == request, "storage answers in order");
         const LogIndex from = outstanding_.front().from;
         outstanding_.pop_front();
         const bool superseded = std::any_of(outstanding_.begin(), outstanding_.end(),

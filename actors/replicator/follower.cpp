@@ -39,6 +39,7 @@ bool Follower::on(const AppendEntries& append, const Envelope& envelope) {
 }
 
 void Follower::refuse(EntryId previous) {
+    CHECK(previous.index > log_.commit(), "committed entries match those of any leader");
     reply(AppendEntriesReply{
         term_, Conflict{previous.index, log_.tail().newest_not_after(previous)}, disk_});
 }
@@ -47,6 +48,7 @@ void Follower::refuse(EntryId previous) {
 // them: a message that arrives late must not shorten the log. False if the entries do not fit this
 // log; some may have been taken.
 bool Follower::merge_entries(const std::vector<Batch>& batches, RequestId request) {
+    CHECK(!log_.installing(), "the log does not change while a snapshot may replace it");
     for (const Batch& batch : batches) {
         const LogIndex first = batch.header.first;
         if (first <= log_.commit()) continue;
@@ -95,6 +97,10 @@ void Follower::on(const SnapshotWritten& written) {
 
 // The snapshot's last entry is committed, so it is in the log of any leader.
 void Follower::on(const StateInstalled& installed) {
+    if (matched_ > log_.last().index) {  // a broken leader's snapshot has replaced its own entries
+        matched_ = told_ = LogIndex();
+        owed_.reset();
+    }
     if (installed.installed) matched_ = std::max(matched_, installed.snapshot.last.index);
     if (!leader_) return;
     const std::uint64_t received = installed.installed ? installed.snapshot.size : 0;
@@ -103,6 +109,7 @@ void Follower::on(const StateInstalled& installed) {
 
 // Not beyond the match with this leader: the rest may be from another one (Raft Figure 2, step 5).
 void Follower::commit_to(LogIndex leader_commit) {
+    CHECK(matched_ <= log_.last().index, "entries that match are never truncated");
     log_.commit_to(std::min(leader_commit, matched_));
 }
 
@@ -113,6 +120,8 @@ LogIndex Follower::acknowledged() const {
 
 void Follower::acknowledge() {
     if (!leader_) return;
+    CHECK(told_ <= matched_, "the match with one leader never falls");
+    CHECK(owed_.value_or(matched_) <= matched_, "a reply is owed for entries that were taken");
     const LogIndex safe = acknowledged();
     const bool news = safe > told_;
     const bool owes_reply = owed_ && safe >= *owed_;

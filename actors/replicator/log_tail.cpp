@@ -12,6 +12,7 @@ LogTail::LogTail(const RecoveredLog& recovered)
       before_first_(recovered.before_first),
       last_(recovered.last),
       term_starts_(recovered.term_starts),
+      recovered_(recovered.long_batches.begin(), recovered.long_batches.end()),
       first_held_(recovered.last.index.next()) {
     CHECK(last_.index >= before_first_.index, "a log ends after it begins");
 }
@@ -69,6 +70,7 @@ void LogTail::restart_after(EntryId entry) {
     disk_before_first_ = before_first_ = last_ = entry;
     first_held_ = entry.index.next();
     term_starts_.clear();
+    recovered_.clear();
     held_.clear();
     held_bytes_ = 0;
 }
@@ -83,15 +85,21 @@ void LogTail::truncate_from(LogIndex index) {
     }
     last_ = entry_at(index.previous());
     while (!term_starts_.empty() && term_starts_.back().index >= index) term_starts_.pop_back();
+    while (!recovered_.empty() && recovered_.back().first >= index) recovered_.pop_back();
     first_held_ = std::min(first_held_, index);
     CHECK(held_.empty() || held_.back().last() == last_, "memory holds the log's end, if anything");
 }
 
 bool LogTail::may_truncate_from(LogIndex index) const {
     if (index <= before_first_.index || index > last_.index) return false;
-    return std::none_of(held_.begin(), held_.end(), [&](const Batch& batch) {
-        return batch.header.first < index && index <= batch.header.last();
-    });
+    const auto inside = [&](IndexRange batch) {
+        return batch.first < index && index <= batch.last;
+    };
+    const auto range_of = [](const Batch& b) {
+        return IndexRange{b.header.first, b.header.last()};
+    };
+    return std::ranges::none_of(recovered_, inside) &&
+           std::ranges::none_of(held_, inside, range_of);
 }
 
 std::vector<Batch> LogTail::batches_from(LogIndex from, std::uint64_t bytes_max) const {
@@ -111,6 +119,7 @@ std::vector<Batch> LogTail::batches_from(LogIndex from, std::uint64_t bytes_max)
 }
 
 void LogTail::evict(std::uint64_t bytes_max, LogIndex keep_after) {
+    while (!recovered_.empty() && recovered_.front().last <= keep_after) recovered_.pop_front();
     while (held_bytes_ > bytes_max && held_.front().header.last() <= keep_after) {
         held_bytes_ -= held_.front().bytes();
         first_held_ = held_.front().header.end();

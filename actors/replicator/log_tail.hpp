@@ -70,6 +70,7 @@ private:
     EntryId before_first_;  // the same, or an earlier one if memory reaches back further
     EntryId last_;
     std::vector<EntryId> term_starts_;  // ascending
+    std::deque<IndexRange> recovered_;  // long batches of before the start that may be truncated
     LogIndex first_held_;
     std::deque<Batch> held_;  // contiguous, from first_held_ to last_
     std::uint64_t held_bytes_ = 0;

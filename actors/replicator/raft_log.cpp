@@ -196,7 +196,8 @@ bool RaftLog::on(const LogRead& read) {
 }
 
 StorageNumber RaftLog::read_for_peer(LogIndex from, std::uint64_t bytes_max) {
-    CHECK(from >= tail_.first() && from <= last().index, "only entries in the log can be read");
+    CHECK(from >= tail_.first());
+    CHECK(from <= last().index, "only entries in the log can be read");
     const StorageNumber request = next_request();
     context_.tell(ActorName::storage, ReadLog{request, from, bytes_max});
     return request;
@@ -210,11 +211,12 @@ void RaftLog::on(const Flushed& flushed) {
 
 void RaftLog::on(const Compacted& compacted) {
     tail_.disk_begins_after(compacted.before_first);
+    configurations_.begin_at(commit_);
 }
 
 void RaftLog::install(const SnapshotName& snapshot) {
-    CHECK(!installing_ && needs_snapshot(snapshot.last.index),
-          "a snapshot never takes the state back");
+    CHECK(!installing_);
+    CHECK(needs_snapshot(snapshot.last.index), "a snapshot never takes the state back");
     installing_ = snapshot;
     context_.tell(ActorName::state_machine, InstallState{snapshot});
 }

@@ -109,7 +109,8 @@ bool Replicator::admit(Term term, const Envelope& envelope) {
         term_seen(term, envelope.from.node);
         return false;
     }
-    CHECK(term == fence_ && saved_term_ == fence_, "work is done in one term only");
+    CHECK(term == fence_);
+    CHECK(saved_term_ == fence_, "work is done in one term only");
     return true;
 }
 

@@ -89,7 +89,8 @@ bool BackupReader::on_job_done(JobId job) {
 }
 
 void BackupReader::made() {
-    CHECK(asked_ && covered_, "a backup is made for a request");
+    CHECK(asked_);
+    CHECK(covered_, "a backup is made for a request");
     const auto made = snapshot_.finish_making();
     Asked asked = *std::exchange(asked_, std::nullopt);
     const Covered covered = *std::exchange(covered_, std::nullopt);

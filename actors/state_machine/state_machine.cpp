@@ -82,7 +82,8 @@ std::string StateMachine::describe() const {
 // ---- applying
 
 void StateMachine::on(const Apply& apply, const Envelope& envelope) {
-    CHECK(!install_due_ && !in<Installing>(), "nothing is applied while the state is replaced");
+    CHECK(!install_due_);
+    CHECK(!in<Installing>(), "nothing is applied while the state is replaced");
     if (damage_) return;  // the replicator hears of it, and sends this again to the next state
     for (const Batch& batch : apply.batches) {
         CHECK(to_apply_.empty() || batch.header.first == to_apply_.back().header.end(),

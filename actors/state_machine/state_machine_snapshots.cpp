@@ -114,7 +114,8 @@ void StateMachine::on(const WriteSnapshot& piece, const Envelope& envelope) {
 }
 
 void StateMachine::on(const InstallState& install, const Envelope&) {
-    CHECK(!install_due_ && !in<Installing>(), "one at a time");
+    CHECK(!install_due_);
+    CHECK(!in<Installing>(), "one at a time");
     install_due_ = install.snapshot;
 }
 

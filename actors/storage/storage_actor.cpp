@@ -201,7 +201,8 @@ LogRead StorageActor::read(const ReadLog& read) {
 
 Compacted StorageActor::compact(const Compact& compact) {
     const bool keep = compact.keep_for_followers && room_;
-    log_.compact(std::min(compact.flushed, log_.last().index), !keep);
+    log_.compact(std::min(compact.flushed, log_.last().index),
+                 keep ? Log::Keep::tail : Log::Keep::nothing);
     return {log_.before_first(), compact.flushed, compact.ask};
 }
 

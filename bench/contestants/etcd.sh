@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # etcd: three nodes with default options, loaded by etcd_load.go, which uses etcd's own client.
 #

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: MPL-2.0
 // etcd_load: loads and queries an etcd cluster through its own client, clientv3.
 //
 // Owns: the client's connections. Must not know: how the nodes were started. A load prints the form

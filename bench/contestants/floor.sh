@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # floor: bench/floor.cpp, the smallest program that replicates durably over ZeroMQ, loaded by
 # `raftbus bench`.

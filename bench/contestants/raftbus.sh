@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # raftbus: three nodes with default options, run by launch/cluster.sh, loaded by `raftbus bench`.
 #

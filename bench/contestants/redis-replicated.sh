@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # redis-replicated: a node and two replicas, each like in redis.sh, with WAIT 1 after each SET.
 #

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # redis: one node that syncs every write before it answers, loaded by redis-benchmark.
 #

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # three-logs: bench/three_logs.cpp, the disk's throughput for three writers that do nothing else.
 #

@@ -63,7 +63,6 @@ public:
 
     // Some connections may or may not be served: heard() helps to tell.
     bool wonders() const { return !young_.empty(); }
-    std::size_t accepted() const { return open_.size(); }  // served, or not yet refused
     std::size_t all_served() const { return served_; }
     bool served(int fd) const {
         const auto found = open_.find(fd);

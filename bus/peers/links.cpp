@@ -34,7 +34,7 @@ std::string PeerLinks::preamble_for(NodeId peer) const {
     return encode_preamble({.version = shared_.config.versions.newest,
                             .cluster = cluster_hash(shared_.config.cluster),
                             .from = shared_.config.id,
-                            .incarnation = shared_.incarnation,
+                            .life = shared_.life,
                             .to = peer,
                             .endpoint = endpoint_,
                             .configured = configured_,

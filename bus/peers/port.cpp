@@ -50,7 +50,7 @@ PeerPort::PeerPort(NodeShared& shared, Complaints& complaints, OnGuest on_guest,
       complaints_(complaints),
       on_guest_(std::move(on_guest)),
       on_peer_(std::move(on_peer)),
-      admission_({shared.config.id, cluster_hash(shared.config.cluster), shared.incarnation,
+      admission_({shared.config.id, cluster_hash(shared.config.cluster), shared.life,
                   shared.config.versions, shared.config.disk != 0},
                  peers_of(shared.config), shared.config.link.takeover),
       socket_(shared.zmq, zmq::socket_type::router) {
@@ -150,7 +150,7 @@ void PeerPort::refuse(RefusalCause cause, const Preamble& preamble, Moment now) 
 // client would wait for ever. False: it is not a request.
 bool PeerPort::answer_client() {
     std::size_t end = 1;
-    while (end < frames_.size() && frames_[end].size() > 0) ++end;
+    while (end < frames_.size() && !frames_[end].empty()) ++end;
     if (end + 2 != frames_.size()) return false;
     std::string body;
     client::append_reply(body, client::ReplyHead{},

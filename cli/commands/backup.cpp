@@ -12,6 +12,8 @@
 #include "cli/verb.hpp"
 #include "client/bulk.hpp"
 #include "client/display.hpp"
+#include "messages/raft/membership.hpp"
+#include "process/clock.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -120,24 +122,24 @@ void refuse_unless_empty(Session& session) {
 }
 
 // Makes the restored cluster's revisions greater than any that a client of the old one can
-// remember. The old one's sessions and watches end with an error that says why.
-void begin_incarnation(Session& session, std::uint64_t above) {
+// remember. The old one's sessions and watches end with an error that says why. Returns why
+// the cluster refuses; empty: done.
+std::string begin_incarnation(Session& session, std::uint64_t above) {
+    above = std::max(above, revision_by_clock(wall_now()).value);
     const auto until = std::chrono::steady_clock::now() + kVersionPatience;
     for (;;) {
         const Reply reply =
             session.client->call({{"op", "INCARNATE"}, {"above", above}}, Effect::reads);
-        if (reply.ok())
-            return session.output.note(
+        if (reply.ok()) {
+            session.output.note(
                 fmt::format("revisions continue from {}", reply.body["revision"].number()));
+            return {};
+        }
         const bool may_come = reply.error() == "BAD_REQUEST" || reply.error() == "UNSUPPORTED";
         if (!may_come) (void)succeeded(reply);
-        if (std::chrono::steady_clock::now() < until) {
-            std::this_thread::sleep_for(kVersionPause);
-            continue;
-        }
-        return session.output.note(
-            "warning: a node of this cluster runs an older release or was never started: revisions "
-            "and fencing tokens may be smaller than those of the old cluster");
+        if (std::chrono::steady_clock::now() >= until)
+            return std::string(reply.body["message"].text());
+        std::this_thread::sleep_for(kVersionPause);
     }
 }
 
@@ -154,7 +156,9 @@ Exit begin_after_volumes(Session& session) {
     if (!session.options.words.empty())
         throw Failure(Exit::refused, "--volumes takes no FILE",
                       "raftbus restore --volumes is for nodes that run on restored directories");
-    begin_incarnation(session, 0);
+    if (const std::string why = begin_incarnation(session, 0); !why.empty())
+        throw Failure(Exit::refused, "nothing was changed: " + why,
+                      "all nodes must have been started with this release: see raftbus status");
     print_record(session.output, {{"restored", "volumes"}},
                  "sessions and watches of before end with an error that says why");
     return Exit::done;
@@ -166,7 +170,10 @@ Exit run_restore(Session& session) {
         throw Failure(Exit::refused, "FILE is missing", "raftbus restore --help shows how");
     const StateCopy copy = StateCopy::unpacked(session, session.options.words[0]);
     refuse_unless_empty(session);
-    begin_incarnation(session, copy.head().revision);
+    if (const std::string why = begin_incarnation(session, copy.head().revision); !why.empty())
+        session.output.note(
+            "warning: revisions and fencing tokens may be smaller than those of the old cluster: " +
+            why);
     const WallTime clock = copy.archive().progress().clock;
     std::uint64_t written = 0, timed = 0, gone = 0;
     std::size_t longest = 0;

@@ -17,7 +17,6 @@ namespace raftbus::cli {
 namespace {
 
 using namespace std::chrono_literals;
-using Clock = std::chrono::steady_clock;
 
 constexpr auto kTtlDefault = 10s;
 constexpr auto kTtlMin = 2s;           // a renewal takes time, and so does ending a command
@@ -35,10 +34,12 @@ std::chrono::microseconds ttl_from(const Options& options) {
     return ttl;
 }
 
-Clock::time_point deadline_from(const Options& options) {
-    if (options.on("no-wait")) return Clock::now();
+using Deadline = std::chrono::steady_clock::time_point;
+
+Deadline deadline_from(const Options& options) {
+    if (options.on("no-wait")) return Deadline::clock::now();
     const auto wait = options.duration("wait", 1s);
-    return wait ? Clock::now() + *wait : Clock::time_point::max();
+    return wait ? Deadline::clock::now() + *wait : Deadline::max();
 }
 
 class LockedRun {
@@ -82,7 +83,7 @@ private:
 
     // False once the time to wait is over.
     bool wait_until_free(std::uint64_t held) {
-        if (Clock::now() >= deadline_) return false;
+        if (Deadline::clock::now() >= deadline_) return false;
         WatchFeed feed(session_.client->endpoints(), session_.client->timeout(),
                        {lock_.key(), false, held + 1},
                        [&](std::string_view text) { session_.output.note(text); });
@@ -108,22 +109,22 @@ private:
 
     // Returns the command's exit status once it has ended. Throws lock_lost.
     int guard(GuardedCommand& command) {
-        auto renewal = Clock::now() + ttl_ / 3;
+        auto renewal = BootClock::now() + ttl_ / 3;
         for (;;) {
             const auto give_up = lock_.certain_until() - ttl_ / 3;
             // A signal that comes just before the wait is noticed only after it.
-            const auto soon = Clock::now() + 200ms;
+            const auto soon = BootClock::now() + 200ms;
             if (const auto status = command.wait(std::min({soon, renewal, give_up})))
                 return *status;
             forward_signals(command);
-            if (Clock::now() >= give_up)
+            if (BootClock::now() >= give_up)
                 end(command, lock_.certain_until(), "it could not be renewed in time");
-            if (Clock::now() < renewal) continue;
+            if (BootClock::now() < renewal) continue;
             const auto renewed = lock_.renew(renewing_);
             if (renewed == HeldLock::Renewal::lost)
-                end(command, Clock::now() + kTermPatience, "its key was deleted or replaced");
+                end(command, BootClock::now() + kTermPatience, "its key was deleted or replaced");
             const bool done = renewed == HeldLock::Renewal::done;
-            renewal = Clock::now() + (done ? ttl_ / 3 : kAgainAfter);
+            renewal = BootClock::now() + (done ? ttl_ / 3 : kAgainAfter);
         }
     }
 
@@ -133,12 +134,12 @@ private:
         while (const int signal = take_signal_to_forward()) command.send(signal);
     }
 
-    [[noreturn]] void end(GuardedCommand& command, Clock::time_point at_most, const char* why) {
+    [[noreturn]] void end(GuardedCommand& command, BootClock::time_point at_most, const char* why) {
         command.send(SIGTERM);
-        while (!command.wait(at_most) && Clock::now() < at_most) {
+        while (!command.wait(at_most) && BootClock::now() < at_most) {
         }
         command.send(SIGKILL);
-        while (!command.wait(Clock::time_point::max())) {
+        while (!command.wait(BootClock::time_point::max())) {
         }
         throw Failure(Exit::lock_lost,
                       fmt::format("the lock {} was lost: {}; the command was ended",
@@ -160,7 +161,7 @@ private:
 
     Session& session_;
     const std::chrono::microseconds ttl_;
-    const Clock::time_point deadline_;
+    const Deadline deadline_;
     const std::vector<std::string> words_;
     Client renewing_;  // gives up early enough for another attempt
     Client releasing_;

@@ -9,6 +9,7 @@
 #include "cli/verb.hpp"
 #include "messages/endpoint.hpp"
 #include "messages/text.hpp"
+#include "process/clock.hpp"
 #include "storage/log/own_address.hpp"
 #include "storage/log/sole_survivor.hpp"
 
@@ -132,8 +133,8 @@ Exit run_recover(Session& session) {
             refuse_damaged(found);
         }
         std::random_device random;
-        Result<SoleSurvivor> plan =
-            plan_sole_survivor(found, std::uint64_t{random()} << 32 | random());
+        Result<SoleSurvivor> plan = plan_sole_survivor(
+            found, std::uint64_t{random()} << 32 | random(), revision_by_clock(wall_now()));
         if (!plan) throw Failure(Exit::refused, plan.error().message);
         move_survivor(*plan, address);
         if (yes) {

@@ -67,6 +67,12 @@ std::uint64_t tables_open_max(std::uint64_t files_max) {
     return std::clamp(files_max / kPart, kLeast, kMost);
 }
 
+// Connections to the port for peers, besides those of the members; and to the port for traces.
+std::uint64_t other_connections_max() {
+    constexpr std::uint64_t kPart = 32, kLeast = 8, kMost = 4'096;
+    return std::clamp(open_files_limit() / kPart, kLeast, kMost);
+}
+
 // Clients get the open files that are left. Call it once the log and the state are open.
 ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
                               spdlog::logger& log) {
@@ -74,7 +80,8 @@ ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
     constexpr std::uint64_t kOfMember = 6;  // its link, and its connections
     constexpr std::uint64_t kReserve = 32;  // segments, snapshots, backups, new links
     const std::uint64_t limit = open_files_limit();
-    const std::uint64_t used = open_files() + kSockets + kOfMember * members;
+    const std::uint64_t used =
+        open_files() + kSockets + kOfMember * members + 2 * other_connections_max();
     const ClientFiles files =
         share_files(limit, used, tables_open_max(limit) + kReserve, settings.connections_max);
     if (files.connections < settings.connections_max)
@@ -225,7 +232,7 @@ void remember(const Parts& parts, const NodeSettings& settings) {
 }
 
 // Distinguishes this process from the node's earlier ones in request ids; below 2^16.
-std::uint64_t draw_incarnation() {
+std::uint64_t draw_life() {
     std::random_device device;
     return std::uniform_int_distribution<std::uint64_t>(1, UINT16_MAX)(device);
 }
@@ -293,7 +300,7 @@ Parts open_parts(const NodeSettings& settings, spdlog::logger& log) {
     parts.gateway.versions = parts.raft.versions;
     parts.gateway.client = reachable(settings.client, parts.address.at);
     parts.gateway.trace = reachable(settings.trace, parts.address.at);
-    parts.gateway.incarnation = draw_incarnation();
+    parts.gateway.life = draw_life();
     if (parts.address.news)
         parts.gateway.moved =
             Member{.node = settings.id, .peer = parts.address.at, .client = parts.address.client};
@@ -320,7 +327,9 @@ NodeConfig config_for(const NodeSettings& settings, const Parts& parts,
     const ClientFiles files = files_for_clients(settings, parts.identity.members.size(), *log);
     config.client_port.connections_max = files.connections;
     config.client_port.accepted_max = files.accepted;
-    config.incarnation = parts.gateway.incarnation;
+    config.peer_connections_max = 2 * parts.identity.members.size() + other_connections_max();
+    config.trace_connections_max = other_connections_max();
+    config.life = parts.gateway.life;
     config.logger = std::move(log);
     return config;
 }

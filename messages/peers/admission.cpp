@@ -7,13 +7,13 @@
 
 namespace raftbus {
 namespace {
-constexpr std::size_t kLivesMax = 64;  // incarnations that are remembered of each peer
+constexpr std::size_t kLivesMax = 64;  // lives that are remembered of each peer
 constexpr std::size_t kProvisionalMax = 8;
 constexpr Duration kEnded = std::chrono::seconds(3);  // of silence: the process is gone
 
-void remember(std::set<std::uint64_t>& lives, std::uint64_t incarnation) {
+void remember(std::set<std::uint64_t>& lives, std::uint64_t life) {
     if (lives.size() == kLivesMax) lives.clear();
-    lives.insert(incarnation);
+    lives.insert(life);
 }
 }  // namespace
 
@@ -47,7 +47,7 @@ PeerAdmission::Verdict PeerAdmission::judge(const Preamble& preamble, Moment now
         provisional_.insert(preamble.from);
         peer = peers_.try_emplace(preamble.from).first;
     }
-    return judge_incarnation(peer->second, preamble.incarnation, now);
+    return judge_life(peer->second, preamble.life, now);
 }
 
 bool PeerAdmission::admits_provisionally(const Preamble& preamble) const {
@@ -76,25 +76,24 @@ void PeerAdmission::follow(const std::vector<NodeId>& peers, std::vector<NodeId>
     std::erase_if(peers_, [&](const auto& peer) { return !stays(peer.first); });
 }
 
-PeerAdmission::Verdict PeerAdmission::judge_incarnation(Peer& peer, std::uint64_t incarnation,
-                                                        Moment now) {
-    if (incarnation == peer.incarnation) {
+PeerAdmission::Verdict PeerAdmission::judge_life(Peer& peer, std::uint64_t life, Moment now) {
+    if (life == peer.life) {
         peer.heard = now;
         return Admitted{};
     }
-    if (peer.replaced.contains(incarnation)) {
+    if (peer.replaced.contains(life)) {
         if (now - peer.since < takeover_) return Ignored{};
         // It still runs, and was there first: the other one runs on a copy of its data.
-        peer.replaced.erase(incarnation);
-        remember(peer.copies, peer.incarnation);
+        peer.replaced.erase(life);
+        remember(peer.copies, peer.life);
     } else {
-        if (peer.copies.contains(incarnation)) {
+        if (peer.copies.contains(life)) {
             if (now - peer.heard < kEnded) return RefusalCause::duplicate_id;
-            peer.copies.erase(incarnation);  // the first one has ended: this one may replace it
+            peer.copies.erase(life);  // the first one has ended: this one may replace it
         }
-        if (peer.incarnation != 0) remember(peer.replaced, peer.incarnation);
+        if (peer.life != 0) remember(peer.replaced, peer.life);
     }
-    peer.incarnation = incarnation;
+    peer.life = life;
     peer.since = now;
     peer.heard = now;
     return Admitted{true};

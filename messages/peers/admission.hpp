@@ -5,7 +5,7 @@
 // later configuration than this node: then it is this node that lags behind (Raft §6), and the peer
 // is admitted provisionally.
 //
-// Two processes with one node id are told apart by their incarnations: the newer one replaces the
+// Two processes with one node id are told apart by their lives: the newer one replaces the
 // older, as after a restart. If the older one still sends a while later, both are running.
 #pragma once
 
@@ -26,11 +26,11 @@ public:
     struct Self {
         NodeId node;
         std::uint64_t cluster = 0;  // hash
-        std::uint64_t incarnation = 0;
+        std::uint64_t life = 0;
         Versions speaks = kVersions;
         bool waits = false;  // admit nobody before this node knows its configuration
     };
-    // Messages of an older incarnation that arrive within `takeover` of the newer one's first
+    // Messages of an older life that arrive within `takeover` of the newer one's first
     // message were sent before it ended, and are ignored. If it still sends later, it was there
     // first, and stays: the newer one is refused.
     PeerAdmission(Self self, std::vector<NodeId> peers, Duration takeover);
@@ -59,14 +59,14 @@ public:
 
 private:
     struct Peer {
-        std::uint64_t incarnation = 0;     // 0: not heard yet
-        Moment since;                      // when this incarnation was first heard
+        std::uint64_t life = 0;            // 0: not heard yet
+        Moment since;                      // when this life was first heard
         Moment heard;                      // when it was last heard
-        std::set<std::uint64_t> replaced;  // incarnations that ended when a later one began
-        std::set<std::uint64_t> copies;    // incarnations that began while an earlier one still ran
+        std::set<std::uint64_t> replaced;  // lives that ended when a later one began
+        std::set<std::uint64_t> copies;    // lives that began while an earlier one still ran
     };
     bool admits_provisionally(const Preamble& preamble) const;
-    Verdict judge_incarnation(Peer& peer, std::uint64_t incarnation, Moment now);
+    Verdict judge_life(Peer& peer, std::uint64_t life, Moment now);
 
     const Self self_;
     const Duration takeover_;

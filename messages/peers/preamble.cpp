@@ -52,7 +52,7 @@ std::uint64_t cluster_hash(std::string_view cluster) {
 std::string encode_preamble(const Preamble& p) {
     msgpack::sbuffer buffer;
     msgpack::pack(buffer, std::make_tuple(kPreambleMagic, p.version, p.cluster, p.from.value,
-                                          p.incarnation, p.to.value, p.endpoint, p.configured.value,
+                                          p.life, p.to.value, p.endpoint, p.configured.value,
                                           p.oldest, p.formed, p.disk));
     return {buffer.data(), buffer.size()};
 }
@@ -67,12 +67,12 @@ Result<Preamble> decode_preamble(std::string_view bytes) {
     preamble.oldest = static_cast<std::uint32_t>(array.number(8, *version).value_or(0));
     const auto cluster = array.number(2, UINT64_MAX);
     const auto from = array.number(3, UINT32_MAX);
-    const auto incarnation = array.number(4, UINT64_MAX);
+    const auto life = array.number(4, UINT64_MAX);
     const auto to = array.number(5, UINT32_MAX);
-    if (!cluster || !from || !incarnation || !to) return Error{"its preamble lacks a field"};
+    if (!cluster || !from || !life || !to) return Error{"its preamble lacks a field"};
     preamble.cluster = *cluster;
     preamble.from = NodeId(static_cast<std::uint32_t>(*from));
-    preamble.incarnation = *incarnation;
+    preamble.life = *life;
     preamble.to = NodeId(static_cast<std::uint32_t>(*to));
     preamble.endpoint = array.text(6).value_or(std::string_view());
     preamble.configured = LogIndex(array.number(7, UINT64_MAX).value_or(0));

@@ -9,7 +9,7 @@
 // | version        | the newest version that the sender knows                            |
 // | cluster        | FNV-1a hash of the cluster's id                                     |
 // | from           | the sending node                                                    |
-// | incarnation    | drawn when its process started: two processes with one id differ    |
+// | life           | drawn when its process started: two processes with one id differ    |
 // | to             | the node that it means to reach                                     |
 // | endpoint       | where the sender listens for peers                                  |
 // | configured     | index of the configuration in force there; 0: the one at its start  |
@@ -34,7 +34,7 @@ struct Preamble {
     std::uint32_t version = 0;
     std::uint64_t cluster = 0;
     NodeId from;
-    std::uint64_t incarnation = 0;
+    std::uint64_t life = 0;
     NodeId to;
     std::string endpoint;
     LogIndex configured;

@@ -82,6 +82,13 @@ Incarnation next_incarnation(std::uint64_t id, LogIndex since, Incarnation::Caus
 // How many indexes are skipped before an incarnation whose revisions must be greater than all that
 // were ever assigned: more than a cluster assigns between two backups.
 inline constexpr std::uint64_t kIncarnationGap = std::uint64_t{1} << 40;
+// The same copy may be restored twice, and knows nothing of the revisions of the first time. So
+// they also continue above the time of day in microseconds, which grows faster. 0 if the clock is
+// absurd.
+inline LogIndex revision_by_clock(WallTime now) {
+    const auto us = static_cast<std::uint64_t>(now.value);
+    return LogIndex(us < kIndexEnd / 16 * 7 ? us : 0);
+}
 
 // "the cluster was restored from a backup at revision 17"; empty for one that was formed.
 std::string told(const Incarnation& incarnation);

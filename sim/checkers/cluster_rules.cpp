@@ -278,8 +278,9 @@ Broken ClusterRules::on_step(NodeId id, const Election& election, const Replicat
     const bool starts_to_lead =
         view.leads && !(node.before && node.before->leads && node.before->fence == view.fence);
     const bool commits = !node.before || view.commit != node.before->commit;
+    const bool appends = !node.before || view.last != node.before->last;
     node.before = view;
-    node.deciding = in_force(node);
+    if (commits && view.leads) node.deciding = in_force(node);
     if (Broken broken = follow_log(id, node, *view.tail)) return broken;
     // Until it knows that a snapshot has replaced its log, it believes what was true of the old
     // one.
@@ -291,7 +292,8 @@ Broken ClusterRules::on_step(NodeId id, const Election& election, const Replicat
     if (commits)
         if (Broken broken = follow_commit(id, node, view)) return broken;
     if (Broken broken = check_beliefs(id, replicator, now)) return broken;
-    if (Broken broken = check_configuration(id, node, replicator, view)) return broken;
+    if (appends || commits || starts_to_lead)
+        if (Broken broken = check_configuration(id, node, replicator, view)) return broken;
     if (starts_to_lead) {  // election safety (Raft Figure 3): at most one leader in a term
         const auto [leader, first] = leaders_.try_emplace(view.fence, id);
         if (leader->second != id) return named(id, "a second leader in one term");
@@ -444,8 +446,8 @@ Broken ClusterRules::check_configuration(NodeId id, const Node& node, const Repl
     std::size_t uncommitted = 0;
     const Configuration* before = nullptr;
     for (const auto& [index, configuration] : node.configurations) {
-        const bool binds = before && only_binds(*before, configuration);
-        uncommitted += index > commit() && index >= since && !binds;
+        if (index > commit() && index >= since)
+            uncommitted += !before || !only_binds(*before, configuration);
         before = &configuration;
     }
     if (uncommitted > 1) return named(id, "makes a change before the last one is committed");

@@ -4,7 +4,7 @@
 // Owns: the verdict and its text. Must not know: where the history comes from.
 //
 // Linearizability is local (Herlihy & Wing 1990): a history is linearizable if and only if what
-// happened to each key is. What holds across keys, that there is one log, revision_order checks.
+// happened to each key is. revision_order checks across keys that there is one log.
 #pragma once
 
 #include <cstdint>

@@ -10,7 +10,7 @@
 //    written, with an unknown outcome if not acknowledged under that revision.
 // 3. A value that was written once has one revision.
 // 4. A write begun after revision r was returned, for whatever key, gets a greater one.
-// 5. What looks at a key sees no older revision than one that was returned for it before. It sees
+// 5. A read of a key sees no older revision than one that was returned for it before. It sees
 //    no absence then either, unless somebody may have erased the key.
 // 6. No two writes replace the same revision, and a condition that fails names what it failed on.
 #pragma once

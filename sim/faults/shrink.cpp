@@ -67,7 +67,7 @@ private:
             bool left_any = false;
             for (std::size_t from = 0; from < best_.options.strikes->size();) {
                 RunOptions fewer = best_.options;
-                auto& strikes = *fewer.strikes;
+                auto& strikes = fewer.strikes.value();
                 const std::size_t to = std::min(from + part, strikes.size());
                 strikes.erase(strikes.begin() + static_cast<std::ptrdiff_t>(from),
                               strikes.begin() + static_cast<std::ptrdiff_t>(to));

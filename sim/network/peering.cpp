@@ -17,10 +17,10 @@ void Peering::begin(NodeId node, std::uint64_t life, const RaftOptions& options)
     for (const Member& member : options.members)
         if (member.node != node) peers.push_back(member.node);
     const PeerAdmission::Self self{
-        .node = node, .incarnation = life, .speaks = options.versions, .waits = options.disk != 0};
+        .node = node, .life = life, .speaks = options.versions, .waits = options.disk != 0};
     const Preamble preamble{.version = options.versions.newest,
                             .from = node,
-                            .incarnation = life,
+                            .life = life,
                             .endpoint = places_.at(node).peer,
                             .oldest = options.versions.oldest,
                             .disk = options.disk};
@@ -52,7 +52,7 @@ PeerAdmission::Verdict Peering::judge(NodeId node, NodeId peer, Moment now) {
 }
 
 bool Peering::hear(NodeId node, NodeId peer) {
-    const std::uint64_t process = bus(peer).preamble.incarnation;
+    const std::uint64_t process = bus(peer).preamble.life;
     if (std::exchange(bus(node).heard[peer], process) == process) return false;
     const bool found = reaches(node, peer);
     places_.heard(node, peer);

@@ -36,7 +36,7 @@ std::uint64_t digest_after(std::uint64_t digest, std::uint64_t index, const Comm
     return mix(mix(mix(digest, index), deed), contents);
 }
 
-// What went by itself. The numbers are kinds of their own, after those of commands.
+// Removals that no command asked for. The numbers are kinds of their own, after those of commands.
 enum class Gone : std::uint64_t {
     key = 0xf0,
     unused_session = 0xf1,
@@ -92,7 +92,7 @@ public:
     // The history of before has broken off at `index`: clients are told so.
     void begin_incarnation(std::uint64_t index) {
         parts_.sessions.clear();
-        parts_.outcome_notes.cut_before(LogIndex(index).next());
+        parts_.outcome_notes.compact_before(LogIndex(index).next());
         note_gone(Gone::sessions, index, parts_.incarnation.id);
     }
 
@@ -200,6 +200,8 @@ private:
     std::optional<CommandOutcome> run(const Command& command, std::uint64_t index, Work& work) {
         switch (command.kind) {
             case CommandKind::set:
+                if (command.ttl_ms || command.if_revision || command.if_value)
+                    work.spend(Work::kFind);
                 return set(command, index);
             case CommandKind::erase:
                 work.spend(Work::kFind);
@@ -231,7 +233,7 @@ private:
             parts_.outcome_notes.add_nothing(index);
             return Written{index, false};
         }
-        erase_found(command.key, index);
+        erase_found(command.key, found->expires_at, index);
         return Written{index, true};
     }
 
@@ -258,8 +260,9 @@ private:
         return outcome;
     }
 
-    void erase_found(std::string_view key, std::uint64_t revision) {
-        forget_expiry(target_.erase(key), key);
+    void erase_found(std::string_view key, WallTime expires_at, std::uint64_t revision) {
+        target_.erase(key);
+        forget_expiry(expires_at, key);
         tell(KeyEvent::erase, key, {}, revision);
     }
 
@@ -282,6 +285,9 @@ private:
     void put(std::string_view key, std::string_view value, std::uint64_t revision,
              std::uint64_t ttl_ms) override {
         const WallTime expires_at = ttl_ms ? expiry_after(ttl_ms) : WallTime();
+        // A key that is renewed again and again must not leave an entry behind each time.
+        if (const auto old = ttl_ms ? target_.find(key) : std::nullopt)
+            forget_expiry(old->expires_at, key);
         const WallTime replaced = target_.set(key, value, revision, expires_at);
         if (replaced) forget_expiry(replaced, key);
         if (expires_at) parts_.expiries.add(expires_at, key);
@@ -289,11 +295,12 @@ private:
     }
     bool remove(std::string_view key, std::uint64_t revision) override {
         const std::uint32_t place = erases_++;
-        if (!target_.find(key)) {
+        const std::optional<KvFound> found = target_.find(key);
+        if (!found) {
             note_.missed.push_back(place);
             return false;
         }
-        erase_found(key, revision);
+        erase_found(key, found->expires_at, revision);
         return true;
     }
     void choose(bool holds) override { note_.otherwise = !holds; }

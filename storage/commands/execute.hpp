@@ -75,8 +75,8 @@ public:
     // is known without a look-up; 0: never, or unknown.
     virtual WallTime set(std::string_view key, std::string_view value, std::uint64_t revision,
                          WallTime expires_at) = 0;
-    // Removes the key, which must be there. Returns the same.
-    virtual WallTime erase(std::string_view key) = 0;
+    // Removes the key, which must be there.
+    virtual void erase(std::string_view key) = 0;
     // Reads as far as the query allows, or the work reaches. In the latter case the answer says
     // `more`: ask for the rest. Nullopt: not done yet; ask again in a later turn.
     virtual std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) = 0;

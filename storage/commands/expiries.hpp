@@ -3,8 +3,8 @@
 // order of (time, key), all of it in memory.
 //
 // Owns: the index, and what of it has changed since the last flush. An entry may be stale: the
-// key's record says whether it still expires then. So a write need not look up the record that it
-// replaces if that is beneath the newest table. Must not know: records, clocks.
+// key's record says whether it still expires then. So a SET without a time need not look up the
+// record that it replaces if that is beneath the newest table. Must not know: records, clocks.
 #pragma once
 
 #include <absl/container/btree_map.h>

@@ -20,7 +20,7 @@ static_assert(static_cast<std::uint64_t>(OutcomeNote::Kind::transaction) <= kKin
 static_assert(kIndexEnd <= UINT64_MAX >> kKindBits,
               "a difference of indexes fits besides the kind");
 
-void append_number(std::string& out, std::uint64_t number) {
+void append_varint(std::string& out, std::uint64_t number) {
     for (; number >= 0x80; number >>= 7) out += static_cast<char>(number | 0x80);
     out += static_cast<char>(number);
 }
@@ -78,13 +78,13 @@ private:
 };
 
 void append_note(std::string& page, const OutcomeNote& note, std::uint64_t before) {
-    append_number(page, (note.index - before) << kKindBits | static_cast<std::uint64_t>(note.kind));
+    append_varint(page, (note.index - before) << kKindBits | static_cast<std::uint64_t>(note.kind));
     if (note.kind == OutcomeNote::Kind::expired) {
-        append_number(page, note.key.size());
+        append_varint(page, note.key.size());
         page += note.key;
     } else if (note.kind == OutcomeNote::Kind::transaction) {
-        append_number(page, note.missed.size() << 1 | std::uint64_t{note.otherwise});
-        for (const std::uint32_t missed : note.missed) append_number(page, missed);
+        append_varint(page, note.missed.size() << 1 | std::uint64_t{note.otherwise});
+        for (const std::uint32_t missed : note.missed) append_varint(page, missed);
     }
 }
 
@@ -132,7 +132,7 @@ std::vector<OutcomeNote> OutcomeNotes::between(LogIndex first, LogIndex last) co
     return notes;
 }
 
-void OutcomeNotes::cut_before(LogIndex first) {
+void OutcomeNotes::compact_before(LogIndex first) {
     if (first <= first_) return;
     first_ = first;
     first_changed_ = true;

@@ -55,7 +55,7 @@ public:
     // The notes on the indexes from `first` to `last`, inclusive, in order.
     std::vector<OutcomeNote> between(LogIndex first, LogIndex last) const;
     // The log now begins here: changes before this index can no longer be told.
-    void cut_before(LogIndex first);
+    void compact_before(LogIndex first);
     std::uint64_t bytes() const { return bytes_; }
 
     // Notes in the table what has changed since the last call: 'n' with 8 bytes, big-endian, the

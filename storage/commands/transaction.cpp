@@ -117,8 +117,8 @@ public:
     template <class T>
     bool get(std::vector<T>& all) {
         std::uint64_t size;
-        if (!array(size) || size > in_.left()) return false;
-        for (; size > 0; --size)  // memory is taken for what is there, not for what is claimed
+        if (!array(size) || size > client::kTxnPartsMax) return false;
+        for (; size > 0; --size)
             if (!get(all.emplace_back())) return false;
         return true;
     }
@@ -297,6 +297,9 @@ Result<Transaction> read_transaction(std::string_view bytes) {
                        reader.get(transaction.then) && reader.get(transaction.otherwise) &&
                        reader.done();
     if (!whole) return Error{"malformed transaction"};
+    // No gateway allows more, and each node would have to hold it.
+    constexpr std::uint64_t kAnswerBytesMax = 16 << 20;
+    transaction.bytes_max = std::min(transaction.bytes_max, kAnswerBytesMax);
     return transaction;
 }
 

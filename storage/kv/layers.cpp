@@ -333,9 +333,9 @@ WallTime KvLayers::set(std::string_view key, std::string_view value, std::uint64
     return table_.set(key, value, revision, expires_at);
 }
 
-WallTime KvLayers::erase(std::string_view key) {
+void KvLayers::erase(std::string_view key) {
     gaps_.key_erased(key);
-    return table_.erase(key);
+    table_.erase(key);
 }
 
 }  // namespace raftbus

@@ -80,7 +80,7 @@ public:
     bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work& work) override;
     void tell_changes_to(ChangeSink* sink) override { changes_ = sink; }
     const OutcomeNotes& outcome_notes() const override { return parts_.outcome_notes; }
-    void log_begins_at(LogIndex first) override { parts_.outcome_notes.cut_before(first); }
+    void log_begins_at(LogIndex first) override { parts_.outcome_notes.compact_before(first); }
     const std::string& damage() const override { return damage_; }
     EntryId applied() const override { return parts_.progress.applied; }
     const StoredConfiguration& configuration() const override {
@@ -120,7 +120,7 @@ private:
     std::optional<KvFound> find(std::string_view key) override;
     WallTime set(std::string_view key, std::string_view value, std::uint64_t revision,
                  WallTime expires_at) override;
-    WallTime erase(std::string_view key) override;
+    void erase(std::string_view key) override;
     std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) override {
         return step(query, /*in_parts=*/true, work);
     }

@@ -63,12 +63,9 @@ WallTime KvTable::set(std::string_view key, std::string_view value, std::uint64_
     return replaced;
 }
 
-WallTime KvTable::erase(std::string_view key) {
-    Record*& at = record(key);
-    const WallTime replaced = at ? at->expires_at() : WallTime();
-    at = nullptr;
+void KvTable::erase(std::string_view key) {
+    record(key) = nullptr;
     --more_keys_;
-    return replaced;
 }
 
 void KvTable::note(std::string name, std::optional<std::string> content) {

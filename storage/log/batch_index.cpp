@@ -27,7 +27,7 @@ bool BatchIndex::is_edge(LogIndex from) const {
     return found != end() && found->first == from;
 }
 
-void BatchIndex::cut(LogIndex from) {
+void BatchIndex::truncate_from(LogIndex from) {
     CHECK(is_edge(from), "a log is truncated between two batches");
     batches_.erase(find(from), batches_.cend());
     CHECK(last().index.next() == from, "the next batch takes the place of the first that went");

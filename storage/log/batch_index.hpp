@@ -36,7 +36,7 @@ public:
     // True if the log can be truncated there: a batch starts at `from`, or the next one would.
     bool is_edge(LogIndex from) const;
     // Forgets all batches from `from` on, which must be an edge (CHECKed).
-    void cut(LogIndex from);
+    void truncate_from(LogIndex from);
 
     // Forgets all batches up to `entry`, which must be the last one of a batch, or before_first()
     // (CHECKed).

@@ -155,9 +155,9 @@ RecordParts make_hard_state_record(const HardState& hard_state) {
     return record;
 }
 
-RecordParts make_cut_record(LogIndex from) {
+RecordParts make_truncate_record(LogIndex from) {
     CHECK(bool(from), "0 truncates nothing");
-    RecordParts record = begin_record(RecordKind::cut);
+    RecordParts record = begin_record(RecordKind::truncate);
     append_int(record.head, from.value);
     return record;
 }
@@ -209,8 +209,8 @@ Result<HardState> parse_hard_state(std::string_view payload) {
                      NodeId(get_int<std::uint32_t>(payload, 8))};
 }
 
-Result<LogIndex> parse_cut(std::string_view payload) {
-    if (payload.size() != 8) return Error{"the cut record has the wrong size"};
+Result<LogIndex> parse_truncate(std::string_view payload) {
+    if (payload.size() != 8) return Error{"the truncate record has the wrong size"};
     return LogIndex(get_int<std::uint64_t>(payload, 0));
 }
 

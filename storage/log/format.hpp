@@ -32,7 +32,7 @@ static_assert(kRecordHeaderBytes % kRecordAlignment == 0);
 enum class RecordKind : std::uint8_t {
     batch = 1,       // the header's length, the header, the body
     hard_state = 2,  // term and vote
-    cut = 3,         // an index: the log is truncated from there on
+    truncate = 3,    // an index: the log is truncated from there on
     seal = 4,        // empty: everything before it was durable when it was written
     end = 5,         // empty: the segment ends here, the log continues in the next one
     restart = 6,     // a snapshot's last entry: the log is emptied, and continues after it
@@ -101,7 +101,7 @@ struct RecordParts {
 
 RecordParts make_batch_record(const Batch& batch);
 RecordParts make_hard_state_record(const HardState& hard_state);
-RecordParts make_cut_record(LogIndex from);
+RecordParts make_truncate_record(LogIndex from);
 RecordParts make_seal_record();
 RecordParts make_end_record();
 RecordParts make_restart_record(EntryId after);
@@ -115,7 +115,7 @@ struct BatchView {
 };
 Result<BatchView> parse_batch(std::string_view payload);
 Result<HardState> parse_hard_state(std::string_view payload);
-Result<LogIndex> parse_cut(std::string_view payload);
+Result<LogIndex> parse_truncate(std::string_view payload);
 Result<EntryId> parse_restart(std::string_view payload);
 
 // "seg-000000000000001a"

@@ -204,7 +204,8 @@ private:
 
 std::optional<Configuration> Inspection::configuration() const {
     const SharedBytes* body = nullptr;
-    if (log && !log->configurations.empty())
+    // A log that a snapshot has replaced is discarded at the next start.
+    if (log && (!state || reaches(*log, state->applied)) && !log->configurations.empty())
         body = &log->configurations.back().body;
     else if (state && state->configuration.index)
         body = &state->configuration.body;

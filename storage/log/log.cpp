@@ -30,6 +30,9 @@ RecoveredLog report_of(const Recovery& recovery) {
     log.last = recovery.index.last();
     if (log.hard_state.term < log.last.term) log.hard_state = {log.last.term, NodeId{}};
     log.term_starts = recovery.index.term_starts();
+    const BatchIndex& index = recovery.index;
+    for (auto batch = index.find(index.first()); batch != index.end(); ++batch)
+        if (batch->count > 1) log.long_batches.push_back({batch->first, batch->last().index});
     log.newest_time = recovery.newest_time;
     log.torn_bytes = recovery.torn_bytes;
     log.configurations = recovery.configurations;
@@ -84,18 +87,18 @@ public:
             CHECK(index_.is_edge(truncate_from), "a log is truncated between two batches");
         CHECK(contiguous(batches, truncate_from ? truncate_from : end),
               "batches must follow the log's end");
-        const bool cuts = truncate_from && truncate_from < end;
+        const bool truncates = truncate_from && truncate_from < end;
         std::vector<RecordParts> records;
         records.reserve(batches.size() + 1);
-        if (cuts) records.push_back(make_cut_record(truncate_from));
+        if (truncates) records.push_back(make_truncate_record(truncate_from));
         for (const Batch& batch : batches) records.push_back(make_batch_record(batch));
         if (!writer_.make_room(records)) return false;
 
         auto record = records.begin();
-        if (cuts) {
+        if (truncates) {
             writer_.place(std::move(*record++), before());
-            index_.cut(truncate_from);
-            writer_.cut_after(index_.last());
+            index_.truncate_from(truncate_from);
+            writer_.truncate_after(index_.last());
         }
         for (const Batch& batch : batches) place(batch.header, std::move(*record++));
         CHECK(record == records.end(), "room was made for another change than this one");
@@ -111,14 +114,15 @@ public:
     void trim() override { disk_.trim(); }
 
     // The log always begins where a segment begins, so that a restart finds the same beginning.
-    void compact(LogIndex flushed, bool all) override {
+    void compact(LogIndex flushed, Keep keep) override {
+        const bool all = keep == Keep::nothing;
         CHECK(!writer_.staged(), "staged records may be of what is dropped");
         CHECK(flushed <= index_.last().index, "the state is never ahead of the log");
         if (all && index_.last().index > writer_.segments().back().before.index &&
             writer_.begin_segment(before()))
             writer_.sync();
         while (may_drop_oldest(flushed) && (all || keeps_too_much(flushed)))
-            writer_.remove_oldest(!all);
+            writer_.remove_oldest(all ? OldFile::removed : OldFile::recycled);
         const EntryId kept_after = writer_.segments().front().before;
         if (kept_after.index <= index_.before_first().index) return;
         CHECK(kept_after.index <= flushed, "only the log holds what is not flushed");
@@ -136,12 +140,12 @@ public:
         writer_.place(std::move(records.front()), before());
         writer_.sync();
         index_.restart_after(entry);
-        while (writer_.segments().size() > 1) writer_.remove_oldest(false);
-        writer_.cut_after(entry);  // the old log may have been longer
-        recovered_.before_first = recovered_.last = entry;
-        recovered_.term_starts.clear();
-        recovered_.configurations.clear();
-        recovered_.committed = {};
+        while (writer_.segments().size() > 1) writer_.remove_oldest(OldFile::removed);
+        writer_.truncate_after(entry);  // the old log may have been longer
+        recovered_ = {.hard_state = recovered_.hard_state,
+                      .before_first = entry,
+                      .last = entry,
+                      .torn_bytes = recovered_.torn_bytes};
         if (recovered_.hard_state.term < entry.term) recovered_.hard_state = {entry.term, NodeId{}};
         return true;
     }

@@ -39,11 +39,17 @@ struct LogOptions {
 // nullopt if a node may run with them. Tests also use smaller segments.
 std::optional<OptionFault> fault_in(const LogOptions& options);
 
+struct IndexRange {
+    LogIndex first;
+    LogIndex last;
+};
+
 // What was found at the start.
 struct RecoveredLog {
     HardState hard_state;  // its term is at least that of the last entry
-    EntryId before_first;  // the entry before the oldest one that is kept; {0, 0} if none was cut
-    EntryId last;          // the end of the log; == before_first if it is empty
+    EntryId
+        before_first;  // the entry before the oldest one that is kept; {0, 0} if none was dropped
+    EntryId last;      // the end of the log; == before_first if it is empty
     std::vector<EntryId> term_starts;  // the first entry of each run of equal terms, ascending
     WallTime newest_time;              // of the batches that are left in the log; 0 if it is empty
     std::uint64_t torn_bytes = 0;      // of an unfinished write at the very end, cut off
@@ -52,6 +58,8 @@ struct RecoveredLog {
     // Known to be committed: applied before the last orderly stop, and still in the log. {0, 0} if
     // nothing is known.
     EntryId committed;
+    // Batches of more than one entry, ascending. The log cannot be truncated inside them.
+    std::vector<IndexRange> long_batches;
 };
 
 // True if the log holds that very entry, or has dropped its index already: terms before its first
@@ -91,10 +99,11 @@ public:
     // is saved.
     virtual void note_applied(EntryId applied) = 0;
 
+    enum class Keep : std::uint8_t { tail, nothing };  // the tail is as long as LogOptions say
     // Drops whole segments from the log's beginning that hold nothing after `flushed`, which is at
-    // most last(). Keeps what LogOptions say; with `all` it keeps nothing, and ends the current
-    // segment for that if there is room for another. Nothing is staged (CHECKed).
-    virtual void compact(LogIndex flushed, bool all) = 0;
+    // most last(). To keep nothing it ends the current
+    // segment if there is room for another. Nothing is staged (CHECKed).
+    virtual void compact(LogIndex flushed, Keep keep) = 0;
     // True if compact() has kept more files of dropped segments than the next segment needs.
     virtual bool has_surplus() = 0;
     // Removes some of them; for when the log has been idle.

@@ -180,7 +180,7 @@ private:
         }
         const EntryId last = result_.index.last();
         if (last == EntryId{header.before.index, Term()})
-            result_.index.restart_after(header.before);  // apply_cut() did not know its term
+            result_.index.restart_after(header.before);  // apply_truncate() did not know its term
         if (header.before != result_.index.last() || header.hard_state != result_.hard_state)
             return damage(name, 0, "the segment does not follow the one before it");
         result_.end.segments.push_back({number, header.before, header.bytes});
@@ -196,8 +196,8 @@ private:
                 return apply_batch(record, number, at);
             case RecordKind::hard_state:
                 return apply_hard_state(record);
-            case RecordKind::cut:
-                return apply_cut(record);
+            case RecordKind::truncate:
+                return apply_truncate(record);
             case RecordKind::seal:
                 return Done{};
             case RecordKind::end:
@@ -239,8 +239,8 @@ private:
         return Done{};
     }
 
-    Status apply_cut(const RecordView& record) {
-        const auto from = parse_cut(record.payload);
+    Status apply_truncate(const RecordView& record) {
+        const auto from = parse_truncate(record.payload);
         if (!from) return from.error();
         std::erase_if(result_.configurations,
                       [&](const StoredConfiguration& stored) { return stored.index >= *from; });
@@ -252,9 +252,9 @@ private:
             index.restart_after({from->previous(), Term()});
         } else {
             if (!index.is_edge(*from)) return Error{"the log is truncated within a batch"};
-            index.cut(*from);
+            index.truncate_from(*from);
         }
-        for (SegmentStart& segment : result_.end.segments) segment.cut_after(index.last());
+        for (SegmentStart& segment : result_.end.segments) segment.truncate_after(index.last());
         return Done{};
     }
 
@@ -264,7 +264,7 @@ private:
         result_.configurations.clear();
         times_.clear();
         result_.index.restart_after(*after);
-        for (SegmentStart& segment : result_.end.segments) segment.cut_after(*after);
+        for (SegmentStart& segment : result_.end.segments) segment.truncate_after(*after);
         return Done{};
     }
 

@@ -20,13 +20,14 @@ Configuration configuration_of(const Inspection& found) {
 
 // The entry after which the log continues once bring_together() has seen it.
 EntryId end_of(const Inspection& found) {
-    const bool behind = found.state && found.log->last.index < found.state->applied.index;
+    const bool behind = found.state && !reaches(*found.log, found.state->applied);
     return behind ? found.state->applied : found.log->last;
 }
 
 }  // namespace
 
-Result<SoleSurvivor> plan_sole_survivor(const Inspection& found, std::uint64_t random) {
+Result<SoleSurvivor> plan_sole_survivor(const Inspection& found, std::uint64_t random,
+                                        LogIndex above) {
     if (!found.identity || !found.log) return Error{"the directory is incomplete"};
     const NodeId self = found.identity->node;
     const Configuration now = configuration_of(found);
@@ -52,7 +53,7 @@ Result<SoleSurvivor> plan_sole_survivor(const Inspection& found, std::uint64_t r
     std::ranges::sort(plan.configuration.removed);
     plan.term = std::max(found.log->hard_state.term, end_of(found).term).next();
     plan.end = end_of(found).index;
-    plan.index = (plan.end + kIncarnationGap).next();
+    plan.index = (std::max(plan.end, above) + kIncarnationGap).next();
     plan.configuration.incarnation =
         next_incarnation(random, plan.index, Incarnation::Cause::recovered);
     plan.time = found.log->newest_time;

@@ -22,9 +22,10 @@ struct SoleSurvivor {
     WallTime time;                // of the cluster, which never falls in a log
 };
 
-// `found` is a directory without damage. `random` tells the new incarnation from all others. The
-// error says why it cannot be done.
-Result<SoleSurvivor> plan_sole_survivor(const Inspection& found, std::uint64_t random);
+// `found` is a directory without damage. `random` tells the new incarnation from all others. Its
+// revisions are greater than `above`, too. The error says why it cannot be done.
+Result<SoleSurvivor> plan_sole_survivor(const Inspection& found, std::uint64_t random,
+                                        LogIndex above = {});
 
 // Appends the plan to the log, durably. A crash leaves all of it or nothing; it can then be planned
 // and done again. After an error, which names the obstacle, the membership is unchanged.

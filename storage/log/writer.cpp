@@ -110,14 +110,14 @@ bool LogWriter::begin_segment(const Before& before) {
     return true;
 }
 
-void LogWriter::cut_after(EntryId last) {
-    for (SegmentStart& segment : segments_) segment.cut_after(last);
+void LogWriter::truncate_after(EntryId last) {
+    for (SegmentStart& segment : segments_) segment.truncate_after(last);
 }
 
-void LogWriter::remove_oldest(bool recycle) {
+void LogWriter::remove_oldest(OldFile file) {
     CHECK(segments_.size() > open_.size(), "it is still being written to");
     const SegmentStart& oldest = segments_.front();
-    if (recycle && oldest.bytes == options_.segment_bytes)
+    if (file == OldFile::recycled && oldest.bytes == options_.segment_bytes)
         disk_.recycle(segment_name(oldest.number));
     else
         disk_.remove(segment_name(oldest.number));

@@ -34,7 +34,7 @@ struct SegmentStart {
     EntryId before;
     std::uint64_t bytes = 0;  // of the file
 
-    void cut_after(EntryId last) {
+    void truncate_after(EntryId last) {
         if (last.index < before.index) before = last;
     }
 };
@@ -49,6 +49,8 @@ struct LogEnd {
     // Numbers of the segments that follow it and hold no records yet: zeros, or recycled files.
     std::deque<std::uint64_t> blanks;
 };
+
+enum class OldFile : std::uint8_t { removed, recycled };  // of a segment that is dropped
 
 class LogWriter {
 public:
@@ -76,10 +78,10 @@ public:
     // All segments that hold records, oldest first.
     const std::deque<SegmentStart>& segments() const { return segments_; }
     // A record that was placed truncates the log, which now ends with `last`.
-    void cut_after(EntryId last);
-    // Removes the oldest segment, which is not being written to (CHECKed). With `recycle` its file
+    void truncate_after(EntryId last);
+    // Removes the oldest segment, which is not being written to (CHECKed). A recycled file
     // may become a later segment.
-    void remove_oldest(bool recycle);
+    void remove_oldest(OldFile file);
 
     // See Log.
     void sync();

@@ -34,6 +34,11 @@ std::string other_version(std::string_view bytes) {
     throw DiskFailed("cannot " + what + " " + path + ": " + std::generic_category().message(error));
 }
 
+// The disk is full, or no more files can be opened: both may pass.
+bool is_shortage(int error) {
+    return error == ENOSPC || error == EDQUOT || error == EMFILE || error == ENFILE;
+}
+
 void append_number(std::string& out, std::uint64_t number) {
     for (std::size_t i = 0; i < kNumberBytes; ++i) out += static_cast<char>(number >> (8 * i));
 }
@@ -126,22 +131,20 @@ void DirectorySnapshot::read_part(Part& part, std::uint64_t from, std::size_t co
     if (verify_ && !std::exchange(part.verified, true)) verify_(part.path);
     if (open_ != part.path) {
         file_ = std::ifstream(part.path, std::ios::binary);
+        if (!file_ && is_shortage(errno)) cannot("open", part.path, errno);
         open_ = part.path;
     }
     const std::size_t before = out.size();
     out.resize(before + count);
     file_.seekg(static_cast<std::streamoff>(from));
     if (!file_.read(out.data() + before, static_cast<std::streamsize>(count)))
-        cannot("read", part.path, EIO);
+        throw StateDamaged("the state is damaged: " + part.path + " cannot be read to its end");
 }
 
 // ---- receiving
 
 DirectoryIntake::DirectoryIntake(std::string directory) : directory_(std::move(directory)) {
     remove_directory(directory_);
-    std::error_code error;
-    fs::create_directory(directory_, error);
-    if (error) cannot("make", directory_, error.value());
 }
 
 DirectoryIntake::~DirectoryIntake() {
@@ -151,6 +154,10 @@ DirectoryIntake::~DirectoryIntake() {
 
 bool DirectoryIntake::append(std::string_view bytes) {
     if (!listed_) {
+        std::error_code error;
+        fs::create_directory(directory_, error);
+        if (is_shortage(error.value())) return false;
+        if (error) cannot("make", directory_, error.value());
         const std::size_t had = list_.size();
         list_ += bytes;
         if (!parse_list()) return true;
@@ -199,6 +206,7 @@ bool DirectoryIntake::fill(std::string_view& bytes) {
     const std::string path = directory_ + "/" + part.name;
     if (!file_.is_open()) {
         file_.open(path, std::ios::binary | std::ios::trunc);
+        if (!file_ && is_shortage(errno)) return false;
         if (!file_) cannot("make", path, errno);
     }
     const std::size_t count = std::min<std::uint64_t>(bytes.size(), part.size - written_);
@@ -206,7 +214,7 @@ bool DirectoryIntake::fill(std::string_view& bytes) {
     file_.write(bytes.data(), static_cast<std::streamsize>(count));
     if (file_ && written_ + count == part.size) file_.close();
     if (!file_) {
-        if (errno == ENOSPC || errno == EDQUOT) return false;
+        if (is_shortage(errno)) return false;
         cannot("write", path, errno);
     }
     bytes.remove_prefix(count);

@@ -153,8 +153,8 @@ private:
 }  // namespace
 
 bool has_no_links(int error) {
-    return error == EPERM || error == EXDEV || error == EMLINK || error == ENOTSUP ||
-           error == EOPNOTSUPP || error == ENOSYS;
+    return error == EPERM || error == EXDEV || error == EMLINK || error == EOPNOTSUPP ||
+           error == ENOSYS;
 }
 
 std::shared_ptr<rocksdb::FileSystem> make_state_files(Failed failed) {

@@ -91,6 +91,11 @@ TEST_F(Forged, Leader_AProposalThatCannotBeReadIsRefused) {
     transaction.value = "no steps";
     append_command(body, transaction);
     EXPECT_TRUE(refused(body, 1));
+    std::string steps;
+    append_transaction(steps, {.then = std::vector(129, TransactionStep{StepKind::get, "k"})});
+    transaction.value = steps;
+    append_command(body = "", transaction);
+    EXPECT_TRUE(refused(body, 1)) << "more steps than a gateway takes";
     EXPECT_FALSE(refused(two_commands(), 2));
 }
 
@@ -132,6 +137,26 @@ TEST_F(Forged, Follower_BatchesThatDoNotFitAreDropped) {
     EXPECT_TRUE(offered({}, {batch(1, 4, 1), batch(5, 1, 1)})) << "a gap after the log";
     EXPECT_TRUE(offered({}, {batch(1, 400, 1)})) << "longer than this node's batch";
     EXPECT_TRUE(offered(entry(1, 1), {batch(2, 1, 1), batch(3, 1, 0)})) << "an older term";
+}
+
+TEST_F(Forged, Follower_ABatchOfBeforeItsStartIsNotTruncatedInTheMiddle) {
+    begin({.hard_state = {Term(1), {}},
+           .last = entry(3, 1),
+           .term_starts = {entry(1, 1)},
+           .long_batches = {{LogIndex(1), LogIndex(3)}}});
+    enter(2);
+    give(append(2, entry(1, 1), {batch(2, 1, 2)}), replicator(2));
+    EXPECT_EQ(last(), entry(3, 1));
+    give(append(2, {}, {batch(1, 1, 2), batch(2, 1, 2)}), replicator(2));
+    enter(3);
+    give(append(3, entry(1, 2), {batch(2, 1, 3)}), replicator(3));
+    EXPECT_EQ(last(), entry(2, 3)) << "that batch is gone";
+}
+
+TEST_F(Forged, ATransactionCannotAskForAnAnswerOfAnySize) {
+    std::string bytes;
+    append_transaction(bytes, {.bytes_max = UINT64_MAX});
+    EXPECT_EQ(read_transaction(bytes)->bytes_max, 16u << 20);
 }
 
 TEST_F(Forged, Follower_AForgedTermIsNotEntered) {

@@ -107,5 +107,23 @@ TEST(GatewayBounds, ListsForgetWhatWasAnswered) {
     EXPECT_LE(longest, InFlight::kPruneFrom);
 }
 
+TEST(GatewayBounds, ElectionsAndChangesOfTheMembersThatWait) {
+    for (const char* op : {"ELECT", "REMOVE"}) {
+        GatewayScene node;
+        const Json request = {{"op", op}, {"node", 2}};
+        node.ask_all(std::vector<Json>(65, request));
+        expect_failure(node.reply(), "BUSY", "no");
+        node.pass(std::chrono::seconds(60));
+        EXPECT_EQ(node.take_replies().size(), 64u);
+        node.ask(request);
+        EXPECT_TRUE(node.take_replies().empty()) << "there is room again";
+    }
+}
+
+TEST(GatewayBounds, ABatchFitsIntoAMessageToAPeer) {
+    EXPECT_FALSE(fault_in(GatewayOptions{.batch_bytes_max = 15 << 20}));
+    EXPECT_TRUE(fault_in(GatewayOptions{.batch_bytes_max = (15 << 20) + 1}));
+}
+
 }  // namespace gateway_bounds_test
 }  // namespace raftbus

@@ -114,7 +114,7 @@ TEST(GatewayStop, WhatIsInFlightGetsHalfASecondAndThenAnAnswer) {
 // ---- traces
 
 TEST(GatewayTrace, AReplyNamesTheRequestAndTheBatchServesTheFirstThatAsked) {
-    GatewayScene node({.incarnation = 0x7f3a});
+    GatewayScene node({.life = 0x7f3a});
     node.leader(7, 2);
     Json followed = set(2, "colour", "red");
     followed["trace"] = true;
@@ -127,6 +127,14 @@ TEST(GatewayTrace, AReplyNamesTheRequestAndTheBatchServesTheFirstThatAsked) {
     EXPECT_EQ(replies[1].second.at("request"), to_text(request));
     EXPECT_FALSE(replies[0].second.contains("request"));
     EXPECT_TRUE(node.context.marks.back().second.starts_with("Reply"));
+}
+
+TEST(Gateway, ABatchOfSeveralRequestsNamesNone) {
+    GatewayScene node;
+    node.leader(1, 2);
+    node.ask_all({set(1, "a"), set(2, "b")});
+    EXPECT_EQ(node.sent<Propose>().count, 2u);
+    EXPECT_FALSE(node.context.served.back());
 }
 
 }  // namespace gateway_test

@@ -57,7 +57,7 @@ protected:
     }
     LogStatus status() const {
         LogStatus status;
-        status.configuration = Configuration(options_.members);
+        status.configuration = configuration_of(options_.members);
         return status;
     }
 

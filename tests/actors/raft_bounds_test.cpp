@@ -151,6 +151,21 @@ TEST_F(ReplicatorBounds, APeerThatIsSentEntriesFromTheDiskHasACreditOfItsOwn) {
     EXPECT_EQ(only<ReadLog>().from, LogIndex(3));
 }
 
+TEST_F(ReplicatorBounds, OldConfigurationsAreForgottenWithTheLog) {
+    RecoveredLog log{.hard_state = {Term(1), {}},
+                     .last = entry(3, 1),
+                     .term_starts = {entry(1, 1)},
+                     .committed = entry(2, 1)};
+    const std::string body =
+        encode_configuration(configuration_of({{NodeId(1), true, "tcp://h:1"}}));
+    for (const std::uint64_t index : {1, 2, 3})
+        log.configurations.push_back({LogIndex(index), SharedBytes::copy(body)});
+    begin(log);
+    give(Compacted{}, storage(1));
+    EXPECT_EQ(replicator_->log().configurations().from(LogIndex()).size(), 2u);
+    EXPECT_EQ(replicator_->log().committed_configuration().index, LogIndex(2));
+}
+
 // While one fence is under way, of each peer's questions of one kind the newest replaces the
 // others, which need no answer.
 TEST(ElectionBounds, OneFenceIsUnderWayAndOneQuestionOfEachKindAndPeerWaits) {
@@ -166,7 +181,7 @@ TEST(ElectionBounds, OneFenceIsUnderWayAndOneQuestionOfEachKindAndPeerWaits) {
             give(RequestVote{Term(term), entry(1, 7)}, election(peer));
         }
     LogStatus status;
-    status.configuration = Configuration(options.members);
+    status.configuration = configuration_of(options.members);
     auto fences = context.take<Fence>();
     while (!fences.empty()) {
         EXPECT_EQ(fences.size(), 1u);

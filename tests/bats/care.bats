@@ -1,4 +1,5 @@
 #!/usr/bin/env bats
+# SPDX-License-Identifier: MPL-2.0
 # Backups, checks and repairs as typed: their output and exit codes.
 
 load helpers

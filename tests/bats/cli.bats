@@ -1,4 +1,5 @@
 #!/usr/bin/env bats
+# SPDX-License-Identifier: MPL-2.0
 # The commands as typed, or as a script uses them: their output and exit codes.
 
 load helpers

@@ -1,4 +1,5 @@
 #!/usr/bin/env bats
+# SPDX-License-Identifier: MPL-2.0
 # launch/cluster.sh, as a user types it.
 
 load helpers

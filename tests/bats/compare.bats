@@ -1,4 +1,5 @@
 #!/usr/bin/env bats
+# SPDX-License-Identifier: MPL-2.0
 # bench/compare.sh, as far as it goes without installing or measuring anything.
 
 load helpers

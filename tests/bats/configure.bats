@@ -1,4 +1,5 @@
 #!/usr/bin/env bats
+# SPDX-License-Identifier: MPL-2.0
 # CMake finds the right packages on a machine that has others, too.
 
 setup() {

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # helpers: a directory, ports and a program for the bats tests. Builds nothing.
 

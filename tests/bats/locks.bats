@@ -1,4 +1,5 @@
 #!/usr/bin/env bats
+# SPDX-License-Identifier: MPL-2.0
 # watch and lock: changes as they happen, and a command that runs on one of many machines at a time.
 
 load helpers

@@ -1,4 +1,5 @@
 #!/usr/bin/env bats
+# SPDX-License-Identifier: MPL-2.0
 # Typical mistakes: each error names the cause, and mostly what to do. A row has the exit code, the
 # printed words (separated by |), and the command.
 

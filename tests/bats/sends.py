@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """sends.py FOLDER...: the "Sends:" in the heads of one actor's sources against the messages that they make.
 
 Prints the differences. Reads text: a message is made where its name is followed by braces, or by a

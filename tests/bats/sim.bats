@@ -1,4 +1,5 @@
 #!/usr/bin/env bats
+# SPDX-License-Identifier: MPL-2.0
 # The simulator as typed, or as a script uses it. No cluster runs here.
 
 load helpers
@@ -106,4 +107,15 @@ SCRIPT
     wait "$pid" || status=$?
     [ "$status" = 130 ]
     grep -q "^interrupted: seed 1" "$out"
+}
+
+@test "no message with entries is traced under the name of a read" {
+    raftbus sim --seed 1 --nodes 3 --clients 60 --duration 6s --faults delay --trace --heartbeats -o json |
+        python3 -c '
+import json, sys
+events = [json.loads(line) for line in sys.stdin if line.startswith("{")]
+reads = {e["request"] for e in events if e.get("kind") == "mark" and e["text"].startswith(("Get", "Scan"))}
+named = {e.get("request") for e in events
+         if e.get("type") in ("Append", "AppendEntries") and "batches=[]" not in e["text"]}
+assert len(reads) > 10 and len(named) > 10 and not reads & named, reads & named'
 }

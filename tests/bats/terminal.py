@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# SPDX-License-Identifier: MPL-2.0
 """terminal.py PROGRAM ARGUMENT... -- TYPED...: runs the program on a terminal of its own. Types the texts
 one after the other, each once the program has been silent for a moment, and prints the screen."""
 import os

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # tidy: rules that hold for the whole tree. Compiles nothing.
 
@@ -109,6 +110,10 @@ END
     awk 'FNR == 1 && $0 != "// SPDX-License-Identifier: MPL-2.0" { print FILENAME }' "${sources[@]}" | none
 }
 
+@test "so does every script" {
+    files '*.py' '*.sh' '*.bash' '*.bats' '*.c' '*.go' ':!findings' | xargs grep -L 'SPDX-License-Identifier' | none
+}
+
 @test "every header says next what it is, after its name" {
     awk 'FNR == 2 && FILENAME ~ /\.hpp$/ {
              name = FILENAME
@@ -127,7 +132,8 @@ END
     xargs -a <(files '*.?pp' '*.md' '*.py' '*.sh' '*.bats' '*.cmake') python3 - <<'END' | none
 import re, sys
 WORDS = [r"the own\b", r"any more\b", r"can not\b", r"whoever\b", r"befall", r"(?<!there )is none\b",
-         r"is well\b(?!-)", r"goes by itself\b", r"bears?\b", r"footnote", r"halves\b"]
+         r"is well\b(?!-)", r"goes by itself\b", r"bears?\b", r"footnote", r"halves\b",
+         r"stands\b(?! for)", r"lies (in|on|at|before|behind)\b", r"so (many|much)\b", r"(?-i:Who) \w+s\b"]
 GAP = r"[\\s/#*>|]+"  # also from one line of a comment to the next
 given_up = re.compile("|".join(r"\b" + re.sub(r"(?<!there) ", GAP, word) for word in WORDS), re.I)
 for name in sys.argv[1:]:

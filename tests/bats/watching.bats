@@ -1,4 +1,5 @@
 #!/usr/bin/env bats
+# SPDX-License-Identifier: MPL-2.0
 # trace and shell: watching the cluster, and commands line by line.
 
 load helpers

@@ -34,7 +34,7 @@ protected:
         return encode_preamble({.version = kWireVersion,
                                 .cluster = cluster_hash("toys"),
                                 .from = NodeId(2),
-                                .incarnation = 9,
+                                .life = 9,
                                 .to = NodeId(1)});
     }
     static EncodedMessage heartbeat(Address from, Address to) {

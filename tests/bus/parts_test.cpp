@@ -230,9 +230,9 @@ protected:
         const auto* cause = std::get_if<RefusalCause>(&verdict);
         return cause ? std::optional(*cause) : std::nullopt;
     }
-    Preamble with(std::uint64_t incarnation) const {
+    Preamble with(std::uint64_t life) const {
         Preamble p = from_two;
-        p.incarnation = incarnation;
+        p.life = life;
         return p;
     }
 };

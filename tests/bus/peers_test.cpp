@@ -245,7 +245,7 @@ TEST_F(TwoNodes, ANodeThatMeetsItselfSaysSo) {
     twin.send({encode_preamble({.version = kWireVersion,
                                 .cluster = cluster_hash("toys"),
                                 .from = NodeId(2),
-                                .incarnation = 5,
+                                .life = 5,
                                 .to = NodeId(2)}),
                "?"});
     two.logged("two processes run with node id 2");

@@ -25,7 +25,7 @@ TEST(Display, KnowsUtf8FromOtherBytes) {
 
 TEST(Json, BytesAreAStringWhenTheyAreUtf8AndBase64Otherwise) {
     EXPECT_EQ(to_json(Blob{"grün"}), "\"grün\"");
-    EXPECT_EQ(to_json(Blob{"\xff\x00"}), R"({"base64":"/w=="})");
+    EXPECT_EQ(to_json(Blob{"\xff"}), R"({"base64":"/w=="})");
     EXPECT_EQ(to_json(Blob{std::string("\xff\x00", 2)}), R"({"base64":"/wA="})");
     EXPECT_EQ(to_json(Blob{""}), "\"\"");
 }

@@ -35,7 +35,7 @@ protected:
     std::ostringstream out, err;
     Runner runner{out, err, [](const std::string&) { return std::nullopt; }, Terminal{}};
     Output output{out, err};
-    const Options no_options;
+    const Options no_options{};
 };
 
 TEST_F(Console, ClientsAreAnswered) {

@@ -164,7 +164,7 @@ Inputs logs() {
 
     SmallLog recycled;
     recycled.write(25);
-    recycled.log->compact(recycled.log->last().index, false);
+    recycled.log->compact(recycled.log->last().index, Log::Keep::tail);
     recycled.write(6);
     recycled.add_to(inputs);
     return inputs;

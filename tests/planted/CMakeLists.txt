@@ -8,7 +8,6 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS mutants.cmake)
 set(copies ${CMAKE_CURRENT_BINARY_DIR}/mutated)
 get_target_property(honest raftbus_actors SOURCES)
 list(TRANSFORM honest PREPEND ${CMAKE_SOURCE_DIR}/actors/)
-set(mutated)
 foreach(file ${mutated_files})
     add_custom_command(
         OUTPUT ${copies}/${file}
@@ -17,15 +16,19 @@ foreach(file ${mutated_files})
         DEPENDS ${CMAKE_SOURCE_DIR}/${file} mutants.cmake plant.cmake
         VERBATIM)
     list(REMOVE_ITEM honest ${CMAKE_SOURCE_DIR}/${file})
-    list(APPEND mutated ${copies}/${file})
-    if(NOT file MATCHES "^actors/")
+    if(file MATCHES "^actors/")
+        list(APPEND actors ${copies}/${file})
+    else()
+        list(APPEND others ${copies}/${file})
         raftbus_alone(${file})
     endif()
 endforeach()
-add_library(planted_floors OBJECT ${honest} ${mutated})
-target_include_directories(planted_floors BEFORE PUBLIC ${copies})
-target_link_libraries(planted_floors PUBLIC raftbus_sim)
-target_compile_options(planted_floors PUBLIC -O1 -g0)  # compiling takes longer than the hunt
+add_compile_options(-O1 -g0)  # compiling takes longer than the hunt
+include_directories(BEFORE ${copies})
+link_libraries(raftbus_sim)
+add_library(planted_actors OBJECT ${honest} ${actors})
+add_library(planted_others OBJECT ${others})
+add_dependencies(planted_others planted_actors)  # for the copies of headers
 
 add_executable(planted
     bug.cpp
@@ -39,4 +42,4 @@ add_executable(planted
     mutants.cpp
     script.cpp
 )
-target_link_libraries(planted PRIVATE planted_floors)
+target_link_libraries(planted PRIVATE planted_actors planted_others)

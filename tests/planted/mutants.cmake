@@ -184,7 +184,7 @@ mutate(sessions_outlive_restore storage/commands/execute.cpp
 mutate(restored_too_low actors/leader/leader.cpp
     REPLACE [[std::max(log_.last().index, incarnation.since)]] BY [[LogIndex(log_.last().index)]])
 mutate(recovered_too_low storage/log/sole_survivor.cpp
-    REPLACE [[plan.end + kIncarnationGap]] BY [[plan.end.next()]])
+    REPLACE [[std::max(plan.end, above) + kIncarnationGap]] BY [[plan.end.next()]])
 
 # ---- addresses
 

@@ -289,5 +289,24 @@ TEST_F(InspectionTest, ARemovedNodeCannotBeTheSurvivor) {
     EXPECT_NE(plan.error().message.find("no longer a member"), std::string::npos);
 }
 
+// The node died after it had installed a snapshot, and before it had discarded its longer log.
+TEST_F(InspectionTest, ASurvivorContinuesAfterTheSnapshotThatReplacedItsLog) {
+    make();
+    Inspection found = look();
+    const auto stored = [](std::uint64_t index, std::uint32_t other) {
+        const Configuration two =
+            configuration_of({{NodeId(2), true, "tcp://h:2"}, {NodeId(other), true, "tcp://h:9"}});
+        return StoredConfiguration{LogIndex(index), SharedBytes::own(encode_configuration(two))};
+    };
+    found.log->configurations = {stored(40, 3)};
+    found.state->applied = {LogIndex(35), Term(5)};
+    found.state->configuration = stored(33, 9);
+    const auto plan = plan_sole_survivor(found, 5, LogIndex(1'000));
+    ASSERT_TRUE(plan.ok()) << plan.error().message;
+    EXPECT_EQ(plan->end, LogIndex(35));
+    EXPECT_EQ(plan->index, LogIndex(1'001) + kIncarnationGap);
+    EXPECT_EQ(plan->configuration.removed, std::vector{NodeId(9)});
+}
+
 }  // namespace inspection_test
 }  // namespace raftbus

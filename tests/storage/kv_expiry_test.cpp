@@ -191,5 +191,14 @@ TEST(KvExpiries, AreTheSameWhereverTheyFlush) {
     }
 }
 
+TEST_P(KvExpiryTest, ARenewedOrDeletedKeyLeavesNoTimeBehind) {
+    state.at_ms(1'000);
+    state.apply(ttl(500, set("k", "v")));
+    state.apply(ttl(900, set("k", "v")));
+    EXPECT_EQ(state->due(), WallTime(1'900'000));
+    state.apply(testing::erase("k"));
+    EXPECT_EQ(state->due(), std::nullopt);
+}
+
 }  // namespace kv_expiry_test
 }  // namespace raftbus

@@ -245,7 +245,7 @@ TEST_F(KvRocksdbTest, HoldsAHundredThousandKeys) {
     }
     flush();
     crash();
-    EXPECT_NEAR(static_cast<double>(state->keys()), kKeys, kKeys / 100) << "about";
+    EXPECT_NEAR(static_cast<double>(state->keys()), kKeys, kKeys / 100.0) << "about";
     expect_all_as_in_reference();
 
     ScanQuery page;

@@ -28,7 +28,7 @@ struct Filled : LogScene {
 TEST(Compaction, drops_whole_segments_below_what_is_flushed) {
     Filled scene(100);
     const std::size_t files = scene.disk.list().size();
-    scene.log->compact(LogIndex(50), false);
+    scene.log->compact(LogIndex(50), Log::Keep::tail);
     const LogIndex first = scene.log->first();
     EXPECT_GT(first, LogIndex(1));
     EXPECT_LE(first, LogIndex(51)) << "nothing that is not flushed";
@@ -46,7 +46,7 @@ TEST(Compaction, drops_whole_segments_below_what_is_flushed) {
 
 TEST(Compaction, keeps_a_tail_by_bytes_and_by_entries) {
     Filled scene(100);
-    scene.log->compact(LogIndex(100), false);
+    scene.log->compact(LogIndex(100), Log::Keep::tail);
     EXPECT_LT(scene.log->first(), LogIndex(90)) << "two segments are kept";
     EXPECT_GT(scene.log->first(), LogIndex(40)) << "and no more";
 
@@ -54,15 +54,15 @@ TEST(Compaction, keeps_a_tail_by_bytes_and_by_entries) {
     other.options.keep_entries = 30;
     other.open();
     for (std::uint64_t i = 1; i <= 100; ++i) other.append({make_batch(i, 1)});
-    other.log->compact(LogIndex(100), false);
+    other.log->compact(LogIndex(100), Log::Keep::tail);
     EXPECT_GT(other.log->first(), LogIndex(70));
-    other.log->compact(LogIndex(100), false);
+    other.log->compact(LogIndex(100), Log::Keep::tail);
     EXPECT_LT(other.log->first(), LogIndex(100)) << "the present segment stays";
 }
 
 TEST(Compaction, on_demand_nothing_is_kept) {
     Filled scene(10);
-    scene.log->compact(LogIndex(10), true);
+    scene.log->compact(LogIndex(10), Log::Keep::nothing);
     EXPECT_EQ(scene.log->first(), LogIndex(11));
     EXPECT_EQ(scene.log->last(), entry(10, 1));
     Log& log = scene.crash_and_open();
@@ -93,8 +93,9 @@ TEST(Compaction, a_crash_at_any_step_leaves_a_log_that_opens) {
         for (int step = 0;; ++step) {
             Filled scene(100);
             const std::vector<Batch> all = all_of(*scene.log);
-            const bool early =
-                interrupted(scene, step, crash, [](Log& log) { log.compact(LogIndex(100), true); });
+            const bool early = interrupted(scene, step, crash, [](Log& log) {
+                log.compact(LogIndex(100), Log::Keep::nothing);
+            });
             const LogIndex first = scene.log->first();
             ASSERT_EQ(scene.log->last(), entry(100, 1)) << step;
             const std::vector<Batch> kept = all_of(*scene.log);
@@ -114,7 +115,7 @@ TEST(Compaction, a_cut_that_reached_into_what_is_dropped) {
     scene.log->sync();
     for (std::uint64_t i = 42; i <= 100; ++i) scene.append({make_batch(i, 2)});
     for (std::uint64_t flushed = 40; flushed <= 100; ++flushed) {
-        scene.log->compact(LogIndex(flushed), false);
+        scene.log->compact(LogIndex(flushed), Log::Keep::tail);
         const std::vector<Batch> kept = all_of(*scene.log);
         const LogIndex first = scene.log->first();
         ASSERT_LE(first, LogIndex(flushed + 1));
@@ -148,7 +149,7 @@ TEST(Restart, before_the_end_of_a_longer_log_can_be_compacted) {
         ASSERT_TRUE(scene.log->restart_after(entry(30, 7)));
         for (std::uint64_t i = 31; i <= 40; ++i) scene.append({make_batch(i, 7)});
         if (reopened) scene.crash_and_open();
-        scene.log->compact(LogIndex(35), false);
+        scene.log->compact(LogIndex(35), Log::Keep::tail);
         EXPECT_LE(scene.log->first(), LogIndex(36));
         EXPECT_EQ(scene.crash_and_open().last(), entry(40, 7));
     }
@@ -206,6 +207,22 @@ TEST(Restart, a_disk_without_room_refuses_and_keeps_the_log) {
     EXPECT_EQ(scene.log->last(), entry(60, 1));
     scene.save(2, 0);
     EXPECT_EQ(scene.crash_and_open().last(), entry(60, 1));
+}
+
+// Found by the simulator: the time of the discarded entries would have let keys expire early.
+TEST(Compaction, a_log_that_restarts_at_a_start_reports_nothing_of_the_old_one) {
+    Filled scene(1);
+    Batch late = make_batch(2, 1);
+    late.header.count = 3;
+    late.header.time = WallTime(9'000'000'000);
+    scene.append({late});
+    Log& log = scene.crash_and_open();
+    EXPECT_EQ(log.recovered().newest_time, late.header.time);
+    ASSERT_EQ(log.recovered().long_batches.size(), 1u);
+    EXPECT_EQ(log.recovered().long_batches[0].last, LogIndex(4));
+    ASSERT_TRUE(log.restart_after(entry(3, 2)));
+    EXPECT_EQ(log.recovered().newest_time, WallTime());
+    EXPECT_TRUE(log.recovered().long_batches.empty());
 }
 
 }  // namespace log_compact_test

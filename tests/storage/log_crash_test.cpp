@@ -158,7 +158,7 @@ private:
         sync();
         const std::uint64_t flushed = scene_.log->last().index.value - draw(20) % 20;
         if (flushed > scene_.log->last().index.value) return;
-        scene_.log->compact(LogIndex(flushed), draw(8) == 0);
+        scene_.log->compact(LogIndex(flushed), draw(8) == 0 ? Log::Keep::nothing : Log::Keep::tail);
     }
 
     // At some moment of a burst that creates segments, writes and syncs. A sync may fail, and there
@@ -172,7 +172,9 @@ private:
             scene_.log->sync();
             durable = scene_.disk.busy_until();
             if (draw(2) == 0) scene_.log->seal();
-            if (draw(3) == 0) scene_.log->compact(scene_.log->last().index, draw(4) == 0);
+            if (draw(3) == 0)
+                scene_.log->compact(scene_.log->last().index,
+                                    draw(4) == 0 ? Log::Keep::nothing : Log::Keep::tail);
         } catch (const DiskFailed&) {
             ++failed_;
         }

@@ -100,7 +100,7 @@ TEST(LogFormatPage, segment_header) {
 }
 
 TEST(LogFormatPage, record_header) {
-    RecordParts record = make_cut_record(LogIndex(5));
+    RecordParts record = make_truncate_record(LogIndex(5));
     finish_record(record, {1, 2}, 4096, 4000);
     const auto rows = table_under("## Record");
     expect_covers(rows, kRecordHeaderBytes);
@@ -120,9 +120,9 @@ TEST(LogFormatPage, record_header) {
 TEST(LogFormatPage, kinds) {
     const std::vector<Row> rows = table_under("## Kinds");
     const std::vector<std::pair<RecordKind, std::string>> kinds{
-        {RecordKind::batch, "batch"}, {RecordKind::hard_state, "hard_state"},
-        {RecordKind::cut, "cut"},     {RecordKind::seal, "seal"},
-        {RecordKind::end, "end"},     {RecordKind::restart, "restart"}};
+        {RecordKind::batch, "batch"},       {RecordKind::hard_state, "hard_state"},
+        {RecordKind::truncate, "truncate"}, {RecordKind::seal, "seal"},
+        {RecordKind::end, "end"},           {RecordKind::restart, "restart"}};
     ASSERT_EQ(rows.size(), kinds.size());
     for (std::size_t i = 0; i < kinds.size(); ++i) {
         EXPECT_EQ(std::stoi(rows[i][0]), static_cast<int>(kinds[i].first));

@@ -16,7 +16,7 @@ struct Worn : LogScene {
         open();
         save(1, 1);
         write(40);
-        log->compact(log->last().index, false);
+        log->compact(log->last().index, Log::Keep::tail);
     }
 
     // Appends batches of one entry, each as a group of its own.
@@ -140,7 +140,7 @@ TEST(Recycled, a_segment_of_another_size_is_not_kept) {
     Worn scene;
     scene.append({make_batch(scene.log->last().index.value + 1, 1, std::string(5000, 'l'))});
     scene.write(30);
-    scene.log->compact(scene.log->last().index, false);
+    scene.log->compact(scene.log->last().index, Log::Keep::tail);
     scene.write(30);
     for (const std::string& name : scene.disk.list())
         EXPECT_EQ(scene.disk.content(name).size(), 1024U) << name;

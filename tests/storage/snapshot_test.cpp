@@ -338,5 +338,15 @@ TEST_F(Startup, ALogThatBeginsAfterTheStateIsRefused) {
     EXPECT_NE(refused.error().message.find("the log begins at 101"), std::string::npos);
 }
 
+TEST(SnapshotOnDisk, AFileThatCannotBeReadIsDamageAndEndsNoNode) {
+    testing::TempDirectory directory;
+    const std::string from = directory.path() + "/from";
+    std::filesystem::create_directory(from);
+    std::ofstream(from + "/file") << "ten bytes.";
+    DirectorySnapshot snapshot(from, {}, {});
+    std::filesystem::resize_file(from + "/file", 3);
+    EXPECT_THROW(snapshot.read(0, snapshot.size()), StateDamaged);
+}
+
 }  // namespace snapshot_test
 }  // namespace raftbus

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Real nodes whose addresses change: one, all at once, two that take each other's place."""
 
 import subprocess

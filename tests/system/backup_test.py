@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Backups of a cluster that works on, and what comes of them in another one."""
 
 import json

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Random faults under load: histories stay linearizable, nothing acknowledged is lost, and the nodes
 end up equal. By hand for longer: python3 tests/system/chaos_test.py --seconds 300 [--seed 7]
 """

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Real nodes on loopback: started, killed, paused and restarted as a test's scene needs it.
 
 Owns: the processes, their ports and a temporary directory. Must not know: Raft; it asks STATUS.
@@ -124,12 +125,12 @@ class Node:
         self.process.send_signal(signal.SIGTERM)
 
     def pause(self):
-        """SIGSTOP; returns when every thread stands still, which is a while after the signal."""
+        """SIGSTOP; returns when every thread has stopped, which is a while after the signal."""
         self.process.send_signal(signal.SIGSTOP)
         self.paused = True
-        eventually(self._stands_still, f"node {self.number} stands still")
+        eventually(self._has_stopped, f"node {self.number} has stopped")
 
-    def _stands_still(self):
+    def _has_stopped(self):
         tasks = pathlib.Path(f"/proc/{self.process.pid}/task").glob("*/stat")
         return all(task.read_text().rpartition(")")[2].split()[0] == "T" for task in tasks)
 

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """A node whose state is not the others': it finds out, serves nobody, and says so."""
 
 import unittest

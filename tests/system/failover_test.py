@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Real nodes die, hang, come back and are taken for others; nothing acknowledged is ever lost."""
 
 import signal

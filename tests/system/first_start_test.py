@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """What a first start leaves behind when it comes to nothing."""
 
 import socket

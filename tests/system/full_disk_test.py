@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """A file system that is really full: writes are refused, and nothing else is (P5)."""
 
 import os
@@ -91,6 +92,32 @@ def write_until_refused(disk, client, first):
 
 @unittest.skipUnless(may_mount(), "mounting a small file system needs root")
 class ADiskIsFull(unittest.TestCase):
+    def test_a_follower_without_room_for_a_snapshot_s_files_waits(self):
+        with FullDisks() as disk:
+            cluster = disk.cluster
+            leader = cluster.wait_until_ready()
+            cluster.wait_until_equal()
+            late, other = cluster.others(leader)
+            cluster.node(late).kill()
+            self.assertTrue(cluster.ask(leader, "SET", key="k", value="v")["ok"])
+            cluster.wait_until_equal()
+            for number in (leader, other):
+                self.assertTrue(cluster.ask(number, "SNAPSHOT")["ok"])
+            cluster.kill_all()  # they no longer have the entry in memory either
+            cluster.start(late)
+            eventually(lambda: cluster.status(late), "the node runs")
+            directory = disk.directories[late - 1]
+            subprocess.run(["mount", "-o", "remount,nr_inodes=100", directory], check=True)
+            for number in range(os.statvfs(directory).f_ffree):
+                (directory / f"filler{number}").touch()
+            cluster.start(leader, other)
+            eventually(lambda: "no room on the disk for the snapshot" in cluster.node(late).log.read_text(),
+                       "the node says what it lacks")
+            for filler in directory.glob("filler*"):
+                filler.unlink()
+            cluster.wait_until_equal()
+            self.assertTrue(cluster.node(late).runs())
+
     def test_writes_are_refused_and_nothing_else(self):
         with FullDisks() as disk:
             cluster = disk.cluster

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Concurrent clients that write down what they asked and what they were told.
 
 Owns: the clients' threads and the history. Must not know: which faults strike.

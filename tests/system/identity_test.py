@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Disks that were emptied, that belong to another cluster, or that a first start never used."""
 
 import shutil

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """What clients remember of a cluster that was wiped, restored or recovered: they are told, nothing is taken for something else."""
 
 import os
@@ -109,6 +110,28 @@ class HistoriesThatBreakOff(unittest.TestCase):
             cluster.start(2)
             cluster.wait_until_ready()
             cluster.wait_until_equal()
+
+    def test_tokens_do_not_fall_when_one_backup_is_restored_twice(self):
+        with Cluster(1) as cluster, tempfile.TemporaryDirectory() as directory:
+            cluster.wait_until_ready()
+            raftbus("backup", f"{directory}/copy.rbb", at=cluster)
+            tokens = []
+            for _ in range(2):
+                wipe(cluster)
+                raftbus("restore", f"{directory}/copy.rbb", at=cluster)
+                tokens += [cluster.ask(1, "SET", key="lock", value="me")["revision"] for _ in range(5)]
+            self.assertEqual(tokens, sorted(set(tokens)))
+
+    def test_incarnations_leave_revisions_for_writes(self):
+        with Cluster() as cluster:
+            cluster.wait_until_ready()
+            wait_for_version_2(cluster)
+            self.assertTrue(cluster.ask(1, "INCARNATE", above=2**52 - 1)["ok"])
+            self.assertIn("no revisions are left", cluster.ask(1, "INCARNATE", above=0)["message"])
+            with self.assertRaises(subprocess.CalledProcessError) as refused:
+                raftbus("restore", "--volumes", at=cluster)
+            self.assertIn("nothing was changed: no revisions are left", refused.exception.stderr)
+            self.assertTrue(cluster.ask(1, "SET", key="k", value="v")["ok"])
 
     def test_a_cluster_whose_volumes_were_put_back(self):
         with Cluster() as cluster, tempfile.TemporaryDirectory() as copies:

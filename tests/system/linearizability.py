@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Is a history of one key linearizable? A Wing-Gong-Lowe search with memory of where it has been.
 
 Owns: operations on a register and the search. Must not know: nodes, sockets, raftbus.

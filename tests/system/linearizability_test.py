@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """The checker itself: what it must accept, and what it must see through."""
 
 import itertools

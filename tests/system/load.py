@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Writers that never stop, and what they were promised.
 
 Owns: the writers' threads and the list of acknowledged writes. Must not know: what is done to the

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Garbage at the two ROUTERs of a node: it lives, its memory is bounded, it serves. (G1)
 
 Each test throws at the client port and at the peer port alike.

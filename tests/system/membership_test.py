@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Real nodes join and leave under load; nothing acknowledged is ever lost."""
 
 import json

@@ -1,4 +1,5 @@
-"""Networks as they are: addresses that cannot be, nodes that stand still, files that run out, names that nobody answers for, IPv6."""
+# SPDX-License-Identifier: MPL-2.0
+"""Networks as they are: addresses that cannot be, nodes that are paused, files that run out, names that nobody answers for, IPv6."""
 
 import contextlib
 import os
@@ -10,6 +11,8 @@ import sys
 import threading
 import time
 import unittest
+
+import zmq
 
 from client import Client, NoAnswer
 from cluster import PROGRAM, Cluster, eventually, free_ports
@@ -61,7 +64,7 @@ class Writer:
 
 
 class Pauses(unittest.TestCase):
-    def test_a_follower_that_stands_still_and_goes_on_is_well(self):
+    def test_a_follower_that_is_paused_and_resumed_stays_healthy(self):
         with Cluster() as cluster:
             leader = cluster.wait_until_ready()
             with Writer(cluster, leader) as writer:
@@ -149,6 +152,23 @@ class Files(unittest.TestCase):
             for one in [*idle, *crowd]:
                 one.close()
             eventually(lambda: cluster.status(leader), "the port is open again")
+
+    def test_so_it_does_with_a_crowd_at_its_other_ports(self):
+        with Cluster(1, options=["--segment-bytes", "64KiB"]) as cluster:
+            node = cluster.node(1)
+            node.kill()
+            node.prefix = ["prlimit", f"--nofile={self.LIMIT}:{self.LIMIT}"]
+            cluster.start()
+            cluster.wait_until_ready()
+            for whose, address, kind in (("peers", node.peer, zmq.DEALER), ("tracers", node.trace, zmq.SUB)):
+                with contextlib.ExitStack() as crowd:
+                    for _ in range(self.LIMIT):
+                        crowd.enter_context(Client(address, kind))
+                        self.assertTrue(cluster.ask(1, "SET", key="k", value="v" * 2_000)["ok"])
+                    self.assertIn(f"closed the {whose}' port", node.log.read_text())
+                    self.assertTrue(cluster.ask(1, "SNAPSHOT")["ok"])
+                eventually(lambda: f"further {whose} may connect" in node.log.read_text(),
+                           "the port is open again")
 
     @staticmethod
     def _ticks(node):

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """O1: more is asked of a cluster than it can do, and by clients that do not read. What is over a limit
 is refused at once, nobody is elected, nothing grows, and nothing of it is left afterwards."""
 

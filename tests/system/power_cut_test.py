@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """The power of all nodes' disk is cut under load: what was acknowledged is there afterwards. On a disk with a
 volatile write cache, where a sync that is left out is a write that is lost."""
 

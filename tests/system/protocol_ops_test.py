@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Every op of the client protocol, on every node, as an independent client meets it."""
 
 import unittest

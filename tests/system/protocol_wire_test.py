@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Frames, sockets, ids, pipelining, bad requests and limits: the protocol's edges, on every node."""
 
 import random

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """The programs of docs/clients/recipes.md and README.md, as they are there, against a real cluster.
 
 A language that is not installed is skipped, and so is JavaScript where npm's registry cannot be

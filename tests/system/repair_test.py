@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Damaged data, lost nodes, a lost majority: what an operator does then, with real processes."""
 
 import json

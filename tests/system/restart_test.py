@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """What a node shows after it was restarted: nothing older than what it had shown before."""
 
 import unittest

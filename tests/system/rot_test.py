@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """A bit that flips in a node's state, under real processes: an answer with an error, and a repair."""
 
 import hashlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Runs the tests of this folder against real processes and ends with one line of counts.
 
 usage: python3 tests/system/run.py [-j N] [--alone | --beside-others] [NAME...]

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Where the protocol tests play: one cluster of three for a whole test file, a client per node.
 
 Owns: that cluster. Must not know: what is asked of it.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Sessions, times and transactions on real nodes, as an independent client meets them."""
 
 import concurrent.futures

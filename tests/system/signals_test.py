@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """What signals do to a node."""
 
 import signal

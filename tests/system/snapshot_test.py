@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Logs that are cut, and followers that get the state in place of what was cut: real nodes and disks."""
 
 import os

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """The small files that say which files a node's state consists of: one is missing, or damaged."""
 
 import unittest

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """How a real node's threads are scheduled."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """What one turn of a node's main thread costs, for each kind of request that could make it long. While
 a turn lasts no heartbeat leaves. Asserted is counted work (`most_work` in STATUS), which is the same on
 every machine; the time is only told."""

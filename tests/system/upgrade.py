@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """A cluster of an earlier release becomes one of this release, node by node, while clients write.
 
 Run by `tests/soak.sh upgrade`, which builds the earlier release: RAFTBUS_OLD_BIN names its program.

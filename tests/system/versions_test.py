@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Nodes of several releases in one cluster, with versions that they pretend to speak, and files of a
 release to come."""
 

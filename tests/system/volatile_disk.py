@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """A disk with a volatile write cache, under a file system: what was not flushed is lost when its power is cut.
 
 Owns: the FUSE process, the loop device, the mount. Must not know: who uses it. Needs root.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Watches whose node or client goes, and those behind a real proxy."""
 
 import itertools

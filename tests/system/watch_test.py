@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: MPL-2.0
 """Watches: every change, in order, once, whatever happens to nodes and clients in between."""
 
 import os

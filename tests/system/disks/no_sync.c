@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: MPL-2.0
 // no_sync: loaded before a program's libraries, makes every sync do nothing: the mistake that a test of
 // power cuts has to find.
 #define _GNU_SOURCE

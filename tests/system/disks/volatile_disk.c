@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: MPL-2.0
 // volatile_disk: a file "disk" in a FUSE mount that behaves as a disk with a volatile write cache.
 //
 // usage: volatile_disk BACKING MOUNTPOINT [keep]
