@@ -108,7 +108,9 @@ TEST_F(Console, AfterTheEndThereIsOnlyLooking) {
 TEST_F(Console, HelpListsEveryCommand) {
     type({"help"});
     for (const std::string& name : SimConsole::command_names())
-        if (name != "exit") EXPECT_THAT(out.str(), HasSubstr("  " + name + " "));
+        if (name != "exit") {
+            EXPECT_THAT(out.str(), HasSubstr("  " + name + " "));
+        }
 }
 
 }  // namespace sim_console_test

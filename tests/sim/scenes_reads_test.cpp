@@ -12,7 +12,9 @@ INSTANTIATE_TEST_SUITE_P(Seeds, Reads, ::testing::Range<std::uint64_t>(1, 6));
 
 // A successful answer has this value, not an older one.
 void expect_refused_or(const std::string& value, const std::optional<ReplyFields>& reply) {
-    if (reply && reply->ok) EXPECT_EQ(reply->value, value);
+    if (reply && reply->ok) {
+        EXPECT_EQ(reply->value, value);
+    }
 }
 
 TEST_P(Reads, L1_ALeaderThatWasCutOffAnswersNothingStale) {

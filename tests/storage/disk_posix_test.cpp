@@ -82,9 +82,9 @@ TEST_F(DiskPosixTest, holds_room_in_reserve_until_it_is_needed) {
         EXPECT_GE(allocated(file), kReserve) << "taken back before anything else is created";
         disk.value()->release_reserve();
     }
-    open_posix_disk(path(), {.reserve_bytes = kReserve});
+    (void)open_posix_disk(path(), {.reserve_bytes = kReserve});
     EXPECT_GE(allocated(file), kReserve) << "also by the next start";
-    open_posix_disk(path());
+    (void)open_posix_disk(path());
     EXPECT_FALSE(std::filesystem::exists(file)) << "it is no longer wanted";
 }
 

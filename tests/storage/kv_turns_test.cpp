@@ -150,7 +150,9 @@ TEST_P(KvTurnsTest, AScanSaysMoreOnlyWhereThereIsMore) {
             if (more) all.start = SharedBytes::own(successor(answer->items.back().key.view()));
         }
         EXPECT_EQ(empty, 0) << keys;
-        if (keys == 30) EXPECT_GT(parts, 1);
+        if (keys == 30) {
+            EXPECT_GT(parts, 1);
+        }
     }
 }
 
@@ -254,7 +256,9 @@ TEST_P(KvTurnsTest, ATransactionOfManyScansTakesManyTurnsAndSeesItsOwnWrites) {
     ASSERT_EQ(outcomes.size(), 2U);
     EXPECT_TRUE(std::holds_alternative<Transacted>(outcomes[1]));
     // In memory no entry is hidden, and RocksDB may have merged files and dropped deleted keys.
-    if (GetParam() == Kind::rocksdb) EXPECT_GT(taken.turns, 1);
+    if (GetParam() == Kind::rocksdb) {
+        EXPECT_GT(taken.turns, 1);
+    }
     EXPECT_LE(taken.most, kBudget + kMostOfAScan);
     // The same in a single turn, on a state that never had those keys.
     KvLayers other{std::make_shared<sim::SimBase>(), {}};

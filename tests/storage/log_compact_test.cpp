@@ -214,7 +214,7 @@ TEST(Compaction, a_log_that_restarts_at_a_start_reports_nothing_of_the_old_one) 
     Filled scene(1);
     Batch late = make_batch(2, 1);
     late.header.count = 3;
-    late.header.time = WallTime(9'000'000'000);
+    late.header.time = WallTime(late.header.time.value + 1'000);
     scene.append({late});
     Log& log = scene.crash_and_open();
     EXPECT_EQ(log.recovered().newest_time, late.header.time);

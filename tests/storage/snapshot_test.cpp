@@ -113,7 +113,9 @@ TEST_P(SnapshotTest, WhatIsNotWholeOrNotTheRightOneChangesNothing) {
     const ScanAnswer before = everything(*to);
     const EntryId other{LogIndex(499), Term(3)};
     EXPECT_FALSE(install(*to, copy(*snapshot, *to, 4096), other));
-    if (GetParam()) EXPECT_FALSE(install(*to, copy(*snapshot, *to, 4096, 1), snapshot->last()));
+    if (GetParam()) {
+        EXPECT_FALSE(install(*to, copy(*snapshot, *to, 4096, 1), snapshot->last()));
+    }
     EXPECT_EQ(to->applied().index, LogIndex(20));
     EXPECT_EQ(everything(*to), before);
     EXPECT_TRUE(install(*to, copy(*snapshot, *to, 4096), snapshot->last()));
