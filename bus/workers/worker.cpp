@@ -118,8 +118,19 @@ void Worker::run_actors() {
     }
 }
 
+// Work that continues from round to round must not keep the node from hearing its peers.
+void Worker::poll_if_busy(Moment now) {
+    constexpr Duration kPollEvery = std::chrono::milliseconds(1);
+    if (!busy_since_) busy_since_ = now;
+    if (now - *busy_since_ < kPollEvery) return;
+    sources_.wait(Duration::zero());
+    busy_since_ = now;
+}
+
 void Worker::round() {
-    fire_timers();
+    const Moment now = steady_now();
+    poll_if_busy(now);
+    fire_timers(now);
     for (const auto& entry : sources_.entries()) {
         if (ending_.load(std::memory_order_acquire)) return;
         visit(*entry);
@@ -151,8 +162,7 @@ void Worker::begin_bus_event() {
     }
 }
 
-void Worker::fire_timers() {
-    const Moment now = steady_now();
+void Worker::fire_timers(Moment now) {
     for (std::size_t i = 0; i < kBurst; ++i) {
         const auto due = timers_.take(now);
         if (!due) return;
@@ -204,6 +214,7 @@ void Worker::sleep() {
     std::optional<Duration> limit;
     if (const auto next = timers_.next()) limit = *next - steady_now();
     if (limit && *limit <= Duration::zero()) return;
+    busy_since_.reset();
     const Duration spin = shared_.config.threads.spin;
     if (spin > Duration::zero() && something_within(std::min(spin, limit.value_or(spin)))) return;
     if (limit) *limit = std::max(*limit - spin, Duration::zero());

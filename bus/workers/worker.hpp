@@ -6,7 +6,7 @@
 //
 // A round visits every source that may have something, the most urgent first, takes at most a burst
 // from each, and after each mailbox calls on_drained() if its actor was given anything. The worker
-// sleeps only when a round has left nothing.
+// sleeps only when a round has left nothing. While it is busy it polls once a millisecond.
 #pragma once
 
 #include <array>
@@ -77,7 +77,8 @@ private:
     void run();
     void run_actors();
     void round();
-    void fire_timers();
+    void poll_if_busy(Moment now);
+    void fire_timers(Moment now);
     void visit(Poller::Entry& entry);
     void job_done(ActorName actor, JobId id);
     void begin_bus_event();
@@ -99,6 +100,7 @@ private:
     Wakeup wakeup_;
     JobInbox jobs_;
     Poller sources_;
+    std::optional<Moment> busy_since_;  // the first round after the sources were last polled
     std::atomic<bool> ending_{false};
     std::thread thread_;
 };

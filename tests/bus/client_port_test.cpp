@@ -45,6 +45,22 @@ TEST_F(ClientPortTest, ReqAndDealerAreAnswered) {
     EXPECT_EQ(answer_to(zmq::socket_type::dealer, {"", "body"}), (Message{"", "body"}));
 }
 
+// A leader that scanned for seconds, in short turns, heard no peer meanwhile and stepped down.
+TEST_F(ClientPortTest, AWorkerWhoseTimerIsAlwaysDueHearsItsSockets) {
+    Script& busy = node.scripts[ActorName::state_machine];
+    busy.start = [](Context& me) { me.set_timer(1, Duration(0)); };
+    busy.timer = [](Context& me, TimerId id) { me.set_timer(id, Duration(0)); };
+    node.start();
+    EXPECT_EQ(answer_to(zmq::socket_type::req, {"body"}), (Message{"body"}));
+}
+
+TEST_F(ClientPortTest, AWorkerWhoseMailboxIsNeverEmptyHearsItsSockets) {
+    Script& busy = node.scripts[ActorName::state_machine];
+    busy.drained = [](Context& me) { me.send(me.self(), AskReport{}); };
+    node.start();
+    EXPECT_EQ(answer_to(zmq::socket_type::req, {"body"}), (Message{"body"}));
+}
+
 TEST_F(ClientPortTest, AClientsOwnFramesComeBackUnchanged) {
     node.start();
     EXPECT_EQ(answer_to(zmq::socket_type::dealer, {"mine", "42", "", "body"}),
