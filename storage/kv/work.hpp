@@ -21,7 +21,7 @@ public:
     std::uint64_t spent() const { return spent_; }
 
     static constexpr std::uint64_t kCommand = 12;  // a small write
-    static constexpr std::uint64_t kFind = 16;     // the look-up of a key
+    static constexpr std::uint64_t kFind = 40;     // the look-up of a key, which may be in a file
     static constexpr std::uint64_t kItem = 5;      // an item of a scan
     static constexpr std::uint64_t kPassed = 2;    // a deleted key that a scan passes over
     static constexpr std::uint64_t kBytes = 32;    // bytes that cost one unit
