@@ -38,14 +38,18 @@ case ${1:-} in
     ;;
 esac
 
+# The first python3 in PATH may not be Debian's, which has the packages.
+python=python3
+python3 -c 'import zmq, msgpack' 2>/dev/null || python=/usr/bin/python3
+
 if [[ ${1:-} == power-cuts ]]; then
     cd "$(dirname "${BASH_SOURCE[0]}")/.."
-    RAFTBUS_POWER_CUTS=${2:-20} exec python3 tests/system/run.py power_cut_test
+    RAFTBUS_POWER_CUTS=${2:-20} exec "$python" tests/system/run.py power_cut_test
 fi
 
 if [[ ${1:-} == pauses ]]; then
     cd "$(dirname "${BASH_SOURCE[0]}")/.."
-    RAFTBUS_PAUSES=${2:-500} exec python3 tests/system/run.py network_test.Pauses
+    RAFTBUS_PAUSES=${2:-500} exec "$python" tests/system/run.py network_test.Pauses
 fi
 
 if [[ ${1:-} == upgrade ]]; then
@@ -60,7 +64,7 @@ if [[ ${1:-} == upgrade ]]; then
         cmake -S "$old" -B "$old/build" -G Ninja >/dev/null
         cmake --build "$old/build" --target raftbus -j "$(build_jobs)"
     fi
-    RAFTBUS_OLD_BIN=$PWD/$old/build/raftbus exec python3 tests/system/upgrade.py
+    RAFTBUS_OLD_BIN=$PWD/$old/build/raftbus exec "$python" tests/system/upgrade.py
 fi
 
 if [[ ${1:-} == fuzz ]]; then

@@ -20,20 +20,20 @@ EOF
 }
 
 @test "msgpack for C, installed before the one for C++, is skipped" {
-    run cmake -S "$project" -B "$project/build" -DCMAKE_PREFIX_PATH="$BATS_TEST_TMPDIR/c"
+    run cmake -G Ninja -S "$project" -B "$project/build" -DCMAKE_PREFIX_PATH="$BATS_TEST_TMPDIR/c"
     [ "$status" -eq 0 ]
     [[ $output == *"took msgpack"*"-cxx from "* ]]
     [[ $output != *"$BATS_TEST_TMPDIR/c"* ]]
 }
 
 @test "msgpack for C alone is an error that names the missing package" {
-    run cmake -S "$project" -B "$project/build" -DCMAKE_PREFIX_PATH="$BATS_TEST_TMPDIR/c" -DALONE=ON
+    run cmake -G Ninja -S "$project" -B "$project/build" -DCMAKE_PREFIX_PATH="$BATS_TEST_TMPDIR/c" -DALONE=ON
     [ "$status" -ne 0 ]
     [[ $output == *"install libmsgpack-cxx-dev"* ]]
 }
 
 @test "without the simulator the project can be configured, and has no tests" {
-    run cmake -S "$BATS_TEST_DIRNAME/../.." -B "$BATS_TEST_TMPDIR/build" -DRAFTBUS_SIM=OFF
+    run cmake -G Ninja -S "$BATS_TEST_DIRNAME/../.." -B "$BATS_TEST_TMPDIR/build" -DRAFTBUS_SIM=OFF
     [ "$status" -eq 0 ]
     [[ $output == *"RAFTBUS_SIM is off: the tests"* ]]
 }

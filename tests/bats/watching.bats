@@ -112,14 +112,19 @@ END
     [ "$(grep -c ' | no-op' <<<"$output")" = 20 ]
 }
 
+needs_a_terminal() {
+    script -qec true /dev/null </dev/null >/dev/null 2>&1 || skip "this machine has no pseudo-terminals"
+}
+
 @test "shell on a terminal: Tab after non-ASCII text replaces only the word" {
-    script -qec true /dev/null </dev/null >/dev/null 2>&1 || skip "no terminal is to be had here"
+    needs_a_terminal
     raftbus set schlüssel/grün ja
     run python3 "$BATS_TEST_DIRNAME/terminal.py" "$RAFTBUS_BIN" shell -- $'get schlüssel/gr\t' $'\n' $'exit\n'
     grep -q '^ja' <<<"$output" # the right key was read: the rest of the line is intact
 }
 
 @test "tables fit the terminal, and are complete in a pipe" {
+    needs_a_terminal
     raftbus set wide/key "$(printf 'x%.0s' {1..200})"
     run env COLUMNS=60 python3 "$BATS_TEST_DIRNAME/terminal.py" "$RAFTBUS_BIN" scan wide/ -o table --
     [[ $output == *xx…* ]]
@@ -128,7 +133,7 @@ END
 }
 
 @test "shell on a terminal: the prompt shows node, role and term" {
-    script -qec true /dev/null </dev/null >/dev/null 2>&1 || skip "no terminal is to be had here"
+    needs_a_terminal
     run script -qec "$RAFTBUS_BIN" /dev/null <<<$'get no-such-key\nexit'
     [[ $output =~ n[123]\ (leader|follower)\ t[0-9]+\> ]]
 }
