@@ -52,6 +52,7 @@ if(RAFTBUS_SIM)
     add_subdirectory(sim)   # 4
 endif()
 add_subdirectory(cli)       # 5
+raftbus_hot(messages storage actors bus)
 if(RAFTBUS_BENCH)
     add_subdirectory(bench)
 endif()

@@ -7,6 +7,15 @@ option(RAFTBUS_UNITY "compile many sources of a floor together" ON)
 set(CMAKE_UNITY_BUILD ${RAFTBUS_UNITY})
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 24)
 
+# raftbus_hot(floor...): requests pass through these. In a large unit GCC soon stops inlining, which
+# cost a tenth more instructions for each request.
+function(raftbus_hot)
+    foreach(floor ${ARGN})
+        target_compile_options(raftbus_${floor} PRIVATE
+            $<$<AND:$<CONFIG:Release>,$<CXX_COMPILER_ID:GNU>>:--param=inline-unit-growth=300>)
+    endforeach()
+endfunction()
+
 # raftbus_alone(source...): compiles these sources one by one, so that a program for tests can
 # replace them. Paths from the top of the tree.
 function(raftbus_alone)
