@@ -108,6 +108,8 @@ struct GatewayOptions {
     // it was silent for this long; the second holds when others need its watches.
     Duration proxied_silence_max = 10min;
     Duration proxied_silence_scarce = 30s;
+    // A node that knows no leader for this long ends its watches: others may have news.
+    Duration watch_leaderless_max = 20s;
     StreamLimits streams;  // for clients that watch
     Duration timeout_default = 5s;
     Duration timeout_max = 10min;

@@ -97,12 +97,11 @@ std::optional<Configuration> Cluster::configuration() const {
     return node(*leads).replicator().log().configurations().in_force().configuration;
 }
 
-bool Cluster::campaigns(NodeId node) const {
-    const SimNode& asked = this->node(node);
-    if (!asked.runs()) return false;
-    const RaftLog& log = asked.replicator().log();
-    return log.last().index >= std::max(asked.raft().rejoin_at, LogIndex(1)) &&
-           log.configurations().in_force().configuration.voter(node);
+std::optional<NodeId> Cluster::some_member(Random& random) const {
+    std::vector<Member> members = configuration().value_or(Configuration()).members;
+    std::erase_if(members, [&](const Member& member) { return !node(member.node).runs(); });
+    if (members.empty()) return std::nullopt;
+    return members[random.below(members.size())].node;
 }
 
 void Cluster::crash(std::uint32_t node, Crash what) {

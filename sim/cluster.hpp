@@ -101,8 +101,8 @@ public:
     const Places& places() const { return peering_.places(); }
     // As the leader knows it; nullopt while there is no leader.
     std::optional<Configuration> configuration() const;
-    // The node would ask for votes if it heard of no leader.
-    bool campaigns(NodeId node) const;
+    // One of its members that runs; nullopt while there is no leader.
+    std::optional<NodeId> some_member(Random& random) const;
     // Nodes are known by their data directories, too.
     bool identities() const { return options_.identities; }
     // The machine loses power.

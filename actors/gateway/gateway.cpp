@@ -29,7 +29,8 @@ enum GatewayTimer : TimerId {
     kProgress,
     kSessions,
     kMoreAnswers,
-    kMoreNews
+    kMoreNews,
+    kLeaderless
 };
 
 // Requests that are answered at their deadlines in one turn, which then takes some milliseconds.
@@ -123,7 +124,8 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
       snapshots_(context, in_flight_, replies_),
       backups_(context, replies_),
       members_(context, options_, in_flight_, replies_, kRetryMembers),
-      watches_(context, options_, in_flight_, replies_, kRetryStreams, kProgress, kMoreNews),
+      watches_(context, options_, in_flight_, replies_,
+               {kRetryStreams, kProgress, kMoreNews, kLeaderless}),
       sessions_timer_(context, kSessions),
       deadline_(context, kDeadline),
       stop_(context, kStop) {
@@ -286,6 +288,7 @@ void Gateway::on(const LeaderChanged& leader, const Envelope&) {
     reads_.on_leader_changed(leader);
     elections_.on_leader_changed(leader);
     members_.on_leader_changed(leader);
+    watches_.on_leader_changed(leader);
 }
 
 void Gateway::on(const ProposeRefused& refused, const Envelope&) {

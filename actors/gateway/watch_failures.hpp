@@ -18,6 +18,9 @@ inline constexpr std::string_view kStopping =
     "this node is stopping: resume the watch at another node";
 inline constexpr std::string_view kExpelled =
     "this node was removed from the cluster: resume the watch at another node";
+inline constexpr std::string_view kLeaderless =
+    "this node has not heard a leader for a long time, so it may miss changes: resume the watch at "
+    "another node";
 inline constexpr std::string_view kSilent =
     "the client gave no sign of life for longer than the watch allows (keepalive_ms): resume it";
 inline constexpr std::string_view kSilentBehindProxy =

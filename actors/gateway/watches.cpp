@@ -31,15 +31,15 @@ bool proxied(std::string_view route) {
 }  // namespace
 
 GatewayWatches::GatewayWatches(Context& context, const GatewayOptions& options, InFlight& in_flight,
-                               Replies& replies, TimerId retry_timer, TimerId progress_timer,
-                               TimerId news_timer)
+                               Replies& replies, Timers timers)
     : context_(context),
       options_(options),
       in_flight_(in_flight),
       replies_(replies),
-      streams_(context, options.streams, *this, retry_timer),
-      progress_timer_(context, progress_timer),
-      more_news_(context, news_timer) {}
+      streams_(context, options.streams, *this, timers.retry),
+      progress_timer_(context, timers.progress),
+      more_news_(context, timers.news),
+      leaderless_(context, timers.leaderless) {}
 
 // ---- requests
 
@@ -335,7 +335,13 @@ void GatewayWatches::maybe_speak(WatchNumber number) {
     schedule(number, watched);
 }
 
+void GatewayWatches::on_leader_changed(const LeaderChanged& leader) {
+    leader_ = leader.leader;
+    if (leader_) leaderless_.stop();
+}
+
 void GatewayWatches::on_timer(TimerId id) {
+    if (leaderless_.fired(id)) end_all(watch_failures::kLeaderless);
     streams_.on_timer(id);
     if (more_news_.fired(id)) take_news();
     if (!progress_timer_.fired(id)) return;
@@ -349,6 +355,7 @@ void GatewayWatches::on_timer(TimerId id) {
 
 void GatewayWatches::restart_timer() {
     if (due_.empty()) return;
+    if (!leader_ && !leaderless_.running()) leaderless_.start(options_.watch_leaderless_max);
     const Moment next = due_.begin()->first;
     if (progress_timer_.running() && progress_at_ <= next) return;
     progress_at_ = next;

@@ -12,6 +12,9 @@
 // the same route is one. A client behind a proxy that promises none, and sends nothing for a long
 // time, is given up.
 //
+// A node that is cut off, or was removed and never told, has no news. So watches end when no leader
+// is known for a long time, and their clients look elsewhere.
+//
 // Takes Watching, WatchEvents, WatchEnded, OutcomesReady, StreamsTaken; sends Watch, Unwatch,
 // WatchCredit. Must not know: where changes come from.
 #pragma once
@@ -39,9 +42,11 @@ namespace raftbus {
 
 class GatewayWatches final : private ClientStreams::Listener {
 public:
+    struct Timers {
+        TimerId retry, progress, news, leaderless;
+    };
     GatewayWatches(Context& context, const GatewayOptions& options, InFlight& in_flight,
-                   Replies& replies, TimerId retry_timer, TimerId progress_timer,
-                   TimerId news_timer);
+                   Replies& replies, Timers timers);
 
     // These three take a request that is in flight. If a watch is to begin ahead of what this node
     // has applied, the leader is asked for the newest revision, through the function given to
@@ -65,6 +70,7 @@ public:
     // If too many events wait already, the watches return to the past, and read it at their pace.
     void on_news(const WatchEvents& events);
     void on_taken(const StreamsTaken& taken) { streams_.on_taken(taken); }
+    void on_leader_changed(const LeaderChanged& leader);
     void on_timer(TimerId id);
     void send_waiting();
 
@@ -172,6 +178,8 @@ private:
     std::uint64_t said_ = 0;            // events told in this turn
     std::uint64_t waiting_events_ = 0;  // in news_, counted once for each watch
     Timer more_news_;                   // the next turn for news_
+    NodeId leader_;                     // 0: none is known
+    Timer leaderless_;                  // runs while watches wait for one
     ByNumber watches_;
     ByRoute<Client> clients_;               // those with watches; looked up, never iterated
     ByRoute<std::uint64_t> by_connection_;  // numbers of watches; looked up, never iterated

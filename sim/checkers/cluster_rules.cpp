@@ -131,8 +131,10 @@ void ClusterRules::on_emptied(NodeId id, Term term, LogIndex rejoin_at, std::uin
 
 void ClusterRules::on_recovered(NodeId id, Term term) {
     at(id).disk.saved({term, id}, Moment::max());
+    // Behind a gap that is not committed, nothing was given out.
     for (const Node& node : nodes_)
-        if (!node.log.empty()) used_ = std::max(used_, node.log.back().last.index);
+        if (!node.log.empty() && node.log.back().last.index < commit() + kIncarnationGap)
+            used_ = std::max(used_, node.log.back().last.index);
     // The lost nodes may have been in later terms than the survivor, which uses those again.
     leaders_.erase(leaders_.upper_bound(term), leaders_.end());
     votes_.erase(votes_.lower_bound({term.next(), NodeId()}), votes_.end());

@@ -107,8 +107,7 @@ void LockClients::give_back(std::size_t number, bool again) {
 // ---- requests and replies
 
 NodeId LockClients::some_node(One& one) const {
-    const auto now = calm_ ? cluster_.configuration() : std::nullopt;
-    if (now) return now->members[one.random.below(now->members.size())].node;
+    if (const auto member = calm_ ? cluster_.some_member(one.random) : std::nullopt) return *member;
     return NodeId(
         cluster_.born_from(static_cast<std::uint32_t>(one.random.below(cluster_.size()) + 1)));
 }

@@ -41,16 +41,9 @@ void WatchClients::tick(std::size_t number) {
     One& one = all_[number];
     const bool silent = cluster_.now() - one.heard > kSilence;
     const bool leaves = one.random.below(12) == 0 && !one.patient;
-    if (one.attempt == 0 || silent || leaves || has_no_news(one.node)) connect(number);
+    if (one.attempt == 0 || silent || leaves) connect(number);
     const Duration wait(1 + one.random.below(static_cast<std::uint64_t>(kTickMax.count())));
     cluster_.events().add(cluster_.now() + wait, [this, number] { tick(number); });
-}
-
-// In the end nobody adds the node. Or it was removed, and is not told, since only nodes that ask
-// for votes are.
-bool WatchClients::has_no_news(NodeId node) const {
-    const auto now = calm_ ? cluster_.configuration() : std::nullopt;
-    return now && !now->find(node) && !cluster_.campaigns(node);
 }
 
 // Some clients do not keep what they were told, and watch again from an earlier revision.
@@ -63,8 +56,8 @@ void WatchClients::forget_some(One& one) const {
 
 // A removed node has no news: in the end only members are asked.
 std::uint32_t WatchClients::some_node(One& one) const {
-    const auto now = calm_ ? cluster_.configuration() : std::nullopt;
-    if (now) return now->members[one.random.below(now->members.size())].node.value;
+    if (const auto member = calm_ ? cluster_.some_member(one.random) : std::nullopt)
+        return member->value;
     return cluster_.born_from(static_cast<std::uint32_t>(one.random.below(cluster_.size()) + 1));
 }
 

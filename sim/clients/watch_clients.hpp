@@ -73,7 +73,6 @@ private:
     void tick(std::size_t number);
     void connect(std::size_t number);
     std::uint32_t some_node(One& one) const;
-    bool has_no_news(NodeId node) const;
     void forget_some(One& one) const;
     void take(One& one, const ReplyFields& reply);
     bool follows(One& one, const ReplyFields& reply) const;

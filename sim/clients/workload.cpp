@@ -139,14 +139,11 @@ void Workload::begin(std::size_t number) {
     send(number, options_.timeout_min + Duration(client.random.below(spread.count() + 1)));
 }
 
-// Requests that must be answered in the end are not sent to nodes that were removed.
+// Requests that must be answered in the end are not sent to nodes that were removed or lost.
 NodeId Workload::some_node(Client& client, bool member) const {
-    const std::uint32_t node =
-        cluster_.born_from(static_cast<std::uint32_t>(client.random.below(cluster_.size()) + 1));
-    const auto known = member ? cluster_.configuration() : std::nullopt;
-    if (known && !known->find(NodeId(node)))
-        return known->members[client.random.below(known->members.size())].node;
-    return NodeId(node);
+    if (const auto node = member ? cluster_.some_member(client.random) : std::nullopt) return *node;
+    return NodeId(
+        cluster_.born_from(static_cast<std::uint32_t>(client.random.below(cluster_.size()) + 1)));
 }
 
 // A write of a client that repeats gets its number in the session. Some sets get a time, and then

@@ -384,6 +384,7 @@ void Nemesis::revive() {
     if (const auto now = cluster_.configuration())
         for (const Member& member : now->members) cluster_.join(member.node.value);
     rebuild_who_is_kept_out();
+    update_lost_addresses();
     cluster_.events().add(cluster_.now() + 500ms, [this] { revive(); });
 }
 

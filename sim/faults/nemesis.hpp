@@ -56,12 +56,14 @@ private:
     void rebuild(const Member& member, ChangeNumber change, std::uint64_t disk);
     void rebuild_who_is_kept_out();
     void go_on_repairing(int looks);
+    void interrupt_catching_up(std::uint32_t node, int looks);
     bool others_do_without(NodeId node, int looks);
     void recover(const Strike& strike, Random& random);
     bool may_survive(std::uint32_t node) const;
     bool is_no_majority(std::uint32_t node) const;
     void grow(ChangeNumber change);
     void move(const Strike& strike, Random& random);
+    void update_lost_addresses();
     void change_members(const Strike& strike, Random& random);
     void change_members_under_a_new_leader(Term old, std::uint64_t number, MemberChange change,
                                            int tries);

@@ -11,6 +11,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
+constexpr Duration kLookCloselyEvery = 200us;
+constexpr int kCloseLooksMax = 2'000;
 constexpr Duration kLookEvery = 50ms;
 constexpr int kLooksMax = 200;  // then an operator gives up
 
@@ -181,12 +183,24 @@ void Nemesis::go_on_repairing(int looks) {
         cluster_.events().add(cluster_.now() + takes, [this, node] {
             repairing_ = NodeId();
             restart_later(node, 0ms);
+            if (change_.value % 2 == 0) interrupt_catching_up(node, kCloseLooksMax);
         });
     };
     if (cluster_.identities())
         cluster_.events().add(cluster_.now() + kLookEvery, go_on);
     else
         after(kLookEvery, go_on);
+}
+
+// The node is cut off when it has a part of what it had promised.
+void Nemesis::interrupt_catching_up(std::uint32_t node, int looks) {
+    const SimNode& rebuilt = cluster_.node(node);
+    const LogIndex last = rebuilt.runs() ? rebuilt.replicator().log().last().index : LogIndex();
+    if (!last && looks > 0)
+        return after(kLookCloselyEvery, [=, this] { interrupt_catching_up(node, looks - 1); });
+    Random random(last.value);
+    if (last && last < rebuilt.raft().rejoin_at)
+        cut_off(node, 3 * plan_.node.raft.election_timeout_max, random);
 }
 
 // The proof is an entry that was committed after the node's demotion. The leader is asked again now

@@ -2,6 +2,7 @@
 // nemesis_moves: nodes come back at other addresses.
 #include <algorithm>
 
+#include "actors/replicator/replicator.hpp"
 #include "sim/faults/nemesis.hpp"
 
 namespace raftbus::sim {
@@ -30,6 +31,23 @@ void Nemesis::move(const Strike& strike, Random& random) {
     }
     for (const std::uint32_t node : nodes)
         restart_later(node, Duration(random.below(strike.lasts.count()) + 1'000));
+}
+
+// A node tells the leader that it has moved. If the leader joined while it was away, they do not
+// find each other, and an operator types `raftbus members update`.
+void Nemesis::update_lost_addresses() {
+    const auto leader = cluster_.leader();
+    if (!leader) return;
+    const Configuration now = *cluster_.configuration();
+    for (const Member& member : now.members) {
+        const SimNode& node = cluster_.node(member.node);
+        const Member& here = cluster_.places().at(member.node);
+        if (!node.runs() || member.peer == here.peer) continue;
+        if (node.replicator().log().configurations().in_force().configuration.find(*leader))
+            continue;
+        cluster_.send({*leader, ActorName::gateway}, {*leader, ActorName::replicator},
+                      ChangeMembers{ChangeNumber(1), {ChangeKind::update, here}});
+    }
 }
 
 }  // namespace raftbus::sim

@@ -74,6 +74,27 @@ TEST(GatewayWatches, EndWhenThisNodeIsRemoved) {
     expect_failure(scene.reply(), "BUSY", "no");
 }
 
+TEST(GatewayWatches, EndWhenNoLeaderIsKnownForALongTime) {
+    WatchScene scene;
+    scene.ask(watch(1, "k"));
+    scene.begin(1, 4);
+    scene.drain();
+    scene.leader(2, 0);
+    scene.pass(19s);
+    scene.leader(2, 3);
+    scene.pass(19s);
+    scene.leader(3, 0);
+    scene.pass(19s);
+    EXPECT_EQ(scene.gateway.watches().size(), 1U) << "elections end nothing";
+    scene.leader(4, 0);
+    scene.pass(2s);
+    const std::vector<Json> replies = scene.drain();
+    ASSERT_EQ(replies.size(), 1U);
+    expect_failure(replies[0], "BUSY", "no");
+    EXPECT_NE(replies[0]["message"].get<std::string>().find("leader"), std::string::npos);
+    EXPECT_EQ(replies[0]["revision"], 4);
+}
+
 TEST(GatewayWatches, ARevisionThatIsAheadOfTheClusterIsRefused) {
     WatchScene scene;
     scene.leader(1, 2);

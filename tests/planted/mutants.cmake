@@ -162,6 +162,8 @@ mutate(past_skipped actors/state_machine/watch_registry.cpp
     BY [[state.next = end == applied ? end.next() : end.next().next();]])
 mutate(removed_watch_silent actors/gateway/gateway.cpp
     REPLACE [[if (changed.expelled) watches_.expelled();]])
+mutate(removed_watch_silent actors/gateway/watches.cpp
+    REPLACE [[end_all(watch_failures::kLeaderless);]] BY [[return;]])
 mutate(events_not_numbered actors/gateway/watch_news.cpp
     REPLACE [[++watched.seq]] BY [[watched.seq]])
 

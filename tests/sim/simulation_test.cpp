@@ -111,6 +111,15 @@ TEST(Simulation, SeedsThatOnceFailed) {
     }
 }
 
+// Watchers at a node that no member reaches, nodes that moved while they were away, a survivor that
+// has missed a restore.
+TEST(Simulation, SeedsWithNodesThatWereLeftBehind) {
+    for (const std::uint64_t seed : {201'644u, 201'857u, 204'699u, 205'982u}) {
+        const RunResult result = simulate(run_of(seed, 60s));
+        EXPECT_FALSE(result.failed()) << "seed " << seed << ": " << result.what;
+    }
+}
+
 // A text in a log or an event that shows a rare branch, and the fault that leads there.
 struct Mark {
     std::string says;

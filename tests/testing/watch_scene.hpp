@@ -21,7 +21,9 @@ inline WatchEvent event(std::uint64_t revision, const std::string& value) {
 
 class WatchScene : public GatewayScene {
 public:
-    explicit WatchScene(const GatewayOptions& options = {}) : GatewayScene(options) {}
+    explicit WatchScene(const GatewayOptions& options = {}) : GatewayScene(options) {
+        leader(1, 2);
+    }
 
     void state(AnyMessage message) {
         deliver(std::move(message), neighbour(ActorName::state_machine));
