@@ -134,6 +134,7 @@ END
         wait "$lock" || status=$?
         [ "$status" = $((128 + number)) ]
         free hup
+        : >"$out" # or the next signal is sent before its lock has started
     done
     # shellcheck disable=SC2016
     "$RAFTBUS_BIN" lock hup -- sh -c 'trap "echo again; exit 9" USR1; echo in; while :; do sleep 0.05; done' >"$out" 3>&- &
