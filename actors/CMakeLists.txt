@@ -42,6 +42,8 @@ add_library(raftbus_actors STATIC
     state_machine/state_machine_damage.cpp
     state_machine/state_machine_reads.cpp
     state_machine/state_machine_snapshots.cpp
+    state_machine/value_collector.cpp
+    state_machine/value_reader.cpp
     state_machine/watch_index.cpp
     state_machine/watch_registry.cpp
     storage/storage_actor.cpp

@@ -67,6 +67,8 @@ public:
     // Runs `work` on another thread, then calls on_job_done(id). For long work on data that nobody
     // changes meanwhile. Jobs of one actor run one after the other.
     virtual void run_in_background(JobId id, std::function<void()> work) = 0;
+    // The same on yet another thread, for short reads that clients wait for: they pass long work.
+    virtual void read_in_background(JobId id, std::function<void()> work) = 0;
 
     // One line for the operator. `text` is "what happened: why", without values of keys.
     virtual void log(LogLevel level, std::string_view text) = 0;

@@ -107,12 +107,13 @@ std::optional<OptionFault> fault_in(const GatewayOptions& options) {
         if (limit == 0) return OptionFault{{name}, "must be at least 1"};
     if (options.batch_bytes_max > kPayloadBytesMax)
         return OptionFault{{"batch-bytes-max"}, "must be at most 15MiB"};
-    // A write may have the value of a condition as well as the new one.
-    if (options.key_bytes_max > kPayloadBytesMax ||
-        options.value_bytes_max > (kPayloadBytesMax - options.key_bytes_max) / 2)
-        return OptionFault{{"value-bytes-max", "key-bytes-max"},
-                           "a key and two values must fit into a message of 15 MiB",
-                           "store large values elsewhere, and their names here"};
+    constexpr std::uint64_t kKeyBesides = 512 << 10;
+    if (options.value_bytes_max > kPayloadBytesMax ||
+        options.key_bytes_max > kPayloadBytesMax + kKeyBesides - options.value_bytes_max)
+        return OptionFault{
+            {"value-bytes-max", "key-bytes-max"},
+            "a value may have 15MiB, and with its key 15.5MiB: they must fit into one message",
+            "store large values elsewhere, and their names here"};
     return std::nullopt;
 }
 

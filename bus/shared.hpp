@@ -64,9 +64,8 @@ struct NodeShared {
           life(life_),
           log(config.id, config.logger),
           fail(std::move(fail_)),
-          jobs(zmq, [this](ActorName actor, const std::exception& error) {
-              fail({actor, "background job", error.what()});
-          }) {
+          jobs(zmq, "raftbus-jobs", job_failed()),
+          reads(zmq, "raftbus-reads", job_failed()) {
         for (const WorkerSpec& worker : config.layout)
             actors.insert(actors.end(), worker.actors.begin(), worker.actors.end());
         actors.push_back(ActorName::bus);
@@ -82,6 +81,12 @@ struct NodeShared {
 
     Address address(ActorName actor) const { return {config.id, actor}; }
 
+    JobRunner::Failed job_failed() {
+        return [this](ActorName actor, const std::exception& error) {
+            fail({actor, "background job", error.what()});
+        };
+    }
+
     const NodeConfig config;
     const std::uint64_t seed;
     const std::uint64_t life;
@@ -92,7 +97,7 @@ struct NodeShared {
     std::atomic<bool> failed{false};  // once set, no message of any actor leaves the process
     const Fail fail;
     zmq::context_t zmq;
-    JobRunner jobs;
+    JobRunner jobs, reads;
 };
 
 }  // namespace raftbus

@@ -11,8 +11,27 @@
 namespace raftbus {
 namespace {
 
+constexpr std::uint32_t kPolynomial = 0x82f63b78;  // reflected: the highest bit is x^0
+
+// The product of two polynomials, modulo that one.
+constexpr std::uint32_t times(std::uint32_t a, std::uint32_t b) {
+    std::uint32_t product = 0;
+    for (; a != 0; a <<= 1) {
+        product ^= b * (a >> 31);
+        b = (b >> 1) ^ (kPolynomial * (b & 1));
+    }
+    return product;
+}
+
+// Element i: what a remainder is multiplied by when 2^i zero bytes follow.
+constexpr auto kBehindZeros = [] {
+    std::array<std::uint32_t, 64> factors{1U << (31 - 8)};
+    for (std::size_t i = 1; i < factors.size(); ++i)
+        factors[i] = times(factors[i - 1], factors[i - 1]);
+    return factors;
+}();
+
 constexpr std::array<std::uint32_t, 256> make_table() {
-    constexpr std::uint32_t kPolynomial = 0x82f63b78;  // reflected
     std::array<std::uint32_t, 256> table{};
     for (std::uint32_t i = 0; i < 256; ++i) {
         std::uint32_t c = i;
@@ -67,7 +86,10 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(std::string_view by
         static const BehindStride behind_stride;
         for (; left >= 3 * kStride; p += 3 * kStride, left -= 3 * kStride) {
             std::uint64_t second = 0, third = 0;
+            // The processor does not foresee three strides.
+            const char* ahead = left >= 9 * kStride ? p + 6 * kStride : p;
             for (std::size_t at = 0; at < kStride; at += 8) {
+                __builtin_prefetch(ahead + 3 * at);
                 crc = _mm_crc32_u64(crc, word_at(p + at));
                 second = _mm_crc32_u64(second, word_at(p + kStride + at));
                 third = _mm_crc32_u64(third, word_at(p + 2 * kStride + at));
@@ -83,6 +105,13 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(std::string_view by
 #endif
 
 }  // namespace
+
+std::uint32_t crc32c_combine(std::uint32_t first, std::uint32_t second,
+                             std::uint64_t second_bytes) {
+    for (std::size_t i = 0; second_bytes != 0; ++i, second_bytes >>= 1)
+        if (second_bytes & 1) first = times(first, kBehindZeros[i]);
+    return first ^ second;
+}
 
 std::uint32_t crc32c_portable(std::string_view bytes, std::uint32_t seed) {
     std::uint32_t crc = ~seed;

@@ -22,6 +22,7 @@ add_library(raftbus_sim STATIC
     checkers/reply_rules.cpp
     checkers/revision_order.cpp
     checkers/search_plan.cpp
+    checkers/value_rules.cpp
     checkers/visited_states.cpp
     clients/client_frames.cpp
     clients/lock_clients.cpp

@@ -6,7 +6,9 @@
 
 #include "actors/election/election.hpp"
 #include "actors/replicator/replicator.hpp"
+#include "actors/state_machine/state_machine.hpp"
 #include "messages/text.hpp"
+#include "sim/checkers/value_rules.hpp"
 
 namespace raftbus::sim {
 namespace {
@@ -367,6 +369,7 @@ void Cluster::delivered(SimNode& node, const Opened& letter) {
 }
 
 void Cluster::stepped(SimNode& node, ActorName actor) {
+    demand(check_files(node));
     switch (actor) {
         case ActorName::storage:
             demand(check_storage(node.id(), node.log(), node.kv()));
@@ -380,6 +383,7 @@ void Cluster::stepped(SimNode& node, ActorName actor) {
             return;
         case ActorName::state_machine:
             demand(check_turn(node));
+            demand(check_damage(*this, node));
             demand(check_state_machine(node.id(), node.kv()));
             if (node.kv().installed()) demand(rules_.on_installed(node.id(), node.kv().applied()));
             demand(rules_.on_applied(node.id(), node.kv().applied(), node.kv().digest()));
@@ -394,7 +398,8 @@ void Cluster::stepped(SimNode& node, ActorName actor) {
 
 // Nothing may hold up a node's main thread: long work continues in later turns.
 Broken Cluster::check_turn(const SimNode& node) const {
-    const std::uint64_t work = node.last_work(), most = options_.node.work_max + kStepWork;
+    const std::uint64_t work = node.state_machine().last_work(),
+                        most = options_.node.work_max + kStepWork;
     if (work <= most) return std::nullopt;
     return to_text(node.id()) + ": one turn of its state machine takes " + std::to_string(work) +
            " units of work; it may take " + std::to_string(most);

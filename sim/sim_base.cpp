@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "sim/sim_base.hpp"
 
+#include "sim/sim_disk.hpp"
 #include "storage/disk/disk.hpp"
+#include "storage/kv/numbers.hpp"
 
 namespace raftbus::sim {
 
@@ -70,6 +72,19 @@ bool SimBase::rot(Random& random) {
     return true;
 }
 
+bool SimBase::rot_value(SimDisk& disk, Random& random) {
+    std::vector<ValueRef> refs;
+    each_note(ValueRef::kSpace, [&](std::string_view, std::string_view content) {
+        const ValueRef ref = decode_reference(content);
+        // A crash may still undo that a segment has left the log.
+        if (ref.place.file >= kFirstOwnFile) refs.push_back(ref);
+    });
+    if (refs.empty()) return false;
+    const ValueRef& ref = refs[random.below(refs.size())];
+    disk.flip_bit(value_file_name(ref.place.file), ref.place.offset + random.below(ref.size), 0);
+    return value_rotten_ = true;
+}
+
 void SimBase::become(const SimBase& other) {
     records_ = other.records_;
     notes_ = other.notes_;
@@ -77,6 +92,7 @@ void SimBase::become(const SimBase& other) {
     installed_ = other.installed_;
     rotten_ = other.rotten_;
     incoming_rotten_ = other.incoming_rotten_;
+    value_rotten_ = other.value_rotten_;
 }
 
 // Records that are overwritten are read when old and new are merged.
@@ -90,49 +106,87 @@ bool SimBase::write(const KvTable& table, const KvProgress& progress) {
         else if (const auto found = records_.find(key.view()); found != records_.end())
             records_.erase(found);
     }
-    for (const auto& [name, content] : table.notes()) {
+    table.each_note([&](std::string_view name, std::optional<std::string_view> content) {
         if (content)
-            notes_[name] = *content;
+            notes_[std::string(name)] = *content;
         else
-            notes_.erase(name);
-    }
+            notes_.erase(std::string(name));
+    });
+    installed_ = installed_ && progress.applied == progress_.applied;
     progress_ = progress;
-    installed_ = false;
     return true;
 }
 
-// ---- snapshots: the progress, then the records, then the notes
+// ---- snapshots: parts, each after its size. The first has the progress, the records and the
+// notes; the others are attachments.
 
 class SimBase::Copy final : public Snapshot {
 public:
-    Copy(std::string bytes, EntryId last) : bytes_(std::move(bytes)), last_(last) {}
+    Copy(std::string state, EntryId last, std::shared_ptr<Attachments> attachments)
+        : state_(std::move(state)),
+          last_(last),
+          attachments_(std::move(attachments)),
+          size_(all().size()) {}
     EntryId last() const override { return last_; }
-    std::uint64_t size() const override { return bytes_.size(); }
+    std::uint64_t size() const override { return size_; }
+    // Each piece reads all attachments, so that a small snapshot needs them as long as a large one.
     std::string read(std::uint64_t offset, std::size_t count) override {
-        return offset < bytes_.size() ? bytes_.substr(offset, count) : std::string();
+        return offset < size_ ? all().substr(offset, count) : std::string();
     }
 
 private:
-    const std::string bytes_;
+    std::string all() const {
+        std::string bytes;
+        const auto add = [&](std::string_view part) {
+            append_big_endian(bytes, part.size());
+            bytes += part;
+        };
+        add(state_);
+        for (std::size_t i = 0; attachments_ && i < attachments_->sizes().size(); ++i)
+            add(attachments_->read(i, 0, attachments_->sizes()[i]));
+        return bytes;
+    }
+
+    const std::string state_;
     const EntryId last_;
+    const std::shared_ptr<Attachments> attachments_;
+    const std::uint64_t size_;
 };
 
-class SimBase::Intake final : public IncomingSnapshot {
+class SimBase::Intake final : public IncomingSnapshot, public ReceivedAttachments {
 public:
     bool append(std::string_view bytes) override {
         bytes_ += bytes;
         return true;
     }
-    const std::string& bytes() const { return bytes_; }
+    // The first part; empty if the bytes are not whole parts.
+    std::string_view finish() {
+        std::string_view rest = bytes_;
+        while (rest.size() >= kBigEndianBytes &&
+               big_endian_at(rest) <= rest.size() - kBigEndianBytes) {
+            parts_.push_back(rest.substr(kBigEndianBytes, big_endian_at(rest)));
+            rest.remove_prefix(kBigEndianBytes + parts_.back().size());
+        }
+        return rest.empty() && !parts_.empty() ? parts_.front() : std::string_view();
+    }
+    std::vector<std::uint64_t> sizes() const override {
+        std::vector<std::uint64_t> sizes;
+        for (std::size_t i = 1; i < parts_.size(); ++i) sizes.push_back(parts_[i].size());
+        return sizes;
+    }
+    std::string take(std::size_t attachment) override {
+        return std::string(parts_.at(1 + attachment));
+    }
 
 private:
     std::string bytes_;
+    std::vector<std::string_view> parts_;
 };
 
-std::shared_ptr<Snapshot> SimBase::snapshot() {
+std::shared_ptr<Snapshot> SimBase::snapshot(std::shared_ptr<Attachments> attachments) {
     if (!room_()) return nullptr;
     for (const std::string& key : rotten_) read(key);  // all is verified before it is sent
-    return std::make_shared<Copy>(to_bytes(), progress_.applied);
+    return std::make_shared<Copy>(to_bytes(), progress_.applied, std::move(attachments));
 }
 
 std::unique_ptr<IncomingSnapshot> SimBase::receive() {
@@ -140,15 +194,17 @@ std::unique_ptr<IncomingSnapshot> SimBase::receive() {
 }
 
 Status SimBase::install(IncomingSnapshot& snapshot, EntryId last,
-                        std::optional<std::uint64_t> digest) {
+                        std::optional<std::uint64_t> digest, const Adopt& adopt) {
+    auto& intake = static_cast<Intake&>(snapshot);
     SimBase fresh;
-    if (Status read = fresh.from_bytes(static_cast<Intake&>(snapshot).bytes(), last); !read)
-        return read;
+    if (Status read = fresh.from_bytes(intake.finish(), last); !read) return read;
     if (digest && *digest != fresh.progress_.digest) return Error{"its digest is another one"};
     if (std::exchange(incoming_rotten_, false)) return Error{"a wrong checksum"};
+    if (Status adopted = adopt(fresh, intake); !adopted) return adopted;
     records_ = std::move(fresh.records_);
     notes_ = std::move(fresh.notes_);
     rotten_.clear();
+    value_rotten_ = false;
     progress_ = fresh.progress_;
     installed_ = true;
     return Done{};

@@ -14,6 +14,8 @@
 
 namespace raftbus::sim {
 
+class SimDisk;
+
 class SimBase final : public KvBase {
 public:
     // `room`: asked before each flush.
@@ -23,22 +25,24 @@ public:
     std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) override;
     std::optional<std::string> next_key(const std::string& from,
                                         const std::optional<std::string>& end) override;
-    std::uint64_t keys() override { return records_.size(); }
+    std::uint64_t keys(std::uint64_t) override { return records_.size(); }
     void each_note(char space, const UseNote& use) override;
     bool write(const KvTable& table, const KvProgress& progress) override;
 
     KvProgress progress() override { return progress_; }
 
-    std::shared_ptr<Snapshot> snapshot() override;
+    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) override;
     std::unique_ptr<IncomingSnapshot> receive() override;
-    Status install(IncomingSnapshot& snapshot, EntryId last,
-                   std::optional<std::uint64_t> digest) override;
+    Status install(IncomingSnapshot& snapshot, EntryId last, std::optional<std::uint64_t> digest,
+                   const Adopt& adopt) override;
     bool installed() const override { return installed_; }
 
     // Changes a bit on the disk: of a record, or of the next snapshot that comes in. As with a
     // block's checksum, this shows only when it is read. False: there is nothing to change yet.
     bool rot(Random& random);
-    bool sound() const { return rotten_.empty(); }
+    // One of its large values that is no longer in the log, on this disk.
+    bool rot_value(SimDisk& disk, Random& random);
+    bool sound() const { return rotten_.empty() && !value_rotten_; }
     // Holds from now on what the other one holds.
     void become(const SimBase& other);
 
@@ -63,9 +67,10 @@ private:
     Records records_;
     std::map<std::string, std::string> notes_;
     KvProgress progress_;
-    bool installed_ = false;                     // and nothing written since
+    bool installed_ = false;                     // and no later entry written since
     std::set<std::string, std::less<>> rotten_;  // keys of records
     bool incoming_rotten_ = false;
+    bool value_rotten_ = false;
 };
 
 }  // namespace raftbus::sim

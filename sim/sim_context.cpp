@@ -68,7 +68,11 @@ WallTime SimContext::wall_time() const {
 }
 
 void SimContext::run_in_background(JobId id, std::function<void()> work) {
-    node_.start_job(self_.actor, id, std::move(work));
+    node_.start_job(self_.actor, id, SimNode::Thread::jobs, std::move(work));
+}
+
+void SimContext::read_in_background(JobId id, std::function<void()> work) {
+    node_.start_job(self_.actor, id, SimNode::Thread::reads, std::move(work));
 }
 
 void SimContext::log(LogLevel level, std::string_view text) {

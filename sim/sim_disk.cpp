@@ -139,6 +139,18 @@ void SimDisk::recycle(const std::string& name) {
     if (recycled_.size() < kRecycledMax) recycled_.push_back(std::move(dropped));
 }
 
+void SimDisk::move(const std::string& from, const std::string& to) {
+    check_healthy();
+    auto moved = put(from, nullptr);
+    CHECK(moved, from);
+    put(to, moved);
+    perform({.work = Work::remove, .name = from, .before = std::move(moved), .moved_to = to}, 0);
+}
+
+void SimDisk::put_at_once(const std::string& name, std::optional<std::string> content) {
+    put(name, content ? std::make_shared<SimFile>(std::move(*content)) : nullptr);
+}
+
 void SimDisk::trim() {
     if (has_surplus()) recycled_.pop_back();
 }
@@ -156,6 +168,7 @@ std::shared_ptr<SimFile> SimDisk::put(const std::string& name, std::shared_ptr<S
         before = std::move(found->second);
         if (!taken_) room_ += std::min(before->size(), UINT64_MAX - room_);
         files_.erase(found);
+        removed_ = true;
     }
     if (file) {
         room_ -= std::min(file->size(), room_);
@@ -232,6 +245,7 @@ void SimDisk::take_back(const Operation& operation) {
         case Work::create:
         case Work::replace:
         case Work::remove:
+            put(operation.moved_to, nullptr);
             put(operation.name, operation.before);
             return;
         case Work::sync:
@@ -281,6 +295,7 @@ void SimDisk::overwrite(const std::string& name, std::uint64_t offset, std::stri
 }
 
 void SimDisk::flip_bit(const std::string& name, std::uint64_t offset, int bit) {
+    flipped_ = true;
     const char byte = static_cast<char>(content(name).at(offset) ^ (1 << bit));
     overwrite(name, offset, {&byte, 1});
 }

@@ -17,6 +17,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -52,6 +53,12 @@ public:
         return reserve_held_;
     }
     bool release_reserve(bool = false) override { return std::exchange(reserve_held_, false); }
+
+    // Renames a file, in one step that takes as long as a removal.
+    void move(const std::string& from, const std::string& to);
+    // Makes a file, or removes it, durably and without taking time.
+    void put_at_once(const std::string& name, std::optional<std::string> content);
+    bool has(const std::string& name) const { return files_.contains(name); }
 
     // Later operations begin at `now`, or when the earlier ones are over. Moments never go back
     // (CHECKed), here and below.
@@ -112,6 +119,9 @@ public:
     void put_back(const std::map<std::string, std::string>& files);
 
     std::uint64_t syncs() const { return syncs_; }
+    // True if a file was removed since the last call.
+    bool take_removals() { return std::exchange(removed_, false); }
+    bool has_flipped_bits() const { return flipped_; }
 
 private:
     class OpenFile;
@@ -123,6 +133,7 @@ private:
         bool fails = false;             // sync
         std::string name;               // create, replace, remove
         std::shared_ptr<SimFile> before;  // the same: what had that name; null: nothing
+        std::string moved_to;             // remove: the name that the file has now; empty: none
         Moment begin;
         Moment end;
     };
@@ -141,6 +152,8 @@ private:
     std::vector<std::shared_ptr<SimFile>> recycled_;  // in this life; they take no room
     std::uint64_t room_ = UINT64_MAX;
     bool taken_ = false;
+    bool removed_ = false;
+    bool flipped_ = false;
     bool reserve_held_ = true;
     std::uint64_t next_write_ = 1;
     std::uint64_t life_ = 0;  // counts crashes and kills

@@ -9,6 +9,7 @@
 #include "messages/text.hpp"
 #include "sim/sim_base.hpp"
 #include "sim/sim_context.hpp"
+#include "sim/sim_value_disk.hpp"
 #include "storage/log/startup.hpp"
 
 namespace raftbus::sim {
@@ -39,8 +40,8 @@ struct SimNode::Process {
     std::unique_ptr<KvState> state;
     GatewayOptions gateway;
     std::array<std::unique_ptr<Slot>, kActorCount> slots;
-    std::vector<std::pair<JobId, std::function<void()>>> jobs;  // by number
-    Moment jobs_until;
+    std::array<std::deque<std::pair<JobId, std::function<void()>>>, 2> jobs;  // by thread
+    std::array<Moment, 2> jobs_until;
 };
 
 SimNode::SimNode(World& world, NodeId id, const NodeOptions& options, std::uint64_t seed)
@@ -82,7 +83,11 @@ void SimNode::open_process() {
     Disk& disk = wrapped_disk_ ? *wrapped_disk_ : disk_;
     const auto identity = identify(disk);
     if (!identity) return;
-    auto opened = Log::open(disk, log_options());
+    LogOptions options = log_options();
+    options.values =
+        std::make_shared<ValueFiles>(std::make_unique<SimValueDisk>(disk_), options_.segment_bytes,
+                                     options_.state.values.threshold);
+    auto opened = Log::open(disk, options);
     if (!opened) {
         refusal_ = opened.error().message;
         return;
@@ -93,7 +98,7 @@ void SimNode::open_process() {
     process->raft = options_.raft;
     process->raft.disk = identity->disk;
     process->raft.rejoin_at = identity->rejoin_at;
-    process->state = std::make_unique<KvLayers>(base_, options_.state);
+    process->state = std::make_unique<KvLayers>(base_, options_.state, options.values);
     if (Tamper* tamper = world_.tamper())
         process->state = tamper->wrap(id_, std::move(process->state));
     if (const Status together = bring_together(*process->log, *process->state); !together) {
@@ -312,7 +317,8 @@ void SimNode::handle(ActorName actor, Waiting waiting) {
             });
         }
         case Todo::job: {
-            const auto [id, work] = std::move(process_->jobs[waiting.which]);
+            const auto [id, work] = std::move(process_->jobs[waiting.which].front());
+            process_->jobs[waiting.which].pop_front();
             return guarded(actor, [&, id = id, work = work] {
                 worker.context.begin_event();
                 work();
@@ -358,7 +364,7 @@ void SimNode::drain(ActorName actor) {
 
 // All actors but storage share one thread.
 void SimNode::hold_thread_up() {
-    const Duration takes = world_.pace().work * last_work() / 1'000;
+    const Duration takes = world_.pace().work * state_machine().last_work() / 1'000;
     if (takes == Duration(0)) return;
     const Moment until = world_.schedule().now() + takes;
     for (const ActorName actor : kActors)
@@ -389,14 +395,15 @@ void SimNode::start_timer(ActorName actor, TimerId id, std::uint32_t setting, Du
                           of_this_life(std::uint64_t(id) << 32 | setting));
 }
 
-// Jobs of one node run one after the other.
-void SimNode::start_job(ActorName actor, JobId id, std::function<void()> work) {
-    const Duration takes(random_.below(world_.pace().job_max.count() + 1));
-    const Moment now = world_.schedule().now();
-    process_->jobs_until = std::max(process_->jobs_until, now) + takes;
-    process_->jobs.emplace_back(id, std::move(work));
-    world_.schedule().add(process_->jobs_until, *this, what(Todo::job, actor),
-                          of_this_life(process_->jobs.size() - 1));
+// Jobs of one thread run one after the other.
+void SimNode::start_job(ActorName actor, JobId id, Thread thread, std::function<void()> work) {
+    const auto which = static_cast<std::size_t>(thread);
+    const Duration longest =
+        thread == Thread::reads ? read_takes(world_.pace(), random_) : world_.pace().job_max;
+    Moment& until = process_->jobs_until[which];
+    until = std::max(until, world_.schedule().now()) + Duration(random_.below(longest.count() + 1));
+    process_->jobs[which].emplace_back(id, std::move(work));
+    world_.schedule().add(until, *this, what(Todo::job, actor), of_this_life(which));
 }
 
 // ---- by hand
@@ -443,10 +450,9 @@ const Gateway& SimNode::gateway() const {
         *process_->slots[static_cast<std::size_t>(ActorName::gateway)]->actor);
 }
 
-std::uint64_t SimNode::last_work() const {
+const StateMachine& SimNode::state_machine() const {
     return static_cast<const StateMachine&>(
-               *process_->slots[static_cast<std::size_t>(ActorName::state_machine)]->actor)
-        .last_work();
+        *process_->slots[static_cast<std::size_t>(ActorName::state_machine)]->actor);
 }
 
 const RaftOptions& SimNode::raft() const {

@@ -30,6 +30,7 @@ class Log;
 struct LogOptions;
 class Replicator;
 struct SoleSurvivor;
+class StateMachine;
 }  // namespace raftbus
 
 namespace raftbus::sim {
@@ -77,8 +78,6 @@ public:
     std::uint64_t log_identity() const;
     // How often it was started.
     std::uint64_t life() const { return life_; }
-    // Units of work that the state machine's last burst took.
-    std::uint64_t last_work() const;
 
     // ---- what happens to it
 
@@ -117,6 +116,7 @@ public:
 
     const Election& election() const;
     const Replicator& replicator() const;
+    const StateMachine& state_machine() const;
     const Gateway& gateway() const;
     const KvState& kv() const;
     KvState& kv();
@@ -136,7 +136,8 @@ public:
     // When a message that the actor sends now goes out: storage's once its disk is done.
     Moment leaves_at(ActorName actor) const;
     void start_timer(ActorName actor, TimerId id, std::uint32_t setting, Duration after);
-    void start_job(ActorName actor, JobId id, std::function<void()> work);
+    enum class Thread : std::uint8_t { jobs, reads };
+    void start_job(ActorName actor, JobId id, Thread thread, std::function<void()> work);
     std::uint64_t next_trace_sequence() { return ++traced_; }
 
 private:

@@ -5,6 +5,7 @@
 #include "messages/text.hpp"
 #include "sim/checkers/linearizability.hpp"
 #include "sim/checkers/revision_order.hpp"
+#include "sim/checkers/value_rules.hpp"
 #include "storage/commands/command.hpp"
 #include "storage/commands/transaction.hpp"
 
@@ -151,6 +152,8 @@ void Simulation::advance_to(Moment end) {
             else if (cluster_.now() >= phase_end_)
                 this->end(Ending::wrong, "keys outlive their time");
             return;
+        case Phase::collecting:
+            return await_collection(end);
         case Phase::done:
             return;
     }
@@ -249,7 +252,20 @@ void Simulation::end_ageing() {
     if (same && !timely) return end(Ending::wrong, "a key outlives its time by more than a second");
     if (const auto wrong = what_outlasted())
         return end(Ending::wrong, "a key with a time " + *wrong);
-    judge();
+    phase_ = Phase::collecting;
+    phase_end_ = cluster_.now() + kRecovery;
+    next_look_ = cluster_.now();
+}
+
+void Simulation::await_collection(Moment until) {
+    constexpr Duration kLookAtDisksEvery = std::chrono::milliseconds(250);
+    cluster_.run(std::min(until, next_look_) - cluster_.now());
+    if (cluster_.now() < next_look_) return;
+    next_look_ = std::min(next_look_ + kLookAtDisksEvery, phase_end_);
+    if (garbage_is_collected(cluster_))
+        judge();
+    else if (cluster_.now() >= phase_end_)
+        end(Ending::stuck, "garbage is not collected");
 }
 
 // Nothing that a node holds has a time now, so what is there was set without one.
@@ -272,6 +288,7 @@ void Simulation::judge() {
         return end(Ending::wrong, *missing);
     if (const auto broken = workload_->watchers().judge(cluster_.rules().committed()))
         return end(Ending::wrong, *broken);
+    if (const auto broken = check_values(cluster_)) return end(Ending::wrong, *broken);
     if (const auto broken = check_revisions(history)) return end(Ending::wrong, *broken);
     const Verdict verdict = check_linearizability(history);
     if (std::holds_alternative<NotLinearizable>(verdict))

@@ -66,7 +66,7 @@ public:
     static constexpr Duration kRecovery = std::chrono::seconds(30);
 
 private:
-    enum class Phase : std::uint8_t { faults, recovery, reading, ageing, done };
+    enum class Phase : std::uint8_t { faults, recovery, reading, ageing, collecting, done };
 
     void advance_to(Moment end);
     void end_faults();
@@ -80,6 +80,7 @@ private:
     bool watchers_get_on();
     void end_ageing();
     std::optional<std::string> what_outlasted();
+    void await_collection(Moment until);
     void judge();
     void end(Ending ending, std::string what);
 
@@ -90,6 +91,7 @@ private:
     std::unique_ptr<Workload> workload_;
     Phase phase_ = Phase::faults;
     Moment phase_end_;
+    Moment next_look_;  // at the garbage on the disks
     Moment converged_at_;
     LogIndex converged_commit_;
     Term converged_in_;

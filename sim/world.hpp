@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "actors/context.hpp"
+#include "messages/random.hpp"
 #include "messages/trace.hpp"
 #include "sim/network/mail.hpp"
 #include "storage/disk/disk.hpp"
@@ -52,9 +53,17 @@ struct Pace {
     Duration burst_max{20};      // an actor's work on what has come in
     Duration timer_max{100};     // by how much a timer is late
     Duration job_max{2'000};     // a job in the background
+    Duration read_stall_max{};   // of one background read in some dozens
     Duration work{0};            // 1,000 units of the state machine's work: no other actor of its
                                  // thread does anything meanwhile
 };
+
+// At most; of the next background read.
+inline Duration read_takes(const Pace& pace, Random& random) {
+    constexpr int kReadsPerJob = 16, kReadsPerStall = 48;
+    const bool stalls = pace.read_stall_max > Duration(0) && random.below(kReadsPerStall) == 0;
+    return stalls ? pace.read_stall_max : pace.job_max / kReadsPerJob;
+}
 
 class World {
 public:

@@ -34,5 +34,12 @@ add_library(raftbus_storage STATIC
     rocksdb/snapshot_files.cpp
     rocksdb/state_directory.cpp
     rocksdb/state_files.cpp
+    values/collection.cpp
+    values/files.cpp
+    values/index.cpp
+    values/large_values.cpp
+    values/posix_value_disk.cpp
+    values/reference.cpp
+    values/transfer.cpp
 )
-target_link_libraries(raftbus_storage PUBLIC raftbus_messages absl::btree absl::flat_hash_set PRIVATE RocksDB::rocksdb-shared Threads::Threads)
+target_link_libraries(raftbus_storage PUBLIC raftbus_messages absl::btree absl::flat_hash_set absl::fixed_array PRIVATE RocksDB::rocksdb-shared Threads::Threads)

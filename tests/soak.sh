@@ -44,7 +44,7 @@ python3 -c 'import zmq, msgpack' 2>/dev/null || python=/usr/bin/python3
 
 if [[ ${1:-} == power-cuts ]]; then
     cd "$(dirname "${BASH_SOURCE[0]}")/.."
-    RAFTBUS_POWER_CUTS=${2:-20} exec "$python" tests/system/run.py power_cut_test
+    RAFTBUS_POWER_CUTS=${2:-20} exec "$python" tests/system/run.py power_cut_test large_values_test
 fi
 
 if [[ ${1:-} == pauses ]]; then

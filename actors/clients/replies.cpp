@@ -11,11 +11,11 @@ namespace {
 constexpr std::size_t kReservedMax = 64 << 10;
 }
 
-client::Failure state_damaged() {
+client::Failure state_damaged(const std::string& what) {
     return {client::ErrorCode::damaged,
             "part of this node's state cannot be read, so this node serves nothing from it: send "
-            "the request to another node (if all nodes say this, restore a backup; this node's log "
-            "says what is damaged)",
+            "the request to another node (if all nodes say this, restore a backup; " +
+                (what.empty() ? "this node's log says what is damaged" : what) + ")",
             {}};
 }
 

@@ -40,7 +40,8 @@ std::size_t long_bytes(const Reply&) {
 }
 
 // The reply to every request that needs the state, from a node whose state cannot be read.
-client::Failure state_damaged();
+// `what` is damaged; empty: it is not told.
+client::Failure state_damaged(const std::string& what = {});
 
 class Replies {
 public:

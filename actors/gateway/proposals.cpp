@@ -23,6 +23,7 @@ std::size_t size_of(const Command& command) {
 BatchNumber Proposals::add(RequestKey key, const Command& command) {
     const std::size_t bytes = size_of(command);
     if (!gathering_.commands.empty() && gathering_body_.size() + bytes > batch_bytes_max_) seal();
+    if (gathering_body_.empty() && bytes > batch_bytes_max_) gathering_body_.reserve(bytes);
     append_command(gathering_body_, command);
     gathering_.commands.push_back({key, gathering_body_.size()});
     ++gathering_.unanswered;

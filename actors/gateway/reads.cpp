@@ -258,9 +258,14 @@ void GatewayReads::on_answers(const StateRead& state) {
     Reading& reading = found.mapped();
     const std::size_t count = state.answers.size();
     CHECK(count <= reading.reads.size() && (count > 0 || reading.reads.empty()));
-    for (std::size_t i = 0; i < count; ++i)
-        give(reading.reads[i], state, state.answers[i], reading.kind);
-    Reading rest{{}, {}, reading.at, reading.kind, reading.request};
+    Reading later{{}, {}, reading.at, reading.kind, reading.request}, rest = later;
+    for (std::size_t i = 0; i < count; ++i) {
+        if (std::holds_alternative<LaterAnswer>(state.answers[i]))
+            later.reads.push_back(reading.reads[i]);
+        else
+            give(reading.reads[i], state, state.answers[i], reading.kind);
+    }
+    if (!later.reads.empty()) reading_.emplace(state.read, std::move(later));
     for (std::size_t i = count; i < reading.reads.size(); ++i) {
         if (!in_flight_.has(reading.reads[i])) continue;
         rest.reads.push_back(reading.reads[i]);
@@ -273,8 +278,8 @@ void GatewayReads::on_answers(const StateRead& state) {
 void GatewayReads::give(RequestKey key, const StateRead& state, const Answer& answer,
                         ReadKind kind) {
     const auto applied = kind == ReadKind::local ? std::optional(state.applied) : std::nullopt;
-    if (std::holds_alternative<NoAnswer>(answer))
-        replies_.give(key, state_damaged());
+    if (const auto* none = std::get_if<NoAnswer>(&answer))
+        replies_.give(key, state_damaged(none->what));
     else if (const auto* get = std::get_if<GetAnswer>(&answer))
         replies_.give(key, client::GetReply{*get, applied});
     else

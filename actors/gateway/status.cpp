@@ -106,6 +106,7 @@ void GatewayStatus::answer(const Asked& asked) {
         .longest_turn_us = turn_.took_us,
         .longest_turn = turn_.what,
         .most_work = asked.state->most_work,
+        .values = asked.state->values,
         .unreachable = unreachable_.peers,
         .cluster_name = options_.cluster,
         .incarnation = asked.replicator->incarnation,

@@ -87,12 +87,22 @@ void Leader::on_heartbeat_timer() {
     transfer_.step_down_if_resigning();  // at once if the transfer was just given up
 }
 
+// Neither an operator who asks nor a full disk waits for slow followers.
+LogIndex Leader::compact_to(const Flushed& flushed) {
+    const Moment since = context_.now() - options_.election_timeout_min;
+    const LogIndex to = flushed.ask || log_.out_of_space()
+                            ? flushed.index
+                            : slow_.compact_to(flushed.index, peers_, since);
+    return std::min(to, snapshots_.holds_log_at().value_or(to));
+}
+
 // ---- proposals
 
 std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& envelope) {
     if (propose.term != term_) return Refusal::not_leader;
     const std::string_view body = propose.body.view();
-    if (crc32c(body) != propose.body_crc || !holds_commands(body, propose.count)) {
+    const bool intact = envelope.from.node == self_ || crc32c(body) == propose.body_crc;
+    if (!intact || !holds_commands(body, propose.count)) {
         context_.log(LogLevel::error, "a proposal that cannot be read: " + to_text(envelope.from));
         return Refusal::unsupported;
     }

@@ -22,6 +22,7 @@
 #include "actors/leader/leadership_transfer.hpp"
 #include "actors/leader/peer_progress.hpp"
 #include "actors/leader/reconfiguration.hpp"
+#include "actors/leader/slow_followers.hpp"
 #include "actors/leader/snapshot_sender.hpp"
 #include "actors/options.hpp"
 #include "actors/replicator/raft_log.hpp"
@@ -65,8 +66,8 @@ public:
     LogIndex no_op() const { return no_op_; }
     // The cluster is being formed: nothing may be proposed before its id is committed.
     bool forming() const { return forming_; }
-    // See SnapshotSender.
-    std::optional<LogIndex> holds_log_at() const { return snapshots_.holds_log_at(); }
+    // How far the log may be compacted after this flush: peers may still need a part of it.
+    LogIndex compact_to(const Flushed& flushed);
     // Reads may be answered without asking the peers (Diss. §6.4.1); false without leases.
     bool lease_holds() const;
     // All nodes that are sent entries: the members, and those that were removed a moment ago.
@@ -149,6 +150,7 @@ private:
     DigestCheck digests_;
     const std::map<NodeId, Versions>& speaks_;
     SnapshotSender snapshots_;
+    SlowFollowers slow_;
 };
 
 }  // namespace raftbus

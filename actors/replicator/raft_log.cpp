@@ -8,6 +8,9 @@ namespace raftbus {
 namespace {
 
 constexpr Duration kMakeRoomEvery = std::chrono::seconds(1);
+// A body of up to this size may be a part of a receive buffer many times as large, which the tail
+// would keep alive without counting it.
+constexpr std::size_t kSharesItsMemory = 8 << 10;
 
 Configuration decoded(const SharedBytes& body) {
     Result<Configuration> configuration = decode_configuration(body.view());
@@ -56,6 +59,8 @@ void RaftLog::append(Batch batch, RequestId request) {
     if (batch.header.kind == BatchKind::config)
         configurations_.append(batch.header.first, decoded(batch.body));
     newest_time_ = std::max(newest_time_, batch.header.time);
+    if (!batch.body.empty() && batch.body.size() <= kSharesItsMemory)
+        batch.body = SharedBytes::copy(batch.body.view());
     tail_.append(std::move(batch));
 }
 

@@ -365,9 +365,8 @@ void Replicator::on(const StateInstalled& installed, const Envelope&) {
 }
 
 void Replicator::on(const Flushed& flushed, const Envelope&) {
-    const Leader* leading = this->leading();
-    const auto held = leading ? leading->holds_log_at() : std::nullopt;
-    log_.on(Flushed{std::min(flushed.index, held.value_or(flushed.index)), flushed.ask});
+    Leader* leading = this->leading();
+    log_.on(Flushed{leading ? leading->compact_to(flushed) : flushed.index, flushed.ask});
 }
 
 void Replicator::on(const Compacted& compacted, const Envelope&) {

@@ -25,6 +25,9 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
                            std::uint64_t txn_answer_bytes_max)
     : context_(context),
       state_(state),
+      values_(state.values()),
+      reader_(context, values_, kFetch),
+      collector_(context, values_, {kCollect, kSweep, kCollectTick, kCollectPause}),
       answer_bytes_max_(txn_answer_bytes_max),
       work_max_(work_max),
       work_(work_max),
@@ -55,6 +58,7 @@ void StateMachine::on_drained() {
     work_ = Work(work_max_);
     maybe_install();
     maybe_flush();
+    collector_.go_on(may_apply() && !install_due_ && !flush_put_off_);
     maybe_read_log();
 }
 
@@ -62,12 +66,15 @@ void StateMachine::on_timer(TimerId timer) {
     if (next_turn_.fired(timer)) return go_on();
     snapshots_.on_timer(timer);
     backups_.on_timer(timer);
+    collector_.on_timer(timer);
     flush_again_.fired(timer);
 }
 
 void StateMachine::on_job_done(JobId job) {
     if (snapshots_.on_job_done(job)) return damaged(snapshots_.take_damage());
     if (backups_.on_job_done(job)) return damaged(backups_.take_damage());
+    if (collector_.on_job_done(job)) return collector_found(collector_.take_damage());
+    if (job == kFetch) return fetched();
     if (job == kInstall) return installed();
     if (job == kLeftovers) return;
     if (job == kExplore) return explored();
@@ -102,13 +109,13 @@ void StateMachine::apply_queued() {
     const std::string damage = damage_in([this] { apply_batches(); });
     state_.tell_changes_to(nullptr);
     if (!damage.empty()) return damaged(damage);
-    if (!to_apply_.empty() && !apply_explores_) go_on_later();
+    if (!to_apply_.empty() && !apply_waits()) go_on_later();
     if (untold_ && !mid_batch_) tell_applied();
 }
 
 void StateMachine::apply_batches() {
     const NodeId self = context_.self().node;
-    while (!to_apply_.empty() && work_.left() && !apply_explores_) {
+    while (!to_apply_.empty() && work_.left() && !apply_waits()) {
         const Batch& batch = to_apply_.front();
         if (batch.header.last() > state_.applied().index) {  // else sent again after a start
             const bool ours =
@@ -124,7 +131,8 @@ void StateMachine::apply_batches() {
                         (watches_.noted() - noted) * Work::kCommand / kWatchesForOne);
             bound_answers(before);
             if (mid_batch_) {
-                apply_explores_ = explore();
+                reader_.fetch();
+                apply_explores_ = !values_.awaited() && explore();
                 continue;
             }
             if (ours)
@@ -208,6 +216,13 @@ void StateMachine::explored() {
     go_on();
 }
 
+// Damage of a state that is being replaced is found again if it stays.
+void StateMachine::fetched() {
+    const std::string damage = reader_.on_job_done();
+    if (!in<Installing>()) damaged(damage);
+    go_on();
+}
+
 // Reads and entries take turns at being first, so that neither waits for ever.
 void StateMachine::go_on() {
     if (!may_apply()) return;
@@ -232,6 +247,7 @@ void StateMachine::report(const AskReport& ask, const Envelope& envelope) {
     report.diverged = digests_.diverged();
     report.most_work = most_work_;
     report.damaged = damage_;
+    report.values = values_.usage();
     context_.reply(envelope, report);
 }
 
@@ -316,6 +332,7 @@ void StateMachine::on(const LogRead& read, const Envelope&) {
 }
 
 void StateMachine::on(const LogCompacted& compacted, const Envelope&) {
+    collector_.look_again();
     if (may_apply()) state_.log_begins_at(compacted.first);
 }
 

@@ -30,6 +30,8 @@
 #include "actors/state_machine/digest_history.hpp"
 #include "actors/state_machine/snapshot_reader.hpp"
 #include "actors/state_machine/snapshot_receiver.hpp"
+#include "actors/state_machine/value_collector.hpp"
+#include "actors/state_machine/value_reader.hpp"
 #include "actors/state_machine/watch_registry.hpp"
 #include "actors/timer.hpp"
 #include "storage/kv/state.hpp"
@@ -95,6 +97,9 @@ public:
     // The work that the last burst took.
     std::uint64_t last_work() const { return last_work_; }
     const WatchRegistry& watches() const { return watches_; }
+    const std::optional<StateDamage>& damage() const { return damage_; }
+    // Others may look at the state: it is sound, and that of one index.
+    bool readable() const { return at_one_index() && !damage_; }
 
 private:
     enum Job : JobId {
@@ -105,9 +110,19 @@ private:
         kLeftovers,
         kMakeBackup,
         kReadBackup,
-        kExplore
+        kExplore,
+        kFetch,
+        kCollect,
+        kSweep
     };
-    enum TimerName : TimerId { kSnapshotIdle = 1, kBackupIdle, kFlushAgain, kNextTurn };
+    enum TimerName : TimerId {
+        kSnapshotIdle = 1,
+        kBackupIdle,
+        kFlushAgain,
+        kNextTurn,
+        kCollectTick,
+        kCollectPause
+    };
 
     struct WaitingRead {
         Envelope envelope;
@@ -146,6 +161,8 @@ private:
     bool at_one_index() const { return !in<Installing>() && !mid_batch_; }
     // That, and this burst has work and bytes left for answers.
     bool may_answer() const;
+    // The batch that is half done needs something that another thread is looking for.
+    bool apply_waits() const { return apply_explores_ || values_.awaited(); }
 
     void apply_queued();
     void apply_batches();
@@ -154,6 +171,7 @@ private:
     void take_up_waiting();
     bool explore();
     void explored();
+    void fetched();
     void go_on();
     void go_on_later();
     void report(const AskReport& ask, const Envelope& envelope);
@@ -188,11 +206,17 @@ private:
     void answer(const DigestHistory::Answer& answer);
     void tell_judged();
     void damaged(const std::string& what);
+    void collector_found(const std::string& damage);
     void tell_of_whole_batches();
     void answer_damaged(const ReadState& read, const Envelope& envelope);
 
     Context& context_;
     KvState& state_;
+
+    // ---- large values
+    LargeValues& values_;
+    ValueReader reader_;
+    ValueCollector collector_;
 
     // ---- applying
     std::deque<Batch> to_apply_;            // bounded by the replicator's credit

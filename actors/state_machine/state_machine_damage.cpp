@@ -30,6 +30,16 @@ void StateMachine::damaged(const std::string& what) {
         std::visit([&](const auto& request) { on(request, early.envelope); }, early.request);
 }
 
+// A node without peers cannot get another state. It keeps serving until a client reads that value.
+void StateMachine::collector_found(const std::string& damage) {
+    if (damage.empty()) return;
+    const auto configuration = decode_configuration(state_.configuration().body.view());
+    if (configuration && configuration->members.size() > 1) return damaged(damage);
+    context_.log(LogLevel::error, damage +
+                                      ". No other node has a copy: find its key with raftbus scan "
+                                      "--keys-only -o json, and set it again or delete it");
+}
+
 // The batches before an unfinished one were applied: their outcomes count, and clients get them.
 void StateMachine::tell_of_whole_batches() {
     OutcomesReady ready = std::exchange(done_, {});

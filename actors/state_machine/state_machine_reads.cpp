@@ -52,7 +52,7 @@ void StateMachine::maybe_settle() {
 // ---- reads
 
 bool StateMachine::may_answer() const {
-    return at_one_index() && answered_bytes_ < kAnswersAtOnce && work_.left();
+    return at_one_index() && answered_bytes_ < kAnswersAtOnce && work_.left() && !reader_.full();
 }
 
 void StateMachine::on(const ReadState& read, const Envelope& envelope) {
@@ -81,6 +81,7 @@ void StateMachine::answer_waiting() {
         const WaitingRead waited = waiting_.extract(waiting_.begin()).mapped();
         answer_or_hold(waited.read, waited.envelope);
     }
+    if (reader_.full()) return;  // the end of a fetch brings the next turn
     if (due() || (!long_reads_.empty() && !reads_explore_)) go_on_later();
 }
 
@@ -98,25 +99,30 @@ bool StateMachine::answer(const ReadState& read, const Envelope& envelope) {
     StateRead reply;
     reply.read = read.read;
     reply.applied = state_.applied().index;
+    StateRead later = reply;
     std::uint64_t bytes = 0;
     std::string damage;
     for (std::size_t i = 0; i < read.queries.size() && bytes < read.bytes_max; ++i) {
         if (i > 0 && !work_.left()) break;
         if (i % kReadAhead == 0) expect(std::span(read.queries).subspan(i));
         std::optional<Answer> answer = NoAnswer{};
+        const std::size_t wanted = values_.wanted();
         damage = damage_in([&] { answer = answer_to(read.queries[i]); });
         if (!answer && i == 0) {
             reads_explore_ = explore();
             return false;
         }
         if (!answer) break;
+        bytes += bytes_of(*answer);
+        if (values_.wanted() > wanted)
+            later.answers.push_back(std::exchange(*answer, LaterAnswer{}));
         reply.answers.push_back(std::move(*answer));
-        bytes += bytes_of(reply.answers.back());
         if (!damage.empty()) break;
     }
     CHECK(!reply.answers.empty(), "the gateway sends a query, and takes its answer");
     answered_bytes_ += bytes;
     context_.reply(envelope, std::move(reply));
+    reader_.fetch(std::move(later), envelope);
     damaged(damage);
     return true;
 }
@@ -133,7 +139,7 @@ void StateMachine::expect(std::span<const Query> queries) {
 // Nullopt: a scan that is not done yet.
 std::optional<Answer> StateMachine::answer_to(const Query& query) {
     if (const auto* get = std::get_if<GetQuery>(&query)) {
-        GetAnswer answer{state_.get(get->key.view())};
+        GetAnswer answer{state_.get_some(get->key.view())};
         work_.spend_find(answer.item ? answer.item->value.size() : 0);
         return answer;
     }

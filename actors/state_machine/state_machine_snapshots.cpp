@@ -18,6 +18,7 @@ constexpr Duration kFlushAgainAfter = 500ms;
 
 void StateMachine::on(const FlushState& flush, const Envelope&) {
     if (damage_ && !flush.ask) return;
+    if (!flush.ask) values_.need_room();
     flush_asks_.push_back(flush.ask);
 }
 
@@ -28,7 +29,7 @@ void StateMachine::maybe_flush() {
     if (!asked && !state_.wants_flush()) return;
     // A flush that was put off writes what was applied back then: a new backup needs the next one.
     if (!flush_put_off_) backups_.flushing(state_.digest(), state_.clock());
-    if (asked && state_.flushed() == state_.applied()) {
+    if (asked && !flush_put_off_ && state_.flushed() == state_.applied()) {
         for (const std::uint64_t ask : std::exchange(flush_asks_, {})) tell_flushed(ask);
         return backups_.flushed();
     }
@@ -62,6 +63,7 @@ void StateMachine::flushed() {
         context_.log(LogLevel::info, "there is room on the disk for the state again");
     context_.log(LogLevel::debug, "the state is flushed up to " + to_text(state_.flushed()));
     backups_.flushed();
+    collector_.look_again();
     if (asks_in_flush_.empty()) tell_flushed(0);
     for (const std::uint64_t ask : std::exchange(asks_in_flush_, {})) tell_flushed(ask);
     release_memory();
@@ -122,6 +124,7 @@ void StateMachine::on(const InstallState& install, const Envelope&) {
 // Waits for a flush, which writes to the old state, and for the entries that came first.
 void StateMachine::maybe_install() {
     if (!install_due_ || !in<Idle>() || exploring_ || !to_apply_.empty()) return;
+    if (collector_.copying()) return;
     CHECK(at_one_index(), "a half-done batch is still to be applied");
     const SnapshotName snapshot = *std::exchange(install_due_, std::nullopt);
     auto whole = incoming_.hand_over(snapshot);
@@ -156,6 +159,7 @@ void StateMachine::begin_with_installed(const SnapshotName& snapshot) {
     CHECK(to_apply_.empty(), "the replicator sends nothing meanwhile");
     context_.log(LogLevel::info, "installed a snapshot up to " + to_text(applied));
     release_memory();
+    reader_.state_replaced();
     // This node's log may hold entries there that were never committed.
     state_.log_begins_at(applied.index.next());
     forget_put_off_flush();

@@ -201,8 +201,11 @@ LogRead StorageActor::read(const ReadLog& read) {
 
 Compacted StorageActor::compact(const Compact& compact) {
     const bool keep = compact.keep_for_followers && room_;
-    log_.compact(std::min(compact.flushed, log_.last().index),
-                 keep ? Log::Keep::tail : Log::Keep::nothing);
+    // An installed snapshot may reach beyond entries that a refused request has yet to replace.
+    const LogIndex settled = refused_from_ ? refused_from_->previous() : log_.last().index;
+    log_.compact(std::min(compact.flushed, settled), keep ? Log::Keep::tail : Log::Keep::nothing);
+    // The state may give back files now, too.
+    if (activity_ == Activity::sealed && !trim_timer_.running()) trim_timer_.start(kTrimAfter);
     return {log_.before_first(), compact.flushed, compact.ask};
 }
 

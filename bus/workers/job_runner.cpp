@@ -23,8 +23,8 @@ zmq::message_t frame_of(JobRunner::Job job) {
 
 }  // namespace
 
-JobRunner::JobRunner(zmq::context_t& context, Failed failed)
-    : context_(context), failed_(std::move(failed)) {}
+JobRunner::JobRunner(zmq::context_t& context, const char* name, Failed failed)
+    : context_(context), name_(name), failed_(std::move(failed)) {}
 
 void JobRunner::submit(Job job) {
     const std::lock_guard lock(mutex_);
@@ -54,7 +54,7 @@ std::optional<JobRunner::Job> JobRunner::next() {
 }
 
 void JobRunner::run() {
-    enter_thread("raftbus-jobs");
+    enter_thread(name_);
     std::map<std::size_t, zmq::socket_t> workers;
     while (std::optional<Job> job = next()) {
         try {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// job_runner: the node's one thread for long work. Started with the first job.
+// job_runner: a thread for work that an actor must not wait for. Started with the first job.
 //
 // The end of a job is reported to its actor's worker, as a message in that worker's control
 // mailbox.
@@ -30,7 +30,7 @@ public:
     };
     // `failed` is called, in the job's thread, with an exception that escapes from a job.
     using Failed = std::function<void(ActorName, const std::exception&)>;
-    JobRunner(zmq::context_t& context, Failed failed);
+    JobRunner(zmq::context_t& context, const char* name, Failed failed);
     ~JobRunner() { stop(); }
 
     // From any thread. Jobs run one after the other, in this order.
@@ -43,6 +43,7 @@ private:
     std::optional<Job> next();
 
     zmq::context_t& context_;
+    const char* const name_;  // of the thread
     Failed failed_;
     std::mutex mutex_;
     std::condition_variable changed_;

@@ -88,6 +88,10 @@ void SystemContext::run_in_background(JobId id, std::function<void()> work) {
     shared_.jobs.submit({parts_.index, self_.actor, id, std::move(work)});
 }
 
+void SystemContext::read_in_background(JobId id, std::function<void()> work) {
+    shared_.reads.submit({parts_.index, self_.actor, id, std::move(work)});
+}
+
 void SystemContext::log(LogLevel level, std::string_view text) {
     shared_.log.write(level, self_.actor, text);
 }

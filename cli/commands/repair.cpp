@@ -212,7 +212,7 @@ private:
         std::vector<fs::path> paths;
         for (const auto& entry : fs::directory_iterator(directory_)) {
             const std::string name = entry.path().filename().string();
-            if (name.starts_with("seg-") || name.starts_with("state"))
+            if (name.starts_with("seg-") || name.starts_with("val-") || name.starts_with("state"))
                 paths.push_back(entry.path());
         }
         for (const fs::path& path : paths)

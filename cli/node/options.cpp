@@ -187,12 +187,18 @@ void read_storage(const Options& options, NodeSettings& settings) {
     KvLayersOptions& state = settings.state;
     state.flush_bytes = options.bytes("flush-bytes").value_or(state.flush_bytes);
     state.replay_entries = options.number("flush-entries").value_or(state.replay_entries);
+    LargeValueOptions& values = state.values;
+    values.threshold = options.bytes("value-in-log").value_or(values.threshold);
+    values.cache_bytes = options.bytes("value-cache-bytes").value_or(values.cache_bytes);
+    values.index_bytes_max = options.bytes("value-index-bytes").value_or(values.index_bytes_max);
+    values.collect_rate = options.bytes("collect-rate").value_or(values.collect_rate);
     refuse_fault(options, fault_in(state));
     LogOptions& log = settings.log;
     log.segment_bytes = options.bytes("segment-bytes").value_or(log.segment_bytes);
     log.keep_bytes = options.bytes("log-keep-bytes").value_or(log.keep_bytes);
     log.keep_entries = options.number("log-keep-entries").value_or(log.keep_entries);
     refuse_fault(options, fault_in(log));
+    values.fit(log.segment_bytes, state.flush_bytes);
     PosixDiskOptions& disk = settings.disk;
     disk.reserve_bytes = options.bytes("disk-reserve").value_or(disk.reserve_bytes);
     if (options.given("log-writes")) disk.direct_appends = options.text("log-writes") == "direct";

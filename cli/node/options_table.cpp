@@ -136,6 +136,18 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
         spec("log-keep-entries", "N",
              "the same, in entries; the lower of both limits applies" +
                  default_number(defaults.log.keep_entries)),
+        spec("value-in-log", "SIZE",
+             "values of this size or more stay where the log has written them; 0: none" +
+                 default_size(defaults.state.values.threshold)),
+        spec("value-cache-bytes", "SIZE",
+             "memory for the large values that were written or read last" +
+                 default_size(defaults.state.values.cache_bytes)),
+        spec("value-index-bytes", "SIZE",
+             "memory for the keys of large values; beyond it they are stored like small ones" +
+                 default_size(defaults.state.values.index_bytes_max)),
+        spec("collect-rate", "SIZE",
+             "bytes per second that garbage collection may copy, plus twice what clients write" +
+                 default_size(defaults.state.values.collect_rate)),
         spec("log-writes", "HOW",
              "direct: past the page cache where that is possible; cached: through it" +
                  by_default(defaults.disk.direct_appends ? "direct" : "cached"),

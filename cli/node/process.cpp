@@ -267,8 +267,13 @@ Parts open_parts(const NodeSettings& settings, spdlog::logger& log) {
     parts.disk = opened(open_posix_disk(settings.data, settings.disk));
     parts.identity = identity_for(*parts.disk, settings, log);
     give_id(*parts.disk, parts.identity, settings.data);
-    parts.log = opened(open_log(*parts.disk, parts.identity, settings.log));
+    LogOptions log_options = settings.log;
+    log_options.values =
+        std::make_shared<ValueFiles>(open_posix_value_disk(settings.data, parts.disk.get()),
+                                     settings.log.segment_bytes, settings.state.values.threshold);
+    parts.log = opened(open_log(*parts.disk, parts.identity, log_options));
     KvRocksdbOptions state_options;
+    state_options.values = log_options.values;
     state_options.open_files_max = static_cast<int>(tables_open_max(open_files_limit()));
     state_options.layers = settings.state;
     state_options.make_room = [disk = parts.disk.get()](bool start) {

@@ -303,6 +303,7 @@ struct StatusReply {
     std::uint64_t longest_turn_us = 0;               // of the main thread, in processor time
     std::string_view longest_turn;                   // what the thread did
     std::uint64_t most_work = 0;  // of the state machine in one burst (storage/kv/work.hpp)
+    ValueUsage values;
     std::vector<UnreachablePeer> unreachable;  // members that this node cannot reach
     std::string_view cluster_name;             // as files and peers know the cluster
     std::uint64_t incarnation = 0;             // of the cluster; 0: it has none

@@ -246,6 +246,9 @@ void each_field(const StatusReply& reply, Field field) {
     field("longest_turn_us", reply.longest_turn_us);
     field("longest_turn", reply.longest_turn);
     field("most_work", reply.most_work);
+    field("large_value_bytes", reply.values.live);
+    field("value_file_bytes", reply.values.files);
+    field("value_pinned_bytes", reply.values.pinned);
     field("cluster_name", reply.cluster_name);
     field("incarnation", reply.incarnation);
     if (reply.diverged) field("diverged", *reply.diverged);

@@ -71,7 +71,8 @@ struct StateReport {
     std::optional<Divergence> diverged;
     std::uint64_t most_work = 0;  // in one burst so far (storage/kv/work.hpp)
     std::optional<StateDamage> damaged;
-    RAFTBUS_FIELDS(StateReport, ask, applied, digest, keys, diverged, most_work, damaged);
+    ValueUsage values = {};
+    RAFTBUS_FIELDS(StateReport, ask, applied, digest, keys, diverged, most_work, damaged, values);
 };
 
 }  // namespace raftbus

@@ -117,9 +117,14 @@ struct ScanAnswer {
 };
 // The state is damaged, there or elsewhere, so it answers nothing.
 struct NoAnswer {
-    RAFTBUS_FIELDS(NoAnswer);
+    std::string what = {};  // is damaged; empty: this node's log says it
+    RAFTBUS_FIELDS(NoAnswer, what);
 };
-using Answer = std::variant<GetAnswer, ScanAnswer, NoAnswer>;
+// The answer waits for the disk. One more StateRead brings all such answers, in their order.
+struct LaterAnswer {
+    RAFTBUS_FIELDS(LaterAnswer);
+};
+using Answer = std::variant<GetAnswer, ScanAnswer, NoAnswer, LaterAnswer>;
 
 // gateway -> state machine: answer these queries once `at` is applied.
 struct ReadState {
@@ -135,6 +140,14 @@ struct StateRead {
     LogIndex applied;
     std::vector<Answer> answers;  // to the first queries, in order; at least one
     RAFTBUS_FIELDS(StateRead, read, applied, answers);
+};
+
+// What large values take on this node's disk.
+struct ValueUsage {
+    std::uint64_t live = 0;    // bytes of large values
+    std::uint64_t files = 0;   // bytes of value files; segments of the log do not count
+    std::uint64_t pinned = 0;  // of those, kept only for snapshots, backups and reads under way
+    RAFTBUS_FIELDS(ValueUsage, live, files, pinned);
 };
 
 // This node's state had another digest than the expected one.

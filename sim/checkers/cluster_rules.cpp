@@ -54,6 +54,7 @@ Broken ClusterRules::on_start(NodeId id, const Found& found, Moment done) {
     if (Broken broken = begin_after(id, node, found.before_first)) return broken;
     for (const Batch& batch : found.log)
         if (Broken broken = add(id, node, batch)) return broken;
+    node.disk.found_after(found.before_first);
     if (const auto lost = node.disk.found(found.hard_state, ends_of(node.log), done))
         return named(id, "restarts: " + *lost);
     if (found.newest_time > (node.log.empty() ? WallTime() : node.log.back().time))

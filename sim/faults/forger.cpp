@@ -70,6 +70,7 @@ void send_forged(Cluster& cluster, NodeId liar, Random& random) {
     switch (random.below(7)) {
         case 0:
         case 1:
+            if (itself) return;  // a node trusts the checksums of its own gateway
             return cluster.send(gateway, to_leader, proposal(term, random));
         case 2:
             return cluster.send(

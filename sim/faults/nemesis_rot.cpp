@@ -11,7 +11,11 @@ void Nemesis::rot_state(const Strike& strike, std::uint32_t node, Random& random
     if (plan_.nodes < kNodesMin) return;
     for (std::uint32_t n = 1; n <= cluster_.size(); ++n)
         if (!cluster_.node(n).base().sound()) return;
-    if (cluster_.node(node).base().rot(random)) note(strike, "n" + std::to_string(node));
+    SimNode& machine = cluster_.node(node);
+    if (random.below(2) == 0 && machine.base().rot_value(machine.disk(), random))
+        note(strike, "a large value of n" + std::to_string(node));
+    else if (machine.base().rot(random))
+        note(strike, "n" + std::to_string(node));
 }
 
 }  // namespace raftbus::sim

@@ -146,6 +146,19 @@ void draw_small_limits(std::uint64_t seed, NodeOptions& node) {
     node.raft.incarnation_gap = one_of(random, kGaps);
 }
 
+// In most runs many values count as large, and few of them are in memory.
+LargeValueOptions draw_values(std::uint64_t seed) {
+    Random random = stream(seed, 13);
+    LargeValueOptions values;
+    values.threshold = one_of(random, std::array<std::uint64_t, 6>{0, 1, 1, 12, 30, 200});
+    values.cache_bytes = one_of(random, std::array<std::uint64_t, 4>{0, 0, 2'000, 1 << 20});
+    if (random.below(6) == 0) values.index_bytes_max = random.below(1'000);
+    values.file_bytes = 200 << random.below(7);
+    values.slack_bytes = random.below(4'000);
+    values.collect_rate = 10'000 << random.below(8);
+    return values;
+}
+
 WorkloadOptions draw_workload(const RunOptions& options, const Plan& plan) {
     Random random = stream(options.seed, 5);
     WorkloadOptions load;
@@ -261,8 +274,11 @@ Plan make_plan(const RunOptions& options) {
     if (options.spares) plan.spares = *options.spares;
     plan.weather = draw_weather(options.seed, plan.faults);
     plan.pace = draw_pace(options.seed);
+    if (has(plan.faults, Fault::hang) && stream(options.seed, 14).below(4) == 0)
+        plan.pace.read_stall_max = 2s;
     plan.node = draw_node(options.seed);
     draw_small_limits(options.seed, plan.node);
+    plan.node.state.values = draw_values(options.seed);
     draw_work(options.seed, plan);
     plan.priorities = draw_priorities(options.seed, plan.nodes + plan.spares);
     plan.clock_rates = draw_clocks(options, plan);

@@ -27,11 +27,11 @@ std::uint64_t outcome_word(const CommandOutcome& outcome) {
 }
 
 std::uint64_t digest_after(std::uint64_t digest, std::uint64_t index, const Command& command,
-                           const CommandOutcome& outcome) {
+                           std::uint32_t value_crc, const CommandOutcome& outcome) {
     const bool value_counts =
         command.kind == CommandKind::set && std::holds_alternative<Written>(outcome);
     const std::uint64_t contents =
-        std::uint64_t{crc32c(command.key)} << 32 | (value_counts ? crc32c(command.value) : 0);
+        std::uint64_t{crc32c(command.key)} << 32 | (value_counts ? value_crc : 0);
     const std::uint64_t deed = static_cast<std::uint64_t>(command.kind) | outcome_word(outcome);
     return mix(mix(mix(digest, index), deed), contents);
 }
@@ -46,6 +46,7 @@ enum class Gone : std::uint64_t {
 
 bool holds(const Command& command, const std::optional<KvFound>& found) {
     if (command.if_revision && *command.if_revision != (found ? found->revision : 0)) return false;
+    CHECK(!command.if_value || !found || !found->unread, "it was fetched");
     if (command.if_value && (!found || found->value != *command.if_value)) return false;
     return true;
 }
@@ -128,7 +129,7 @@ private:
         work.spend(Work::kCommand);
         parts_.outcome_notes.add_nothing(index);
         const CommandOutcome outcome = ConditionFailed{};
-        digest_ = digest_after(digest_, index, Command{}, outcome);
+        digest_ = digest_after(digest_, index, Command{}, 0, outcome);
         return outcome;
     }
 
@@ -163,15 +164,26 @@ private:
         digest(static_cast<std::uint64_t>(at.value));
     }
 
+    // False: the value that the command tests has not come yet.
+    bool fetch_for(const Command& command) {
+        if (target_.fetch(command.key)) return true;
+        for (std::uint64_t next = at_ + 1; next < ahead_; ++next)
+            if (commands_[next] && commands_[next]->if_value)
+                target_.fetch_along(commands_[next]->key);
+        return false;
+    }
+
     // None: not done yet.
     std::optional<CommandOutcome> execute(const Command& command, std::uint64_t index, Work& work) {
+        if (!running_ && command.if_value && !fetch_for(command)) return std::nullopt;
+        if (command.kind == CommandKind::set) value_crc_ = crc32c(command.value);
         // Once, and not in each turn that it takes: a large one would use all of them up.
         if (!running_) work.spend(Work::kCommand + command.value.size() / Work::kBytes);
         std::optional<CommandOutcome> outcome =
             command.seq ? execute_once(command, index, work) : run(command, index, work);
         if (!outcome) return outcome;
         running_.reset();
-        digest_ = digest_after(digest_, index, command, *outcome);
+        digest_ = digest_after(digest_, index, command, value_crc_, *outcome);
         note_details(command, *outcome);
         return outcome;
     }
@@ -222,7 +234,7 @@ private:
             const std::optional<KvFound> found = target_.find(command.key);
             if (!holds(command, found)) return condition_failed(found, index);
         }
-        put(command.key, command.value, index, command.ttl_ms);
+        store(command.key, command.value, value_crc_, index, command.ttl_ms);
         return Written{index, false};
     }
 
@@ -280,18 +292,25 @@ private:
         return Written{id, false};
     }
 
-    // TransactionTarget
-    std::optional<KvFound> look(std::string_view key) override { return target_.find(key); }
-    void put(std::string_view key, std::string_view value, std::uint64_t revision,
-             std::uint64_t ttl_ms) override {
+    void store(std::string_view key, std::string_view value, std::uint32_t crc,
+               std::uint64_t revision, std::uint64_t ttl_ms) {
         const WallTime expires_at = ttl_ms ? expiry_after(ttl_ms) : WallTime();
         // A key that is renewed again and again must not leave an entry behind each time.
         if (const auto old = ttl_ms ? target_.find(key) : std::nullopt)
             forget_expiry(old->expires_at, key);
-        const WallTime replaced = target_.set(key, value, revision, expires_at);
+        const WallTime replaced = target_.set(key, value, crc, revision, expires_at);
         if (replaced) forget_expiry(replaced, key);
         if (expires_at) parts_.expiries.add(expires_at, key);
         tell(KeyEvent::set, key, value, revision);
+    }
+
+    // TransactionTarget
+    std::optional<KvFound> look(std::string_view key) override { return target_.find(key); }
+    bool fetch(std::string_view key) override { return target_.fetch(key); }
+    void fetch_along(std::string_view key) override { target_.fetch_along(key); }
+    void put(std::string_view key, std::string_view value, std::uint64_t revision,
+             std::uint64_t ttl_ms) override {
+        store(key, value, crc32c(value), revision, ttl_ms);
     }
     bool remove(std::string_view key, std::uint64_t revision) override {
         const std::uint32_t place = erases_++;
@@ -353,6 +372,7 @@ private:
     ChangeSink* changes_ = nullptr;
     CommandBody body_;
     std::uint64_t digest_;
+    std::uint32_t value_crc_ = 0;  // of the set under way: for its reference, and for the digest
     bool advanced_ = false;
     std::size_t gone_ = 0;
     std::vector<std::uint64_t> ended_;  // sessions, before this batch

@@ -38,6 +38,7 @@ struct KvProgress {
     // The latest time that a batch carried. Nothing else tells the state what time it is.
     WallTime clock;
     StoredConfiguration configuration;  // the last one that was applied
+    bool references = false;            // of a flush: it refers to large values (storage/values/)
     bool operator==(const KvProgress&) const = default;
 };
 static_assert(
@@ -64,6 +65,8 @@ struct KvFound {
     std::string_view value;
     std::uint64_t revision = 0;  // the index of the command that wrote it
     WallTime expires_at;         // 0: never
+    std::uint64_t unread = 0;  // bytes of a large value that was not fetched; `value` is empty then
+    std::uint64_t size() const { return value.size() + unread; }
 };
 
 // The keys and values that commands work on.
@@ -71,10 +74,14 @@ class CommandTarget {
 public:
     // Nullopt if the key is not there. The view is valid until the next call of any member.
     virtual std::optional<KvFound> find(std::string_view key) = 0;
+    // True: the next find() of the key has its value. False: not yet; ask again in a later turn.
+    virtual bool fetch(std::string_view key) = 0;
+    // This value will be needed soon. It may come along with one that fetch() has to wait for.
+    virtual void fetch_along(std::string_view key) = 0;
     // Stores the value, whatever was there before. Returns when that was to expire, as far as this
-    // is known without a look-up; 0: never, or unknown.
-    virtual WallTime set(std::string_view key, std::string_view value, std::uint64_t revision,
-                         WallTime expires_at) = 0;
+    // is known without a look-up; 0: never, or unknown. `crc` is the value's CRC32C.
+    virtual WallTime set(std::string_view key, std::string_view value, std::uint32_t crc,
+                         std::uint64_t revision, WallTime expires_at) = 0;
     // Removes the key, which must be there.
     virtual void erase(std::string_view key) = 0;
     // Reads as far as the query allows, or the work reaches. In the latter case the answer says

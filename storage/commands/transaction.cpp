@@ -170,6 +170,11 @@ bool TransactionExecution::test_conditions(Work& work) {
     const auto& conditions = transaction_.conditions;
     for (; at_ < conditions.size() && succeeded_; ++at_) {
         if (!work.left()) return false;
+        if (conditions[at_].value && !target_.fetch(conditions[at_].key)) {
+            for (std::size_t next = at_ + 1; next < conditions.size(); ++next)
+                if (conditions[next].value) target_.fetch_along(conditions[next].key);
+            return false;
+        }
         const std::optional<KvFound> found = target_.look(conditions[at_].key);
         work.spend_find(found ? found->value.size() : 0);
         succeeded_ = holds(conditions[at_], found);
@@ -197,7 +202,7 @@ std::uint64_t TransactionExecution::bytes_found(std::size_t get, Work& work) {
     }
     const std::optional<KvFound> found = target_.look(steps[get].key);
     work.spend_find(found ? found->value.size() : 0);
-    return found ? found->value.size() : 0;
+    return found ? found->size() : 0;
 }
 
 // False: not done yet.
@@ -212,11 +217,13 @@ bool TransactionExecution::carry_out(const TransactionStep& step, Work& work) {
             reply_->erased(revision_, target_.remove(step.key, revision_));
             return true;
         case StepKind::get: {
+            if (!fetch_for(step)) return false;
             const std::optional<KvFound> found = target_.look(step.key);
             if (!found) {
                 reply_->got(std::nullopt, 0);
                 return true;
             }
+            CHECK(!found->unread, "it was fetched");
             work.spend(found->value.size() / Work::kBytes);
             reply_->got(found->value, found->revision);
             return true;
@@ -226,6 +233,14 @@ bool TransactionExecution::carry_out(const TransactionStep& step, Work& work) {
     }
     CHECK(false, "a step of no known kind");
     return true;
+}
+
+// False: the value has not come yet.
+bool TransactionExecution::fetch_for(const TransactionStep& get) {
+    if (target_.fetch(get.key)) return true;
+    for (std::size_t next = at_ + 1; next < steps_->size(); ++next)
+        if ((*steps_)[next].kind == StepKind::get) target_.fetch_along((*steps_)[next].key);
+    return false;
 }
 
 // In parts; nobody changes anything in between. False: not done yet.

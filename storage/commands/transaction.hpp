@@ -64,6 +64,10 @@ class TransactionTarget {
 public:
     // Nullopt if the key is not there. Valid until the next call of any member.
     virtual std::optional<KvFound> look(std::string_view key) = 0;
+    // True: the next look() at the key has its value. False: not yet; ask again in a later turn.
+    virtual bool fetch(std::string_view key) = 0;
+    // This value will be needed soon. It may come along with one that fetch() has to wait for.
+    virtual void fetch_along(std::string_view key) = 0;
     virtual void put(std::string_view key, std::string_view value, std::uint64_t revision,
                      std::uint64_t ttl_ms) = 0;
     // Returns whether the key was there.
@@ -103,6 +107,7 @@ private:
     bool test_conditions(Work& work);
     bool add_sizes(Work& work);
     bool carry_out(const TransactionStep& step, Work& work);
+    bool fetch_for(const TransactionStep& get);
     bool scan(const TransactionStep& step, Work& work);
     ScanQuery rest_of(const TransactionStep& step) const;
     bool add_part(ScanAnswer part, const ScanQuery& query);

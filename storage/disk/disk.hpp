@@ -48,6 +48,8 @@ enum class Blocks : std::uint8_t {
     reserved,  // allocated at once, but the first sync of each block writes metadata too
 };
 
+enum class OldFile : std::uint8_t { removed, recycled };  // what becomes of one that is dropped
+
 // What disks write as a whole.
 inline constexpr std::uint64_t kDiskBlockBytes = 4096;
 
@@ -83,7 +85,7 @@ public:
     // Durable when it returns true, and atomic: the old content or the new. False if the disk is
     // full.
     virtual bool replace(const std::string& name, std::string_view content) = 0;
-    // Durable when it returns.
+    // Durable when it returns. From any thread.
     virtual void remove(const std::string& name) = 0;
     // The same; but the file may be kept, as it is, for a later create_file of the same size.
     virtual void recycle(const std::string& name) = 0;

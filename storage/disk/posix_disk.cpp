@@ -257,7 +257,7 @@ public:
     std::unique_ptr<DiskFile> create_file(const std::string& name, std::uint64_t bytes) override {
         check_name(name);
         const std::string unfinished = std::string(kUnfinishedPrefix) + name;
-        if (!reserve_.hold()) return nullptr;
+        if (!reserve_.hold() && !(drop_all_recycled() && reserve_.hold())) return nullptr;
         if (const auto recycled = take_recycled(bytes)) {
             rename(*recycled, name);
         } else if (take_spare(bytes)) {
@@ -310,14 +310,13 @@ public:
         {
             const std::lock_guard guard(recycled_mutex_);
             if ((recycled_.size() + 1) * bytes > kRecycledBytesMax ||
-                recycled_.size() == kRecycledMax)
+                recycled_.size() >= kRecycledMax)
                 kept.clear();
         }
         if (kept.empty()) return remove(name);
         rename(name, kept);
         const std::lock_guard guard(recycled_mutex_);
         recycled_.push_back({std::move(kept), bytes});
-        CHECK(recycled_.size() <= kRecycledMax, "only one thread recycles files");
     }
 
     bool has_surplus() override { return recycled() > needed(); }
@@ -328,11 +327,7 @@ public:
 
     bool hold_reserve() override { return reserve_.hold(); }
     bool release_reserve(bool last) override {
-        bool released = false;
-        {
-            const std::lock_guard guard(recycled_mutex_);
-            for (; !recycled_.empty(); released = true) drop_recycled();
-        }
+        const bool released = drop_all_recycled();
         return reserve_.release(last) || released;
     }
 
@@ -384,6 +379,14 @@ private:
         std::string name = std::move(found->name);
         recycled_.erase(found);
         return name;
+    }
+
+    // False if there was none.
+    bool drop_all_recycled() {
+        const std::lock_guard guard(recycled_mutex_);
+        const bool some = !recycled_.empty();
+        while (!recycled_.empty()) drop_recycled();
+        return some;
     }
 
     // Removes the newest one. Not synced: the next start removes it if a crash brings it back.

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "messages/check.hpp"
+#include "messages/raft/versions.hpp"
 #include "storage/disk/disk.hpp"
+#include "storage/values/transfer.hpp"
 
 namespace raftbus {
 namespace {
@@ -94,23 +96,33 @@ std::optional<OptionFault> fault_in(const KvLayersOptions& options) {
     constexpr const char* kReason = "must be at least 1";
     if (options.flush_bytes == 0) return OptionFault{{"flush-bytes"}, kReason};
     if (options.replay_entries == 0) return OptionFault{{"flush-entries"}, kReason};
+    if (options.values.collect_rate == 0) return OptionFault{{"collect-rate"}, kReason};
     return std::nullopt;
 }
 
-KvLayers::KvLayers(std::shared_ptr<KvBase> base, const KvLayersOptions& options)
-    : options_(options), base_(std::move(base)) {
+KvLayers::KvLayers(std::shared_ptr<KvBase> base, const KvLayersOptions& options,
+                   std::shared_ptr<ValueFiles> files)
+    : options_(options), base_(std::move(base)), values_(std::move(files), options.values) {
     const auto fault = fault_in(options);
     CHECK(!fault, fault->reason);
-    take(loaded(*base_, options_));
+    take(loaded(*base_, options_, values_.files().get()));
+    retired_.clear();
 }
 
 // Reads what the base holds.
-KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options) {
+KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options,
+                                  const ValueFiles* files) {
     Loaded loaded;
     loaded.parts.sessions = Sessions(options.sessions);
     loaded.parts.outcome_notes = OutcomeNotes(options.outcome_notes);
     loaded.parts.progress = base.progress();
-    loaded.damage = damage_in([&] { load_notes(base, loaded.parts); });
+    loaded.damage = damage_in([&] {
+        load_notes(base, loaded.parts);
+        base.each_note(ValueRef::kSpace, [&](std::string_view name, std::string_view content) {
+            loaded.references.load(name, content, files);
+        });
+    });
+    if (files && !loaded.damage.empty()) loaded.references.keep(files->pin_all());
     loaded.parts.read_configuration();
     return loaded;
 }
@@ -136,39 +148,58 @@ void KvLayers::load_notes(KvBase& base, KvParts& parts) {
 void KvLayers::take(Loaded loaded) {
     parts_ = std::move(loaded.parts);
     damage_ = std::move(loaded.damage);
+    references_flushed_ = loaded.references.size();
+    retired_.push_back(std::make_shared<ValueIndex>(values_.replace(std::move(loaded.references))));
     flushed_ = parts_.progress.applied;
 }
 
 void KvLayers::apply(const Batch& batch, std::vector<CommandOutcome>* outcomes) {
     Work unlimited;
-    while (!apply_some(batch, outcomes, unlimited))
+    while (!apply_some(batch, outcomes, unlimited)) {
+        values_.fetch_now();
         if (const auto explore = begin_explore()) {
             explore();
             end_explore();
         }
+    }
 }
 
 bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work& work) {
     CommandTarget& target = *this;
-    if (!execution_) execution_.emplace(batch, target, parts_);
+    CHECK(!values_.awaited(), "a batch goes on when its values have come");
+    if (!execution_) {
+        execution_.emplace(batch, target, parts_);
+        values_.applying(parts_.version >= kKnowsReferences ? &batch : nullptr);
+    }
     CHECK(batch.header.first == parts_.progress.applied.index.next(),
           "a batch that is not done comes again before the next one");
     if (!execution_->go_on(batch, outcomes, changes_, work)) return false;
     CHECK(parts_.progress.applied == batch.last(), "a batch that is done is applied");
     execution_.reset();
+    values_.applying(nullptr);
+    values_.table_holds(table_.bytes());
+    fetched_.reset();
     replay_bytes_ += batch.bytes();
     return true;
 }
 
 std::uint64_t KvLayers::keys() const {
-    const auto beneath = static_cast<std::int64_t>(base_->keys());
+    const auto beneath = static_cast<std::int64_t>(base_->keys(references_flushed_));
     const std::int64_t frozen = frozen_ ? frozen_->more_keys() : 0;
     return static_cast<std::uint64_t>(
         std::max<std::int64_t>(0, beneath + frozen + table_.more_keys()));
 }
 
 std::optional<Item> KvLayers::get(std::string_view key) {
-    const std::optional<KvFound> found = find(key);
+    std::optional<Item> item = get_some(key);
+    values_.fetch_now();
+    return item;
+}
+
+std::optional<Item> KvLayers::get_some(std::string_view key) {
+    if (const ValueRef* large = values_.index().find(key))
+        return Item{{}, values_.read(*large), large->revision};
+    const std::optional<KvFound> found = find_small(key);
     if (!found) return std::nullopt;
     return Item{{}, SharedBytes::copy(found->value), found->revision};
 }
@@ -176,7 +207,10 @@ std::optional<Item> KvLayers::get(std::string_view key) {
 ScanAnswer KvLayers::scan(const ScanQuery& query) {
     for (;;) {
         Work unlimited;
-        if (auto answer = step(query, false, unlimited)) return std::move(*answer);
+        if (auto answer = step(query, false, unlimited)) {
+            values_.fetch_now();
+            return std::move(*answer);
+        }
         if (const auto explore = begin_explore()) {
             explore();
             end_explore();
@@ -210,11 +244,24 @@ std::optional<ScanAnswer> KvLayers::step(const ScanQuery& asked, bool in_parts, 
     if (frozen_) layers.push_back(std::make_unique<TableCursor>(*frozen_, query));
     layers.push_back(
         std::make_unique<HoppingCursor>(base_->cursor(beneath, kPassedAtOnce), base_gaps_));
-    ScanStep step = scan_layers(query, layers, gaps_, {kPassedAtOnce, in_parts}, work);
+    ScanStep step =
+        scan_layers(query, layers, gaps_, {kPassedAtOnce, in_parts, &values_.index()}, work);
+    if (step.answer && !query.keys_only)
+        for (Item& item : step.answer->items)
+            if (const ValueRef* large =
+                    item.value.empty() ? values_.index().find(item.key.view()) : nullptr)
+                item.value = values_.read(*large);
     if (step.lost_at)
         wanted_ = std::make_shared<Exploration>(Exploration{
             *step.lost_at, query.end ? KvGaps::End(query.end->view()) : std::nullopt, {}});
     return std::move(step.answer);
+}
+
+// A transaction asks for the same again once the values have come.
+std::optional<ScanAnswer> KvLayers::read(const ScanQuery& query, Work& work) {
+    if (!fetched_scan_) fetched_scan_ = step(query, /*in_parts=*/true, work);
+    values_.await();
+    return values_.awaited() ? std::nullopt : std::exchange(fetched_scan_, std::nullopt);
 }
 
 // Asks the base for its next key, however many deleted ones come before it.
@@ -237,8 +284,9 @@ void KvLayers::end_explore() {
 bool KvLayers::wants_flush() const {
     if (frozen_) return !written_;  // true: put off; false: under way
     const std::uint64_t replay = parts_.progress.applied.index.distance_from(flushed_.index);
-    return table_.bytes() >= options_.flush_bytes || replay_bytes_ >= options_.replay_bytes ||
-           replay >= options_.replay_entries;
+    return values_.wants_flush() ||
+           table_.bytes() + values_.unflushed_bytes() >= options_.flush_bytes ||
+           replay_bytes_ >= options_.replay_bytes || replay >= options_.replay_entries;
 }
 
 std::function<void()> KvLayers::begin_flush() {
@@ -267,7 +315,10 @@ void KvLayers::freeze() {
     const std::size_t keys = table_.entries().size();
     freezing_ = std::make_shared<KvTable>(std::exchange(table_, KvTable(keys)));
     frozen_ = freezing_;
+    freezing_->note(values_.freeze());
+    references_frozen_ = values_.index().size();
     frozen_progress_ = parts_.progress;
+    frozen_progress_.references = references_frozen_ > 0;
     replay_bytes_ = 0;
 }
 
@@ -276,6 +327,8 @@ bool KvLayers::end_flush() {
     if (!*std::exchange(written_, nullptr)) return false;
     retired_.push_back(std::exchange(frozen_, nullptr));
     freezing_.reset();
+    values_.flushed();
+    references_flushed_ = references_frozen_;
     base_gaps_.clear();
     CHECK(frozen_progress_.applied.index >= flushed_.index, "a flush never goes back");
     flushed_ = frozen_progress_.applied;
@@ -288,7 +341,9 @@ std::function<void()> KvLayers::leftovers() {
 }
 
 std::function<std::shared_ptr<Snapshot>()> KvLayers::begin_snapshot() {
-    return [base = base_] { return base->snapshot(); };
+    return [base = base_, files = values_.files(), bytes = options_.values.file_bytes] {
+        return base->snapshot(attach_values(*base, files, bytes));
+    };
 }
 
 std::function<Status()> KvLayers::begin_install(std::unique_ptr<IncomingSnapshot> snapshot,
@@ -296,12 +351,20 @@ std::function<Status()> KvLayers::begin_install(std::unique_ptr<IncomingSnapshot
     CHECK(!written_, "a flush would overwrite what is installed");
     CHECK(!installed_, "one installation at a time");
     installed_ = std::make_shared<Loaded>();
-    return [base = base_, options = options_, last, digest, into = installed_,
-            snapshot = std::shared_ptr<IncomingSnapshot>(std::move(snapshot))]() -> Status {
-        if (Status done = base->install(*snapshot, last, digest); !done) return done;
-        *into = loaded(*base, options);
-        return Done{};
-    };
+    return
+        [base = base_, options = options_, last, digest, into = installed_, files = values_.files(),
+         snapshot = std::shared_ptr<IncomingSnapshot>(std::move(snapshot))]() -> Status {
+            std::vector<FilePin> pins;  // until the new index has its own
+            const auto adopt = [&](KvBase& incoming, ReceivedAttachments& attachments) -> Status {
+                auto adopted = adopt_values(incoming, attachments, files.get());
+                if (!adopted) return adopted.error();
+                pins = std::move(*adopted);
+                return Done{};
+            };
+            if (Status done = base->install(*snapshot, last, digest, adopt); !done) return done;
+            *into = loaded(*base, options, files.get());
+            return Done{};
+        };
 }
 
 void KvLayers::end_install(bool installed) {
@@ -317,24 +380,50 @@ void KvLayers::end_install(bool installed) {
     base_gaps_.clear();
     wanted_.reset();
     execution_.reset();  // of a batch in which damage was found
+    fetched_.reset();
+    fetched_scan_.reset();
     take(std::move(*loaded));
 }
 
 std::optional<KvFound> KvLayers::find(std::string_view key) {
+    const ValueRef* large = values_.index().find(key);
+    if (!large) return find_small(key);
+    if (fetched_ && fetched_->first == *large)
+        return KvFound{fetched_->second.view(), large->revision, large->expires_at};
+    return KvFound{{}, large->revision, large->expires_at, large->size};
+}
+
+bool KvLayers::fetch(std::string_view key) {
+    const ValueRef* large = values_.index().find(key);
+    if (!large || (fetched_ && fetched_->first == *large)) return true;
+    fetched_.emplace(*large, values_.read(*large));
+    values_.await();
+    return !values_.awaited();
+}
+
+std::optional<KvFound> KvLayers::find_small(std::string_view key) {
     if (const auto* entry = table_.find(key)) return found_at(*entry);
     if (frozen_)
         if (const auto* entry = frozen_->find(key)) return found_at(*entry);
     return base_->find(key);
 }
 
-WallTime KvLayers::set(std::string_view key, std::string_view value, std::uint64_t revision,
-                       WallTime expires_at) {
+WallTime KvLayers::set(std::string_view key, std::string_view value, std::uint32_t crc,
+                       std::uint64_t revision, WallTime expires_at) {
+    if (values_.takes(key, value)) {
+        if (const auto old = values_.set(key, value, crc, revision, expires_at))
+            return old->expires_at;
+        value = {};  // the table only gives the key its place in the order
+    } else {
+        values_.erase(key);
+    }
     gaps_.key_set(key);
     return table_.set(key, value, revision, expires_at);
 }
 
 void KvLayers::erase(std::string_view key) {
     gaps_.key_erased(key);
+    values_.erase(key);
     table_.erase(key);
 }
 

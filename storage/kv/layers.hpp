@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // layers: the state as layers, the newest on top: a table of what has changed since the last flush,
 // the frozen table that a flush is writing, if there is one, and a durable base. Reads look through
-// all of them.
+// all of them. Large values are in none of them (storage/values/large_values.hpp).
 //
 // Besides keys, the base holds notes: small named records, which are read at start and then kept in
 // memory.
@@ -17,6 +17,7 @@
 #include "storage/kv/state.hpp"
 #include "storage/kv/table.hpp"
 #include "storage/option_fault.hpp"
+#include "storage/values/large_values.hpp"
 
 namespace raftbus {
 
@@ -36,8 +37,8 @@ public:
     // nullopt. May run on another thread, like write().
     virtual std::optional<std::string> next_key(const std::string& from,
                                                 const std::optional<std::string>& end) = 0;
-    // About how many keys there are.
-    virtual std::uint64_t keys() = 0;
+    // About how many keys there are. `references`: how many of its notes are.
+    virtual std::uint64_t keys(std::uint64_t references) = 0;
     // Calls `use` for each note whose name begins with `space`.
     using UseNote = std::function<void(std::string_view name, std::string_view content)>;
     virtual void each_note(char space, const UseNote& use) = 0;
@@ -48,13 +49,14 @@ public:
     // False: the disk has no room, and nothing has changed.
     virtual bool write(const KvTable& table, const KvProgress& progress) = 0;
 
-    // See KvState.
-    virtual std::shared_ptr<Snapshot> snapshot() = 0;
+    // See KvState. `attachments` may be null.
+    virtual std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) = 0;
     virtual std::unique_ptr<IncomingSnapshot> receive() = 0;
     // The error says why what was received is not a sound state up to `last`, or not the one with
-    // that digest.
+    // that digest. If it refers to large values, `adopt` sees it before it takes this one's place.
+    using Adopt = std::function<Status(KvBase& incoming, ReceivedAttachments& attachments)>;
     virtual Status install(IncomingSnapshot& snapshot, EntryId last,
-                           std::optional<std::uint64_t> digest) = 0;
+                           std::optional<std::uint64_t> digest, const Adopt& adopt) = 0;
     virtual bool installed() const = 0;
     // What was written or installed last.
     virtual KvProgress progress() = 0;
@@ -62,19 +64,22 @@ public:
 
 struct KvLayersOptions {
     // A flush is wanted as soon as one of these is reached.
-    std::uint64_t flush_bytes = 48 << 20;       // memory that the table takes
+    std::uint64_t flush_bytes = 48 << 20;       // of the table, and of new large values
     std::uint64_t replay_bytes = 256 << 20;     // batches that a restart would have to apply again
     std::uint64_t replay_entries = 10'000'000;  // entries in them
     OutcomeNoteLimits outcome_notes;
     SessionLimits sessions;  // the same on all nodes
+    LargeValueOptions values;
 };
 // nullopt if the state can be kept with them.
 std::optional<OptionFault> fault_in(const KvLayersOptions& options);
 
 class KvLayers : public KvState, private CommandTarget {
 public:
-    // Errors: throws DiskFailed. CHECKs fault_in(options).
-    KvLayers(std::shared_ptr<KvBase> base, const KvLayersOptions& options);
+    // Errors: throws DiskFailed. CHECKs fault_in(options). `files` are those of the open log that
+    // holds the batches which will be applied; null: all values are stored like small ones.
+    KvLayers(std::shared_ptr<KvBase> base, const KvLayersOptions& options,
+             std::shared_ptr<ValueFiles> files = nullptr);
 
     void apply(const Batch& batch, std::vector<CommandOutcome>* outcomes) override;
     bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work& work) override;
@@ -93,13 +98,18 @@ public:
     // has merged its files.
     std::uint64_t keys() const override;
     std::optional<Item> get(std::string_view key) override;
+    std::optional<Item> get_some(std::string_view key) override;
     ScanAnswer scan(const ScanQuery& query) override;
     std::optional<ScanAnswer> scan_some(const ScanQuery& query, Work& work) override {
         return step(query, /*in_parts=*/false, work);
     }
     std::function<void()> begin_explore() override;
     void end_explore() override;
-    void expect(std::span<const std::string_view> keys) override { table_.expect(keys); }
+    LargeValues& values() override { return values_; }
+    void expect(std::span<const std::string_view> keys) override {
+        table_.expect(keys);
+        values_.index().expect(keys);
+    }
 
     bool wants_flush() const override;
     // The work keeps the base and the frozen table alive, not this object.
@@ -118,20 +128,22 @@ public:
 
 private:
     std::optional<KvFound> find(std::string_view key) override;
-    WallTime set(std::string_view key, std::string_view value, std::uint64_t revision,
-                 WallTime expires_at) override;
+    std::optional<KvFound> find_small(std::string_view key);
+    bool fetch(std::string_view key) override;
+    void fetch_along(std::string_view key) override { values_.read_ahead(key); }
+    WallTime set(std::string_view key, std::string_view value, std::uint32_t crc,
+                 std::uint64_t revision, WallTime expires_at) override;
     void erase(std::string_view key) override;
-    std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) override {
-        return step(query, /*in_parts=*/true, work);
-    }
+    std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) override;
     std::optional<ScanAnswer> step(const ScanQuery& query, bool in_parts, Work& work);
     void freeze();
     // What the base holds, and what is damaged in its notes; empty if they are intact.
     struct Loaded {
         KvParts parts;
+        ValueIndex references;
         std::string damage;
     };
-    static Loaded loaded(KvBase& base, const KvLayersOptions& options);
+    static Loaded loaded(KvBase& base, const KvLayersOptions& options, const ValueFiles* files);
     static void load_notes(KvBase& base, KvParts& parts);
     void take(Loaded loaded);
 
@@ -146,6 +158,12 @@ private:
     KvGaps gaps_;                              // in all layers
     std::uint64_t replay_bytes_ = 0;           // of batches applied to table_
     ChangeSink* changes_ = nullptr;
+
+    LargeValues values_;
+    std::uint64_t references_flushed_ = 0, references_frozen_ = 0;  // how many
+    // What the batch has asked for last; complete unless values_ awaits it.
+    std::optional<std::pair<ValueRef, SharedBytes>> fetched_;
+    std::optional<ScanAnswer> fetched_scan_;
 
     // Where the base could not find the next key within one step, and what a longer search found.
     struct Exploration {

@@ -7,6 +7,7 @@ namespace raftbus::kv {
 namespace {
 
 constexpr char kProgressVersionWithoutClock = 1;
+constexpr char kProgressVersionWithoutReferences = 2;
 constexpr std::uint64_t kTimed = std::uint64_t{1} << 63;
 static_assert(kIndexEnd <= kTimed, "revisions are indexes, and leave that bit free");
 static_assert(kProgressVersion != kProgressVersionWithoutClock, "their lengths differ");
@@ -29,7 +30,8 @@ std::uint64_t number_at(std::string_view bytes) {
 }  // namespace
 
 std::string encode(const KvProgress& progress) {
-    std::string bytes(1, kProgressVersion);
+    std::string bytes(1,
+                      progress.references ? kProgressVersion : kProgressVersionWithoutReferences);
     append_number(bytes, progress.applied.index.value);
     append_number(bytes, progress.applied.term.value);
     append_number(bytes, progress.digest);
@@ -38,11 +40,13 @@ std::string encode(const KvProgress& progress) {
 }
 std::optional<KvProgress> decode_progress(std::string_view bytes) {
     if (bytes.empty()) return std::nullopt;
-    const bool clock = bytes[0] == kProgressVersion;
+    const bool references = bytes[0] == kProgressVersion;
+    const bool clock = references || bytes[0] == kProgressVersionWithoutReferences;
     if (!clock && bytes[0] != kProgressVersionWithoutClock) return std::nullopt;
     if (bytes.size() != 1 + (clock ? 4 : 3) * kNumberBytes) return std::nullopt;
     bytes.remove_prefix(1);
     KvProgress progress;
+    progress.references = references;
     progress.applied.index = LogIndex(number_at(bytes));
     progress.applied.term = Term(number_at(bytes.substr(kNumberBytes)));
     progress.digest = number_at(bytes.substr(2 * kNumberBytes));

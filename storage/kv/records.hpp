@@ -3,11 +3,14 @@
 //   'k' + key        -> revision (8 bytes, little-endian) + value; or a deletion. If the revision's
 //                       highest bit is set, the key's expiry time (8 bytes) precedes the value
 //   'm' + "progress" -> version (1 byte), applied index, its term, digest, clock (8 bytes each,
-//                       little-endian; version 1 has no clock)
+//                       little-endian; version 1 has no clock; version 3 says that there are 'v'
+//                       records, so that older releases refuse the state)
 //   'm' + "configuration" -> index (8 bytes, little-endian), the body of its batch; absent until a
 //                       configuration is applied
 //   'n' + …          -> outcome notes (storage/commands/outcome_notes.hpp); or a deletion
 //   's' + id         -> a session (storage/commands/sessions.cpp); or a deletion
+//   'v' + key        -> the reference to a large value (storage/values/reference.hpp), which counts
+//                       in place of the key's empty 'k' record; or a deletion
 //   'x' + time + key -> nothing: the key may expire then (storage/commands/expiries.hpp); or a
 //                       deletion
 //
@@ -28,7 +31,7 @@ inline constexpr char kUserPrefix = 'k';
 inline constexpr std::string_view kUserEnd = "l";  // comes after every user's key
 inline constexpr std::string_view kConfigurationKey = "mconfiguration";
 inline constexpr std::string_view kProgressKey = "mprogress";
-inline constexpr char kProgressVersion = 2;  // that encode() writes
+inline constexpr char kProgressVersion = 3;  // the newest
 static_assert(kUserPrefix + 1 == kUserEnd[0]);
 
 std::string encode(const KvProgress& progress);

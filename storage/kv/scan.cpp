@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/scan.hpp"
 
+#include "storage/values/index.hpp"
+
 namespace raftbus {
 namespace {
 // What is appended to others' memory may have to move with it as that grows.
 constexpr std::size_t kLarge = 16 << 10;
 }  // namespace
 
-bool ScanCollector::add(std::string_view key, std::string_view value, std::uint64_t revision) {
-    const std::uint64_t passed = query_.keys_only && query_.count_values ? value.size() : 0;
+bool ScanCollector::add(std::string_view key, std::string_view value, std::uint64_t revision,
+                        std::uint64_t unread) {
+    const bool counts = !query_.keys_only || query_.count_values;
+    const std::uint64_t bytes = key.size() + (counts ? value.size() + unread : 0);
     if (query_.keys_only) value = {};
-    const std::uint64_t bytes = key.size() + value.size() + passed;
     const bool fits = counted_ + bytes <= query_.bytes_max;
     if (places_.size() >= query_.limit || (!fits && !places_.empty())) {
         more_ = true;
@@ -114,9 +117,13 @@ private:
     bool take(const KvCursor& newest) {
         key_ = newest.key();
         end_run_at(key_);
-        full_ = !collector_.add(key_, newest.value(), newest.revision());
+        const ValueRef* large =
+            bounds_.large && newest.value().empty() ? bounds_.large->find(key_) : nullptr;
+        full_ = large ? !collector_.add(key_, {}, large->revision, large->size)
+                      : !collector_.add(key_, newest.value(), newest.revision());
         if (full_) return false;
         work_.spend(Work::kItem + (key_.size() + newest.value().size()) / Work::kBytes);
+        if (large && !query_.keys_only) work_.spend(large->size / Work::kBytes);
         run_from_.assign(key_).push_back('\0');
         run_ = 0;
         if (!hop()) advance();

@@ -19,6 +19,8 @@
 
 namespace raftbus {
 
+class ValueIndex;
+
 // Walks over the entries of a layer in the order of their keys, by unsigned bytes. next() and the
 // members that describe an entry may be called only while valid(); views are valid until the cursor
 // moves.
@@ -48,8 +50,9 @@ public:
     explicit ScanCollector(const ScanQuery& query) : query_(query) {}
 
     // Takes the next item in order. False: the answer is full; the item was not taken, and there is
-    // more.
-    bool add(std::string_view key, std::string_view value, std::uint64_t revision);
+    // more. `unread`: bytes of a large value that the caller puts in later.
+    bool add(std::string_view key, std::string_view value, std::uint64_t revision,
+             std::uint64_t unread = 0);
     bool empty() const { return places_.empty(); }
     // The answer ends here although there is more.
     void end_early() {
@@ -79,6 +82,8 @@ struct ScanBounds {
     // goes on from there and joins the parts. If not, a scan that began late in a turn does not end
     // early but starts again in a later turn: its answer would be short for no good reason.
     bool in_parts = false;
+    // Large values count with their sizes, but are left empty. Null: there are none.
+    const ValueIndex* large = nullptr;
 };
 
 // The result of one step of a scan.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // snapshot: a flushed state as bytes, which another node installs in place of its own.
 //
-// Owns: the two interfaces, one for each end. Each implementation of the state has its own format.
+// Owns: the interfaces of both ends. Each implementation of the state has its own format.
 // Must not know: the transfer.
 #pragma once
 
@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "messages/types.hpp"
 
@@ -24,6 +25,27 @@ public:
     virtual std::uint64_t size() const = 0;
     // `count` bytes from `offset`, fewer only at its end.
     virtual std::string read(std::uint64_t offset, std::size_t count) = 0;
+};
+
+// What a snapshot carries besides the state's own files: its large values. Read as late as
+// possible.
+class Attachments {
+public:
+    virtual ~Attachments() = default;
+    // None is empty.
+    virtual const std::vector<std::uint64_t>& sizes() const = 0;
+    // At least one of its bytes; valid until the next call. Throws StateDamaged.
+    virtual std::string_view read(std::size_t attachment, std::uint64_t from,
+                                  std::uint64_t count) = 0;
+};
+
+// The same, where they have arrived.
+class ReceivedAttachments {
+public:
+    virtual ~ReceivedAttachments() = default;
+    virtual std::vector<std::uint64_t> sizes() const = 0;
+    // Once for each: it no longer takes room afterwards. Throws StateDamaged.
+    virtual std::string take(std::size_t attachment) = 0;
 };
 
 // A snapshot that is being received. What it holds is removed with it, unless it was installed.

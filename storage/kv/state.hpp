@@ -24,6 +24,8 @@
 
 namespace raftbus {
 
+class LargeValues;
+
 class KvState {
 public:
     virtual ~KvState() = default;
@@ -68,6 +70,8 @@ public:
 
     // The key's value and revision; nullopt if it is not there. `Item::key` is left empty.
     virtual std::optional<Item> get(std::string_view key) = 0;
+    // The same, without waiting for the disk for a large value: see values().
+    virtual std::optional<Item> get_some(std::string_view key) { return get(key); }
     virtual ScanAnswer scan(const ScanQuery& query) = 0;
     // The same, as far as the work reaches: it may end early, with at least one item, and say
     // `more`. Nullopt: not done yet; ask again, which takes less work.
@@ -79,6 +83,9 @@ public:
     // end_explore() when it has returned.
     virtual std::function<void()> begin_explore() { return {}; }
     virtual void end_explore() {}
+    // After get_some() and scan_some(), the values that it wants are still to be filled in; after
+    // apply_some(), the batch waits for them. The caller has them fetched. May be used at any time.
+    virtual LargeValues& values() = 0;
     // These keys will be asked for next. Only makes them faster to find.
     virtual void expect(std::span<const std::string_view> keys) = 0;
 
@@ -117,7 +124,7 @@ public:
                                                   std::optional<std::uint64_t> digest = {}) = 0;
     // Call it when the work has returned, with whether it succeeded.
     virtual void end_install(bool installed) = 0;
-    // True if the flushed state was installed, and nothing has been flushed since: the log may not
+    // True if the flushed state was installed, and no later entry has been flushed: the log may not
     // know of it yet.
     virtual bool installed() const = 0;
 };

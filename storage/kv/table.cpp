@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/table.hpp"
 
-#include <absl/hash/hash.h>
 #include <sys/mman.h>
 
-#include <algorithm>
-#include <array>
 #include <cstring>
 #include <new>
 #include <type_traits>
@@ -14,6 +11,7 @@ namespace raftbus {
 namespace {
 
 constexpr std::size_t kRecordBytesMax = (std::size_t{1} << 31) - 1;  // what `room` can hold
+constexpr std::size_t kIndexBytes = 32;  // for a key, in a hash table that is half full
 
 }  // namespace
 
@@ -73,43 +71,36 @@ void KvTable::note(std::string name, std::optional<std::string> content) {
     notes_.insert_or_assign(std::move(name), std::move(content));
 }
 
+void KvTable::each_note(const UseNote& use) const {
+    bool run_is_due = !run_.empty();
+    for (const auto& [name, content] : notes_) {
+        if (run_is_due && name.front() > run_.space()) {
+            run_.each(use);
+            run_is_due = false;
+        }
+        use(name, content);
+    }
+    if (run_is_due) run_.each(use);
+}
+
+std::uint64_t KvTable::note_bytes() const {
+    std::uint64_t bytes = run_.bytes();
+    for (const auto& [name, content] : notes_)
+        bytes += name.size() + (content ? content->size() : 0);
+    return bytes;
+}
+
 const KvTable::Entry* KvTable::find(std::string_view key) const {
-    const auto at = index_.find(wanted(key));
-    return at == index_.end() ? nullptr : at->entry;
+    return index_.find(key);
 }
 
 void KvTable::expect(std::span<const std::string_view> keys) const {
-    constexpr std::size_t kAtOnce = 16;
-    constexpr std::size_t kLine = 64;
-    constexpr std::size_t kLines = 3;  // an entry, and most often the record that follows it
-    for (; !keys.empty(); keys = keys.subspan(std::min(kAtOnce, keys.size()))) {
-        std::array<Hash, kAtOnce> hashes;
-        const std::size_t count = std::min(kAtOnce, keys.size());
-        for (std::size_t i = 0; i < count; ++i) {
-            hashes[i].hash = wanted(keys[i]).hash;
-            index_.prefetch(hashes[i]);
-        }
-        for (std::size_t i = 0; i < count; ++i) {
-            const auto at = index_.find(hashes[i]);
-            if (at == index_.end()) continue;
-            const char* memory = reinterpret_cast<const char*>(at->entry);
-            for (std::size_t line = 0; line < kLines; ++line)
-                __builtin_prefetch(memory + line * kLine, 1);
-        }
-    }
-}
-
-KvTable::Wanted KvTable::wanted(std::string_view key) {
-    return {absl::Hash<std::string_view>()(key), key};
+    index_.expect(keys);
 }
 
 // The record pointer of the key's entry, which is created if it is missing; null in a new one.
 KvTable::Record*& KvTable::record(std::string_view key) {
-    const Wanted looked_for = wanted(key);
-    const auto at = index_.lazy_emplace(looked_for, [&](const auto& make) {
-        make(Place{looked_for.hash, make_entry(key)});
-    });
-    return at->entry->record;
+    return index_.find_or(key, [&] { return make_entry(key); }).record;
 }
 
 KvTable::Entry* KvTable::make_entry(std::string_view key) {
@@ -124,7 +115,7 @@ KvTable::Entry* KvTable::make_entry(std::string_view key) {
     auto* entry = new (memory) Entry{TableKey(key), nullptr};
     const bool fresh = entries_.emplace(entry->key, entry).second;
     CHECK(fresh, "the index and the order hold the same keys");
-    bytes_ += sizeof(Map::value_type) + 2 * sizeof(Place);
+    bytes_ += sizeof(Map::value_type) + kIndexBytes;
     return entry;
 }
 

@@ -9,9 +9,9 @@
 #pragma once
 
 #include <absl/container/btree_map.h>
-#include <absl/container/flat_hash_set.h>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -20,6 +20,8 @@
 #include <vector>
 
 #include "messages/types.hpp"
+#include "storage/kv/key_hash.hpp"
+#include "storage/kv/note_run.hpp"
 #include "storage/kv/table_key.hpp"
 
 namespace raftbus {
@@ -81,14 +83,19 @@ public:
     // A named record to be written along with the keys; nullopt: its deletion. The first byte of
     // the name says which part of the state it belongs to.
     void note(std::string name, std::optional<std::string> content);
+    // All notes of one part of the state; once.
+    void note(NoteRun run) { run_ = std::move(run); }
 
     const Map& entries() const { return entries_; }
     // Deletions included; null if the table has no entry for the key.
     const Entry* find(std::string_view key) const;
     // These keys will be looked up next: prefetches what that takes, without waiting for it.
     void expect(std::span<const std::string_view> keys) const;
-    using Notes = absl::btree_map<std::string, std::optional<std::string>>;
-    const Notes& notes() const { return notes_; }
+    // In the order of their names.
+    using UseNote =
+        std::function<void(std::string_view name, std::optional<std::string_view> content)>;
+    void each_note(const UseNote& use) const;
+    std::uint64_t note_bytes() const;
 
     // Of memory, roughly; never falls: a value that was replaced by a larger one still counts.
     std::uint64_t bytes() const { return bytes_; }
@@ -97,43 +104,16 @@ public:
     std::int64_t more_keys() const { return more_keys_; }
 
 private:
-    // The hash is kept, so that the index can grow without a look at keys all over the memory.
-    struct Place {
-        std::size_t hash;
-        Entry* entry;
-    };
-    struct Wanted {
-        std::size_t hash;
-        std::string_view key;
-    };
-    struct Hash {  // of some key: finds its place, almost surely, without a look at its entry
-        std::size_t hash;
-    };
-    struct PlaceHash {
-        using is_transparent = void;
-        std::size_t operator()(const Place& place) const { return place.hash; }
-        std::size_t operator()(const Wanted& wanted) const { return wanted.hash; }
-        std::size_t operator()(const Hash& hash) const { return hash.hash; }
-    };
-    struct SamePlace {
-        using is_transparent = void;
-        bool operator()(const Place& a, const Place& b) const { return a.entry == b.entry; }
-        bool operator()(const Place& a, const Wanted& b) const {
-            return a.hash == b.hash && a.entry->key.view() == b.key;
-        }
-        bool operator()(const Place& a, const Hash& b) const { return a.hash == b.hash; }
-    };
-
-    static Wanted wanted(std::string_view key);
     Record*& record(std::string_view key);
     Entry* make_entry(std::string_view key);
     Record* make_record(std::size_t bytes);
     char* allocate(std::size_t bytes);
 
     Arena arena_;  // the entries; the bytes of long keys; the records
-    absl::flat_hash_set<Place, PlaceHash, SamePlace> index_;
+    KeyHash<Entry*> index_;
     Map entries_;
-    Notes notes_;
+    absl::btree_map<std::string, std::optional<std::string>> notes_;
+    NoteRun run_;
     std::uint64_t bytes_ = 0;
     std::int64_t more_keys_ = 0;
 };

@@ -18,6 +18,7 @@ struct BatchLocation {
     std::uint64_t count = 0;
     std::uint32_t offset = 0;  // of the record in the segment
     std::uint32_t bytes = 0;   // of the record, with header and padding
+    std::uint32_t body = 0;    // where the body begins in the record
 
     LogIndex end() const { return first + count; }
     EntryId last() const { return {end().previous(), term}; }

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::string_view kSegmentPrefix = "seg-";
 constexpr std::size_t kNumberDigits = 16;
+constexpr std::size_t kSummedAgainMax = 8 << 10;  // bytes; for fewer that is faster
 constexpr char kZeros[kRecordAlignment] = {};
 
 // Places in the record header. The checksum covers all that follows it, padding included.
@@ -143,6 +144,7 @@ RecordParts make_batch_record(const Batch& batch) {
     append_int(record.head, static_cast<std::uint32_t>(header.size()));
     record.head += header;
     record.body = batch.body;
+    record.body_crc = batch.header.body_crc;
     record.small_batch = batch.header.kind != BatchKind::commands;
     CHECK(record.payload_bytes() <= kRecordPayloadMax, "a batch must fit into a record");
     return record;
@@ -188,7 +190,10 @@ void finish_record(RecordParts& record, const SegmentId& id, std::uint64_t offse
     put_int(record.head, kGroupStartAt, static_cast<std::uint32_t>(group_start));
     std::uint32_t crc =
         crc32c(std::string_view(record.head).substr(kLengthAt), checksum_seed(id, offset));
-    crc = crc32c(record.body.view(), crc);
+    // A long body is not summed again: its checksum was made where it entered the cluster.
+    crc = record.body.size() < kSummedAgainMax
+              ? crc32c(record.body.view(), crc)
+              : crc32c_combine(crc, record.body_crc, record.body.size());
     crc = crc32c(record.padding(), crc);
     put_int(record.head, kCrcAt, crc);
 }

@@ -89,6 +89,7 @@ std::optional<RecordView> parse_record(std::string_view bytes, const SegmentId& 
 struct RecordParts {
     std::string head;  // kRecordHeaderBytes for the header, then the payload up to the body
     SharedBytes body;
+    std::uint32_t body_crc = 0;
     RecordKind kind = RecordKind::batch;
     // A batch of the leader's, not of a client: its first entry, its time, or a configuration.
     bool small_batch = false;

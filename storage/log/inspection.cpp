@@ -8,6 +8,7 @@
 #include "storage/log/format.hpp"
 #include "storage/log/recovery.hpp"
 #include "storage/log/startup.hpp"
+#include "storage/values/reference.hpp"
 
 namespace raftbus {
 namespace {
@@ -177,7 +178,7 @@ private:
         const std::uint64_t all = 2 * archive.bytes();  // once by blocks, once by records
         auto damages = archive.verify([&](std::uint64_t done) { progress_("state", done, all); });
         for (Damage& damage : damages) {
-            damage.file = "state/" + damage.file;
+            if (!value_file_number(damage.file)) damage.file = "state/" + damage.file;
             add_damage(std::move(damage));
         }
         if (auto counts = archive.count())

@@ -11,6 +11,7 @@
 #include "storage/log/reader.hpp"
 #include "storage/log/recovery.hpp"
 #include "storage/log/writer.hpp"
+#include "storage/values/files.hpp"
 
 namespace raftbus {
 
@@ -62,6 +63,8 @@ public:
           reader_(disk, options.identity) {
         const EntryId applied = load_applied_mark(disk, options.identity);
         if (reaches(recovered_, applied)) recovered_.committed = applied;
+        std::for_each(index_.find(index_.first()), index_.end(),
+                      [this](const BatchLocation& batch) { announce(batch); });
     }
 
     const RecoveredLog& recovered() const override { return recovered_; }
@@ -178,13 +181,24 @@ private:
 
     void place(const BatchHeader& header, RecordParts record) {
         const auto bytes = static_cast<std::uint32_t>(record.bytes());
+        const auto body = static_cast<std::uint32_t>(record.head.size());
         const LogWriter::Place place = writer_.place(std::move(record), before());
-        index_.add({.first = header.first,
-                    .term = header.term,
-                    .segment = place.segment,
-                    .count = header.count,
-                    .offset = static_cast<std::uint32_t>(place.offset),
-                    .bytes = bytes});
+        const BatchLocation batch{.first = header.first,
+                                  .term = header.term,
+                                  .segment = place.segment,
+                                  .count = header.count,
+                                  .offset = static_cast<std::uint32_t>(place.offset),
+                                  .bytes = bytes,
+                                  .body = body};
+        index_.add(batch);
+        announce(batch);
+    }
+
+    void announce(const BatchLocation& batch) const {
+        if (!options_.values) return;
+        options_.values->add_body({batch.first, batch.term},
+                                  {batch.segment, batch.offset + batch.body},
+                                  batch.bytes - batch.body);
     }
 
     Disk& disk_;

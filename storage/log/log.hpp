@@ -19,6 +19,8 @@
 
 namespace raftbus {
 
+class ValueFiles;
+
 struct HardState {
     Term term;
     NodeId vote;  // 0 if this node has not voted in this term
@@ -35,6 +37,9 @@ struct LogOptions {
     // limits.
     std::uint64_t keep_bytes = 48 << 20;
     std::uint64_t keep_entries = 1'000'000;
+    // Is told where the batches are, and keeps the dropped segments that the state refers to. May
+    // be null only if no such segment is dropped.
+    std::shared_ptr<ValueFiles> values = nullptr;
 };
 // nullopt if a node may run with them. Tests also use smaller segments.
 std::optional<OptionFault> fault_in(const LogOptions& options);
@@ -47,9 +52,9 @@ struct IndexRange {
 // What was found at the start.
 struct RecoveredLog {
     HardState hard_state;  // its term is at least that of the last entry
-    EntryId
-        before_first;  // the entry before the oldest one that is kept; {0, 0} if none was dropped
-    EntryId last;      // the end of the log; == before_first if it is empty
+    // The entry before the oldest one that is kept; {0, 0} if none was dropped.
+    EntryId before_first;
+    EntryId last;                      // the end of the log; == before_first if it is empty
     std::vector<EntryId> term_starts;  // the first entry of each run of equal terms, ascending
     WallTime newest_time;              // of the batches that are left in the log; 0 if it is empty
     std::uint64_t torn_bytes = 0;      // of an unfinished write at the very end, cut off
@@ -101,8 +106,8 @@ public:
 
     enum class Keep : std::uint8_t { tail, nothing };  // the tail is as long as LogOptions say
     // Drops whole segments from the log's beginning that hold nothing after `flushed`, which is at
-    // most last(). To keep nothing it ends the current
-    // segment if there is room for another. Nothing is staged (CHECKed).
+    // most last(). To keep nothing it ends the current segment if there is room for another.
+    // Nothing is staged (CHECKed).
     virtual void compact(LogIndex flushed, Keep keep) = 0;
     // True if compact() has kept more files of dropped segments than the next segment needs.
     virtual bool has_surplus() = 0;

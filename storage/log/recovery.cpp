@@ -224,7 +224,9 @@ private:
                            .segment = number,
                            .count = header.count,
                            .offset = static_cast<std::uint32_t>(at),
-                           .bytes = static_cast<std::uint32_t>(record.bytes)});
+                           .bytes = static_cast<std::uint32_t>(record.bytes),
+                           .body = static_cast<std::uint32_t>(
+                               kRecordHeaderBytes + record.payload.size() - batch->body.size())});
         if (header.kind == BatchKind::config)
             result_.configurations.push_back({header.first, SharedBytes::copy(batch->body)});
         return Done{};

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "messages/check.hpp"
+#include "storage/values/files.hpp"
 
 namespace raftbus {
 namespace {
@@ -15,7 +16,7 @@ constexpr std::uint64_t kRestartRecordBytes = record_bytes(16);
 // Bytes per sync. From there on it costs more to write the blocks twice, with zeros first, than to
 // write metadata with each sync: half as fast with 64 KiB values, and a tenth with 1 KiB
 // (docs/performance.md).
-constexpr std::uint64_t kLargeSync = 128 << 10;
+constexpr std::uint64_t kLargeSync = 48 << 10;
 
 static_assert(kReserveBytesMax / 2 >= 1'000 * kHardStateRecordBytes,
               "a full disk leaves room for about a thousand elections");
@@ -45,6 +46,9 @@ LogWriter::LogWriter(Disk& disk, const LogOptions& options, LogEnd end)
     CHECK(end.offset <= end.file->size(), "records end within their segment");
     CHECK(!segments_.empty());
     CHECK(segments_.back().number == end.segment, "the log is written at its end");
+    if (options.values)
+        for (const SegmentStart& segment : segments_)
+            options.values->add_segment(segment.number, segment.bytes);
     OpenSegment current;
     current.id = {options.identity, end.segment};
     current.bytes = end.file->size();
@@ -116,12 +120,13 @@ void LogWriter::truncate_after(EntryId last) {
 
 void LogWriter::remove_oldest(OldFile file) {
     CHECK(segments_.size() > open_.size(), "it is still being written to");
-    const SegmentStart& oldest = segments_.front();
+    const SegmentStart oldest = segments_.front();
+    segments_.pop_front();
+    if (options_.values && options_.values->retire(oldest.number)) return;
     if (file == OldFile::recycled && oldest.bytes == options_.segment_bytes)
         disk_.recycle(segment_name(oldest.number));
     else
         disk_.remove(segment_name(oldest.number));
-    segments_.pop_front();
 }
 
 LogWriter::Place LogWriter::place(RecordParts record, const Before& before) {
@@ -146,6 +151,7 @@ void LogWriter::roll(const Before& before) {
         {next.id, next.bytes, blank.recycled, before.last, before.hard_state});
     next.end = next.header.size();
     segments_.push_back({next.id.number, before.last, next.bytes});
+    if (options_.values) options_.values->add_segment(next.id.number, next.bytes);
     open_.push_back(std::move(next));
 }
 

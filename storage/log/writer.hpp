@@ -50,8 +50,6 @@ struct LogEnd {
     std::deque<std::uint64_t> blanks;
 };
 
-enum class OldFile : std::uint8_t { removed, recycled };  // of a segment that is dropped
-
 class LogWriter {
 public:
     // The log before a record. If the record begins a segment, its header stores this.
@@ -80,7 +78,7 @@ public:
     // A record that was placed truncates the log, which now ends with `last`.
     void truncate_after(EntryId last);
     // Removes the oldest segment, which is not being written to (CHECKed). A recycled file
-    // may become a later segment.
+    // may become a later segment. One that the state refers to becomes a value file instead.
     void remove_oldest(OldFile file);
 
     // See Log.

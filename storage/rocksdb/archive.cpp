@@ -5,12 +5,14 @@
 #include <rocksdb/db.h>
 #include <rocksdb/sst_file_reader.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "storage/commands/expiries.hpp"
 #include "storage/commands/sessions.hpp"
 #include "storage/kv/records.hpp"
 #include "storage/rocksdb/state_files.hpp"
+#include "storage/values/transfer.hpp"
 
 namespace raftbus {
 namespace {
@@ -31,7 +33,7 @@ rocksdb::Options options_to_read() {
 }
 
 // RocksDB says "… in /path/000012.sst offset 4096 size 1234".
-Damage damage_in(const std::string& file, const rocksdb::Status& status) {
+Damage table_damage(const std::string& file, const rocksdb::Status& status) {
     Damage damage{file, 0, status.ToString()};
     constexpr std::string_view mark = " offset ";
     if (const std::size_t at = damage.what.rfind(mark); at != std::string::npos)
@@ -64,11 +66,35 @@ public:
         return Done{};
     }
 
+    // Those of a backup name its attachments from now on; a node's name files next to its state.
+    Status load_references() {
+        values_ = open_posix_value_disk(directory_, nullptr);
+        std::vector<std::uint64_t> sizes;
+        for (const auto& [number, bytes] : values_->list()) sizes.push_back(bytes);
+        if (sizes.empty())
+            values_ =
+                open_posix_value_disk(std::filesystem::path(directory_).parent_path(), nullptr);
+        AttachedPlaces attached(sizes);
+        const std::string space(1, ValueRef::kSpace);
+        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(rocksdb::ReadOptions()));
+        const std::string damage = damage_in([&] {
+            for (at->Seek(space); at->Valid() && at->key().starts_with(space); at->Next()) {
+                ValueRef ref = decode_reference(view(at->value()));
+                if (!sizes.empty()) ref.place = attached.next(ref.size);
+                references_.emplace(view(at->key()).substr(1), ref);
+            }
+        });
+        if (!damage.empty()) return Error{kv::damaged(directory_, damage)};
+        if (!at->status().ok()) return Error{kv::damaged(directory_, at->status().ToString())};
+        return Done{};
+    }
+
     const KvProgress& progress() const override { return progress_; }
 
     std::uint64_t bytes() const override {
         std::uint64_t bytes = 0;
         for (const auto& file : files_) bytes += file.size;
+        for (const auto& [key, ref] : references_) bytes += ref.size;
         return bytes;
     }
 
@@ -82,8 +108,18 @@ public:
             if (status.ok()) status = reader.VerifyChecksum();
             if (!status.ok())
                 damages.push_back(
-                    damage_in(std::filesystem::path(file.name).filename().string(), status));
+                    table_damage(std::filesystem::path(file.name).filename().string(), status));
             done(read += file.size);
+        }
+        std::vector<ValueRef> refs;
+        for (const auto& [key, ref] : references_) refs.push_back(ref);
+        std::ranges::sort(refs, {}, &ValueRef::place);
+        constexpr std::size_t kDamagesMax = 100;
+        for (auto ref = refs.begin(); ref != refs.end() && damages.size() < kDamagesMax; ++ref) {
+            if (const auto value = value_of(*ref); !value)
+                damages.push_back(
+                    {value_file_name(ref->place.file), ref->place.offset, value.error().message});
+            done(read += ref->size);
         }
         return damages;
     }
@@ -109,6 +145,8 @@ public:
                 ++counts.keys;
                 counts.key_bytes += name.size() - 1;
                 counts.value_bytes += found->value.size();
+                const auto large = references_.find(name.substr(1));
+                if (large != references_.end()) counts.value_bytes += large->second.size;
             } else if (name.front() == Sessions::kSpace) {
                 if (!sessions.load(name, view(at->value())))
                     return wrong("a session cannot be read");
@@ -127,19 +165,38 @@ public:
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
         const std::string begin = std::string(1, kv::kUserPrefix) + std::string(prefix);
         for (at->Seek(begin); at->Valid() && view(at->key()).starts_with(begin); at->Next()) {
-            const auto found = kv::decode_record(view(at->value()));
+            auto found = kv::decode_record(view(at->value()));
             if (!found) return Error{kv::damaged(directory_, "a value without a revision")};
-            if (!use(view(at->key()).substr(1), *found)) return Done{};
+            const std::string_view key = view(at->key()).substr(1);
+            if (const auto large = references_.find(key); large != references_.end()) {
+                const auto value = value_of(large->second);
+                if (!value) return value.error();
+                found = KvFound{*value, large->second.revision, large->second.expires_at};
+            }
+            if (!use(key, *found)) return Done{};
         }
         if (!at->status().ok()) return Error{kv::damaged(directory_, at->status().ToString())};
         return Done{};
     }
 
 private:
+    // Valid until the next call.
+    Result<std::string_view> value_of(const ValueRef& ref) {
+        value_.resize(ref.size);
+        ValueRead read{ref, value_.data()};
+        values_->read({&read, 1});
+        const std::string damage = damage_in([&] { verify_value(ref, {read.into, read.got}); });
+        if (!damage.empty()) return Error{damage};
+        return std::string_view(value_);
+    }
+
     const std::string directory_;
     const std::unique_ptr<rocksdb::DB> db_;
     std::vector<rocksdb::LiveFileMetaData> files_;
     KvProgress progress_;
+    std::map<std::string, ValueRef, std::less<>> references_;  // by key
+    std::unique_ptr<ValueDisk> values_;                        // null without any
+    std::string value_;
 };
 
 }  // namespace
@@ -151,6 +208,8 @@ Result<std::unique_ptr<KvArchive>> KvArchive::open(const std::string& directory)
     if (!status.ok()) return Error{kv::damaged(directory, status.ToString())};
     auto archive = std::make_unique<RocksdbArchive>(directory, std::move(db));
     if (const Status loaded = archive->load(); !loaded) return loaded.error();
+    if (archive->progress().references)
+        if (const Status loaded = archive->load_references(); !loaded) return loaded.error();
     return std::unique_ptr<KvArchive>(std::move(archive));
 }
 

@@ -32,10 +32,11 @@ public:
     virtual ~KvArchive() = default;
 
     virtual const KvProgress& progress() const = 0;
-    // The size of its tables.
+    // The size of its tables and its large values.
     virtual std::uint64_t bytes() const = 0;
 
-    // Reads every block of every table. Reports the bytes read so far to `done`.
+    // Reads every block of every table, and every large value. Reports the bytes read so far to
+    // `done`.
     virtual std::vector<Damage> verify(const std::function<void(std::uint64_t)>& done) = 0;
     // Reads every record. The error says what is damaged.
     virtual Result<ArchiveCounts> count() = 0;

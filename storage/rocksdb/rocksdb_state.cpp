@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// One of the files that know RocksDB; the others are archive.cpp, hidden_count.hpp and
-// state_files.hpp. RocksDB's own log and memtable never hold data: each flush is one sorted file,
-// which is ingested (storage/kv/records.hpp says what it holds).
+// RocksDB's own log and memtable never hold data: each flush is one sorted file, which is ingested
+// (storage/kv/records.hpp says what it holds).
 #include "storage/rocksdb/rocksdb_state.hpp"
 
 #include <rocksdb/cache.h>
@@ -21,7 +20,8 @@
 
 #include "storage/disk/disk.hpp"
 #include "storage/kv/records.hpp"
-#include "storage/rocksdb/hidden_count.hpp"
+#include "storage/rocksdb/cursor.hpp"
+#include "storage/rocksdb/failures.hpp"
 #include "storage/rocksdb/snapshot_files.hpp"
 #include "storage/rocksdb/state_directory.hpp"
 #include "storage/rocksdb/state_files.hpp"
@@ -32,7 +32,6 @@ namespace {
 using kv::damaged;
 using kv::kConfigurationKey;
 using kv::kProgressKey;
-using kv::kUserEnd;
 using kv::kUserPrefix;
 using state_directory::inaccessible;
 
@@ -45,27 +44,9 @@ constexpr std::string_view kInstalledFile = "INSTALLED";  // in the directory un
 
 static_assert(kUserPrefix < kConfigurationKey[0] && kConfigurationKey < kProgressKey &&
                   kProgressKey[0] < OutcomeNotes::kSpace &&
-                  OutcomeNotes::kSpace < Sessions::kSpace && Sessions::kSpace < Expiries::kSpace,
+                  OutcomeNotes::kSpace < Sessions::kSpace && Sessions::kSpace < ValueRef::kSpace &&
+                  ValueRef::kSpace < Expiries::kSpace,
               "a flush writes its parts in this order");
-
-[[noreturn]] void throw_damaged(const std::string& directory, const std::string& cause) {
-    throw StateDamaged("the state in " + directory + " is damaged: " + cause);
-}
-std::string explain(const std::string& directory, const rocksdb::Status& status) {
-    const std::string cause = status.ToString();
-    return status.IsCorruption() ? damaged(directory, cause) : inaccessible(directory, cause);
-}
-void require(const std::string& directory, const rocksdb::Status& status) {
-    if (status.ok()) return;
-    if (status.IsCorruption()) throw_damaged(directory, status.ToString());
-    throw DiskFailed(inaccessible(directory, status.ToString()));
-}
-// A sector that cannot be read is treated like one with wrong content: its data is lost.
-void require_read(const std::string& directory, const rocksdb::Status& status) {
-    if (status.IsIOError() && !state_directory::too_many_open(status.ToString()))
-        throw_damaged(directory, status.ToString());
-    require(directory, status);
-}
 
 rocksdb::CompressionType compression() {
     const std::vector<rocksdb::CompressionType> built_in = rocksdb::GetSupportedCompressions();
@@ -121,69 +102,6 @@ bool find_room(const std::string& directory, std::uint64_t bytes,
     return has_room() || (make_room(start) && has_room());
 }
 
-class RocksdbCursor final : public KvCursor {
-public:
-    RocksdbCursor(rocksdb::DB& db, const std::string& directory, const ScanQuery& query,
-                  std::uint64_t hidden_max)
-        : directory_(directory) {
-        if (query.end) {
-            end_ = kUserPrefix;
-            end_ += query.end->view();
-        } else {
-            end_ = kUserEnd;
-        }
-        end_slice_ = end_;
-        rocksdb::ReadOptions options;
-        options.iterate_upper_bound = &end_slice_;
-        options.max_skippable_internal_keys = hidden_max;
-        iterator_.reset(db.NewIterator(options));
-        seek_to(query.start.view());
-    }
-    bool valid() const override { return iterator_->Valid(); }
-    void next() override {
-        const HiddenCount count(hidden_);
-        iterator_->Next();
-        check();
-    }
-    void seek(std::string_view key) override {
-        hidden_ = 0;
-        if (!valid() || this->key() >= key) return;
-        if (view(end_slice_) <= kUserPrefix + std::string(key)) key = view(end_slice_).substr(1);
-        seek_to(key);
-    }
-    bool lost() const override { return lost_; }
-    std::uint64_t hidden() const override { return hidden_; }
-    std::string_view key() const override { return view(iterator_->key()).substr(1); }
-    bool erased() const override { return false; }
-    std::string_view value() const override { return found_.value; }
-    std::uint64_t revision() const override { return found_.revision; }
-
-private:
-    void seek_to(std::string_view key) {
-        const HiddenCount count(hidden_);
-        iterator_->Seek(kUserPrefix + std::string(key));
-        check();
-    }
-
-    void check() {
-        lost_ = iterator_->status().IsIncomplete();
-        if (lost_) return;
-        require_read(directory_, iterator_->status());
-        if (!iterator_->Valid()) return;
-        const std::optional<KvFound> found = kv::decode_record(view(iterator_->value()));
-        if (!found) throw_damaged(directory_, "a value without a revision");
-        found_ = *found;
-    }
-
-    const std::string& directory_;
-    std::string end_;
-    rocksdb::Slice end_slice_;  // of end_
-    std::unique_ptr<rocksdb::Iterator> iterator_;
-    KvFound found_;  // at the present key
-    bool lost_ = false;
-    std::uint64_t hidden_ = 0;
-};
-
 class RocksdbBase final : public KvBase {
 public:
     // Opens the database. The error names the directory, the cause and the next step.
@@ -227,10 +145,10 @@ public:
         return cursor.valid() ? std::optional<std::string>(cursor.key()) : std::nullopt;
     }
 
-    std::uint64_t keys() override {
+    std::uint64_t keys(std::uint64_t references) override {
         std::uint64_t keys = 0;
         db_->GetIntProperty(rocksdb::DB::Properties::kEstimateNumKeys, &keys);
-        const std::uint64_t others = 1 + notes_;  // 1 for the progress
+        const std::uint64_t others = 1 + notes_ + references;  // 1 for the progress
         return keys > others ? keys - others : 0;
     }
 
@@ -239,26 +157,27 @@ public:
         const rocksdb::Slice end_slice = end;
         rocksdb::ReadOptions options;
         options.iterate_upper_bound = &end_slice;
+        options.fill_cache = false;
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
         for (at->Seek(begin); at->Valid(); at->Next()) {
             use(view(at->key()), view(at->value()));
-            ++notes_;
+            if (space != ValueRef::kSpace) ++notes_;
         }
         require_read(directory_, at->status());
     }
 
     bool write(const KvTable& table, const KvProgress& progress) override {
-        if (!find_room(directory_, table.bytes(), make_room_)) return false;
+        if (!find_room(directory_, table.bytes() + table.note_bytes(), make_room_)) return false;
         const rocksdb::Status status = try_write(table, progress);
         if (status.IsNoSpace() || state_directory::too_many_open(status.ToString())) return false;
         require(directory_, status);
-        progress_ = progress;
+        if (std::exchange(progress_, progress).applied == progress.applied) return true;
         std::error_code ignored;  // the mark only matters until the log was restarted
         if (std::exchange(installed_, false)) std::filesystem::remove(mark(directory_), ignored);
         return true;
     }
 
-    std::shared_ptr<Snapshot> snapshot() override {
+    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) override {
         // Several may exist at a time: one for peers, one for a backup.
         const std::string copy = directory_ + std::string(state_directory::kSnapshotSuffix) +
                                  std::to_string(++snapshots_made_);
@@ -284,7 +203,8 @@ public:
             copy, progress_.applied,
             [env = env_, options = options_, directory = directory_](const std::string& file) {
                 verify(options, directory, file);
-            });
+            },
+            std::move(attachments));
     }
 
     std::unique_ptr<IncomingSnapshot> receive() override {
@@ -292,11 +212,19 @@ public:
                                                  std::string(state_directory::kIncomingSuffix));
     }
 
-    Status install(IncomingSnapshot& snapshot, EntryId last,
-                   std::optional<std::uint64_t> digest) override {
+    Status install(IncomingSnapshot& snapshot, EntryId last, std::optional<std::uint64_t> digest,
+                   const Adopt& adopt) override {
         auto& intake = static_cast<DirectoryIntake&>(snapshot);
         if (Status whole = intake.finish(); !whole) return whole;
-        if (Status fits = check_incoming(intake.directory(), last, digest); !fits) return fits;
+        const Result<KvProgress> fits = check_incoming(intake.directory(), last, digest);
+        if (!fits) return fits.error();
+        if (fits->references || !intake.sizes().empty()) {
+            auto db = open_database(intake.directory(), options_, make_room_);
+            if (!db) return db.error();
+            RocksdbBase incoming(intake.directory(), env_, options_, make_room_, std::move(*db),
+                                 *fits);
+            if (Status adopted = adopt(incoming, intake); !adopted) return adopted;
+        }
         std::ofstream(mark(intake.directory())) << last.index.value << "\n";
         sync_directory(intake.directory());
         db_.reset();
@@ -393,8 +321,8 @@ private:
     }
 
     // Reads all of it: a snapshot may have been damaged on the other node, or on its way here.
-    Status check_incoming(const std::string& incoming, EntryId last,
-                          std::optional<std::uint64_t> digest) {
+    Result<KvProgress> check_incoming(const std::string& incoming, EntryId last,
+                                      std::optional<std::uint64_t> digest) {
         rocksdb::Status whole;
         const Result<KvProgress> progress = read_copy(incoming, &whole);
         if (!progress) return progress.error();
@@ -403,7 +331,7 @@ private:
             return Error{"it does not end with the entry that was announced"};
         if (digest && *digest != progress->digest)
             return Error{"its digest differs from that of this node's state at the same entry"};
-        return Done{};
+        return progress;
     }
 
     // A crash in between leaves the old state under another name: see prepare().
@@ -451,10 +379,11 @@ private:
         if (const StoredConfiguration& stored = progress.configuration; status.ok() && stored.index)
             status = writer.Put(slice(kConfigurationKey), kv::encode_configuration(stored));
         if (status.ok()) status = writer.Put(slice(kProgressKey), kv::encode(progress));
-        for (const auto& [name, content] : table.notes()) {
-            if (!status.ok()) return status;
-            status = content ? writer.Put(name, *content) : writer.Delete(name);
-        }
+        table.each_note([&](std::string_view name, std::optional<std::string_view> content) {
+            if (status.ok())
+                status =
+                    content ? writer.Put(slice(name), slice(*content)) : writer.Delete(slice(name));
+        });
         return status.ok() ? writer.Finish() : status;  // syncs the file
     }
 
@@ -482,7 +411,8 @@ Result<std::unique_ptr<KvRocksdb>> KvRocksdb::open(const std::string& directory,
     auto base = RocksdbBase::open(path, options);
     if (!base) return base.error();
     try {
-        return std::unique_ptr<KvRocksdb>(new KvRocksdb(std::move(*base), options.layers));
+        return std::unique_ptr<KvRocksdb>(
+            new KvRocksdb(std::move(*base), options.layers, options.values));
     } catch (const DiskFailed& failed) {
         return Error{failed.what()};
     }

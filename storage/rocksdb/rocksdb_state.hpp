@@ -15,6 +15,7 @@ namespace raftbus {
 
 struct KvRocksdbOptions {
     KvLayersOptions layers;
+    std::shared_ptr<ValueFiles> values;          // see KvLayers
     std::uint64_t block_cache_bytes = 32 << 20;  // of blocks, indexes and filters read from disk
     int open_files_max = 256;
     // Called when the disk is full, from any thread: frees the reserve of room, for a start all of

@@ -8,9 +8,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <set>
 #include <system_error>
 
+#include "messages/check.hpp"
 #include "storage/disk/disk.hpp"
+#include "storage/values/reference.hpp"
 
 namespace raftbus {
 namespace {
@@ -86,12 +89,21 @@ void sync_directory(const std::string& directory) {
 
 // ---- sending
 
-DirectorySnapshot::DirectorySnapshot(std::string directory, EntryId last, Verify verify)
-    : directory_(std::move(directory)), last_(last), verify_(std::move(verify)) {
+DirectorySnapshot::DirectorySnapshot(std::string directory, EntryId last, Verify verify,
+                                     std::shared_ptr<Attachments> attachments)
+    : directory_(std::move(directory)),
+      last_(last),
+      verify_(std::move(verify)),
+      attachments_(std::move(attachments)) {
     for (const auto& entry : fs::directory_iterator(directory_))
         if (entry.is_regular_file())
             parts_.push_back({0, entry.file_size(), entry.path().filename().string()});
     std::ranges::sort(parts_, {}, &Part::path);
+    for (std::size_t i = 0; attachments_ && i < attachments_->sizes().size(); ++i)
+        parts_.push_back({.begin = 0,
+                          .size = attachments_->sizes()[i],
+                          .path = value_file_name(i),
+                          .attachment = i});
     list_ = kMagic;
     append_number(list_, parts_.size());
     for (const Part& part : parts_) {
@@ -128,6 +140,10 @@ std::string DirectorySnapshot::read(std::uint64_t offset, std::size_t count) {
 
 void DirectorySnapshot::read_part(Part& part, std::uint64_t from, std::size_t count,
                                   std::string& out) {
+    if (part.attachment) {
+        out += attachments_->read(*part.attachment, from, count);
+        return;
+    }
     if (verify_ && !std::exchange(part.verified, true)) verify_(part.path);
     if (open_ != part.path) {
         file_ = std::ifstream(part.path, std::ios::binary);
@@ -182,6 +198,7 @@ bool DirectoryIntake::parse_list() {
     if (!take_number(rest, count)) return false;
     if (count > kFilesMax) return refuse("its list of files is too long");
     std::vector<Part> parts;
+    std::set<std::string_view> names;
     for (std::uint64_t i = 0; i < count; ++i) {
         std::uint64_t size = 0, length = 0;
         if (!take_number(rest, size) || !take_number(rest, length)) return false;
@@ -189,6 +206,7 @@ bool DirectoryIntake::parse_list() {
         if (rest.size() < length) return false;
         parts.push_back({std::string(rest.substr(0, length)), size});
         if (!is_plain_name(parts.back().name)) return refuse("a file's name is not a plain one");
+        if (!names.insert(rest.substr(0, length)).second) return refuse("it names a file twice");
         rest.remove_prefix(length);
     }
     parts_ = std::move(parts);
@@ -231,9 +249,29 @@ Status DirectoryIntake::finish() {
     for (; part_ < parts_.size() && parts_[part_].size == 0; ++part_)
         std::ofstream(directory_ + "/" + parts_[part_].name, std::ios::binary);
     if (!listed_ || part_ < parts_.size()) return Error{"it ends too early"};
-    for (const Part& part : parts_) sync_path(directory_ + "/" + part.name, O_RDONLY);
+    for (const Part& part : parts_)
+        if (!value_file_number(part.name)) sync_path(directory_ + "/" + part.name, O_RDONLY);
     sync_directory(directory_);
     return Done{};
+}
+
+std::vector<std::uint64_t> DirectoryIntake::sizes() const {
+    std::vector<std::uint64_t> sizes;
+    for (const Part& part : parts_)
+        if (part.name == value_file_name(sizes.size())) sizes.push_back(part.size);
+    return sizes;
+}
+
+std::string DirectoryIntake::take(std::size_t attachment) {
+    const auto part = std::ranges::find(parts_, value_file_name(attachment), &Part::name);
+    CHECK(part != parts_.end(), "sizes() says how many there are");
+    const std::string path = directory_ + "/" + part->name;
+    std::string bytes(part->size, '\0');
+    if (!std::ifstream(path, std::ios::binary)
+             .read(bytes.data(), static_cast<std::streamsize>(bytes.size())))
+        throw StateDamaged(path + " cannot be read to its end");
+    if (::unlink(path.c_str()) != 0) cannot("remove", path, errno);
+    return bytes;
 }
 
 }  // namespace raftbus

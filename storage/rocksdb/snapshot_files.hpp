@@ -10,6 +10,7 @@
 #include <fstream>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,12 +26,14 @@ void move_directory(const std::string& from, const std::string& to);
 // Makes it durable that files were created, renamed or removed in it. Throws DiskFailed.
 void sync_directory(const std::string& directory);
 
-// The files of a directory that does not change, in the order of their names.
+// The files of a directory that does not change, in the order of their names; then the attachments,
+// named like value files that are numbered from 0.
 class DirectorySnapshot final : public Snapshot {
 public:
     // Called with a file's path before the first of its bytes is read. Throws StateDamaged.
     using Verify = std::function<void(const std::string& file)>;
-    DirectorySnapshot(std::string directory, EntryId last, Verify verify = {});
+    DirectorySnapshot(std::string directory, EntryId last, Verify verify = {},
+                      std::shared_ptr<Attachments> attachments = nullptr);
     ~DirectorySnapshot() override;
 
     EntryId last() const override { return last_; }
@@ -43,12 +46,14 @@ private:
         std::uint64_t size;
         std::string path;
         bool verified = false;
+        std::optional<std::size_t> attachment = {};  // its number; nullopt: it is a file
     };
     void read_part(Part& part, std::uint64_t from, std::size_t count, std::string& out);
 
     const std::string directory_;
     const EntryId last_;
     const Verify verify_;
+    const std::shared_ptr<Attachments> attachments_;
     std::string list_;
     std::vector<Part> parts_;
     std::uint64_t size_ = 0;
@@ -56,15 +61,17 @@ private:
     std::string open_;    // its path
 };
 
-class DirectoryIntake final : public IncomingSnapshot {
+class DirectoryIntake final : public IncomingSnapshot, public ReceivedAttachments {
 public:
     // Creates the directory, empty.
     explicit DirectoryIntake(std::string directory);
     ~DirectoryIntake() override;
 
     bool append(std::string_view bytes) override;
-    // Makes all files durable. The error says what is wrong with the bytes.
+    // Makes all files durable, except attachments. The error says what is wrong with the bytes.
     Status finish();
+    std::vector<std::uint64_t> sizes() const override;
+    std::string take(std::size_t attachment) override;
     const std::string& directory() const { return directory_; }
 
 private:

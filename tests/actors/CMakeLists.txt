@@ -17,6 +17,7 @@ raftbus_test(actors_test
         snapshot_test.cpp
         state_machine_bounds_test.cpp
         state_machine_test.cpp
+        state_machine_values_test.cpp
         storage_actor_test.cpp
         unread_test.cpp
         versions_test.cpp

@@ -38,6 +38,18 @@ TEST(GatewayReads, WaitingReadsShareOneRoundAndAreAnsweredFromThisNodesState) {
     EXPECT_EQ(replies[1].second.at("found"), false);
 }
 
+TEST(GatewayReads, AnAnswerThatWaitsForTheDiskHoldsUpNoOther) {
+    GatewayScene node;
+    node.leader(7, 2);
+    node.ask_all({get(1, "large"), get(2, "small")});
+    confirm(node, node.sent<ReadIndex>().read, 40);
+    const ReadNumber read = node.sent<ReadState>().read;
+    node.deliver(StateRead{read, LogIndex(41), {LaterAnswer{}, GetAnswer{}}});
+    EXPECT_EQ(node.reply().at("id"), 2);
+    node.deliver(StateRead{read, LogIndex(41), {GetAnswer{}}});
+    EXPECT_EQ(node.reply().at("id"), 1);
+}
+
 TEST(GatewayReads, LocalReadsAskNoOtherNodeAndNameTheAppliedIndex) {
     GatewayScene node;
     Json local = get(1, "a");

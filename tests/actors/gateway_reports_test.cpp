@@ -45,7 +45,7 @@ TEST(GatewayStatus, StatusIsPutTogetherFromAllActors) {
                            {"client", "tcp://a:2"},
                            {"trace", ""},
                            {"promote", false},
-                           {"speaks", {1, 3}},
+                           {"speaks", {1, 4}},
                            {"bound", false}},
                           {{"node", 2},
                            {"kind", "learner"},
@@ -83,10 +83,13 @@ TEST(GatewayStatus, StatusIsPutTogetherFromAllActors) {
                             {"clients", 0},
                             {"clients_refused", 0},
                             {"cluster_version", 1},
-                            {"speaks", {1, 3}},
+                            {"speaks", {1, 4}},
                             {"longest_turn_us", 0},
                             {"longest_turn", ""},
                             {"most_work", 0},
+                            {"large_value_bytes", 0},
+                            {"value_file_bytes", 0},
+                            {"value_pinned_bytes", 0},
                             {"cluster_name", "c1"},
                             {"incarnation", 0}}));
     EXPECT_EQ(replies[1].second, (Json{{"ok", true}, {"id", 2}, {"members", members}}));

@@ -158,7 +158,7 @@ TEST_F(Forming, WithPeersOfAnOlderReleaseTheIdComesLater) {
     EXPECT_EQ(replicator_->log().commit(), LogIndex(1));
     speaks(2);
     speaks(3);
-    EXPECT_EQ(now().version, kKnowsDisks) << "once all members know it";
+    EXPECT_EQ(now().version, kVersions.newest) << "once all members know it";
     EXPECT_NE(now().cluster, 0u);
 }
 

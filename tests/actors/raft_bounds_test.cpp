@@ -197,5 +197,28 @@ TEST(ElectionBounds, OneFenceIsUnderWayAndOneQuestionOfEachKindAndPeerWaits) {
     EXPECT_NE(votes[0].granted, votes[1].granted);
 }
 
+TEST_F(ReplicatorBounds, TheTailKeepsNoReceiveBufferAlive) {
+    begin();
+    enter(1);
+    const auto buffer = std::make_shared<std::string>(8 << 10, 'x');
+    Batch one = batch_at(1, 1);
+    one.body = SharedBytes(buffer, std::string_view(*buffer).substr(0, one.body.size()));
+    give(AppendEntries{.term = Term(1), .batches = {std::move(one)}}, replicator(2));
+    EXPECT_EQ(context_.take<Append>().size(), 1U);
+    EXPECT_EQ(buffer.use_count(), 1);
+}
+
+TEST(SlowFollowers, TheLogWaitsSomeFlushesForOneThatIsHeard) {
+    const Moment heard(std::chrono::seconds(1));
+    std::map<NodeId, PeerProgress> peers{{NodeId(2), PeerProgress(LogIndex(2), heard)}};
+    EXPECT_EQ(SlowFollowers().compact_to(LogIndex(9), peers, heard), LogIndex(9));
+    peers.begin()->second.matched(LogIndex(1));
+    EXPECT_EQ(SlowFollowers().compact_to(LogIndex(9), peers, heard + Duration(1)), LogIndex(9));
+    SlowFollowers slow;
+    for (std::uint64_t flush = 1; flush <= SlowFollowers::kFlushesMax; ++flush)
+        EXPECT_EQ(slow.compact_to(LogIndex(1 + flush), peers, heard), LogIndex(1));
+    EXPECT_EQ(slow.compact_to(LogIndex(9), peers, heard), LogIndex(9));
+}
+
 }  // namespace raft_bounds_test
 }  // namespace raftbus::testing

@@ -132,6 +132,19 @@ TEST_F(StorageActorTest, an_append_after_a_refused_truncation_is_refused) {
     EXPECT_EQ(scene.crash_and_open().last(), (EntryId{LogIndex(end), Term(10)}));
 }
 
+// A snapshot was installed whose last entry the log has yet to take.
+TEST_F(StorageActorTest, entries_that_a_refused_truncation_will_replace_are_not_compacted) {
+    fill_up();
+    append(1, {make_batch(2, 9, std::string(1000, 'n'))}, 2);
+    scene.disk.set_room(1 << 20);
+    tell(Compact{LogIndex(last()), false, 0});
+    storage.on_drained();
+    ASSERT_EQ(scene.log->first(), LogIndex(1));
+    append(2, {make_batch(2, 9)});
+    storage.on_drained();
+    EXPECT_EQ(scene.crash_and_open().last(), (EntryId{LogIndex(2), Term(9)}));
+}
+
 TEST_F(StorageActorTest, a_request_that_begins_before_a_refused_one_ends_the_refusal) {
     fill_up();
     const std::uint64_t end = last();

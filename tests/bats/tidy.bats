@@ -66,18 +66,20 @@ floors=(messages process storage client load actors bus sim cli)
     grep -rlE '#include "(cli/)?sim/' cli | grep -v '^cli/sim/' | only cli/commands/sim.cpp
 }
 
-@test "four files know RocksDB" {
-    grep -lE '#include <rocksdb' "${sources[@]}" | only storage/rocksdb/{archive.cpp,rocksdb_state.cpp,hidden_count.hpp,state_files.hpp}
+@test "one folder knows RocksDB" {
+    grep -lE '#include <rocksdb' "${sources[@]}" | grep -v '^storage/rocksdb/' | none
 }
 
 @test "what the simulator runs has no clock, no randomness, no thread and no socket" {
     grep -rnE '_clock::now|clock_gettime|random_device|sleep_for|thread_local|std::(mutex|thread|async|atomic)|#include <zmq' \
-        messages storage actors sim --include='*.?pp' | grep -v '^storage/disk/posix_disk.cpp:' | none
+        messages storage actors sim --include='*.?pp' |
+        grep -vE '^storage/(disk/posix_disk.cpp:|values/files.hpp:.*std::(atomic|mutex))' | none
 }
 
-@test "five places start threads or lock" {
+@test "six places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable)' "${floors[@]}" |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} process/resolver.cpp \
+            storage/values/files.hpp \
             storage/disk/posix_disk.cpp cli/sim/seeds.cpp
 }
 

@@ -216,7 +216,8 @@ TEST(NodeOptions, EndpointsAreChecked) {
 
 TEST(NodeOptions, LimitsMustFitIntoAMessage) {
     EXPECT_EQ(settings_with({"--value-bytes-max", "2MiB"}).gateway.value_bytes_max, 2U << 20);
-    EXPECT_THAT(refusal_with({"--value-bytes-max", "15MiB"}), HasSubstr("--value-bytes-max 15MiB"));
+    EXPECT_THAT(refusal_with({"--value-bytes-max", "16MiB"}), HasSubstr("--value-bytes-max 16MiB"));
+    EXPECT_EQ(settings_with({"--value-in-log", "4KiB"}).state.values.threshold, 4U << 10);
     for (const char* limit : {"--requests-max", "--requests-per-client-max", "--unread-bytes-max",
                               "--unread-bytes-per-client-max", "--connections-max"})
         EXPECT_THAT(refusal_with({limit, "0"}), HasSubstr("at least 1"));
@@ -228,7 +229,7 @@ TEST(NodeOptions, TheStorageNeedsSomeRoom) {
     EXPECT_THAT(refusal_with({"--segment-bytes", "63KiB"}), HasSubstr("at least 64KiB"));
     EXPECT_THAT(refusal_with({"--segment-bytes", "5GiB"}), HasSubstr("at most 4GiB"));
     EXPECT_EQ(settings_with({"--segment-bytes", "4GiB"}).log.segment_bytes, 4ULL << 30);
-    for (const char* limit : {"--flush-bytes", "--flush-entries"})
+    for (const char* limit : {"--flush-bytes", "--flush-entries", "--collect-rate"})
         EXPECT_THAT(refusal_with({limit, "0"}), HasSubstr("at least 1"));
     EXPECT_THAT(refusal_with({"--snapshot-rate", "1KiB"}), HasSubstr("at least 64KiB"));
     EXPECT_THAT(refusal_with({"--storage-stall", "299ms"}),

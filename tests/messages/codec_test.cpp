@@ -231,6 +231,7 @@ TEST(Crc32c, BothFormsAgreeOnWhatIsLong) {
     for (std::size_t size = 1'500; size <= bytes.size(); size += 7) {
         const std::string_view part(bytes.data() + size % 11, size - size % 11);
         ASSERT_EQ(crc32c(part, 12'345), crc32c_portable(part, 12'345)) << size;
+        ASSERT_EQ(crc32c(part, 12'345), crc32c_combine(12'345, crc32c(part), part.size()));
     }
 }
 

@@ -24,14 +24,16 @@ public:
                                         const std::optional<std::string>& end) override {
         return base_.next_key(from, end);
     }
-    std::uint64_t keys() override { return base_.keys(); }
+    std::uint64_t keys(std::uint64_t references) override { return base_.keys(references); }
     void each_note(char space, const UseNote& use) override { base_.each_note(space, use); }
     KvProgress progress() override { return base_.progress(); }
-    std::shared_ptr<Snapshot> snapshot() override { return base_.snapshot(); }
+    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) override {
+        return base_.snapshot(std::move(attachments));
+    }
     std::unique_ptr<IncomingSnapshot> receive() override { return base_.receive(); }
-    Status install(IncomingSnapshot& snapshot, EntryId last,
-                   std::optional<std::uint64_t> digest) override {
-        return base_.install(snapshot, last, digest);
+    Status install(IncomingSnapshot& snapshot, EntryId last, std::optional<std::uint64_t> digest,
+                   const Adopt& adopt) override {
+        return base_.install(snapshot, last, digest, adopt);
     }
     bool installed() const override { return base_.installed(); }
 

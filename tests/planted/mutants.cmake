@@ -177,7 +177,7 @@ mutate(clock_sleeps sim/faults/nemesis_machines.cpp
              machine.clock().set_rate(cluster_.now(), NodeClock::kTrueRate);
          });]])
 mutate(proposal_not_read actors/leader/leader.cpp
-    REPLACE [[crc32c(body) != propose.body_crc || !holds_commands(body, propose.count)]]
+    REPLACE [[!intact || !holds_commands(body, propose.count)]]
     BY [[propose.count == 0]])
 mutate(rival_leader_believed actors/replicator/replicator.cpp
     REPLACE [[!known || known == envelope.from.node]] BY true)
@@ -194,3 +194,34 @@ mutate(moved_said_once actors/gateway/members.cpp
     REPLACE [[context_.now() - moved_said_ < kSayWhereEvery]] BY true)
 mutate(place_not_taken_over messages/raft/membership.cpp
     REPLACE [[if (change.kind == ChangeKind::moved) return {};]])
+
+# ---- large values
+
+mutate(value_read_unpinned storage/values/large_values.cpp
+    REPLACE [[wanted_->pins_.try_emplace(ref.place.file, index_.files().at(ref.place.file).pin);]])
+mutate(live_bytes_miscounted storage/values/index.cpp
+    REPLACE [[file.live -= entry.ref.size;]]
+    BY [[if (file.count == 1) file.live = 0;]])
+mutate(freed_before_flush storage/values/large_values.cpp
+    REPLACE [[frozen_ = std::move(changes.emptied);]])
+mutate(collected_under_snapshot storage/values/transfer.cpp
+    REPLACE [[!pins_.contains(ref.place.file)]]
+    BY [[false]])
+mutate(freed_at_swap storage/values/index.cpp
+    REPLACE [[entry.ref = ref;]]
+    BY [[if (ref.place.file >= kFirstOwnFile) changes_.emptied.erase(entry.ref.place.file);
+         entry.ref = ref;]])
+mutate(value_not_verified storage/values/reference.cpp
+    REPLACE [[crc32c(bytes) == ref.crc]]
+    BY [[true]])
+mutate(truncated_body_named storage/values/files.cpp
+    REPLACE [[bodies_.pop_back();]]
+    BY [[place = bodies_.back().place; bodies_.pop_back();]])
+mutate(old_value_resurrected storage/values/collection.cpp
+    REPLACE [[*now == move.from]]
+    BY [[true]])
+mutate(deleted_value_resurrected storage/values/index.cpp
+    REPLACE [[changes_.notes.add(ValueRef::kSpace, key, {});]])
+mutate(last_file_not_collected storage/values/collection.cpp
+    REPLACE [[victims.empty()]]
+    BY [[victims.size() < 2]])

@@ -14,6 +14,7 @@ raftbus_test(storage_test
         kv_table_test.cpp
         kv_transaction_test.cpp
         kv_turns_test.cpp
+        large_values_test.cpp
         log_compact_test.cpp
         log_crash_test.cpp
         log_damage_test.cpp

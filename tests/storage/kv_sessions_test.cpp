@@ -170,7 +170,8 @@ protected:
         noted = false;
         Work unlimited;
         EXPECT_TRUE(sessions.note_some(table, unlimited));
-        for (const auto& [name, content] : table.notes()) notes[name] = content.value_or("");
+        table.each_note(
+            [&](auto name, auto content) { notes[std::string(name)] = content.value_or(""); });
         sessions = Sessions(limits);
         for (const auto& [name, content] : notes) {
             if (content.empty()) continue;

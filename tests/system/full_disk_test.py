@@ -18,12 +18,13 @@ MERGED_FROM = 8  # files of flushes
 class FullDisks:
     """A cluster whose nodes' directories are on small file systems, one for each."""
 
-    def __init__(self, nodes=3, size=SIZE):
+    def __init__(self, nodes=3, size=SIZE, options=()):
+        self.options = [*SMALL, *options]
         self.nodes = nodes
         self.size = size
 
     def __enter__(self):
-        self.cluster = Cluster(self.nodes, options=SMALL)
+        self.cluster = Cluster(self.nodes, options=self.options)
         self.directories = [self.cluster.directory / f"n{i}" for i in self.cluster.numbers()]
         for directory in self.directories:
             directory.mkdir()
@@ -147,7 +148,7 @@ class ADiskIsFull(unittest.TestCase):
             cluster.wait_until_equal()
 
     def test_files_of_the_state_are_merged_once_there_is_room_for_it(self):
-        with FullDisks(nodes=1, size="48m") as disk:
+        with FullDisks(nodes=1, size="48m", options=("--value-in-log", "0")) as disk:
             node = disk.cluster.node(1)
             disk.cluster.wait_until_ready()
 

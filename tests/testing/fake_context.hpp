@@ -33,6 +33,9 @@ public:
     void run_in_background(JobId id, std::function<void()> work) override {
         jobs.emplace_back(id, std::move(work));
     }
+    void read_in_background(JobId id, std::function<void()> work) override {
+        run_in_background(id, std::move(work));
+    }
     void log(LogLevel, std::string_view text) override { logged.emplace_back(text); }
     bool traced() const override { return false; }
     void mark(RequestId, std::string_view) override {}

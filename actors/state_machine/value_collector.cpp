@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "actors/state_machine/value_collector.hpp"
+
+#include <utility>
+
+#include "messages/check.hpp"
+
+namespace raftbus {
+namespace {
+
+constexpr Duration kCollectorTick = std::chrono::seconds(1);
+
+}  // namespace
+
+void ValueCollector::go_on(bool may_copy) {
+    if (!values_.in_use()) return;
+    if (!tick_.running()) tick_.start(kCollectorTick);
+    if (sweep_due_ && !sweeping_) sweep();
+    if (copy_due_ && may_copy && !round_ && !pause_.running()) begin_round();
+}
+
+void ValueCollector::on_timer(TimerId timer) {
+    pause_.fired(timer);
+    if (!tick_.fired(timer)) return;
+    values_.tick();
+    look_again();
+}
+
+bool ValueCollector::on_job_done(JobId job) {
+    if (job == means_.copy_job) end_round();
+    if (job == means_.sweep_job) sweeping_ = false;
+    return job == means_.copy_job || job == means_.sweep_job;
+}
+
+void ValueCollector::sweep() {
+    sweep_due_ = false;
+    sweeping_ = values_.files()->unpinned_bytes() > 0;
+    if (sweeping_)
+        context_.run_in_background(means_.sweep_job, [files = values_.files()] { files->sweep(); });
+}
+
+void ValueCollector::begin_round() {
+    auto collection = values_.begin_collection();
+    copy_due_ = collection != nullptr;
+    if (!collection) return;
+    pause_.start(Duration(collection->bytes() * Duration::period::den / values_.collect_rate()));
+    round_ = std::make_shared<Round>(Round{std::move(collection), {}});
+    context_.run_in_background(means_.copy_job, [round = round_] {
+        round->damage = damage_in([&] { round->collection->copy(); });
+    });
+}
+
+void ValueCollector::end_round() {
+    CHECK(round_, "a round was begun");
+    const auto round = std::exchange(round_, nullptr);
+    const bool copied = values_.end_collection(*round->collection);
+    damage_ = round->damage;
+    if (!copied) pause_.start(kCollectorTick);
+    if (!damage_.empty() || std::exchange(room_, copied) == copied) return;
+    if (copied)
+        context_.log(LogLevel::info, "there is room on the disk for collecting garbage again");
+    else
+        context_.log(LogLevel::error,
+                     "no room on the disk for collecting garbage: free a few megabytes, so that "
+                     "this node can free more");
+}
+
+}  // namespace raftbus

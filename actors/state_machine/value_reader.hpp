@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: MPL-2.0
+// value_reader: has large values read by another thread, and sends the answers that waited for
+// them. Such an answer is settled when its query is taken: only its bytes come later.
+//
+// Owns: the fetches under way, and those answers. Sends: StateRead (gateway).
+// Must not know: where values are.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <string>
+
+#include "actors/context.hpp"
+#include "storage/values/large_values.hpp"
+
+namespace raftbus {
+
+class ValueReader {
+public:
+    // Context and values outlive it.
+    ValueReader(Context& context, LargeValues& values, JobId job)
+        : context_(context), values_(values), job_(job) {}
+
+    // Fetches the values that are wanted, if any. Then sends `reply`, if it has answers.
+    void fetch(StateRead reply = {}, const Envelope& asked = {});
+    // Returns what was found damaged; empty: nothing.
+    std::string on_job_done();
+    // The fetches under way are of a state that has been replaced: their damage is no news.
+    void state_replaced();
+    // No more reads should be taken for now.
+    bool full() const { return bytes_ >= kBytesMax; }
+
+private:
+    static constexpr std::uint64_t kBytesMax = 32 << 20;
+
+    struct Job {
+        std::shared_ptr<ValueFetch> fetch;
+        std::string damage;
+    };
+    struct Waiting {
+        std::shared_ptr<Job> job;
+        StateRead reply;
+        Envelope asked;
+        bool of_old_state = false;
+    };
+
+    Context& context_;
+    LargeValues& values_;
+    const JobId job_;
+    std::deque<Waiting> waiting_;
+    std::uint64_t bytes_ = 0;  // of their values
+};
+
+}  // namespace raftbus

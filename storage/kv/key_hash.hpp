@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: MPL-2.0
+// key_hash: entries by the hash of their keys, where a look-up waits mostly for memory. An entry
+// has a `key` whose view() is its bytes.
+//
+// Owns: the hash tables, and what is fetched ahead. Has no order: it is never iterated.
+#pragma once
+
+#include <absl/container/flat_hash_set.h>
+#include <absl/hash/hash.h>
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <span>
+#include <string_view>
+
+namespace raftbus {
+
+// `Pointer` is a plain one or one that owns the entry.
+template <class Pointer>
+class KeyHash {
+public:
+    using Entry = typename std::pointer_traits<Pointer>::element_type;
+
+    void reserve(std::size_t keys) {
+        for (Shard& shard : shards_) shard.reserve(keys / shards_.size());
+    }
+
+    // Null if there is none.
+    Entry* find(std::string_view key) const {
+        const Wanted wanted{hash_of(key), key};
+        const Shard& shard = shards_[shard_of(wanted.hash)];
+        const auto at = shard.find(wanted);
+        return at == shard.end() ? nullptr : std::to_address(at->entry);
+    }
+    // If there is none, make() returns a pointer to a new one.
+    template <class Make>
+    Entry& find_or(std::string_view key, const Make& make) {
+        const Wanted wanted{hash_of(key), key};
+        const auto add = [&](const auto& construct) { construct(Place{wanted.hash, make()}); };
+        return *shards_[shard_of(wanted.hash)].lazy_emplace(wanted, add)->entry;
+    }
+    void erase(std::string_view key) {
+        const Wanted wanted{hash_of(key), key};
+        shards_[shard_of(wanted.hash)].erase(wanted);
+    }
+
+    // These keys will be looked up next: prefetches what that takes, without waiting for it.
+    void expect(std::span<const std::string_view> keys) const {
+        constexpr std::size_t kAtOnce = 16;
+        constexpr std::size_t kLine = 64;
+        constexpr std::size_t kLines = 3;  // an entry, and what follows it
+        for (; !keys.empty(); keys = keys.subspan(std::min(kAtOnce, keys.size()))) {
+            std::array<Hash, kAtOnce> hashes;
+            const std::size_t count = std::min(kAtOnce, keys.size());
+            for (std::size_t i = 0; i < count; ++i) {
+                hashes[i].hash = hash_of(keys[i]);
+                shards_[shard_of(hashes[i].hash)].prefetch(hashes[i]);
+            }
+            for (std::size_t i = 0; i < count; ++i) {
+                const Shard& shard = shards_[shard_of(hashes[i].hash)];
+                const auto at = shard.find(hashes[i]);
+                if (at == shard.end()) continue;
+                const char* memory = reinterpret_cast<const char*>(std::to_address(at->entry));
+                for (std::size_t line = 0; line < kLines; ++line)
+                    __builtin_prefetch(memory + line * kLine, 1);
+            }
+        }
+    }
+
+private:
+    // The hash is kept, so that a table can grow without a look at keys all over the memory.
+    struct Place {
+        std::size_t hash;
+        Pointer entry;
+    };
+    struct Wanted {
+        std::size_t hash;
+        std::string_view key;
+    };
+    struct Hash {  // of some key: finds its place, almost surely, without a look at its entry
+        std::size_t hash;
+    };
+    struct PlaceHash {
+        using is_transparent = void;
+        std::size_t operator()(const Place& place) const { return place.hash; }
+        std::size_t operator()(const Wanted& wanted) const { return wanted.hash; }
+        std::size_t operator()(const Hash& hash) const { return hash.hash; }
+    };
+    struct SamePlace {
+        using is_transparent = void;
+        bool operator()(const Place& a, const Place& b) const { return a.entry == b.entry; }
+        bool operator()(const Place& a, const Wanted& b) const {
+            return a.hash == b.hash && a.entry->key.view() == b.key;
+        }
+        bool operator()(const Place& a, const Hash& b) const { return a.hash == b.hash; }
+    };
+    using Shard = absl::flat_hash_set<Place, PlaceHash, SamePlace>;
+
+    // One large table would hold up its thread for tens of milliseconds when it grows. The shards
+    // get unequal shares, x(x + 1) / 2 of an even x in [0, 1), so that they do not grow in the same
+    // turn.
+    static constexpr std::size_t kShards = 16;
+    static std::size_t shard_of(std::size_t hash) {
+        constexpr std::size_t kBits = 12, kOne = 1 << kBits;
+        const std::size_t x = hash >> (SIZE_WIDTH - kBits);
+        return x * (x + kOne) * kShards / (2 * kOne * kOne);
+    }
+    static std::size_t hash_of(std::string_view key) { return absl::Hash<std::string_view>()(key); }
+
+    std::array<Shard, kShards> shards_;
+};
+
+}  // namespace raftbus

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: MPL-2.0
+// note_run: many small notes of one part of the state, in one piece of memory. Adding one is an
+// append; the flush that writes them puts them in order. A value.
+#pragma once
+
+#include <algorithm>
+#include <cstring>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "messages/check.hpp"
+#include "storage/kv/table_key.hpp"
+
+namespace raftbus {
+
+class NoteRun {
+public:
+    // The name is `space`, the same for all, then `key`. Without content it is a deletion.
+    void add(char space, std::string_view key, std::string_view content) {
+        CHECK(empty() || space == this->space(), "other notes would come between these");
+        const Sizes sizes{static_cast<std::uint32_t>(1 + key.size()),
+                          static_cast<std::uint32_t>(content.size())};
+        bytes_.append(reinterpret_cast<const char*>(&sizes), sizeof sizes).append(1, space);
+        bytes_.append(key).append(content);
+    }
+
+    bool empty() const { return bytes_.empty(); }
+    std::uint64_t bytes() const { return bytes_.size(); }
+    char space() const { return bytes_.at(sizeof(Sizes)); }
+
+    // Calls use(name, content or nullopt) for the newest note of each name, in the order of the
+    // names.
+    template <class Use>
+    void each(const Use& use) const {
+        struct Note {
+            TableKey name;
+            std::string_view content;
+        };
+        std::vector<Note> notes;
+        for (std::string_view rest = bytes_; !rest.empty();) {
+            Sizes sizes;
+            std::memcpy(&sizes, rest.data(), sizeof sizes);
+            rest.remove_prefix(sizeof sizes);
+            notes.push_back(
+                {TableKey(rest.substr(0, sizes.name)), rest.substr(sizes.name, sizes.content)});
+            rest.remove_prefix(sizes.name + sizes.content);
+        }
+        std::ranges::stable_sort(notes, [](const Note& a, const Note& b) {
+            return TableKey::compare(a.name, b.name) < 0;
+        });
+        for (std::size_t i = 0; i < notes.size(); ++i) {
+            const auto& [name, content] = notes[i];
+            if (i + 1 < notes.size() && notes[i + 1].name.view() == name.view()) continue;
+            use(name.view(), content.empty() ? std::nullopt : std::optional(content));
+        }
+    }
+
+private:
+    struct Sizes {
+        std::uint32_t name, content;
+    };
+    std::string bytes_;  // of each note: its sizes, its name, its content
+};
+
+}  // namespace raftbus

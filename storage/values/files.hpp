@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: MPL-2.0
+// files: the files that may hold large values, and how long they live. Log and state share this
+// object as they share the disk; any thread may call it.
+//
+// One rule: a file exists as long as it is in the log or somebody has a pin on it. A segment that
+// leaves the log while it is pinned becomes a value file.
+//
+// Owns: the list of those files, and where the log has put the bodies of its batches.
+// Must not know: keys, and why a file is pinned.
+#pragma once
+
+#include <atomic>
+#include <deque>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+#include "storage/values/value_disk.hpp"
+
+namespace raftbus {
+
+struct ValueFile {
+    const FileNumber number;
+    const std::uint64_t bytes;
+    std::atomic<bool> in_log;
+};
+using FilePin = std::shared_ptr<const ValueFile>;
+using FilePins = std::map<FileNumber, FilePin>;
+
+class ValueFiles {
+public:
+    // Former segments of `segment_bytes` are recycled. Bodies of fewer bytes than `threshold` hold
+    // no large value. Members throw DiskFailed.
+    ValueFiles(std::unique_ptr<ValueDisk> disk, std::uint64_t segment_bytes,
+               std::uint64_t threshold);
+
+    // ---- for the log
+
+    // Tells of a segment, before the first batch in it. Again does no harm.
+    void add_segment(FileNumber segment, std::uint64_t bytes);
+    // The body of the batch that begins with `first` is there. Replaces all batches from there on.
+    void add_body(EntryId first, ValuePlace place, std::uint64_t bytes);
+    // The oldest segment leaves the log. True: it is a value file now. False: nobody needs it.
+    bool retire(FileNumber segment);
+
+    // ---- for the state
+
+    // nullopt if the log does not hold that batch.
+    std::optional<ValuePlace> body_of(EntryId first) const;
+    FileNumber newest_segment() const;
+    // Null if there is no such file.
+    FilePin pin(FileNumber file) const;
+    FilePins pin_all() const;
+    // Reads values of pinned files, and verifies them. Throws StateDamaged.
+    void read(std::vector<ValueRead> reads) const;
+    // Makes a value file, durably. Null if the disk has no room for it and `besides` bytes.
+    FilePin write(std::string_view bytes, std::uint64_t besides);
+    // Removes the value files that nobody has pinned. Not before the state has pinned its own.
+    void sweep();
+
+    // Of value files: all, and those that sweep() would remove.
+    std::uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
+    std::uint64_t unpinned_bytes() const;
+
+private:
+    struct Body {
+        EntryId first;
+        ValuePlace place;
+    };
+    using File = std::shared_ptr<ValueFile>;
+
+    File add(FileNumber number, std::uint64_t bytes, bool in_log);
+    static bool unneeded(const File& file) { return file.use_count() == 1 && !file->in_log; }
+
+    const std::unique_ptr<ValueDisk> disk_;
+    const std::uint64_t segment_bytes_;
+    const std::uint64_t threshold_;
+    std::atomic<std::uint64_t> bytes_ = 0;
+    std::atomic<FileNumber> next_own_ = kFirstOwnFile;
+
+    mutable std::mutex mutex_;  // of what follows; never held while the disk works
+    std::map<FileNumber, File> files_;
+    std::deque<Body> bodies_;  // ascending by index and by place
+    FileNumber newest_segment_ = 0;
+};
+
+}  // namespace raftbus

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/values/index.hpp"
+
+#include "messages/check.hpp"
+
+namespace raftbus {
+namespace {
+
+// Of a reference in memory, besides its key: the entry, its two slots, the allocator's header.
+constexpr std::uint64_t kReferenceOverhead = sizeof(ValueIndex::Entry) + 40;
+
+}  // namespace
+
+const ValueRef* ValueIndex::look_up(std::string_view key) const {
+    const Entry* entry = entries_.find(key);
+    return entry ? &entry->ref : nullptr;
+}
+
+std::optional<ValueRef> ValueIndex::set(std::string_view key, const ValueRef& ref,
+                                        const FilePin& file) {
+    note_reference(changes_.notes, key, ref);
+    return put(key, ref, file);
+}
+
+std::optional<ValueRef> ValueIndex::put(std::string_view key, const ValueRef& ref,
+                                        const FilePin& pin) {
+    CHECK(pin->number == ref.place.file);
+    CHECK(std::uint64_t{ref.place.offset} + ref.size <= pin->bytes, "a value ends within its file");
+    Entry& entry = entries_.find_or(key, [&] {
+        ++size_;
+        memory_bytes_ += key.size() + kReferenceOverhead;
+        return std::make_unique<Entry>(key);
+    });
+    File& file = files_[ref.place.file];
+    if (!file.pin) file.pin = pin;
+    file.live += ref.size;
+    ++file.count;
+    const auto replaced = entry.ref.size > 0 ? std::optional(entry.ref) : std::nullopt;
+    if (replaced) release(entry);
+    entry.ref = ref;
+    entry.slot = file.values.size();
+    file.values.push_back(&entry);
+    return replaced;
+}
+
+void ValueIndex::remove(std::string_view key) {
+    const Entry* entry = entries_.find(key);
+    if (!entry) return;
+    changes_.notes.add(ValueRef::kSpace, key, {});
+    release(*entry);
+    --size_;
+    memory_bytes_ -= key.size() + kReferenceOverhead;
+    entries_.erase(key);
+}
+
+// The value becomes garbage.
+void ValueIndex::release(const Entry& entry) {
+    const auto found = files_.find(entry.ref.place.file);
+    CHECK(found != files_.end(), "a file is known while it has live values");
+    File& file = found->second;
+    file.values.at(entry.slot) = nullptr;
+    file.live -= entry.ref.size;
+    if (--file.count > 0) return;
+    CHECK(file.live == 0, "only values count as live");
+    changes_.emptied.emplace(found->first, file.pin);
+    files_.erase(found);
+}
+
+void ValueIndex::load(std::string_view name, std::string_view content, const ValueFiles* files) {
+    const ValueRef ref = decode_reference(content);
+    const FilePin pin = files ? files->pin(ref.place.file) : nullptr;
+    if (!pin || std::uint64_t{ref.place.offset} + ref.size > pin->bytes)
+        throw StateDamaged("the state is damaged: " + value_file_name(ref.place.file) +
+                           (pin ? " is too short" : " is missing"));
+    put(name.substr(1), ref, pin);
+}
+
+}  // namespace raftbus

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/values/large_values.hpp"
+
+#include <algorithm>
+
+#include "messages/check.hpp"
+
+namespace raftbus {
+namespace {
+
+// Garbage for 100 live bytes that is left alone under load. If keys are overwritten at random,
+// files are then collected when 42 % of them is live, so each byte is written 1 / (1 - 0.42) = 1.7
+// times (Rosenblum and Ousterhout 1992, §3.4).
+constexpr std::uint64_t kGarbagePercent = 50;
+// Emptied files, counted in `file_bytes`, that are worth a flush under load.
+constexpr std::uint64_t kEmptiedFilesMax = 5;
+// Bytes that may be copied for one that is freed: a third of a file is garbage; on a full disk, 5
+// %.
+constexpr std::uint64_t kPriceMax = 2, kPriceMaxWithoutRoom = 19;
+// Garbage may wait for this many times what was written recently.
+constexpr std::uint64_t kSlackForRecent = 4;
+constexpr std::uint64_t kFlushOverhead = 5
+                                         << 18;  // bytes of room that even an empty flush asks for
+
+}  // namespace
+
+ValueIndex LargeValues::replace(ValueIndex index) {
+    applying(nullptr);
+    wanted_ = awaited_ = nullptr;
+    frozen_.clear();
+    spared_.clear();
+    unflushed_ = table_bytes_ = 0;
+    wants_flush_ = false;
+    return std::exchange(index_, std::move(index));
+}
+
+ValueUsage LargeValues::usage() const {
+    if (!files_) return {};
+    ValueUsage usage{.files = files_->bytes()};
+    FilePins named = index_.changes().emptied;
+    named.insert(frozen_.begin(), frozen_.end());
+    for (const auto& [number, file] : index_.files()) {
+        usage.live += file.live;
+        named.emplace(number, file.pin);
+    }
+    std::uint64_t others = files_->unpinned_bytes();
+    for (const auto& [number, file] : named) others += file->in_log ? 0 : file->bytes;
+    usage.pinned = usage.files - std::min(usage.files, others);
+    return usage;
+}
+
+// ---- writes
+
+void LargeValues::applying(const Batch* batch) {
+    segment_.reset();
+    batch_.reset();
+    if (batch && files_ && options_.threshold > 0 && batch->body.size() >= options_.threshold)
+        batch_ = *batch;
+}
+
+// True if the index has room for the key, and the place of the batch is known.
+bool LargeValues::locate(std::string_view key) {
+    if (index_.memory_bytes() >= options_.index_bytes_max && !index_.find(key)) return false;
+    if (segment_) return true;
+    const auto body = files_->body_of({batch_->header.first, batch_->header.term});
+    CHECK(body, "what is applied is in this node's log");
+    body_ = *body;
+    segment_ = files_->pin(body_.file);
+    CHECK(segment_, "the log keeps what is not flushed");
+    cache_.add(body_, batch_->body);
+    return true;
+}
+
+std::optional<ValueRef> LargeValues::set(std::string_view key, std::string_view value,
+                                         std::uint32_t crc, std::uint64_t revision,
+                                         WallTime expires_at) {
+    CHECK(segment_, "takes() comes first");
+    const auto within = static_cast<std::uint64_t>(value.data() - batch_->body.data());
+    CHECK(within <= batch_->body.size() - value.size(), "the value is a part of the body");
+    unflushed_ += value.size();
+    written_[0] += value.size();
+    const ValuePlace place{body_.file, static_cast<std::uint32_t>(body_.offset + within)};
+    return index_.set(key,
+                      {place, static_cast<std::uint32_t>(value.size()), crc, revision, expires_at},
+                      segment_);
+}
+
+// ---- reads
+
+SharedBytes LargeValues::read(const ValueRef& ref) {
+    if (std::optional<SharedBytes> cached = cache_.find(ref)) return std::move(*cached);
+    if (!wanted_) wanted_ = std::make_shared<ValueFetch>(files_);
+    const auto memory = std::make_shared_for_overwrite<char[]>(ref.size);
+    wanted_->reads_.push_back({ref, memory.get()});
+    wanted_->pins_.try_emplace(ref.place.file, index_.files().at(ref.place.file).pin);
+    wanted_->bytes_ += ref.size;
+    return wanted_->values_.emplace_back(memory, std::string_view(memory.get(), ref.size));
+}
+
+void LargeValues::read_ahead(std::string_view key) {
+    const ValueRef* ref = index_.find(key);
+    if (ref && wanted_ && wanted_->bytes_ + ref->size <= options_.cache_bytes / 4) read(*ref);
+}
+
+void LargeValues::end_fetch(ValueFetch& fetch) {
+    for (std::size_t i = 0; i < fetch.reads_.size(); ++i)
+        cache_.add(fetch.reads_[i].ref.place, fetch.values_[i]);
+    fetch.pins_.clear();
+    if (awaited_.get() == &fetch) awaited_.reset();
+}
+
+void LargeValues::fetch_now() {
+    const auto fetch = begin_fetch();
+    if (!fetch) return;
+    fetch->run();
+    end_fetch(*fetch);
+}
+
+// ---- flushes
+
+NoteRun LargeValues::freeze() {
+    CHECK(frozen_.empty(), "one flush at a time");
+    unflushed_ = table_bytes_ = 0;
+    wants_flush_ = false;
+    ValueIndex::Changes changes = index_.take_changes();
+    frozen_ = std::move(changes.emptied);
+    return std::move(changes.notes);
+}
+
+void LargeValues::flushed() {
+    frozen_.clear();
+}
+
+// The segment that is being written stays in any case.
+void LargeValues::weigh_flush() {
+    const FileNumber newest = files_->newest_segment();
+    std::uint64_t freed = 0;
+    for (const auto& [number, file] : index_.changes().emptied)
+        freed += number == newest ? 0 : file->bytes;
+    wants_flush_ =
+        wants_flush_ || freed > std::min(recent(), kEmptiedFilesMax * options_.file_bytes);
+}
+
+// ---- garbage
+
+bool LargeValues::in_use() const {
+    return files_ &&
+           (index_.size() > 0 || !index_.changes().emptied.empty() || files_->bytes() > 0);
+}
+
+void LargeValues::tick() {
+    written_ = {0, written_[0], written_[1]};
+    if (needy_ticks_ > 0) --needy_ticks_;
+    weigh_flush();
+}
+
+// Without load any garbage is.
+bool LargeValues::too_much_garbage() const {
+    std::uint64_t live = 0, garbage = 0;
+    for (const auto& [number, file] : index_.files()) {
+        live += file.live;
+        garbage += file.pin->in_log ? 0 : file.garbage();
+    }
+    const std::uint64_t slack = std::min(kSlackForRecent * recent(), options_.slack_bytes);
+    return recent() == 0 || garbage > std::max(slack, live * kGarbagePercent / 100);
+}
+
+std::shared_ptr<Collection> LargeValues::begin_collection() {
+    if (wants_flush_ || !too_much_garbage()) return nullptr;
+    const Collection::Terms terms{
+        .bytes_max = options_.file_bytes,
+        .price_max = needy_ticks_ > 0 ? kPriceMaxWithoutRoom : kPriceMax,
+        .flush_bytes = table_bytes_ + index_.changes().notes.bytes() + kFlushOverhead};
+    auto collection = std::make_shared<Collection>(index_, files_, terms, spared_);
+    return collection->bytes() > 0 ? collection : nullptr;
+}
+
+bool LargeValues::end_collection(Collection& collection) {
+    const bool copied = collection.finish(index_);
+    if (const auto file = collection.damaged()) spared_.insert(*file);
+    // A flush frees files, and the room that is kept for it.
+    if (!copied && (table_bytes_ > 0 || !index_.changes().notes.empty())) wants_flush_ = true;
+    weigh_flush();
+    return copied;
+}
+
+}  // namespace raftbus

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: MPL-2.0
+// large_values: the values of a state that stay where the log has written them. The state's tables
+// hold an empty value under such a key; its reference is here. docs/architecture.md, "Large
+// values".
+//
+// Owns: which values those are, the index, the cache, and how much garbage is too much. Nothing
+// here waits for the disk, except fetch_now(). Must not know: commands, threads, clocks.
+#pragma once
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "messages/local/state.hpp"
+#include "messages/raft/batch.hpp"
+#include "storage/values/cache.hpp"
+#include "storage/values/collection.hpp"
+#include "storage/values/index.hpp"
+
+namespace raftbus {
+
+struct LargeValueOptions {
+    std::uint64_t threshold = 1 << 10;  // bytes from which on a value stays in the log; 0: never
+    std::uint64_t cache_bytes = 32 << 20;
+    // Of memory. Beyond it, the values of further keys are stored like small ones.
+    std::uint64_t index_bytes_max = 64 << 20;
+    std::uint64_t file_bytes = 8 << 20;  // of what a collection or a snapshot writes as one file
+    // Garbage that may wait while much is written, however little is live: most of the values next
+    // to it are about to be overwritten, too.
+    std::uint64_t slack_bytes = 256 << 20;
+    // Bytes per second that collections may copy, in addition to twice what clients write.
+    std::uint64_t collect_rate = 64 << 20;
+
+    // A node with small segments and flushes has a small disk.
+    void fit(std::uint64_t segment_bytes, std::uint64_t flush_bytes) {
+        file_bytes = std::min(file_bytes, segment_bytes);
+        slack_bytes = std::min(slack_bytes, 6 * std::min(flush_bytes, slack_bytes));
+    }
+};
+
+// Values that are on their way from the disk.
+class ValueFetch {
+public:
+    explicit ValueFetch(std::shared_ptr<ValueFiles> files) : files_(std::move(files)) {}
+    // Fills them in. For any thread. Throws StateDamaged, or DiskFailed.
+    void run() const { files_->read(reads_); }
+    std::uint64_t bytes() const { return bytes_; }
+
+private:
+    friend class LargeValues;
+    const std::shared_ptr<ValueFiles> files_;
+    std::vector<ValueRead> reads_;
+    std::vector<SharedBytes> values_;  // the memory of each read
+    FilePins pins_;
+    std::uint64_t bytes_ = 0;
+};
+
+class LargeValues {
+public:
+    // Without `files` no value is large.
+    LargeValues(std::shared_ptr<ValueFiles> files, const LargeValueOptions& options)
+        : files_(std::move(files)), options_(options), cache_(options.cache_bytes) {}
+
+    const std::shared_ptr<ValueFiles>& files() const { return files_; }
+    const ValueIndex& index() const { return index_; }
+    // For a state that was opened or installed. Returns the old index.
+    ValueIndex replace(ValueIndex index);
+    ValueUsage usage() const;
+
+    // ---- writes
+
+    // This batch is applied from now on; null: none, or none whose values may stay in the log.
+    void applying(const Batch* batch);
+    // True if the value, a part of that batch's body, can stay in the log.
+    bool takes(std::string_view key, std::string_view value) {
+        return batch_ && value.size() >= options_.threshold && locate(key);
+    }
+    // Stores a reference to such a value. Returns the one that it replaces.
+    std::optional<ValueRef> set(std::string_view key, std::string_view value, std::uint32_t crc,
+                                std::uint64_t revision, WallTime expires_at);
+    void erase(std::string_view key) { index_.erase(key); }
+
+    // ---- reads
+
+    // The value; or, if wanted() has grown, memory that the next fetch will fill with it.
+    SharedBytes read(const ValueRef& ref);
+    // Has the next fetch, if there is one, bring the key's value into the cache, if that has room.
+    void read_ahead(std::string_view key);
+    std::size_t wanted() const { return wanted_ ? wanted_->reads_.size() : 0; }
+    // What is wanted now is needed by the batch: awaited() is true until it has come.
+    void await() { awaited_ = wanted_; }
+    bool awaited() const { return awaited_ != nullptr; }
+    // Null if nothing is wanted. Call end_fetch() when it has run without an error.
+    std::shared_ptr<ValueFetch> begin_fetch() { return std::exchange(wanted_, nullptr); }
+    void end_fetch(ValueFetch& fetch);
+    // All three steps, in this thread.
+    void fetch_now();
+
+    // ---- flushes
+
+    // Of values that were set since the last one began, and of the notes for the next.
+    std::uint64_t unflushed_bytes() const { return unflushed_ + index_.changes().notes.bytes(); }
+    // The next one has these bytes of keys and small values to write.
+    void table_holds(std::uint64_t bytes) { table_bytes_ = bytes; }
+    // One would free room on the disk that is worth it.
+    bool wants_flush() const { return wants_flush_; }
+    // Returns the notes for a flush. Files are freed by flushed(), once that is durable.
+    NoteRun freeze();
+    void flushed();
+
+    // ---- garbage
+
+    // There are large values or value files: tick() is to be called once a second.
+    bool in_use() const;
+    void tick();
+    // The log has no room: for some seconds even a little garbage is worth collecting.
+    void need_room() { needy_ticks_ = written_.size(); }
+    // Null if none is due. Call end_collection() when its copy() has returned.
+    std::shared_ptr<Collection> begin_collection();
+    // False: nothing was copied, because the disk is full or a value is damaged.
+    bool end_collection(Collection& collection);
+    // Bytes per second that may be copied.
+    std::uint64_t collect_rate() const { return options_.collect_rate + recent(); }
+
+private:
+    bool locate(std::string_view key);
+    // Bytes of large values that were written in about the last two seconds.
+    std::uint64_t recent() const { return written_[0] + written_[1] + written_[2]; }
+    bool too_much_garbage() const;
+    void weigh_flush();
+
+    const std::shared_ptr<ValueFiles> files_;
+    const LargeValueOptions options_;
+    ValueIndex index_;
+    ValueCache cache_;
+
+    std::optional<Batch> batch_;
+    FilePin segment_;  // that holds its body; null: not looked up yet
+    ValuePlace body_;
+
+    std::shared_ptr<ValueFetch> wanted_, awaited_;
+
+    std::uint64_t unflushed_ = 0;
+    std::uint64_t table_bytes_ = 0;
+    FilePins frozen_;  // emptied before the flush that is under way or put off
+    bool wants_flush_ = false;
+    std::array<std::uint64_t, 3> written_{};  // bytes since the last tick, and of the two before
+    std::size_t needy_ticks_ = 0;
+    std::set<FileNumber> spared_;  // a value in each of them is damaged
+};
+
+}  // namespace raftbus

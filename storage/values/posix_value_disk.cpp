@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: MPL-2.0
+// posix_value_disk: value files in a directory of a POSIX file system. A thread has one of them
+// open at a time, and none between two calls.
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+
+#include "messages/check.hpp"
+#include "storage/disk/posix_calls.hpp"
+#include "storage/log/format.hpp"
+#include "storage/values/value_disk.hpp"
+
+namespace raftbus {
+namespace {
+
+// Of a new file, what is on its way to the disk at a time: a sync of the log waits for no more.
+constexpr std::size_t kWrittenAtOnce = 2 << 20;
+// Values that are this close are requested from the disk together.
+constexpr std::uint32_t kNeighbours = 16 << 10;
+// Of a longer range, the kernel may read ahead only a part.
+constexpr std::uint64_t kAdvisedAtOnce = 128 << 10;
+
+class PosixValueDisk final : public ValueDisk {
+public:
+    PosixValueDisk(std::string directory, Disk* disk)
+        : directory_(std::move(directory)), disk_(disk) {}
+
+    std::map<FileNumber, std::uint64_t> list() override {
+        std::map<FileNumber, std::uint64_t> files;
+        std::error_code error;
+        for (const auto& entry : std::filesystem::directory_iterator(directory_, error))
+            if (const auto number = value_file_number(entry.path().filename().string());
+                number && !error)
+                files[*number] = entry.file_size(error);
+        if (error) posix::fail("cannot list", directory_, error.value());
+        return files;
+    }
+
+    // Asks the disk for all of them before it waits for the first.
+    void read(std::span<ValueRead> reads) override {
+        if (reads.size() > 1) each_file(reads, request);
+        each_file(reads, [](int fd, std::span<ValueRead> of_file) {
+            for (ValueRead& one : of_file) complete(fd, one);
+        });
+    }
+
+    bool write(FileNumber file, std::string_view bytes, std::uint64_t besides) override {
+        CHECK(disk_, "this directory is only read");
+        const std::string name = path(value_file_name(file));
+        const auto has_room = [&] {
+            std::error_code unknown;  // then the write will tell
+            return std::filesystem::space(directory_, unknown).available >= bytes.size() + besides;
+        };
+        if (!has_room() && !(disk_->release_reserve() && has_room())) return false;
+        const int error = write_file(name, bytes);
+        if (posix::no_room(error) || error == EMFILE || error == ENFILE) return false;
+        if (error != 0) posix::fail("cannot write", name, error);
+        sync_names();
+        return true;
+    }
+
+    void retire(FileNumber segment) override {
+        CHECK(disk_, "this directory is only read");
+        const std::string name = path(segment_name(segment));
+        if (std::rename(name.c_str(), path(value_file_name(segment)).c_str()) != 0)
+            posix::fail("cannot rename", name, errno);
+        sync_names();
+    }
+
+    void remove(FileNumber file, OldFile how) override {
+        CHECK(disk_, "this directory is only read");
+        const std::string name = value_file_name(file);
+        if (::access(path(name).c_str(), F_OK) != 0 && errno == ENOENT) return;  // it was lost
+        if (how == OldFile::recycled && begins_like_a_segment(file))
+            disk_->recycle(name);
+        else
+            disk_->remove(name);
+    }
+
+private:
+    std::string path(const std::string& name) const { return directory_ + "/" + name; }
+
+    // None if it is missing or unreadable. In this order, because a segment may be retired
+    // meanwhile.
+    posix::Fd open(FileNumber file) const {
+        int fd = -1;
+        if (file < kFirstOwnFile)
+            fd = ::open(path(segment_name(file)).c_str(), O_RDONLY | O_CLOEXEC);
+        const std::string name = path(value_file_name(file));
+        if (fd < 0) fd = ::open(name.c_str(), O_RDONLY | O_CLOEXEC);
+        if (fd < 0 && errno != ENOENT && errno != EIO) posix::fail("cannot open", name, errno);
+        return posix::Fd(fd);
+    }
+
+    // The log tells a recycled file by its old header, which nobody has looked at for a long time.
+    bool begins_like_a_segment(FileNumber file) const {
+        char bytes[kSegmentHeaderBytes];
+        ValueRead head{.ref = {.size = sizeof bytes}, .into = bytes};
+        complete(open(file).get(), head);
+        const auto header = decode_segment_header({bytes, head.got});
+        return header && *header && (*header)->id.number == file;
+    }
+
+    template <class Use>
+    void each_file(std::span<ValueRead> reads, Use use) const {
+        while (!reads.empty()) {
+            const FileNumber file = reads.front().ref.place.file;
+            std::size_t count = 1;
+            while (count < reads.size() && reads[count].ref.place.file == file) ++count;
+            if (const posix::Fd fd = open(file)) use(fd.get(), reads.first(count));
+            reads = reads.subspan(count);
+        }
+    }
+
+    static void request(int fd, std::span<ValueRead> reads) {
+        for (auto next = reads.begin(); next != reads.end();) {
+            std::uint64_t begin = next->ref.place.offset, end = begin;
+            for (; next != reads.end() && next->ref.place.offset <= end + kNeighbours; ++next)
+                end = std::uint64_t{next->ref.place.offset} + next->ref.size;
+            for (; begin < end; begin += kAdvisedAtOnce)
+                ::posix_fadvise(fd, static_cast<off_t>(begin),
+                                static_cast<off_t>(std::min(kAdvisedAtOnce, end - begin)),
+                                POSIX_FADV_WILLNEED);
+        }
+    }
+
+    static void complete(int fd, ValueRead& read) {
+        while (read.got < read.ref.size) {
+            const ssize_t got = ::pread(fd, read.into + read.got, read.ref.size - read.got,
+                                        off_t{read.ref.place.offset} + read.got);
+            if (got < 0 && errno == EINTR) continue;
+            if (got <= 0) return;
+            read.got += static_cast<std::uint32_t>(got);
+        }
+    }
+
+    // Returns 0; or the error, and leaves no file.
+    static int write_file(const std::string& name, std::string_view bytes) {
+        const posix::Fd fd(::open(name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0640));
+        if (!fd) return errno;
+        int error = ::fallocate(fd.get(), 0, 0, static_cast<off_t>(bytes.size())) == 0 ? 0 : errno;
+        if (error == EOPNOTSUPP) error = 0;
+        for (std::size_t at = 0; error == 0 && at < bytes.size(); at += kWrittenAtOnce) {
+            error =
+                posix::write_all(fd.get(), at, {posix::to_iovec(bytes.substr(at, kWrittenAtOnce))});
+            constexpr unsigned kNextWhenDone = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
+            if (error == 0 && ::sync_file_range(fd.get(), 0, 0, kNextWhenDone) != 0 &&
+                errno != ENOSYS)
+                error = errno;
+        }
+        if (error == 0 && ::fdatasync(fd.get()) != 0) error = errno;
+        if (error != 0) ::unlink(name.c_str());
+        return error;
+    }
+
+    void sync_names() const {
+        const posix::Fd fd(::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+        if (!fd || ::fsync(fd.get()) != 0) posix::fail("cannot sync", directory_, errno);
+    }
+
+    const std::string directory_;
+    Disk* const disk_;
+};
+
+}  // namespace
+
+std::unique_ptr<ValueDisk> open_posix_value_disk(std::string directory, Disk* disk) {
+    return std::make_unique<PosixValueDisk>(std::move(directory), disk);
+}
+
+}  // namespace raftbus

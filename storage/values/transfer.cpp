@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/values/transfer.hpp"
+
+#include <algorithm>
+
+#include "messages/check.hpp"
+#include "storage/kv/layers.hpp"
+
+namespace raftbus {
+namespace {
+
+// A receiver holds one attachment in memory.
+constexpr std::uint64_t kAttachmentBytesMax = 64 << 20;
+
+class AttachedValues final : public Attachments {
+public:
+    AttachedValues(std::shared_ptr<ValueFiles> files, std::uint64_t bytes_each)
+        : files_(std::move(files)), bytes_each_(bytes_each) {}
+
+    void add(const ValueRef& ref) {
+        if (sizes_.empty() || sizes_.back() >= bytes_each_) {
+            sizes_.push_back(0);
+            values_.emplace_back();
+        }
+        values_.back().push_back({sizes_.back(), ref});
+        sizes_.back() += ref.size;
+        if (!pins_.contains(ref.place.file)) pins_[ref.place.file] = files_->pin(ref.place.file);
+    }
+
+    const std::vector<std::uint64_t>& sizes() const override { return sizes_; }
+
+    std::string_view read(std::size_t attachment, std::uint64_t from,
+                          std::uint64_t count) override {
+        CHECK(from + count <= sizes_.at(attachment));
+        // A piece may begin within a value that was read for the one before it.
+        const auto known = std::ranges::find_if(spans_, [&](const Span& span) {
+            return span.attachment == attachment && span.from < from &&
+                   from + count <= span.from + span.bytes.size();
+        });
+        const Span& span =
+            known != spans_.end() ? *known : read_span(attachment, from, from + count);
+        return std::string_view(span.bytes).substr(from - span.from, count);
+    }
+
+private:
+    struct Value {
+        std::uint64_t from;  // in its attachment
+        ValueRef ref;
+        std::uint64_t end() const { return from + ref.size; }
+    };
+    // Whole values, since only those can be verified.
+    struct Span {
+        std::size_t attachment;
+        std::uint64_t from;
+        std::string bytes;
+    };
+    static constexpr std::size_t kSpansMax = 3;  // for peers that are within different long values
+
+    const Span& read_span(std::size_t attachment, std::uint64_t from, std::uint64_t to) {
+        const std::vector<Value>& values = values_[attachment];
+        const auto first = std::ranges::upper_bound(values, from, {}, &Value::end);
+        const auto last = std::ranges::lower_bound(values, to, {}, &Value::end);
+        Span span{attachment, first->from, std::string(last->end() - first->from, '\0')};
+        std::vector<ValueRead> reads;
+        for (auto value = first; value <= last; ++value)
+            reads.push_back({value->ref, &span.bytes[value->from - span.from]});
+        files_->read(std::move(reads));
+        if (spans_.size() == kSpansMax) spans_.pop_front();
+        return spans_.emplace_back(std::move(span));
+    }
+
+    const std::shared_ptr<ValueFiles> files_;
+    const std::uint64_t bytes_each_;
+    std::vector<std::uint64_t> sizes_;
+    std::vector<std::vector<Value>> values_;  // of each attachment
+    FilePins pins_;
+    std::deque<Span> spans_;  // those read last
+};
+
+}  // namespace
+
+std::shared_ptr<Attachments> attach_values(KvBase& base, std::shared_ptr<ValueFiles> files,
+                                           std::uint64_t bytes_each) {
+    CHECK(bytes_each <= kAttachmentBytesMax / 2, "the last value may be as large again");
+    if (!files) return nullptr;
+    auto values = std::make_shared<AttachedValues>(std::move(files), bytes_each);
+    base.each_note(ValueRef::kSpace, [&](std::string_view, std::string_view content) {
+        values->add(decode_reference(content));
+    });
+    return values->sizes().empty() ? nullptr : values;
+}
+
+ValuePlace AttachedPlaces::next(std::uint32_t size) {
+    const ValuePlace place = next_;
+    const std::uint64_t room = place.file < sizes_.size() ? sizes_[place.file] : 0;
+    if (room > kAttachmentBytesMax || size > room - place.offset)
+        throw StateDamaged("its large values are not those that its keys refer to");
+    next_.offset += size;
+    if (next_.offset == room) next_ = {place.file + 1, 0};
+    return place;
+}
+
+Result<std::vector<FilePin>> adopt_values(KvBase& incoming, ReceivedAttachments& attachments,
+                                          ValueFiles* files) {
+    AttachedPlaces places(attachments.sizes());
+    std::vector<FilePin> pins;  // of each attachment so far
+    std::string bytes;          // of the last one
+    bool room = true;
+    NoteRun notes;
+    const auto adopt = [&](std::string_view name, std::string_view content) {
+        ValueRef ref = decode_reference(content);
+        ref.place = places.next(ref.size);
+        if (room && ref.place.offset == 0) {
+            bytes = attachments.take(ref.place.file);
+            room = pins.emplace_back(files ? files->write(bytes, 0) : nullptr) != nullptr;
+        }
+        if (!room) return;
+        verify_value(ref, std::string_view(bytes).substr(ref.place.offset, ref.size));
+        ref.place.file = pins.back()->number;
+        note_reference(notes, name.substr(1), ref);
+    };
+    const std::string damage = damage_in([&] {
+        incoming.each_note(ValueRef::kSpace, adopt);
+        KvTable table;
+        table.note(std::move(notes));
+        if (room && !pins.empty()) room = incoming.write(table, incoming.progress());
+    });
+    if (!damage.empty()) return Error{damage};
+    if (!room) return Error{"no room on the disk for its large values"};
+    if (pins.size() != attachments.sizes().size())
+        return Error{"it has values that no key refers to"};
+    return pins;
+}
+
+}  // namespace raftbus

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: MPL-2.0
+// transfer: large values in snapshots and backups. They travel as attachments, one after the other
+// in the order of their keys, without garbage; an attachment ends where a value does. The places
+// that the sender's references name mean nothing to the receiver, which works out new ones.
+//
+// Owns: that order. Must not know: how a snapshot is stored or sent.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "messages/result.hpp"
+#include "storage/kv/snapshot.hpp"
+#include "storage/values/files.hpp"
+
+namespace raftbus {
+
+class KvBase;
+
+// The values that `base` refers to, in attachments of about `bytes_each`; null if there are none.
+// Their files stay pinned as long as the result lives. Throws StateDamaged.
+std::shared_ptr<Attachments> attach_values(KvBase& base, std::shared_ptr<ValueFiles> files,
+                                           std::uint64_t bytes_each);
+
+// Finds values in attachments of these sizes.
+class AttachedPlaces {
+public:
+    explicit AttachedPlaces(std::vector<std::uint64_t> sizes) : sizes_(std::move(sizes)) {}
+    // Of the next key's value; `file` counts attachments from 0. Throws StateDamaged if it has
+    // none.
+    ValuePlace next(std::uint32_t size);
+
+private:
+    const std::vector<std::uint64_t> sizes_;
+    ValuePlace next_;
+};
+
+// Verifies the values of a state that was received, stores them in `files`, and makes that state
+// refer to them. Returns their pins. The error says why the snapshot cannot be used.
+Result<std::vector<FilePin>> adopt_values(KvBase& incoming, ReceivedAttachments& attachments,
+                                          ValueFiles* files);
+
+}  // namespace raftbus

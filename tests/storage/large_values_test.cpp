@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: MPL-2.0
+// Large values stay where the log has written them: references, garbage, snapshots, damage.
+#include <gtest/gtest.h>
+
+#include "messages/random.hpp"
+#include "storage/commands/transaction.hpp"
+#include "storage/kv/records.hpp"
+#include "storage/rocksdb/archive.hpp"
+#include "tests/testing/value_store.hpp"
+
+namespace raftbus {
+namespace large_values_test {
+
+using testing::erase;
+using testing::large;
+using testing::set;
+using testing::ValueStore;
+
+Status install(ValueStore& to, const std::string& bytes, EntryId last) {
+    auto incoming = to.state->receive_snapshot();
+    EXPECT_TRUE(incoming->append(bytes));
+    Status done = to.state->begin_install(std::move(incoming), last)();
+    to.state->end_install(done.ok());
+    return done;
+}
+
+TEST(LargeValues, ASegmentOutlivesTheLogWhileSomethingInItIsLive) {
+    ValueStore store;
+    store.write(set("small", large('s', 99)));
+    store.write(set("a", large('a', 100)));
+    EXPECT_EQ(store.values().usage().live, 100U);
+    store.flush();
+    EXPECT_EQ(store.file_bytes(), ValueStore::kSegmentBytes);
+    store.open();
+    EXPECT_EQ(store.get("a"), large('a', 100));
+
+    store.write(set("a", ""));
+    EXPECT_EQ(store.values().usage().live, 0U) << "at once";
+    store.values().files()->sweep();
+    EXPECT_GT(store.file_bytes(), 0U) << "the last flush still names it";
+    store.flush();
+    EXPECT_EQ(store.file_bytes(), 0U);
+    store.open();
+    EXPECT_EQ(store.get("a"), "");
+}
+
+TEST(LargeValues, NoneAreMadeWhileAMemberMayNotKnowThem) {
+    ValueStore store(kKnowsReferences - 1);
+    store.write(set("a", large('a')));
+    store.flush();
+    EXPECT_EQ(store.file_bytes(), 0U);
+    EXPECT_EQ(kv::encode(KvArchive::open(store.path() + "/state").value()->progress())[0], 2);
+}
+
+TEST(LargeValues, AStateWithThemHasAFormatThatOlderReleasesRefuse) {
+    ValueStore store;
+    store.write(set("a", large('a')));
+    store.flush();
+    EXPECT_EQ(kv::encode(KvArchive::open(store.path() + "/state").value()->progress())[0], 3);
+}
+
+TEST(LargeValues, AReferenceNamesTheEntryThatReplacedATruncatedOne) {
+    ValueStore store;
+    store.logged({set("a", large('x'))});
+    store.state->apply(
+        store.append(testing::batch_of(LogIndex(2), Term(2), {set("a", large('a'))})), nullptr);
+    EXPECT_EQ(store.get("a"), large('a'));
+    store.open();
+    EXPECT_EQ(store.get("a"), large('a'));
+}
+
+TEST(LargeValues, AFullIndexLeavesFurtherKeysToTheTables) {
+    ValueStore store;
+    store.options.index_bytes_max = 1;
+    store.open();
+    for (const char* key : {"a", "b", "a"}) store.write(set(key, large(*key)));
+    EXPECT_EQ(store.values().index().size(), 1U);
+    EXPECT_EQ(store.get("b"), large('b'));
+}
+
+TEST(LargeValues, TheCacheHoldsTheNewestAndNoMore) {
+    ValueStore store;
+    store.options.cache_bytes = 2'500;
+    store.open();
+    for (const char* key : {"a", "b", "c"}) store.write(set(key, large(*key)));
+    EXPECT_EQ(store.state->get_some("b")->value.view(), large('b'));
+    EXPECT_EQ(store.values().wanted(), 0U);
+    store.state->get_some("a");
+    EXPECT_EQ(store.values().wanted(), 1U);
+}
+
+TEST(LargeValues, ABatchWaitsOnceForTheValuesThatItTests) {
+    ValueStore store;
+    const std::string value = large('v');
+    for (const char* key : {"a", "b"}) store.write(set(key, value));
+    store.flush();
+    store.options.cache_bytes = 1 << 20;
+    store.open();
+    const Batch batch =
+        store.logged({testing::if_value(value, erase("a")), testing::if_value(value, erase("b"))});
+    Work work;
+    EXPECT_FALSE(store.state->apply_some(batch, nullptr, work));
+    store.values().fetch_now();
+    EXPECT_TRUE(store.state->apply_some(batch, nullptr, work));
+    EXPECT_EQ(store.get("a") + store.get("b"), "--");
+}
+
+// Nodes may have different thresholds, and collect and restart at different times.
+TEST(LargeValues, CommandsDoTheSameAsWithoutThem) {
+    ValueStore with, without;
+    without.options.threshold = 0;
+    without.open();
+    Random random(15);
+    const auto some_key = [&] { return "k" + std::to_string(random.below(6)); };
+    const auto some_value = [&] { return large("ab"[random.below(2)], random.below(3) * 150); };
+    for (int step = 1; step <= 300; ++step) {
+        const std::string key = some_key(), other = some_key(), value = some_value(),
+                          old = some_value();
+        const TransactionStep scan{.kind = StepKind::scan, .limit = 9, .keys_only = step % 2 == 0};
+        std::string steps;
+        append_transaction(steps, {9,
+                                   random.below(900),
+                                   {{.key = key, .value = old}},
+                                   {{StepKind::set, other, value}, {StepKind::get, other}, scan},
+                                   {{StepKind::get, key}, scan, {StepKind::get, other}}});
+        const Command commands[] = {set(key, value), set(key, value), erase(key),
+                                    testing::if_value(old, set(key, value)),
+                                    testing::transaction(steps)};
+        const Command& command = commands[random.below(std::size(commands))];
+        ASSERT_EQ(with.write(command), without.write(command)) << step;
+        if (step % 40 == 0) with.collect();
+        if (step % 70 == 0) with.open();
+        const ScanQuery query{.limit = 9, .bytes_max = random.below(2'000)};
+        ASSERT_EQ(with.state->scan(query), without.state->scan(query)) << step;
+    }
+    EXPECT_EQ(with.state->digest(), without.state->digest());
+}
+
+TEST(Collection, GetsAllGarbageAlsoOfTheLastFile) {
+    ValueStore store;
+    for (int i = 0; i < 40; ++i) store.write(set(std::to_string(i), large('v')));
+    for (int i = 0; i < 40; ++i)
+        if (i % 4 != 3) store.write(erase(std::to_string(i)));
+    store.collect();
+    EXPECT_EQ(store.file_bytes(), 10'000U);
+    store.open();
+    for (int i = 3; i < 40; i += 4) EXPECT_EQ(store.get(std::to_string(i)), large('v'));
+}
+
+TEST(Collection, TakesTheFileWithTheMostGarbageFirst) {
+    ValueStore store;
+    store.write(set("fuller", large('f', 8'000)));
+    store.flush();
+    store.write(set("emptier", large('e', 5'000)));
+    store.flush();
+    EXPECT_EQ(store.begin_collection()->bytes(), 5'000U);
+}
+
+TEST(Collection, TakesALittleGarbageOnlyWhenTheLogHasNoRoom) {
+    ValueStore store;
+    store.write(set("a", large('a', 13'000)));
+    store.flush();
+    EXPECT_FALSE(store.begin_collection());
+    store.values().need_room();
+    EXPECT_TRUE(store.values().begin_collection());
+}
+
+TEST(Collection, LeavesRoomForTheFlushThatFreesItsFiles) {
+    ValueStore store;
+    store.write(set("a", large('a')));
+    store.flush();
+    store.values().table_holds(UINT64_MAX / 2);
+    const auto round = store.begin_collection();
+    round->copy();
+    EXPECT_FALSE(store.values().end_collection(*round));
+    EXPECT_TRUE(store.state->wants_flush());
+}
+
+TEST(Collection, LeavesKeysAloneThatChangeMeanwhile) {
+    ValueStore store;
+    for (const char* key : {"a", "b", "c"}) store.write(set(key, large(*key)));
+    store.flush();
+    const auto round = store.begin_collection();
+    store.write(set("a", large('n')));
+    store.write(erase("b"));
+    round->copy();
+    store.values().end_collection(*round);
+    EXPECT_EQ(store.get("a") + store.get("b") + store.get("c"), large('n') + "-" + large('c'));
+}
+
+TEST(Collection, ACrashBeforeTheFlushLeavesOnlyACopyThatIsRemoved) {
+    ValueStore store;
+    store.write(set("a", large('a')));
+    store.flush();
+    const auto round = store.begin_collection();
+    round->copy();
+    store.values().end_collection(*round);
+    store.values().files()->sweep();
+    store.open();
+    store.values().files()->sweep();
+    EXPECT_EQ(store.file_bytes(), ValueStore::kSegmentBytes);
+    EXPECT_EQ(store.get("a"), large('a'));
+}
+
+TEST(ValuesInSnapshots, ArePinnedAndArriveWithoutGarbage) {
+    ValueStore from, to;
+    for (const char* key : {"c", "a", "b", "a"}) from.write(set(key, large(*key, 3'000)));
+    from.flush();
+    auto snapshot = from.state->begin_snapshot()();
+    for (const char* key : {"a", "b", "c"}) from.write(erase(key));
+    from.collect();
+    EXPECT_EQ(from.values().usage().pinned, ValueStore::kSegmentBytes);
+
+    std::string bytes;
+    while (bytes.size() < snapshot->size()) bytes += snapshot->read(bytes.size(), 700);
+    ASSERT_TRUE(install(to, bytes, snapshot->last()));
+    to.state->begin_flush()();  // as a collection asks for; the log has not restarted yet
+    to.state->end_flush();
+    to.open();
+    EXPECT_EQ(to.file_bytes(), 9'000U);
+    for (const char* key : {"a", "b", "c"}) EXPECT_EQ(to.get(key), large(*key, 3'000));
+    snapshot.reset();
+    from.flush();
+    EXPECT_EQ(from.file_bytes(), 0U);
+}
+
+TEST(ValuesInSnapshots, OneThatChangedOnTheWayIsRefused) {
+    ValueStore from, to;
+    from.write(set("a", large('a')));
+    from.flush();
+    const auto snapshot = from.state->begin_snapshot()();
+    std::string bytes = snapshot->read(0, snapshot->size());
+    bytes.back() = '?';
+    EXPECT_FALSE(install(to, bytes, snapshot->last()));
+    to.flush();
+    EXPECT_EQ(to.get("a"), "-");
+    EXPECT_EQ(to.file_bytes(), 0U);
+}
+
+TEST(RottenValue, IsNamedAndNeitherServedNorCopiedNorSent) {
+    ValueStore store;
+    store.write(set("a", large('a')));
+    store.flush();
+    store.rot("a");
+    const std::string damage = damage_in([&] { store.get("a"); });
+    EXPECT_TRUE(damage.starts_with("the value of revision 2 is damaged: 1000 bytes")) << damage;
+    EXPECT_THROW(store.begin_collection()->copy(), StateDamaged);
+    EXPECT_THROW(store.state->begin_snapshot()()->read(0, 1 << 20), StateDamaged);
+    const auto found =
+        KvArchive::open(store.path() + "/state").value()->verify([](std::uint64_t) {});
+    ASSERT_EQ(found.size(), 1U);
+    EXPECT_EQ(found[0].file, "val-0000000000000001");
+}
+
+TEST(RottenValue, AMissingFileIsNamedAndTheOthersAreKept) {
+    ValueStore store;
+    for (const char* key : {"a", "b"}) {
+        store.write(set(key, large(*key)));
+        store.flush();
+    }
+    std::filesystem::remove(store.file_of("a"));
+    store.open();
+    EXPECT_EQ(store.state->damage(), "the state is damaged: val-0000000000000001 is missing");
+    store.values().files()->sweep();
+    EXPECT_EQ(store.file_bytes(), ValueStore::kSegmentBytes);
+}
+
+}  // namespace large_values_test
+}  // namespace raftbus
