@@ -21,7 +21,8 @@ machine idle otherwise.
   --seconds N       how long each load is measured, after a second of warm-up (default 3)
   --connections N   connections over which requests in flight are spread, at most (default 4)
   --trials N        kills of a leader, and restarts of a node; the median counts (default 5)
-  --no-figures      only loads: no failover, memory, disk, restart, idle cluster, connections
+  --no-figures      only loads: no failover, memory, disk, restart, idle cluster, connections,
+                    overwriting (which sends 110 GB to the disk, and needs 7 GB of it)
   --no-loads        only those figures
   --quick           one round and trial, a second a load, a tenth of the keys: only a smoke test
   --out DIR         where the results go (default compare-results)
@@ -51,6 +52,8 @@ many_spread=16      # connections of '-spread' loads
 trials=5
 keys=100000          # of the loads
 many_keys=1000000    # of the figures about memory, disk and restart
+large_keys=16384     # of 64 KiB each, which are overwritten
+overwrites=20        # times, on average
 with_loads=true
 with_figures=true
 idle_seconds=20
@@ -112,7 +115,7 @@ choose() {
 }
 
 quick() {
-    rounds=1 seconds=1 trials=1 many_keys=100000 idle_seconds=3
+    rounds=1 seconds=1 trials=1 many_keys=100000 idle_seconds=3 large_keys=1600 overwrites=4
 }
 
 read_options() {

@@ -152,6 +152,22 @@ def connections(results):
     ]
 
 
+def overwriting(results):
+    def figure(metric):
+        return results.at("raftbus", "overwrite", metric)
+
+    if figure("disk_bytes") is None:
+        return []
+    live, all_set, last = figure("live_bytes"), figure("set_bytes"), figure("quarter_4")
+    rows = {
+        f"{short(all_set / 2**30)} GiB over {short(live / 2**30)} GiB of 64 KiB values: last quarter":
+            f"{megabytes_a_second(last * 65536)} = {ratio(last / figure('quarter_1'))} the first",
+        "bytes that a node wrote meanwhile": f"{ratio(figure('written_bytes') / all_set)} the values'",
+        "its data directory at most": f"{ratio(figure('disk_bytes') / live)} what is live",
+    }
+    return [[label, {"raftbus": cell}] for label, cell in rows.items()]
+
+
 def sizes(results):
     keys = next((results.at(column, "size", "keys") for column in COLUMNS
                  if results.at(column, "size", "keys")), None)
@@ -185,8 +201,13 @@ def work_rows(results):
         *elsewhere(results),
         compared(results, "SET of 1 KiB, 256 in flight", megabytes_a_second, "set", "ops",
                  256, 1024, scale=1024),
+        compared(results, "SET of 16 KiB, 64 in flight", megabytes_a_second, "set", "ops",
+                 64, 16384, scale=16384),
         compared(results, "SET of 64 KiB, 64 in flight", megabytes_a_second, "set", "ops",
                  64, 65536, scale=65536),
+        compared(results, "linearizable GET of 64 KiB, 64 in flight", megabytes_a_second, "get",
+                 "ops", 64, 65536, scale=65536),
+        *overwriting(results),
         tail_of_half(results, "SET at half of the top throughput: p99", "set"),
         tail_of_half(results, "GET at half of the top throughput: p99", "get"),
         compared(results, "failover after kill -9 of the leader", milliseconds, "failover", "ms"),

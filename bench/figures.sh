@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
 # figures: what is measured of a contestant besides its loads: failover, memory, disk, restart, an
-# idle cluster, connections. Sourced by compare.sh.
+# idle cluster, connections, overwriting large values. Sourced by compare.sh.
 #
 # Owns: in which order, and how often. Must not know: how a contestant does it. A figure is measured
 # if the contestant's file has a function for it.
@@ -103,6 +103,34 @@ figure_connections() {
     done <"$work/answer"
 }
 
+# Bytes that the nodes have sent to the disk, on average, as the kernel counts them.
+written_bytes() {
+    local pid
+    for pid in $(call "$1" pids); do cat "/proc/$pid/io"; done |
+        awk '/^write_bytes/ {sum += $2; n++} END {printf "%.0f", sum / n}'
+}
+
+# Values of 64 KiB are overwritten at random, in four quarters. The disk is looked at meanwhile.
+figure_overwrite() {
+    local live=$((large_keys * 65536)) before quarter directories most
+    call "$1" overwrite "$large_keys" 0 0
+    before=$(written_bytes "$1")
+    mapfile -t directories < <(call "$1" data)
+    while sleep 0.3; do du -sB1 "${directories[@]}" || true; done >"$work/disk" 2>/dev/null 9>&- &
+    probe=$!
+    for quarter in 1 2 3 4; do
+        call "$1" overwrite "$large_keys" $((large_keys * overwrites / 4)) "$quarter"
+        told "$1" overwrite "quarter_$quarter" "${measured[0]}"
+    done
+    kill "$probe"
+    probe=
+    most=$(awk '$1 > most {most = $1} END {print most}' "$work/disk")
+    told "$1" overwrite live_bytes "$live"
+    told "$1" overwrite set_bytes $((live * overwrites))
+    told "$1" overwrite written_bytes $(($(written_bytes "$1") - before))
+    told "$1" overwrite disk_bytes "$most"
+}
+
 # ---- all figures
 
 # Each from a fresh start, so that earlier data is neither in memory nor on disk.
@@ -110,7 +138,7 @@ figures_all() {
     local contestant figures
     round=1
     for contestant in "${contestants[@]}"; do
-        for figures in quiet full crowded; do
+        for figures in quiet full crowded overwritten; do
             "figures_$figures" "$contestant"
         done
     done
@@ -138,5 +166,12 @@ figures_crowded() {
     call "$1" start
     call "$1" fill "$keys"
     figure_connections "$1"
+    call "$1" stop
+}
+
+figures_overwritten() {
+    knows "$1" overwrite || return 0
+    call "$1" start
+    figure_overwrite "$1"
     call "$1" stop
 }

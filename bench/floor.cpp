@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <bit>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -34,6 +35,7 @@ namespace {
 
 constexpr std::uint64_t kLogBytes = 256 << 20;
 constexpr std::size_t kBatchesInFlight = 2;
+constexpr std::size_t kValueMin = 64;
 constexpr int kBurst = 4'096;
 
 [[noreturn]] void die(const char* what) {
@@ -185,6 +187,7 @@ private:
                 reads_.push_back(std::move(request));
             } else {
                 batch_ += view(body);
+                value_.resize(std::max(kValueMin, std::bit_floor(body.size())), 'v');
                 writes_.push_back(std::move(request));
             }
         }
@@ -247,21 +250,30 @@ private:
 
     // Like a node's: {"ok": true, "id": …, "revision": …}; for a read also a value.
     void reply(Request& request, bool read) {
-        body_.assign(read ? "\x84" : "\x83");
+        body_.assign(1, read ? '\x84' : '\x83');
         body_ += "\xa2ok\xc3\xa2id\xce";
         for (int shift = 24; shift >= 0; shift -= 8)
             body_ += static_cast<char>(request.id >> shift);
         body_ += "\xa8revision\x01";
-        if (read) body_ += "\xa5value\xc4\x40" + std::string(64, 'v');
+        if (read) {
+            body_ += "\xa5value\xc6";
+            for (int shift = 24; shift >= 0; shift -= 8)
+                body_ += static_cast<char>(value_.size() >> shift);
+        }
+        zmq::message_t body(body_.size() + (read ? value_.size() : 0));
+        body_.copy(body.data<char>(), body_.size());
+        if (read) value_.copy(body.data<char>() + body_.size(), value_.size());
         clients_.send(request.client, zmq::send_flags::sndmore);
         clients_.send(zmq::message_t(), zmq::send_flags::sndmore);
-        clients_.send(zmq::buffer(body_), zmq::send_flags::none);
+        clients_.send(body, zmq::send_flags::none);
     }
 
     zmq::context_t context_;
     zmq::socket_t clients_, log_;
     std::array<zmq::socket_t, 2> followers_;
     std::string batch_, body_;
+    // Of every read: as long as the value of the last write, if that was a power of two.
+    std::string value_ = std::string(kValueMin, 'v');
     std::vector<Request> writes_, reads_;
     std::deque<Group> batches_, rounds_;
     std::uint64_t last_ = 0, own_ = 0, round_answered_ = 0;

@@ -32,7 +32,8 @@ floor_stop() {
 
 floor_works() {
     usual_works set get
-    printf '%s\n' {set,get}-spread\ 256\ 64 'set 256 1024' 'set 64 65536'
+    printf '%s\n' {set,get}-spread\ 256\ 64 'set 256 1024' 'set 64 16384' 'set 64 65536' \
+        'get 64 65536'
 }
 
 # floor_load WORK CONCURRENCY VALUE_BYTES

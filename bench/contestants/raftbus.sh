@@ -33,7 +33,8 @@ raftbus_works() {
     usual_works set get
     printf '%s\n' {set,get}-half\ 1024\ 64 {set,get}-{followers,all}\ {256,1024}\ 64
     # Last, because they leave large values at some of the keys.
-    printf '%s\n' {set,get}-spread\ 256\ 64 'set 256 1024' 'set 64 65536'
+    printf '%s\n' {set,get}-spread\ 256\ 64 'set 256 1024' 'set 64 16384' 'set 64 65536' \
+        'get 64 65536'
 }
 
 # raftbus_load WORK CONCURRENCY VALUE_BYTES. A '-half' load runs at half of the best throughput so
@@ -44,7 +45,7 @@ raftbus_load() {
     followers | all) options=(--to "$how") ;;
     half) options+=(--rate $((${best[$op]:-2} / 2))) ;;
     esac
-    (($3 < 65536)) || drawn=1000 # measures the log, not the growth of the state
+    (($3 < 16384)) || drawn=$((65536000 / $3)) # measures the log, not the growth of the state
     spread_as "$how" "$2"
     await "$bin" bench -e "$(raftbus_endpoints)" -o json --op "$op" --clients "$clients" \
         --in-flight "$each" --value-bytes "$3" --keys "$drawn" --seconds "$seconds" \
@@ -55,6 +56,16 @@ raftbus_load() {
 # raftbus_fill KEYS: writes this many keys, with 64 bytes each.
 raftbus_fill() {
     need "$bin" bench -e "$(raftbus_endpoints)" -o json -t 60s --op get --keys "$1" --count 1
+}
+
+# raftbus_overwrite KEYS COUNT SEED: sets COUNT values of 64 KiB at random ones of these keys. With a
+# COUNT of 0 it sets each key once.
+raftbus_overwrite() {
+    local load=(--count "$2" --clients 4 --in-flight 16 --seed "$3")
+    (($2 > 0)) || load=(--op get --count 1)
+    need "$bin" bench -e "$(raftbus_endpoints)" -o json -t 120s --to leader --keys "$1" \
+        --value-bytes 65536 "${load[@]}"
+    read_json
 }
 
 raftbus_pid() { cat "$work/raftbus/n$1.pid"; }

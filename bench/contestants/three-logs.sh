@@ -16,7 +16,7 @@ three_logs_settings() {
 
 three_logs_start() { :; }
 three_logs_stop() { :; }
-three_logs_works() { printf '%s\n' 'set 256 1024' 'set 64 65536'; }
+three_logs_works() { printf '%s\n' 'set 256 1024' 'set 64 16384' 'set 64 65536'; }
 
 # three_logs_load WORK CONCURRENCY VALUE_BYTES
 three_logs_load() {
