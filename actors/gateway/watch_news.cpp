@@ -152,7 +152,8 @@ bool GatewayWatches::take(const WatchEnded& ended) {
     return true;
 }
 
-// Once this node has applied everything up to `newest`, it knows the incarnation for certain.
+// Once this node has applied everything up to `newest`, it knows the incarnation for certain. A
+// watch that names none is told the one in which it begins.
 void GatewayWatches::on_newest(RequestKey key, LogIndex newest) {
     const auto found = unanswered_.find(key);
     if (found == unanswered_.end()) return;
@@ -163,7 +164,8 @@ void GatewayWatches::on_newest(RequestKey key, LogIndex newest) {
     watched.newest = newest;
     if (watched.from > newest.next())
         return end(at, watch_failures::ahead(watched.from, newest), EndedBy::state_machine);
-    ask(at->first, watched, watched.from, watched.incarnation == 0 ? LogIndex() : newest);
+    ask(at->first, watched, watched.from,
+        watched.incarnation == 0 ? watched.from.previous() : newest);
 }
 
 }  // namespace raftbus

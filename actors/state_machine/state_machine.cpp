@@ -105,7 +105,6 @@ void StateMachine::on(const Apply& apply, const Envelope& envelope) {
 // until then the state is between two indexes.
 void StateMachine::apply_queued() {
     CHECK(may_apply(), "a damaged state is applied to no more");
-    state_.tell_changes_to(watches_.sink());
     const std::string damage = damage_in([this] { apply_batches(); });
     state_.tell_changes_to(nullptr);
     if (!damage.empty()) return damaged(damage);
@@ -126,6 +125,7 @@ void StateMachine::apply_batches() {
             const std::uint64_t weight = 1 + watches_.size() / kWatchesForOne;
             const std::uint64_t noted = watches_.noted();
             Work part((work_max_ - std::min(work_max_, work_.spent())) / weight + 1);
+            state_.tell_changes_to(watches_.sink());  // the first watch may have just begun
             mid_batch_ = !state_.apply_some(batch, ours ? &outcomes_ : nullptr, part);
             work_.spend(part.spent() +
                         (watches_.noted() - noted) * Work::kCommand / kWatchesForOne);

@@ -62,8 +62,8 @@ public:
             return wrong("it is cut short: its header is incomplete");
         const std::uint32_t version = from_le32(std::string_view(bytes).substr(8));
         const std::uint32_t length = from_le32(std::string_view(bytes).substr(12));
-        if (version != kBackupVersion)
-            return wrong(fmt::format("its format is version {}, and this program reads version {}",
+        if (version == 0 || version > kBackupVersion)
+            return wrong(fmt::format("its format is version {}, and this program reads 1 to {}",
                                      version, kBackupVersion));
         if (length > kHeadBytesMax) return wrong("its header is damaged");
         const std::string map = take(length);

@@ -29,7 +29,7 @@ struct BackupHead {
     std::string version;         // of the program that made it
 };
 
-inline constexpr std::uint32_t kBackupVersion = 1;
+inline constexpr std::uint32_t kBackupVersion = 2;  // in version 1 the state has no attachments
 
 // Writes FILE.part, and renames it once it is complete and durable; "-" is stdout. The destructor
 // removes an unfinished part. Throws Failure.

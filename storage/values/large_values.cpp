@@ -168,7 +168,7 @@ bool LargeValues::too_much_garbage() const {
 std::shared_ptr<Collection> LargeValues::begin_collection() {
     if (wants_flush_ || !too_much_garbage()) return nullptr;
     const Collection::Terms terms{
-        .bytes_max = options_.file_bytes,
+        .bytes_max = 1 + (options_.file_bytes - 1) / round_part_,
         .price_max = needy_ticks_ > 0 ? kPriceMaxWithoutRoom : kPriceMax,
         .flush_bytes = table_bytes_ + index_.changes().notes.bytes() + kFlushOverhead};
     auto collection = std::make_shared<Collection>(index_, files_, terms, spared_);
@@ -178,6 +178,8 @@ std::shared_ptr<Collection> LargeValues::begin_collection() {
 bool LargeValues::end_collection(Collection& collection) {
     const bool copied = collection.finish(index_);
     if (const auto file = collection.damaged()) spared_.insert(*file);
+    constexpr std::uint64_t kRoundPartMax = 16;
+    round_part_ = copied ? (round_part_ + 1) / 2 : kRoundPartMax;
     // A flush frees files, and the room that is kept for it.
     if (!copied && (table_bytes_ > 0 || !index_.changes().notes.empty())) wants_flush_ = true;
     weigh_flush();

@@ -147,6 +147,7 @@ private:
     FilePins frozen_;  // emptied before the flush that is under way or put off
     bool wants_flush_ = false;
     std::array<std::uint64_t, 3> written_{};  // bytes since the last tick, and of the two before
+    std::uint64_t round_part_ = 1;  // rounds are smaller by this factor after one found no room
     std::size_t needy_ticks_ = 0;
     std::set<FileNumber> spared_;  // a value in each of them is damaged
 };

@@ -121,6 +121,7 @@ TEST(GatewayWatches, ANodeThatLagsWaitsForTheRevision) {
     const Watch again = scene.sent<Watch>();
     EXPECT_EQ(again.from, LogIndex(90));
     EXPECT_TRUE(again.checked);
+    EXPECT_EQ(again.at, LogIndex(89)) << "before that it may know an older incarnation only";
     scene.state(Watching{WatchNumber(1), LogIndex(89), 77});
     EXPECT_EQ(scene.drain().at(0)["watching"], true);
 }

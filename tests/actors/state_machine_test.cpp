@@ -223,6 +223,19 @@ TEST_F(StateMachineTest, AWatchHearsOfAnotherIncarnationBeforeItsChanges) {
     ASSERT_EQ(node.take<WatchEnded>().size(), 1U);
 }
 
+// Seed 501040: what waits is taken up after a configuration, also in the middle of a burst.
+TEST_F(StateMachineTest, AWatchThatBeginsBetweenTwoBatchesIsToldOfTheSecond) {
+    Batch configures = testing::no_op_batch(LogIndex(1), Term(1));
+    configures.header.kind = BatchKind::config;
+    configures.body = SharedBytes::own(encode_configuration(configuration_of({{kSelf}})));
+    node.give(Watch{.watch = WatchNumber(7), .key = SharedBytes::copy("k"), .at = LogIndex(1)},
+              kGateway);
+    node.apply({configures, testing::batch_of(LogIndex(2), Term(1), {set("k", "v")})});
+    const std::vector<WatchEvents> told = node.take<WatchEvents>();
+    ASSERT_EQ(told.size(), 2U);
+    EXPECT_EQ(told[1].events.at(0).revision, 2U);
+}
+
 TEST_F(StateMachineTest, TreatsAGapAsABug) {
     const Batch third = testing::batch_of(LogIndex(3), Term(1), {set("k", "v")});
     Envelope envelope;
