@@ -171,7 +171,9 @@ void Leader::replicate_to(NodeId node, PeerProgress& peer) {
         if (too_old || peer.next() < log_.tail().first())
             return snapshots_.begin(node, std::max(since, log_.tail().first().previous()));
         const bool in_memory = peer.next() >= log_.tail().first_held();
-        const auto credit = in_memory ? options_.in_flight_bytes_max : options_.catch_up_bytes_max;
+        const auto credit = in_memory ? options_.in_flight_bytes_max
+                                      : std::max(options_.catch_up_bytes_max,
+                                                 2 * bytes_to_gain(log_.uncommitted_bytes()));
         if (!peer.may_send(credit)) return;
         if (!in_memory && !peer.probing()) return fetch_for(peer);
         // To find out where the logs meet, nothing is read from the disk: the peer may be gone.
@@ -200,7 +202,9 @@ void Leader::send_entries(NodeId node, PeerProgress& peer, std::vector<Batch> ba
 // Memory no longer holds what this peer needs next: storage reads it.
 void Leader::fetch_for(PeerProgress& peer) {
     CHECK(!peer.reading, "one read at a time for each peer");
-    peer.reading = log_.read_for_peer(peer.next(), options_.catch_up_bytes_max);
+    peer.reading = log_.read_for_peer(
+        peer.next(),
+        std::max(options_.catch_up_bytes_max, bytes_to_gain(log_.uncommitted_bytes())));
 }
 
 void Leader::on(const LogRead& read) {

@@ -15,6 +15,14 @@
 
 namespace raftbus {
 
+// Of one read from the disk for such a follower under a heavy load; otherwise 0. Storage reads once
+// between two syncs, so the follower gains only if a read brings more than a sync adds.
+constexpr std::uint64_t bytes_to_gain(std::uint64_t uncommitted_bytes) {
+    constexpr std::uint64_t kHeavy = 64 << 10;
+    constexpr std::uint64_t kMax = 6 << 20;  // one message, whose frames are limited
+    return uncommitted_bytes < kHeavy ? 0 : std::min(4 * uncommitted_bytes, kMax);
+}
+
 class SlowFollowers {
 public:
     static constexpr std::size_t kFlushesMax = 4;

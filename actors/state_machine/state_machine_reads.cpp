@@ -139,7 +139,7 @@ void StateMachine::expect(std::span<const Query> queries) {
 // Nullopt: a scan that is not done yet.
 std::optional<Answer> StateMachine::answer_to(const Query& query) {
     if (const auto* get = std::get_if<GetQuery>(&query)) {
-        GetAnswer answer{state_.get_some(get->key.view())};
+        GetAnswer answer{state_.get_some(get->key.view(), work_)};
         work_.spend_find(answer.item ? answer.item->value.size() : 0);
         return answer;
     }

@@ -173,6 +173,7 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
     }
     CHECK(batch.header.first == parts_.progress.applied.index.next(),
           "a batch that is not done comes again before the next one");
+    work_ = &work;
     if (!execution_->go_on(batch, outcomes, changes_, work)) return false;
     CHECK(parts_.progress.applied == batch.last(), "a batch that is done is applied");
     execution_.reset();
@@ -191,15 +192,16 @@ std::uint64_t KvLayers::keys() const {
 }
 
 std::optional<Item> KvLayers::get(std::string_view key) {
-    std::optional<Item> item = get_some(key);
+    Work unlimited;
+    std::optional<Item> item = get_some(key, unlimited);
     values_.fetch_now();
     return item;
 }
 
-std::optional<Item> KvLayers::get_some(std::string_view key) {
+std::optional<Item> KvLayers::get_some(std::string_view key, Work& work) {
     if (const ValueRef* large = values_.index().find(key))
         return Item{{}, values_.read(*large), large->revision};
-    const std::optional<KvFound> found = find_small(key);
+    const std::optional<KvFound> found = find_small(key, work);
     if (!found) return std::nullopt;
     return Item{{}, SharedBytes::copy(found->value), found->revision};
 }
@@ -387,7 +389,7 @@ void KvLayers::end_install(bool installed) {
 
 std::optional<KvFound> KvLayers::find(std::string_view key) {
     const ValueRef* large = values_.index().find(key);
-    if (!large) return find_small(key);
+    if (!large) return find_small(key, *work_);
     if (fetched_ && fetched_->first == *large)
         return KvFound{fetched_->second.view(), large->revision, large->expires_at};
     return KvFound{{}, large->revision, large->expires_at, large->size};
@@ -401,10 +403,11 @@ bool KvLayers::fetch(std::string_view key) {
     return !values_.awaited();
 }
 
-std::optional<KvFound> KvLayers::find_small(std::string_view key) {
+std::optional<KvFound> KvLayers::find_small(std::string_view key, Work& work) {
     if (const auto* entry = table_.find(key)) return found_at(*entry);
     if (frozen_)
         if (const auto* entry = frozen_->find(key)) return found_at(*entry);
+    work.spend(base_->find_cost());
     return base_->find(key);
 }
 

@@ -29,6 +29,8 @@ public:
 
     // Nullopt if the key is not there. The view is valid until the next call.
     virtual std::optional<KvFound> find(std::string_view key) = 0;
+    // Units of work that it may take besides Work::kFind.
+    virtual std::uint64_t find_cost() const { return 0; }
     // Over the query's range, which may be empty but does not end before it starts. `query` and the
     // base must outlive the cursor. The cursor is lost once a single step would have to pass over
     // more than `hidden_max` entries.
@@ -98,7 +100,7 @@ public:
     // has merged its files.
     std::uint64_t keys() const override;
     std::optional<Item> get(std::string_view key) override;
-    std::optional<Item> get_some(std::string_view key) override;
+    std::optional<Item> get_some(std::string_view key, Work& work) override;
     ScanAnswer scan(const ScanQuery& query) override;
     std::optional<ScanAnswer> scan_some(const ScanQuery& query, Work& work) override {
         return step(query, /*in_parts=*/false, work);
@@ -128,7 +130,7 @@ public:
 
 private:
     std::optional<KvFound> find(std::string_view key) override;
-    std::optional<KvFound> find_small(std::string_view key);
+    std::optional<KvFound> find_small(std::string_view key, Work& work);
     bool fetch(std::string_view key) override;
     void fetch_along(std::string_view key) override { values_.read_ahead(key); }
     WallTime set(std::string_view key, std::string_view value, std::uint32_t crc,
@@ -158,6 +160,7 @@ private:
     KvGaps gaps_;                              // in all layers
     std::uint64_t replay_bytes_ = 0;           // of batches applied to table_
     ChangeSink* changes_ = nullptr;
+    Work* work_ = nullptr;  // valid during apply_some()
 
     LargeValues values_;
     std::uint64_t references_flushed_ = 0, references_frozen_ = 0;  // how many

@@ -71,7 +71,7 @@ public:
     // The key's value and revision; nullopt if it is not there. `Item::key` is left empty.
     virtual std::optional<Item> get(std::string_view key) = 0;
     // The same, without waiting for the disk for a large value: see values().
-    virtual std::optional<Item> get_some(std::string_view key) { return get(key); }
+    virtual std::optional<Item> get_some(std::string_view key, Work&) { return get(key); }
     virtual ScanAnswer scan(const ScanQuery& query) = 0;
     // The same, as far as the work reaches: it may end early, with at least one item, and say
     // `more`. Nullopt: not done yet; ask again, which takes less work.

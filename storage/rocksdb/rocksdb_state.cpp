@@ -132,6 +132,9 @@ public:
         return found;
     }
 
+    // A dozen files may have to be asked.
+    std::uint64_t find_cost() const override { return 4 * Work::kFind; }
+
     std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) override {
         return std::make_unique<RocksdbCursor>(*db_, directory_, query, hidden_max);
     }

@@ -32,13 +32,13 @@ public:
     std::string_view read(std::size_t attachment, std::uint64_t from,
                           std::uint64_t count) override {
         CHECK(from + count <= sizes_.at(attachment));
-        // A piece may begin within a value that was read for the one before it.
+        // A piece may have been read along with the one before it.
         const auto known = std::ranges::find_if(spans_, [&](const Span& span) {
             return span.attachment == attachment && span.from < from &&
                    from + count <= span.from + span.bytes.size();
         });
-        const Span& span =
-            known != spans_.end() ? *known : read_span(attachment, from, from + count);
+        const std::uint64_t to = std::min(from + std::max(count, kSpanBytes), sizes_[attachment]);
+        const Span& span = known != spans_.end() ? *known : read_span(attachment, from, to);
         return std::string_view(span.bytes).substr(from - span.from, count);
     }
 
@@ -54,7 +54,8 @@ private:
         std::uint64_t from;
         std::string bytes;
     };
-    static constexpr std::size_t kSpansMax = 3;  // for peers that are within different long values
+    static constexpr std::size_t kSpansMax = 3;           // for peers that are at different places
+    static constexpr std::uint64_t kSpanBytes = 8 << 20;  // a busy disk makes each read wait
 
     const Span& read_span(std::size_t attachment, std::uint64_t from, std::uint64_t to) {
         const std::vector<Value>& values = values_[attachment];

@@ -83,9 +83,10 @@ TEST(LargeValues, TheCacheHoldsTheNewestAndNoMore) {
     store.options.cache_bytes = 2'500;
     store.open();
     for (const char* key : {"a", "b", "c"}) store.write(set(key, large(*key)));
-    EXPECT_EQ(store.state->get_some("b")->value.view(), large('b'));
+    Work work;
+    EXPECT_EQ(store.state->get_some("b", work)->value.view(), large('b'));
     EXPECT_EQ(store.values().wanted(), 0U);
-    store.state->get_some("a");
+    store.state->get_some("a", work);
     EXPECT_EQ(store.values().wanted(), 1U);
 }
 
