@@ -297,7 +297,7 @@ TEST_P(KvTurnsTest, KeysThatExpireTogetherTakeTurnsAndAllBelongToTheirBatch) {
     Taken taken;
     apply(tick, taken);
     EXPECT_GT(taken.turns, 1);
-    EXPECT_LE(taken.most, kBudget + 100);
+    EXPECT_LE(taken.most, kBudget + Work::kCommand + 5 * Work::kFind);  // one more key, in a file
     EXPECT_EQ(state->due(), std::nullopt);
     EXPECT_EQ(state.scan(range("", {})), "");
 }
