@@ -1,6 +1,8 @@
 add_library(raftbus_actors STATIC
     invariants.cpp
     options.cpp
+    bodies/body_receiver.cpp
+    bodies/body_transfer.cpp
     clients/deadlines.cpp
     clients/in_flight.cpp
     clients/replies.cpp
@@ -23,6 +25,7 @@ add_library(raftbus_actors STATIC
     leader/heartbeat_rounds.cpp
     leader/leader.cpp
     leader/leader_formation.cpp
+    leader/leader_proposals.cpp
     leader/leadership_transfer.cpp
     leader/peer_progress.cpp
     leader/reconfiguration.cpp

@@ -21,6 +21,19 @@ using namespace std::chrono_literals;
 // per microsecond. A forged term just below the greatest number would leave no term after it.
 inline constexpr Term kTermMax{1ULL << 62};
 
+// How huge bodies travel (actors/bodies/).
+struct PieceOptions {
+    std::uint64_t huge_bytes = 2 << 20;  // a body is huge from this size on; > 0
+    std::uint64_t piece_bytes = 256 << 10;
+};
+
+// See actors/leader/write_throttle.hpp.
+struct ThrottleOptions {
+    bool enabled = true;
+    std::uint64_t command_bytes = 1 << 10;  // proposals of smaller commands never wait
+    std::uint64_t round_bytes = 2 << 20;    // admitted between two rests; > 0
+};
+
 // For election and replicator.
 struct RaftOptions {
     Versions versions = kVersions;  // that this node speaks
@@ -60,6 +73,8 @@ struct RaftOptions {
     std::uint64_t uncommitted_bytes_max = 64 << 20;       // beyond it proposals are refused as busy
     std::uint64_t apply_bytes_max = 8 << 20;          // sent to the state machine and not applied
     std::uint64_t incarnation_gap = kIncarnationGap;  // indexes skipped before a restored one
+    PieceOptions pieces;
+    ThrottleOptions throttle;
 };
 // nullopt if a node may run with them.
 std::optional<OptionFault> fault_in(const RaftOptions& options);
@@ -111,6 +126,7 @@ struct GatewayOptions {
     // A node that knows no leader for this long ends its watches: others may have news.
     Duration watch_leaderless_max = 20s;
     StreamLimits streams;  // for clients that watch
+    PieceOptions pieces;
     Duration timeout_default = 5s;
     Duration timeout_max = 10min;
 };

@@ -106,6 +106,7 @@ bool Node::wait() {
         for (const auto& worker : workers_) worker->join();
         shared_.jobs.stop();
         shared_.reads.stop();
+        shared_.storage_jobs.stop();
     }
     return !shared_.failed.load(std::memory_order_acquire);
 }

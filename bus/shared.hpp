@@ -65,7 +65,8 @@ struct NodeShared {
           log(config.id, config.logger),
           fail(std::move(fail_)),
           jobs(zmq, "raftbus-jobs", job_failed()),
-          reads(zmq, "raftbus-reads", job_failed()) {
+          reads(zmq, "raftbus-reads", job_failed()),
+          storage_jobs(zmq, "raftbus-bodies", job_failed()) {
         for (const WorkerSpec& worker : config.layout)
             actors.insert(actors.end(), worker.actors.begin(), worker.actors.end());
         actors.push_back(ActorName::bus);
@@ -97,7 +98,7 @@ struct NodeShared {
     std::atomic<bool> failed{false};  // once set, no message of any actor leaves the process
     const Fail fail;
     zmq::context_t zmq;
-    JobRunner jobs, reads;
+    JobRunner jobs, reads, storage_jobs;
 };
 
 }  // namespace raftbus

@@ -47,7 +47,8 @@ using PeerMessages =
              CampaignReply, AppendEntries, AppendEntriesReply, Heartbeat, HeartbeatReply, NewerTerm,
              TransferLeadership, Introduction, Propose, ProposeRefused, ReadIndex, ReadIndexReply,
              ReadRefused, InstallSnapshot, InstallSnapshotReply, ChangeMembers, MembersChanged,
-             ChangeRefused, CompareDigest, CompareDigestReply, DigestVerdict>;
+             ChangeRefused, CompareDigest, CompareDigestReply, DigestVerdict, BodyPiece,
+             BodyPieceReply>;
 
 // Accepted only from actors of this node.
 using LocalMessages =
@@ -60,7 +61,7 @@ using LocalMessages =
              Reconfigured, RemovalTold, Resign, Watch, Unwatch, WatchCredit, Watching, WatchEvents,
              WatchEnded, LogCompacted, StreamReplies, StreamsTaken, ReadBackup, BackupRead,
              StateJudged, RepliesTaken, ClientsConnected, PeerSpeaks, LongestTurn, PeersUnreachable,
-             KeptOut, ClusterChanged>;
+             KeptOut, ClusterChanged, Sideload, Sideloaded>;
 
 using AllMessages = decltype(PeerMessages() + LocalMessages());
 inline constexpr MessageType kPeerMessageCount = PeerMessages::kCount;

@@ -92,7 +92,7 @@ public:
     requires requires { T::kFieldNames; }
     void value(const T& v) { text += '{', fields(v), text += '}'; }
 
-    // "name=value name=value", in the order of the fields. `disk` and `state_wanted` are left out
+    // "name=value name=value", in the order of the fields. Some that are rarely set are left out
     // where they are 0.
     template <class T>
     void fields(const T& v) {
@@ -118,6 +118,8 @@ private:
             if (name == "state_wanted" && !f) return;
         if constexpr (std::is_same_v<F, Duration>)
             if (name == "promised" && f == Duration()) return;
+        if constexpr (std::is_same_v<F, bool>)
+            if (name == "overloaded" && !f) return;
         if (text.size() > begin) text += ' ';
         text += name;
         text += '=';
@@ -235,6 +237,8 @@ std::string_view to_string(Refusal refusal) {
             return "unsupported";
         case Refusal::invalid:
             return "invalid";
+        case Refusal::body_missing:
+            return "body-missing";
     }
     return "unknown";
 }

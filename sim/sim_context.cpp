@@ -68,7 +68,9 @@ WallTime SimContext::wall_time() const {
 }
 
 void SimContext::run_in_background(JobId id, std::function<void()> work) {
-    node_.start_job(self_.actor, id, SimNode::Thread::jobs, std::move(work));
+    using Thread = SimNode::Thread;
+    const Thread thread = self_.actor == ActorName::storage ? Thread::storage_jobs : Thread::jobs;
+    node_.start_job(self_.actor, id, thread, std::move(work));
 }
 
 void SimContext::read_in_background(JobId id, std::function<void()> work) {

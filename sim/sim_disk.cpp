@@ -106,7 +106,7 @@ std::unique_ptr<DiskFile> SimDisk::open(const std::string& name) {
 
 std::unique_ptr<DiskFile> SimDisk::create_file(const std::string& name, std::uint64_t bytes) {
     check_healthy();
-    if (!hold_reserve() || bytes > room_) return nullptr;
+    if (!has_room(bytes)) return nullptr;
     const auto reused = std::find_if(recycled_.begin(), recycled_.end(),
                                      [&](const auto& file) { return file->size() == bytes; });
     if (reused == recycled_.end()) {
@@ -147,8 +147,15 @@ void SimDisk::move(const std::string& from, const std::string& to) {
     perform({.work = Work::remove, .name = from, .before = std::move(moved), .moved_to = to}, 0);
 }
 
-void SimDisk::put_at_once(const std::string& name, std::optional<std::string> content) {
-    put(name, content ? std::make_shared<SimFile>(std::move(*content)) : nullptr);
+void SimDisk::put_at_once(const std::string& name, std::string content) {
+    put(name, std::make_shared<SimFile>(std::move(content)));
+}
+
+void SimDisk::remove_at_once(const std::string& name) {
+    auto removed = put(name, nullptr);
+    const auto last =
+        std::ranges::find(journal_.rbegin(), journal_.rend(), Work::remove, &Operation::work);
+    if (last != journal_.rend()) last->removed_after[name] = std::move(removed);
 }
 
 void SimDisk::trim() {
@@ -245,6 +252,7 @@ void SimDisk::take_back(const Operation& operation) {
         case Work::create:
         case Work::replace:
         case Work::remove:
+            for (const auto& [name, file] : operation.removed_after) put(name, file);
             put(operation.moved_to, nullptr);
             put(operation.name, operation.before);
             return;

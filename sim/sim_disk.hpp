@@ -57,7 +57,9 @@ public:
     // Renames a file, in one step that takes as long as a removal.
     void move(const std::string& from, const std::string& to);
     // Makes a file, or removes it, durably and without taking time.
-    void put_at_once(const std::string& name, std::optional<std::string> content);
+    void put_at_once(const std::string& name, std::string content);
+    // The same. It may follow from a removal that is still under way, and is taken back with that.
+    void remove_at_once(const std::string& name);
     bool has(const std::string& name) const { return files_.contains(name); }
 
     // Later operations begin at `now`, or when the earlier ones are over. Moments never go back
@@ -96,6 +98,7 @@ public:
     // Whether there is room for a flush of the state: on the disk, or in the reserve, which that
     // flush uses up.
     bool room_for_flush() { return room_ > 0 || release_reserve(); }
+    bool has_room(std::uint64_t bytes) { return hold_reserve() && bytes <= room_; }
     // Lets `good` more syncs succeed; the next one throws DiskFailed, and so does everything after
     // it until the process dies. For what that does to the file see SimFile::fail_sync.
     void fail_sync_after(std::uint64_t good) { good_syncs_ = good; }
@@ -134,6 +137,7 @@ private:
         std::string name;               // create, replace, remove
         std::shared_ptr<SimFile> before;  // the same: what had that name; null: nothing
         std::string moved_to;             // remove: the name that the file has now; empty: none
+        std::map<std::string, std::shared_ptr<SimFile>> removed_after = {};
         Moment begin;
         Moment end;
     };

@@ -40,8 +40,8 @@ struct SimNode::Process {
     std::unique_ptr<KvState> state;
     GatewayOptions gateway;
     std::array<std::unique_ptr<Slot>, kActorCount> slots;
-    std::array<std::deque<std::pair<JobId, std::function<void()>>>, 2> jobs;  // by thread
-    std::array<Moment, 2> jobs_until;
+    std::array<std::deque<std::pair<JobId, std::function<void()>>>, 3> jobs;  // by thread
+    std::array<Moment, 3> jobs_until;
 };
 
 SimNode::SimNode(World& world, NodeId id, const NodeOptions& options, std::uint64_t seed)
@@ -399,7 +399,7 @@ void SimNode::start_timer(ActorName actor, TimerId id, std::uint32_t setting, Du
 void SimNode::start_job(ActorName actor, JobId id, Thread thread, std::function<void()> work) {
     const auto which = static_cast<std::size_t>(thread);
     const Duration longest =
-        thread == Thread::reads ? read_takes(world_.pace(), random_) : world_.pace().job_max;
+        thread == Thread::jobs ? world_.pace().job_max : read_takes(world_.pace(), random_);
     Moment& until = process_->jobs_until[which];
     until = std::max(until, world_.schedule().now()) + Duration(random_.below(longest.count() + 1));
     process_->jobs[which].emplace_back(id, std::move(work));

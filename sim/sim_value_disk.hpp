@@ -36,12 +36,13 @@ public:
         disk_.put_at_once(value_file_name(file), std::string(bytes));
         return true;
     }
+    bool sideload(FileNumber file, std::string_view bytes) override {
+        return disk_.has_room(bytes.size()) && write(file, bytes, 0);
+    }
     void retire(FileNumber segment) override {
         disk_.move(segment_name(segment), value_file_name(segment));
     }
-    void remove(FileNumber file, OldFile) override {
-        disk_.put_at_once(value_file_name(file), std::nullopt);
-    }
+    void remove(FileNumber file, OldFile) override { disk_.remove_at_once(value_file_name(file)); }
 
 private:
     SimDisk& disk_;

@@ -30,7 +30,8 @@ enum GatewayTimer : TimerId {
     kSessions,
     kMoreAnswers,
     kMoreNews,
-    kLeaderless
+    kLeaderless,
+    kPieces
 };
 
 // Requests that are answered at their deadlines in one turn, which then takes some milliseconds.
@@ -116,7 +117,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
       in_flight_({options.requests_max, options.requests_per_client_max, options.bytes_max}),
       replies_(context, in_flight_,
                {options.unread_bytes_max, options.unread_bytes_per_client_max}),
-      writes_(context, options_, in_flight_, replies_, kRetryWrites, kMoreAnswers),
+      writes_(context, options_, in_flight_, replies_, {kRetryWrites, kMoreAnswers, kPieces}),
       reads_(context, in_flight_, replies_, kRetryReads),
       status_(context, options_, in_flight_, replies_, versions_),
       log_(context, options_, in_flight_, replies_),
@@ -391,6 +392,7 @@ void Gateway::on(const StateJudged& judged, const Envelope&) {
 
 void Gateway::on(const ClusterChanged& changed, const Envelope&) {
     versions_.cluster_speaks(changed.version);
+    writes_.cluster_speaks(versions_.cluster());
     writes_.belongs_to(changed.incarnation);
     maybe_open_sessions();
     if (changed.expelled) watches_.expelled();

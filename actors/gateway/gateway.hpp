@@ -9,12 +9,13 @@
 // Takes: ClientRequests, RepliesTaken, StreamsTaken, ClientsConnected, LongestTurn, PeerUp,
 //   PeerLost, PeerSpeaks, PeersUnreachable, Stop (bus); LeaderChanged, ElectionReport (election);
 //   CampaignReply (elections of all nodes); ReplicatorReport, StateFlushed, ClusterChanged
-//   (replicator); ProposeRefused, ReadIndexReply, ReadRefused, MembersChanged, ChangeRefused (the
-//   leader's replicator); StateRead, OutcomesReady, StateReport, StateJudged, BackupRead, Watching,
-//   WatchEvents, WatchEnded (state machine); LogRead (storage); Introduction (peers' gateways).
+//   (replicator); ProposeRefused, BodyPieceReply, ReadIndexReply, ReadRefused, MembersChanged,
+//   ChangeRefused (the leader's replicator); StateRead, OutcomesReady, StateReport, StateJudged,
+//   BackupRead, Watching, WatchEvents, WatchEnded (state machine); LogRead (storage); Introduction
+//   (peers' gateways).
 // Sends: ClientReplies, StreamReplies, Stopped (bus); Campaign (elections of all nodes); Propose,
-//   ReadIndex, ChangeMembers (the leader's replicator); AskReport (election, replicator, state
-//   machine); ReadState, ReadBackup, FlushState, Watch, Unwatch, WatchCredit (state machine);
+//   BodyPiece, ReadIndex, ChangeMembers (the leader's replicator); AskReport (election, replicator,
+//   state machine); ReadState, ReadBackup, FlushState, Watch, Unwatch, WatchCredit (state machine);
 //   ReadLog (storage); Introduction (peers' gateways).
 #pragma once
 
@@ -46,7 +47,7 @@ using GatewayInbox =
              CampaignReply, Introduction, PeerUp, PeerLost, Stop, StateFlushed, MembersChanged,
              ChangeRefused, BackupRead, StateJudged, RepliesTaken, ClientsConnected, LongestTurn,
              PeersUnreachable, ClusterChanged, PeerSpeaks, Watching, WatchEvents, WatchEnded,
-             StreamsTaken>;
+             StreamsTaken, BodyPieceReply>;
 
 class Gateway : public ActorOf<Gateway, GatewayInbox> {
 public:
@@ -55,6 +56,7 @@ public:
     void on(const ClientRequests& requests, const Envelope& envelope);
     void on(const LeaderChanged& leader, const Envelope& envelope);
     void on(const ProposeRefused& refused, const Envelope& envelope);
+    void on(const BodyPieceReply& reply, const Envelope&) { writes_.on_pieces(reply); }
     void on(const OutcomesReady& ready, const Envelope& envelope);
     void on(const ReadIndexReply& reply, const Envelope& envelope);
     void on(const ReadRefused& refused, const Envelope& envelope);

@@ -23,6 +23,7 @@ ErrorCode code_of(Refusal why) {
         case Refusal::not_leader:
             return ErrorCode::no_leader;
         case Refusal::transferring:
+        case Refusal::body_missing:
         case Refusal::busy:
             return ErrorCode::busy;
         case Refusal::no_space:

@@ -24,7 +24,13 @@ BatchNumber Proposals::add(RequestKey key, const Command& command) {
     const std::size_t bytes = size_of(command);
     if (!gathering_.commands.empty() && gathering_body_.size() + bytes > batch_bytes_max_) seal();
     if (gathering_body_.empty() && bytes > batch_bytes_max_) gathering_body_.reserve(bytes);
-    append_command(gathering_body_, command);
+    const std::size_t value_end = append_command(gathering_body_, command);
+    if (command.value_crc) {
+        sum_up_to(value_end - command.value.size());
+        gathering_.body_crc =
+            crc32c_combine(gathering_.body_crc, *command.value_crc, command.value.size());
+        summed_ = value_end;
+    }
     gathering_.commands.push_back({key, gathering_body_.size()});
     ++gathering_.unanswered;
     const InFlightRequest* request = in_flight_.find(key);
@@ -38,12 +44,18 @@ BatchNumber Proposals::add(RequestKey key, const Command& command) {
     return gathering_number_;
 }
 
+void Proposals::sum_up_to(std::size_t end) {
+    const std::size_t from = std::exchange(summed_, end);
+    gathering_.body_crc = crc32c({gathering_body_.data() + from, end - from}, gathering_.body_crc);
+}
+
 // Ends the batch that is being gathered, which then waits to be proposed.
 void Proposals::seal() {
     CHECK(gathering_.unanswered > 0, "a batch has a client that waits");
     const std::size_t bytes = gathering_body_.size(), count = gathering_.commands.size();
+    sum_up_to(bytes);
+    summed_ = 0;
     gathering_.body = SharedBytes::own(std::exchange(gathering_body_, {}));
-    gathering_.body_crc = crc32c(gathering_.body.view());
     batches_.emplace(gathering_number_, std::exchange(gathering_, {}));
     // The next batch will be about as large.
     gathering_body_.reserve(std::min<std::size_t>(bytes, batch_bytes_max_));
@@ -168,6 +180,7 @@ void Proposals::expired(BatchNumber number) {
         if (gathering_.unanswered == 0) {
             gathering_ = {};
             gathering_body_.clear();
+            summed_ = 0;
         }
         return;
     }

@@ -47,6 +47,7 @@ public:
     // All proposals of `term` without an outcome, oldest first, with their old numbers: however
     // often one arrives, the leader appends it at most once, and always gives the same answer.
     std::vector<Outgoing> repeat(Term term);
+    bool outstanding(ProposalNumber proposal) const { return proposed_.contains(proposal); }
     std::size_t outstanding_count() const { return proposed_.size(); }
 
     // The proposal was refused: its batch waits again. Unknown numbers are ignored.
@@ -84,6 +85,7 @@ private:
         ProposalNumber proposal;     // 0: the batch waits to be proposed
     };
 
+    void sum_up_to(std::size_t end);
     void seal();
     void rebuild(Batch& batch) const;
     static Outgoing outgoing(const Batch& batch);
@@ -95,6 +97,7 @@ private:
     BatchNumber gathering_number_{1};
     Batch gathering_;             // without its body,
     std::string gathering_body_;  // which is still being written
+    std::size_t summed_ = 0;      // bytes of that body which its checksum covers so far
 
     std::map<BatchNumber, Batch> batches_;            // waiting or proposed
     std::set<BatchNumber> waiting_;                   // oldest first

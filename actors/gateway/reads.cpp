@@ -258,19 +258,23 @@ void GatewayReads::on_answers(const StateRead& state) {
     Reading& reading = found.mapped();
     const std::size_t count = state.answers.size();
     CHECK(count <= reading.reads.size() && (count > 0 || reading.reads.empty()));
-    Reading later{{}, {}, reading.at, reading.kind, reading.request}, rest = later;
+    Reading later{{}, {}, reading.at, reading.kind, reading.request}, rest = later, again = later;
+    const auto repeat_in = [&](Reading& next, std::size_t i) {
+        if (!in_flight_.has(reading.reads[i])) return;
+        next.reads.push_back(reading.reads[i]);
+        next.queries.push_back(std::move(reading.queries.at(i)));
+    };
     for (std::size_t i = 0; i < count; ++i) {
         if (std::holds_alternative<LaterAnswer>(state.answers[i]))
             later.reads.push_back(reading.reads[i]);
+        else if (std::holds_alternative<AskAgain>(state.answers[i]))
+            repeat_in(again, i);
         else
             give(reading.reads[i], state, state.answers[i], reading.kind);
     }
     if (!later.reads.empty()) reading_.emplace(state.read, std::move(later));
-    for (std::size_t i = count; i < reading.reads.size(); ++i) {
-        if (!in_flight_.has(reading.reads[i])) continue;
-        rest.reads.push_back(reading.reads[i]);
-        rest.queries.push_back(std::move(reading.queries[i]));
-    }
+    for (std::size_t i = count; i < reading.reads.size(); ++i) repeat_in(rest, i);
+    send(std::move(again));
     send(std::move(rest));
     send_put_off();
 }

@@ -8,7 +8,7 @@
 
 namespace raftbus {
 namespace {
-// Sets of reports asked for. The state machine sends none while its state is being replaced.
+// Sets of reports asked for.
 constexpr std::size_t kAskedMax = 16;
 // Requests that one set of reports answers, in one turn.
 constexpr std::size_t kAnsweredAtOnce = 1'024;

@@ -40,6 +40,7 @@ inline std::optional<Failure> refused(Refusal why) {
     switch (why) {
         case Refusal::not_leader:
         case Refusal::transferring:
+        case Refusal::body_missing:
             return std::nullopt;
         case Refusal::busy:
             return not_executed(ErrorCode::busy, "too much is waiting to be committed");

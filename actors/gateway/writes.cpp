@@ -6,6 +6,7 @@
 
 #include "actors/gateway/write_failures.hpp"
 #include "messages/check.hpp"
+#include "messages/crc32c.hpp"
 
 namespace raftbus {
 namespace {
@@ -37,17 +38,22 @@ std::uint64_t reply_bytes(const CommandOutcome& outcome) {
 }  // namespace
 
 GatewayWrites::GatewayWrites(Context& context, const GatewayOptions& options, InFlight& in_flight,
-                             Replies& replies, TimerId retry_timer, TimerId more_timer)
+                             Replies& replies, Timers timers)
     : context_(context),
       in_flight_(in_flight),
       replies_(replies),
       proposals_(in_flight, options.batch_bytes_max,
                  ProposalNumber(context.random(kProposalsFrom))),
       hold_for_(kHoldMin),
-      retry_(context, retry_timer),
-      more_(context, more_timer) {}
+      retry_(context, timers.retry),
+      more_(context, timers.more),
+      pieces_(options.pieces),
+      body_again_(context, timers.pieces) {}
 
-void GatewayWrites::add(RequestKey key, const Command& command) {
+void GatewayWrites::add(RequestKey key, Command command) {
+    if (command.value.size() >= kSummedOnceFrom && command.kind == CommandKind::set &&
+        version_ >= kKnowsPieces)
+        command.value_crc = crc32c(command.value);
     in_flight_.set_batch(key, proposals_.add(key, command));
 }
 
@@ -60,15 +66,43 @@ void GatewayWrites::send_waiting() {
     if (!leader_.leader || leader_.term < applied_term_ || retry_.running()) return;
     while (proposals_.outstanding_count() < kProposalsOutstandingMax) {
         auto outgoing = proposals_.propose(leader_.term);
-        if (!outgoing) return;
+        if (!outgoing) break;
         send(std::move(*outgoing));
     }
+    send_huge();
 }
 
 void GatewayWrites::send(Proposals::Outgoing outgoing) {
     CHECK(bool(leader_.leader));
+    if (outgoing.message.body.size() >= pieces_.huge_bytes && version_ >= kKnowsPieces &&
+        leader_.leader != context_.self().node)
+        return huge_.push_back(std::move(outgoing));
     context_.send({leader_.leader, ActorName::replicator}, std::move(outgoing.message),
                   context_.cause_for(outgoing.request));
+}
+
+// One body at a time; its proposal follows without it.
+void GatewayWrites::send_huge() {
+    std::erase_if(huge_,
+                  [&](const auto& one) { return !proposals_.outstanding(one.message.proposal); });
+    while (!huge_.empty()) {
+        Propose& first = huge_.front().message;
+        const BodyName name{context_.self().node, first.proposal};
+        if (!body_ || body_->name() != name)
+            body_.emplace(first.term, name, first.body, pieces_, context_.now());
+        while (auto piece = body_->next(context_.now()))
+            context_.send({leader_.leader, ActorName::replicator}, BodyPiece{*std::move(piece)});
+        if (!body_again_.running()) body_again_.start(BodyTransfer::kPatience / 2);
+        if (!body_->ready()) return;
+        first.body = {};
+        send(std::move(huge_.front()));
+        huge_.pop_front();
+    }
+    body_.reset();
+}
+
+void GatewayWrites::on_pieces(const BodyPieceReply& reply) {
+    if (body_) body_->on(reply, context_.now());
 }
 
 // Proposals that were sent while there was no connection may be lost: the leader knows whether.
@@ -77,6 +111,8 @@ void GatewayWrites::on_peer_up(NodeId peer) {
 }
 
 void GatewayWrites::repeat() {
+    huge_.clear();
+    body_.reset();
     if (!leader_.leader) return;  // on_leader_changed repeats
     for (Proposals::Outgoing& outgoing : proposals_.repeat(leader_.term)) send(std::move(outgoing));
 }
@@ -172,6 +208,7 @@ void GatewayWrites::give_answer(RequestKey key, const Transacted& transacted) {
 
 void GatewayWrites::on_timer(TimerId id) {
     retry_.fired(id);
+    body_again_.fired(id);
     if (more_.fired(id)) give_late();
 }
 

@@ -2,12 +2,14 @@
 // writes: takes writes to the leader, and tells their clients the outcome.
 //
 // Owns: when to propose, to whom, and when to try again. Takes ProposeRefused, OutcomesReady,
-// LeaderChanged, PeerUp; sends Propose. write_failures.hpp lists how a write fails. Must not know:
-// what the commands say (proposals.hpp keeps them).
+// LeaderChanged, PeerUp, BodyPieceReply; sends Propose, and the pieces of huge bodies.
+// write_failures.hpp lists how a write fails. Must not know: what the commands say (proposals.hpp
+// keeps them).
 #pragma once
 
 #include <deque>
 
+#include "actors/bodies/body_transfer.hpp"
 #include "actors/clients/in_flight.hpp"
 #include "actors/clients/replies.hpp"
 #include "actors/context.hpp"
@@ -19,11 +21,14 @@ namespace raftbus {
 
 class GatewayWrites {
 public:
+    struct Timers {
+        TimerId retry, more, pieces;
+    };
     GatewayWrites(Context& context, const GatewayOptions& options, InFlight& in_flight,
-                  Replies& replies, TimerId retry_timer, TimerId more_timer);
+                  Replies& replies, Timers timers);
 
     // Takes the write of a request that is in flight. Copies its bytes.
-    void add(RequestKey key, const Command& command);
+    void add(RequestKey key, Command command);
     // Proposes what waits, if there is a leader.
     void send_waiting();
 
@@ -31,6 +36,8 @@ public:
     void on_refused(const ProposeRefused& refused);
     void on_outcomes(const OutcomesReady& ready);
     void on_peer_up(NodeId peer);
+    void on_pieces(const BodyPieceReply& reply);
+    void cluster_speaks(std::uint32_t version) { version_ = version; }
     void on_timer(TimerId id);
     std::size_t outstanding_count() const { return proposals_.outstanding_count(); }
     // The cluster's incarnation: a new one explains why a session is gone.
@@ -42,6 +49,7 @@ public:
 
 private:
     void send(Proposals::Outgoing outgoing);
+    void send_huge();
     void repeat();
     void hold();
     // An outcome that is told in a later turn, since the replies of this one are long enough.
@@ -61,13 +69,18 @@ private:
     Replies& replies_;
     Proposals proposals_;
     LeaderChanged leader_;
-    Term applied_term_;        // of the last entry that this node has applied
-    Incarnation incarnation_;  // of the cluster
-    Duration hold_for_;        // how long to wait after the next refusal
-    Timer retry_;              // runs while nothing is proposed after a refusal
-    std::deque<Late> late_;    // bounded by the state machine's limit on transactions' replies
-    std::uint64_t given_ = 0;  // the cost of this turn's replies, in bytes
-    Timer more_;               // the next turn for late_
+    Term applied_term_;          // of the last entry that this node has applied
+    Incarnation incarnation_;    // of the cluster
+    Duration hold_for_;          // how long to wait after the next refusal
+    Timer retry_;                // runs while nothing is proposed after a refusal
+    std::deque<Late> late_;      // bounded by the state machine's limit on transactions' replies
+    std::uint64_t given_ = 0;    // the cost of this turn's replies, in bytes
+    Timer more_;                 // the next turn for late_
+    std::uint32_t version_ = 1;  // of the cluster
+    const PieceOptions pieces_;
+    std::deque<Proposals::Outgoing> huge_;  // for another node, whose bodies go first
+    std::optional<BodyTransfer> body_;      // of the first of them
+    Timer body_again_;                      // brings turns, in which lost pieces are repeated
 };
 
 }  // namespace raftbus

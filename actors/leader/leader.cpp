@@ -4,10 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/leader/quorum.hpp"
 #include "messages/crc32c.hpp"
 #include "messages/text.hpp"
-#include "storage/commands/command_body.hpp"
 
 namespace raftbus {
 namespace {
@@ -21,7 +19,7 @@ constexpr int kDepartingTimeouts = 10;
 }  // namespace
 
 Leader::Leader(Context& context, const RaftOptions& options, RaftLog& log, Term term,
-               const std::map<NodeId, Versions>& speaks)
+               const std::map<NodeId, Versions>& speaks, std::map<NodeId, ProposalDedup>& answered)
     : context_(context),
       options_(options),
       self_(context.self().node),
@@ -35,7 +33,9 @@ Leader::Leader(Context& context, const RaftOptions& options, RaftLog& log, Term 
       transfer_(context, options, log, term),
       digests_(context, term),
       speaks_(speaks),
-      snapshots_(context, options, term) {
+      snapshots_(context, options, term),
+      answered_(answered),
+      throttle_(options.throttle.round_bytes) {
     follow_configuration();
     append({.kind = BatchKind::no_op, .count = 1, .origin = self_});
     start_round();
@@ -46,6 +46,7 @@ Leader::Leader(Context& context, const RaftOptions& options, RaftLog& log, Term 
 void Leader::drained() {
     continue_forming();  // before any commit: the first one needs the cluster's id
     advance_commit();
+    append_waiting();
     // The members change one step at a time, and each step needs the commit of the last one.
     continue_reconfiguration();
     complete_configuration();
@@ -58,6 +59,7 @@ void Leader::drained() {
     // where none are sent.
     for (auto& [node, peer] : peers_) {
         replicate_to(node, peer);
+        send_body_ahead(node, peer);
         const LogIndex commit = std::min(log_.commit(), peer.match());
         if (commit > peer.commit_told && peer.commit_wanted > peer.commit_told)
             heartbeat(node, peer);
@@ -90,42 +92,23 @@ void Leader::on_heartbeat_timer() {
 // Neither an operator who asks nor a full disk waits for slow followers.
 LogIndex Leader::compact_to(const Flushed& flushed) {
     const Moment since = context_.now() - options_.election_timeout_min;
-    const LogIndex to = flushed.ask || log_.out_of_space()
-                            ? flushed.index
-                            : slow_.compact_to(flushed.index, peers_, since);
+    if (log_.out_of_space()) return flushed.index;
+    const LogIndex to =
+        flushed.ask ? flushed.index : slow_.compact_to(flushed.index, peers_, since);
     return std::min(to, snapshots_.holds_log_at().value_or(to));
 }
 
-// ---- proposals
-
-std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& envelope) {
-    if (propose.term != term_) return Refusal::not_leader;
-    const std::string_view body = propose.body.view();
-    const bool intact = envelope.from.node == self_ || crc32c(body) == propose.body_crc;
-    if (!intact || !holds_commands(body, propose.count)) {
-        context_.log(LogLevel::error, "a proposal that cannot be read: " + to_text(envelope.from));
-        return Refusal::unsupported;
-    }
-    if (transfer_.under_way()) return Refusal::transferring;
-    if (log_.out_of_space()) return Refusal::no_space;
-    if (log_.uncommitted_bytes() > options_.uncommitted_bytes_max) return Refusal::busy;
-    append({.kind = BatchKind::commands,
-            .count = propose.count,
-            .origin = envelope.from.node,
-            .proposal = propose.proposal,
-            .body_crc = propose.body_crc},
-           propose.body, envelope.request);
-    if (auto peer = peers_.find(envelope.from.node); peer != peers_.end())
-        peer->second.commit_wanted = log_.last().index;
-    return std::nullopt;
-}
+// ---- entries
 
 void Leader::append(BatchHeader header, SharedBytes body, RequestId request) {
     header.first = log_.last().index.next();
     header.term = term_;
     header.leader = self_;
     header.time = time_.at(context_.now());
-    log_.append({header, std::move(body)}, request);
+    Batch batch{header, std::move(body)};
+    snapshots_.log_grew(batch.bytes());
+    if (huge(batch)) last_huge_ = header.last();
+    log_.append(std::move(batch), request);
 }
 
 // Expiry must not wait until somebody writes: an entry that carries the time is enough,
@@ -150,16 +133,6 @@ void Leader::advance_commit() {
 
 // ---- replication
 
-template <class T, class Of>
-T Leader::reached_by_quorum(T own, Of of) const {
-    const Configuration& configuration = log_.configurations().in_force().configuration;
-    return reached_by_majorities(voter_sets_, [&](NodeId voter) {
-        if (voter == self_) return configuration.counts(self_, options_.disk) ? own : T();
-        const PeerProgress& peer = peers_.at(voter);
-        return peer.counts(voter, configuration) ? T(of(peer)) : T();
-    });
-}
-
 // A node with an empty log gets the state if the log goes back to an earlier incarnation: after
 // `raftbus recover` its first entries name another cluster, to which the node would belong as soon
 // as it had them.
@@ -170,6 +143,10 @@ void Leader::replicate_to(NodeId node, PeerProgress& peer) {
         const bool too_old = since && peer.next() == LogIndex(1);
         if (too_old || peer.next() < log_.tail().first())
             return snapshots_.begin(node, std::max(since, log_.tail().first().previous()));
+        if (peer.huge_batch) {
+            if (!send_huge_batch(node, peer)) return;
+            continue;
+        }
         const bool in_memory = peer.next() >= log_.tail().first_held();
         const auto credit = in_memory ? options_.in_flight_bytes_max
                                       : std::max(options_.catch_up_bytes_max,
@@ -177,8 +154,31 @@ void Leader::replicate_to(NodeId node, PeerProgress& peer) {
         if (!peer.may_send(credit)) return;
         if (!in_memory && !peer.probing()) return fetch_for(peer);
         // To find out where the logs meet, nothing is read from the disk: the peer may be gone.
-        send_entries(node, peer, log_.tail().batches_from(peer.next(), options_.append_bytes_max));
+        offer_entries(node, peer, log_.tail().batches_from(peer.next(), options_.append_bytes_max));
     }
+}
+
+// Sends those before the first huge one. If that is the peer's next, its body goes first.
+void Leader::offer_entries(NodeId node, PeerProgress& peer, std::vector<Batch> batches) {
+    const auto first =
+        std::ranges::find_if(batches, [&](const Batch& batch) { return huge(batch); });
+    if (first == batches.begin() && first != batches.end() && !peer.probing()) {
+        peer.huge_batch = std::move(*first);
+        return;
+    }
+    batches.erase(first, batches.end());
+    send_entries(node, peer, std::move(batches));
+}
+
+// False: its body is still on the way.
+bool Leader::send_huge_batch(NodeId node, PeerProgress& peer) {
+    const BatchHeader header = peer.huge_batch->header;
+    const bool needed = peer.next() <= header.last() && header.first >= log_.tail().first();
+    if (needed && !send_body(node, peer, *peer.huge_batch)) return false;
+    if (needed) send_entries(node, peer, {Batch{header, {}}});
+    peer.huge_batch.reset();
+    peer.body.reset();
+    return true;
 }
 
 // `batches` begin with the one that holds the peer's next index. Without any, this asks only
@@ -192,6 +192,8 @@ void Leader::send_entries(NodeId node, PeerProgress& peer, std::vector<Batch> ba
     const LogIndex last = batches.empty() ? previous.index : batches.back().header.last();
     std::uint64_t bytes = 0;
     for (const Batch& batch : batches) bytes += batch.bytes();
+    // A body that went ahead is in the peer's memory, too, but should leave credit for others.
+    if (peer.huge_batch) bytes += options_.in_flight_bytes_max / 4;
     peer.sent(previous.index, last, bytes);
     peer.commit_told = std::max(peer.commit_told, std::min(log_.commit(), last));
     context_.send({node, ActorName::replicator},
@@ -219,7 +221,7 @@ void Leader::on(const LogRead& read) {
                                 read.batches.front().header.first >= log_.tail().first() &&
                                 read.batches.front().header.first <= peer.next() &&
                                 read.batches.back().header.last() >= peer.next();
-        if (holds_next) send_entries(node, peer, read.batches);
+        if (holds_next) offer_entries(node, peer, read.batches);
     }
 }
 
@@ -242,10 +244,14 @@ void Leader::on(const InstallSnapshotReply& reply, NodeId from) {
     const auto found = peers_.find(from);
     if (found == peers_.end()) return;
     found->second.heard_at(context_.now());
-    if (const auto has = snapshots_.on(reply, from)) found->second.probe_from(has->index.next());
+    const auto has = snapshots_.on(reply, from);
+    if (!has) return;
+    found->second.probe_from(has->index.next());
+    slow_.installed(from, has->index);
 }
 
 void Leader::acknowledged(NodeId node, PeerProgress& peer, LogIndex index) {
+    if (index > peer.match()) peer.advanced = context_.now();
     if (index <= log_.last().index) return peer.matched(index);
     context_.log(LogLevel::error, to_text(node) + " acknowledges more than this log holds");
 }
@@ -293,6 +299,7 @@ void Leader::on(const HeartbeatReply& reply, NodeId from) {
     answered_with(from, peer, reply.disk);
     peer.heard_at(context_.now());
     peer.priority = reply.priority;
+    peer.overloaded = reply.overloaded;
     peer.state_damaged = bool(reply.state_wanted);
     if (options_.lease && reply.promised >= *options_.lease)
         peer.promised = std::max(peer.promised, reply.round);
@@ -348,6 +355,8 @@ bool Leader::lease_holds() const {
 void Leader::leave() {
     for (const WaitingRead& read : rounds_.abandon()) refuse(read, Refusal::not_leader);
     changes_.leave();
+    for (auto* waiting : {&throttled_, &huge_})
+        while (!waiting->empty()) release_first(*waiting);
 }
 
 // ---- who else should lead

@@ -5,13 +5,14 @@
 //
 // Owns: each peer's progress; the entries that it appends, and their time; removed peers that are
 // still to be told. Its parts own the rest: HeartbeatRounds, LeadershipTransfer, Reconfiguration,
-// SnapshotSender, DigestCheck. Must not know: the fence. The caller has made sure that messages are
-// of this term.
-// Sends: AppendEntries, Heartbeat (peers' replicators); ReadIndexReply, ReadRefused (gateways);
-//   QuorumLost (election); and what its parts send.
+// SnapshotSender, DigestCheck, WriteThrottle. Must not know: the fence. The caller has made sure
+// that messages are of this term. Sends: AppendEntries, Heartbeat, BodyPiece (peers' replicators);
+// ReadIndexReply, ReadRefused (gateways);
+//   QuorumLost (election); Sideload (storage); and what its parts send.
 // Implements: Raft §5.3, §5.4.2, §6, §8; Diss. §4.2.2, §6.2, §6.4, §10.2.1.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <optional>
 
@@ -21,9 +22,12 @@
 #include "actors/leader/heartbeat_rounds.hpp"
 #include "actors/leader/leadership_transfer.hpp"
 #include "actors/leader/peer_progress.hpp"
+#include "actors/leader/proposal_dedup.hpp"
+#include "actors/leader/quorum.hpp"
 #include "actors/leader/reconfiguration.hpp"
 #include "actors/leader/slow_followers.hpp"
 #include "actors/leader/snapshot_sender.hpp"
+#include "actors/leader/write_throttle.hpp"
 #include "actors/options.hpp"
 #include "actors/replicator/raft_log.hpp"
 
@@ -32,15 +36,17 @@ namespace raftbus {
 class Leader {
 public:
     // Appends the new leader's no-op (Raft §8). `speaks`: the versions that peers know, as far as
-    // they were heard; outlives this.
+    // they were heard. `answered`: the proposals of each gateway. Both outlive this.
     Leader(Context& context, const RaftOptions& options, RaftLog& log, Term term,
-           const std::map<NodeId, Versions>& speaks);
+           const std::map<NodeId, Versions>& speaks, std::map<NodeId, ProposalDedup>& answered);
 
     void on(const AppendEntriesReply& reply, NodeId from);
     void on(const HeartbeatReply& reply, NodeId from);
     void on(const InstallSnapshotReply& reply, NodeId from);
     void on(const SnapshotRead& read) { snapshots_.on(read); }
-    // Appends the body. Returns why it did not; nullopt: it did.
+    void on(const BodyPieceReply& reply, NodeId from);
+    void on(const Sideloaded& done);
+    // Appends the body, now or soon. Returns why it never will; nullopt: it is accepted.
     std::optional<Refusal> propose(const Propose& propose, const Envelope& envelope);
     void on(const ReadIndex& read, const Envelope& envelope);
     void on(const TransferLeadership& wish);
@@ -80,12 +86,34 @@ private:
         Round told_in;   // it knows of the commit when it answers this round; 0: not told yet
     };
 
+    struct Accepted {  // a proposal
+        Batch batch;   // without its place, term and time
+        RequestId request;
+    };
+    struct Ahead {  // the first huge body is on its way
+        Moment began;
+        bool sideloaded = false;         // on this node
+        std::optional<Moment> due = {};  // a majority has it: it is appended by then
+    };
+    static constexpr TimerId kRestTimer = 2;  // of the replicator; it only brings a burst
+
     // `header` says what the batch is; its place, term, leader and time are filled in.
     void append(BatchHeader header, SharedBytes body = {}, RequestId request = {});
     void append_configuration(Configuration configuration);
     void append_tick_if_due();
     void follow_configuration();
     void forget_demoted(const Configuration& configuration);
+
+    // in leader_proposals.cpp
+    void append(const Accepted& accepted);
+    void hold(const Accepted& accepted);
+    Accepted release_first(std::deque<Accepted>& waiting);
+    void append_waiting();
+    bool something_is_behind() const;
+    bool huge(const Batch& batch) const;
+    bool body_has_arrived();
+    bool send_body(NodeId node, PeerProgress& peer, const Batch& batch);
+    void send_body_ahead(NodeId node, PeerProgress& peer);
 
     // in leader_formation.cpp
     static bool unformed(const RaftLog& log);
@@ -115,6 +143,8 @@ private:
     // An entry of this term is committed, so this leader knows what is (Raft §8).
     bool committed_in_term() const { return log_.commit() >= no_op_; }
     void replicate_to(NodeId peer, PeerProgress& progress);
+    void offer_entries(NodeId node, PeerProgress& peer, std::vector<Batch> batches);
+    bool send_huge_batch(NodeId node, PeerProgress& peer);
     void send_entries(NodeId peer, PeerProgress& progress, std::vector<Batch> batches);
     void fetch_for(PeerProgress& progress);
     void acknowledged(NodeId node, PeerProgress& progress, LogIndex index);
@@ -151,6 +181,23 @@ private:
     const std::map<NodeId, Versions>& speaks_;
     SnapshotSender snapshots_;
     SlowFollowers slow_;
+    // proposals that are accepted and not appended yet
+    std::map<NodeId, ProposalDedup>& answered_;
+    std::deque<Accepted> throttled_, huge_;
+    std::uint64_t waiting_bytes_ = 0;  // of both
+    WriteThrottle throttle_;
+    std::optional<Ahead> ahead_;
+    LogIndex last_huge_;  // of the entries that this leader has appended
 };
+
+template <class T, class Of>
+T Leader::reached_by_quorum(T own, Of of) const {
+    const Configuration& configuration = log_.configurations().in_force().configuration;
+    return reached_by_majorities(voter_sets_, [&](NodeId voter) {
+        if (voter == self_) return configuration.counts(self_, options_.disk) ? own : T();
+        const PeerProgress& peer = peers_.at(voter);
+        return peer.counts(voter, configuration) ? T(of(peer)) : T();
+    });
+}
 
 }  // namespace raftbus

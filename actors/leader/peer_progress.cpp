@@ -22,6 +22,8 @@ void PeerProgress::probe_from_match() {
     probe_.reset();
     in_flight_.clear();
     reading.reset();
+    body.reset();
+    huge_batch.reset();
     sent_before_it_ = LogIndex();
 }
 

@@ -9,6 +9,7 @@
 
 #include <optional>
 
+#include "actors/bodies/body_transfer.hpp"
 #include "actors/replicator/byte_window.hpp"
 #include "messages/check.hpp"
 #include "messages/raft/membership.hpp"
@@ -76,6 +77,10 @@ public:
     std::uint32_t priority = 0;         // as it said last
     Round promised;  // the last round after which it promised to vote for nobody for a lease
     bool state_damaged = false;            // as it said last
+    bool overloaded = false;               // likewise
+    std::optional<Moment> advanced;        // when its match last rose
+    std::optional<BodyTransfer> body;      // the huge one that it is being sent
+    std::optional<Batch> huge_batch;       // its next one, which waits for that
     std::optional<StorageNumber> reading;  // the read of older batches that are for this peer
     LogIndex commit_told;                  // the commit index that this peer was sent
     LogIndex commit_wanted;                // a client's request at this peer waits for this commit

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // proposal_dedup: how one gateway's proposals were answered here. A value.
 //
-// Each proposal has one answer in the life of a process: appended, or the reason why not. All its
+// Each proposal has one answer in the life of a process: accepted, or the reason why not. All its
 // copies get the same answer, whether the gateway repeated it after a broken connection or the
 // network did. So a gateway can rely on a refusal: no copy was appended, and none will be.
 // Must not know: what a proposal holds.
@@ -24,7 +24,7 @@ public:
                   "all that an old and a new connection can carry");
 
     struct Answer {
-        std::optional<Refusal> refused;  // nullopt: appended
+        std::optional<Refusal> refused;  // nullopt: accepted
     };
 
     // Null if it was not answered yet.
@@ -32,9 +32,14 @@ public:
         const auto found = answers_.find(proposal);
         return found == answers_.end() ? nullptr : &found->second;
     }
-    // The proposal was not answered before.
+    // The first answer stays.
     void add(ProposalNumber proposal, Answer answer) {
-        answers_.emplace(proposal, answer);
+        if (answers_.emplace(proposal, answer).second) release(proposal);
+    }
+    // The proposal is accepted and waits. It is remembered however many others pass it.
+    void keep(ProposalNumber proposal) { answers_.emplace(proposal, Answer()); }
+    // It no longer waits, and is the newest of those that will be forgotten.
+    void release(ProposalNumber proposal) {
         in_order_.push_back(proposal);
         if (in_order_.size() > kRememberedMax) {
             answers_.erase(in_order_.front());

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MPL-2.0
 // slow_followers: how far a leader compacts its log while a follower that works is behind. A few
 // large values fill the tail that the log keeps anyway, and a snapshot would set that follower back
-// even further. So the log waits for it, but only for some flushes. A value.
+// even further. So the log waits for it, as long as it loses no more than some flushes against its
+// best. A value.
 //
 // Must not know: segments, snapshots.
 #pragma once
 
 #include <algorithm>
-#include <array>
+#include <deque>
 #include <map>
-#include <utility>
 
 #include "actors/leader/peer_progress.hpp"
 
@@ -31,18 +31,37 @@ public:
     // nothing to this leader, are not waited for.
     LogIndex compact_to(LogIndex flushed, const std::map<NodeId, PeerProgress>& peers,
                         Moment heard_since) {
-        const LogIndex at_least = std::exchange(earlier_[flushes_++ % kFlushesMax], flushed);
+        flushes_.push_back(flushed);
+        if (flushes_.size() > kRememberedMax) flushes_.pop_front();
+        std::erase_if(starts_, [&](const auto& one) { return !peers.contains(one.first); });
         LogIndex to = flushed;
-        for (const auto& [node, peer] : peers)
-            if (peer.connected && peer.heard() >= heard_since &&
-                peer.match() >= std::max(at_least, LogIndex(1)))
-                to = std::min(to, peer.match());
+        for (const auto& [node, peer] : peers) {
+            Start& start = starts_[node];
+            const LogIndex has = std::max(peer.match(), start.snapshot);
+            const std::size_t lag = flushes_after(has);
+            start.least_lag = std::min(start.least_lag, lag);
+            const bool waited_for = lag <= start.least_lag + kFlushesMax && lag < kRememberedMax;
+            if (peer.connected && peer.heard() >= heard_since && has && waited_for)
+                to = std::min(to, has);
+        }
         return to;
     }
+    // The peer continues after a snapshot, however far the log has moved on meanwhile.
+    void installed(NodeId peer, LogIndex last) { starts_[peer] = {last, flushes_after(last)}; }
 
 private:
-    std::array<LogIndex, kFlushesMax> earlier_;  // a ring of the last flushes
-    std::size_t flushes_ = 0;
+    static constexpr std::size_t kRememberedMax = 16'384;
+    struct Start {
+        LogIndex snapshot;
+        std::size_t least_lag = 0;  // in flushes, since then
+    };
+
+    std::size_t flushes_after(LogIndex index) const {
+        return static_cast<std::size_t>(flushes_.end() - std::ranges::upper_bound(flushes_, index));
+    }
+
+    std::deque<LogIndex> flushes_;  // the last ones, ascending
+    std::map<NodeId, Start> starts_;
 };
 
 }  // namespace raftbus

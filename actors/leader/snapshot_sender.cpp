@@ -11,6 +11,9 @@ namespace {
 
 // For how long the log is kept for a peer that makes no progress with its snapshot.
 constexpr Duration kHoldLogFor = 10s;
+// How much log is kept for it at most: this many times the snapshot, or that many bytes.
+constexpr std::uint64_t kHoldLogTimes = 4;
+constexpr std::uint64_t kHoldLogBytes = 1 << 30;
 
 }  // namespace
 
@@ -105,6 +108,8 @@ void SnapshotSender::on(const SnapshotRead& read) {
     if (feed.snapshot.id != read.snapshot.id) {
         if (read.offset != 0) return;
         feed.snapshot = read.snapshot;
+        feed.log_bytes = log_bytes_;
+        feed.began = feed.progressed = context_.now();
         feed.acked = 0;
         rewind(feed);
     }
@@ -139,10 +144,20 @@ std::optional<EntryId> SnapshotSender::on(const InstallSnapshotReply& reply, Nod
     return std::nullopt;
 }
 
+// The last piece is answered only when the snapshot is installed, which may take a few times as
+// long as the transfer.
+Duration SnapshotSender::patience(const Feed& feed) const {
+    const bool installs =
+        feed.connected && feed.acked + options_.snapshot_piece_bytes >= feed.snapshot.size;
+    return kHoldLogFor + (installs ? 4 * (feed.progressed - feed.began) : Duration());
+}
+
 std::optional<LogIndex> SnapshotSender::holds_log_at() const {
     std::optional<LogIndex> lowest;
     for (const auto& [peer, feed] : feeds_)
-        if (feed.snapshot.id && context_.now() - feed.progressed < kHoldLogFor)
+        if (feed.snapshot.id && context_.now() - feed.progressed < patience(feed) &&
+            log_bytes_ - feed.log_bytes <=
+                std::max(kHoldLogTimes * feed.snapshot.size, kHoldLogBytes))
             lowest = std::min(lowest.value_or(feed.snapshot.last.index), feed.snapshot.last.index);
     return lowest;
 }

@@ -46,8 +46,10 @@ public:
     // it has not, or its log stays as it is.
     std::optional<EntryId> on(const InstallSnapshotReply& reply, NodeId from);
 
+    void log_grew(std::uint64_t bytes) { log_bytes_ += bytes; }
     // The log must not be compacted beyond this index: a peer that is getting a snapshot would need
-    // another one right after it. nullopt: there is no limit.
+    // another one right after it. nullopt: there is no limit; also once the log has grown by four
+    // times the snapshot, and by a gigabyte.
     std::optional<LogIndex> holds_log_at() const;
 
 private:
@@ -60,13 +62,16 @@ private:
         std::uint64_t in_flight = 0;  // pieces
         bool reading = false;
         bool connected = true;
+        Moment began;
         Moment heard;
-        Moment progressed;  // when it had more than before
+        Moment progressed;            // when it had more than before
+        std::uint64_t log_bytes = 0;  // as they were when it began
     };
     void add(NodeId peer, LogIndex at_least, bool repair);
     static void rewind(Feed& feed);
     bool may_read(const Feed& feed) const;
     void read(NodeId peer, Feed& feed);
+    Duration patience(const Feed& feed) const;
     void earn();
 
     Context& context_;
@@ -75,6 +80,7 @@ private:
     std::map<NodeId, Feed> feeds_;
     std::int64_t budget_bytes_ = 0;  // below 0: the last piece was larger than the budget
     Moment earned_at_;
+    std::uint64_t log_bytes_ = 0;  // that this leader has appended
 };
 
 }  // namespace raftbus

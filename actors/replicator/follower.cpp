@@ -70,7 +70,7 @@ void Follower::on(const Heartbeat& heartbeat, NodeId leader, std::uint32_t prior
     commit_to(heartbeat.commit);
     if (std::exchange(answered_, heartbeat.round) == heartbeat.round) return;
     reply(HeartbeatReply{term_, heartbeat.round, matched_, acknowledged(), priority, disk_,
-                         log_.state_wanted(), promised});
+                         log_.state_wanted(), promised, log_.state_overloaded()});
 }
 
 // ---- snapshots

@@ -188,6 +188,7 @@ void RaftLog::on(const Applied& applied) {
     clock_ = std::max(clock_, applied.clock);
     newest_time_ = std::max(newest_time_, clock_);
     due_ = applied.due;
+    overloaded_ = applied.overloaded;
     state_ = {applied.index, applied.digest};
 }
 

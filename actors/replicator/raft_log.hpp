@@ -57,6 +57,7 @@ public:
     }
     // The state's digest as the state machine last reported it.
     const std::optional<StateDigest>& state() const { return state_; }
+    bool state_overloaded() const { return overloaded_; }  // likewise
 
     // Adds a batch to the tail; storage gets it with the next flush(). A configuration is in force
     // from now on. `request`: the client request that it serves, for traces, if there is just one.
@@ -134,6 +135,7 @@ private:
     WallTime clock_;
     std::optional<WallTime> due_;
     std::optional<StateDigest> state_;
+    bool overloaded_ = false;
     WallTime newest_time_;
 
     LogIndex state_wanted_;

@@ -53,6 +53,7 @@ void Replicator::on(const Fence& fence, const Envelope&) {
     stop_leading();
     if (raises) {
         fence_ = fence.term;
+        bodies_.clear();
         leader_heard_.reset();
         role_.emplace<Follower>(context_, log_, fence_, options_.disk);
     }
@@ -80,7 +81,7 @@ void Replicator::on(const Lead& lead, const Envelope&) {
     CHECK(saved_term_ == fence_, "a candidate's own vote is saved before it counts");
     CHECK(!leads());
     CHECK(lead.term > started_in_, "each campaign enters a new term");
-    role_.emplace<Leader>(context_, options_, log_, lead.term, speaks_);
+    role_.emplace<Leader>(context_, options_, log_, lead.term, speaks_, proposals_);
     heartbeat_timer_.start(options_.heartbeat);
     if (diverged_) leading()->lead_until_replaced();
 }
@@ -172,6 +173,15 @@ void Replicator::on(const AppendEntries& append, const Envelope& envelope) {
         return;
     }
     if (reject_rival_leader(envelope)) return;
+    const Batch* alone = append.batches.size() == 1 ? &append.batches.front() : nullptr;
+    if (!alone || alone->header.kind != BatchKind::commands || !alone->body.empty())
+        return follow(append, envelope);
+    // Without its body the message counts as lost, which the next heartbeat shows.
+    if (auto body = bodies_.take(envelope.from.node, alone->header.body_name()))
+        follow({append.term, append.previous, append.commit, {{alone->header, *body}}}, envelope);
+}
+
+void Replicator::follow(const AppendEntries& append, const Envelope& envelope) {
     if (!following().on(append, envelope)) {
         context_.log(LogLevel::error, "dropped damaged entries from " + to_text(envelope.from));
         return;
@@ -250,14 +260,23 @@ void Replicator::on(const Propose& propose, const Envelope& envelope) {
     ProposalDedup& recent = proposals_[envelope.from.node];
     const ProposalDedup::Answer* answer = recent.find(propose.proposal);
     if (!answer) {
-        Leader* leading = this->leading();
-        recent.add(propose.proposal,
-                   {leading ? leading->propose(propose, envelope) : Refusal::not_leader});
+        recent.add(propose.proposal, {answer_to(propose, envelope)});
         answer = recent.find(propose.proposal);
         CHECK(answer, "the newest answer is remembered");
     }
+    (void)bodies_.take(envelope.from.node, {envelope.from.node, propose.proposal});  // of a copy
     if (answer->refused)
         context_.send(envelope.from, ProposeRefused{propose.proposal, *answer->refused});
+}
+
+std::optional<Refusal> Replicator::answer_to(const Propose& propose, const Envelope& envelope) {
+    if (!leads()) return Refusal::not_leader;
+    if (!propose.body.empty()) return leading()->propose(propose, envelope);
+    const auto body = bodies_.take(envelope.from.node, {envelope.from.node, propose.proposal});
+    if (!body) return Refusal::body_missing;
+    Propose whole = propose;
+    whole.body = *body;
+    return leading()->propose(whole, envelope);
 }
 
 void Replicator::release_early() {
@@ -376,6 +395,24 @@ void Replicator::on(const Compacted& compacted, const Envelope&) {
         context_.tell(ActorName::gateway, StateFlushed{compacted.ask, compacted.flushed});
 }
 
+// ---- huge bodies
+
+// A node that no longer leads takes a gateway's body all the same, and refuses the proposal.
+void Replicator::on(const BodyPiece& piece, const Envelope& envelope) {
+    const bool of_leader = !leads() && following().leader() == envelope.from.node;
+    const bool wanted = envelope.from.actor == ActorName::gateway || of_leader;
+    if (piece.term == fence_ && wanted) bodies_.on(piece, envelope.from);
+}
+
+void Replicator::on(const BodyPieceReply& reply, const Envelope& envelope) {
+    if (Leader* leading = leading_in(reply.term)) leading->on(reply, envelope.from.node);
+}
+
+void Replicator::on(const Sideloaded& done, const Envelope&) {
+    if (Leader* leading = this->leading()) return leading->on(done);
+    bodies_.on(done);
+}
+
 // ---- connections
 
 void Replicator::on(const PeerUp& up, const Envelope&) {
@@ -395,6 +432,7 @@ void Replicator::on_timer(TimerId timer) {
     if (!heartbeat_timer_.fired(timer)) return;
     heartbeat_timer_.start(options_.heartbeat);
     log_.retry_after_refusal();
+    bodies_.forget_old();
     if (Leader* leading = this->leading()) leading->on_heartbeat_timer();
 }
 

@@ -5,11 +5,13 @@
 // role in this term: Follower or Leader. Must not know: votes. It leads when election says so and
 // the fence allows it.
 //
-// Takes: Fence, TermSaved, Lead (election); Appended, AppendRefused, LogRead, Compacted (storage);
+// Takes: Fence, TermSaved, Lead (election); Appended, AppendRefused, LogRead, Compacted,
+//   Sideloaded (storage);
 //   Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled, StateJudged (state machine);
 //   CompareDigestReply (state machines of all nodes);
 //   AppendEntries, AppendEntriesReply, Heartbeat, HeartbeatReply, InstallSnapshot,
-//   InstallSnapshotReply, NewerTerm, TransferLeadership (network); Propose, ReadIndex,
+//   InstallSnapshotReply, NewerTerm, TransferLeadership, BodyPiece, BodyPieceReply (network);
+//   Propose, ReadIndex,
 //   ChangeMembers (gateways of all nodes); AskReport (gateway); PeerUp, PeerLost, PeerSpeaks,
 //   RemovalTold, KeptOut (bus).
 // Sends: Fenced, TermSeen, LeaderHeard (election); NewerTerm (peers); ProposeRefused, ReadRefused,
@@ -26,6 +28,7 @@
 #include <variant>
 
 #include "actors/actor.hpp"
+#include "actors/bodies/body_receiver.hpp"
 #include "actors/leader/leader.hpp"
 #include "actors/leader/proposal_dedup.hpp"
 #include "actors/options.hpp"
@@ -42,7 +45,8 @@ using ReplicatorInbox =
              AppendEntriesReply, Heartbeat, HeartbeatReply, NewerTerm, TransferLeadership, Propose,
              ReadIndex, AskReport, PeerUp, PeerLost, InstallSnapshot, InstallSnapshotReply,
              SnapshotRead, SnapshotWritten, StateInstalled, Flushed, Compacted, ChangeMembers,
-             RemovalTold, CompareDigestReply, StateJudged, PeerSpeaks, KeptOut>;
+             RemovalTold, CompareDigestReply, StateJudged, PeerSpeaks, KeptOut, BodyPiece,
+             BodyPieceReply, Sideloaded>;
 
 class Replicator : public ActorOf<Replicator, ReplicatorInbox> {
 public:
@@ -87,6 +91,9 @@ public:
     void on(const StateJudged&, const Envelope&);
     void on(const PeerSpeaks&, const Envelope&);
     void on(const KeptOut&, const Envelope&);
+    void on(const BodyPiece&, const Envelope&);
+    void on(const BodyPieceReply&, const Envelope&);
+    void on(const Sideloaded&, const Envelope&);
 
     // For invariants and tests.
     Term fence() const { return fence_; }
@@ -111,6 +118,8 @@ private:
     bool rebuilding() const;
     bool has_wrong_directory() const;
     bool fit_to_vote() const;
+    std::optional<Refusal> answer_to(const Propose& propose, const Envelope& envelope);
+    void follow(const AppendEntries& append, const Envelope& envelope);
     void release_early();
     bool admit(Term term, const Envelope& envelope);
     void hold(const Envelope& envelope, FromLeader message);
@@ -147,6 +156,7 @@ private:
     bool removed_ = false;                       // other members have said so
     bool diverged_ = false;              // the state differs from the others', or is damaged
     std::map<NodeId, Versions> speaks_;  // what peers know, as far as they were heard
+    BodyReceiver bodies_{context_};
     ConfigurationNews news_;
     Timer heartbeat_timer_;
 };

@@ -169,8 +169,10 @@ void StateMachine::tell_applied() {
     ready.index = state_.applied().index;
     ready.term = state_.applied().term;
     const Cause cause = applying_.as_cause();
-    context_.tell(ActorName::replicator,
-                  Applied{ready.index, state_.clock(), state_.due(), state_.digest()}, cause);
+    context_.tell(
+        ActorName::replicator,
+        Applied{ready.index, state_.clock(), state_.due(), state_.digest(), values_.overloaded()},
+        cause);
     tell(watches_.applied(ready.index));
     if (maybe_another_incarnation()) tell(watches_.jumped(ready.index));
     context_.tell(ActorName::gateway, std::move(ready), cause);
@@ -180,8 +182,6 @@ void StateMachine::tell_applied() {
 // Takes up the requests that waited for this index, for the end of a batch or for an install.
 void StateMachine::take_up_waiting() {
     CHECK(at_one_index(), "they wait for that");
-    for (const WaitingReport& waited : std::exchange(reports_, {}))
-        report(waited.ask, waited.envelope);
     begin_due_watches();
     if (const auto read = std::exchange(log_read_due_, nullptr))
         tell(watches_.read(*read, state_.outcome_notes(), state_.applied().index));
@@ -233,14 +233,14 @@ void StateMachine::go_on() {
 }
 
 void StateMachine::on(const AskReport& ask, const Envelope& envelope) {
-    if (in<Installing>()) return reports_.push_back({envelope, ask});
-    report(ask, envelope);
+    StateReport answer = in<Installing>() ? std::get<Installing>(phase_).before : report();
+    answer.ask = ask.ask;
+    context_.reply(envelope, answer);
 }
 
-void StateMachine::report(const AskReport& ask, const Envelope& envelope) {
+StateReport StateMachine::report() const {
     CHECK(!in<Installing>(), "a state that is being replaced is not read");
     StateReport report;
-    report.ask = ask.ask;
     report.applied = state_.applied().index;
     report.digest = damage_ ? digests_.newest() : state_.digest();
     report.keys = state_.keys();
@@ -248,7 +248,7 @@ void StateMachine::report(const AskReport& ask, const Envelope& envelope) {
     report.most_work = most_work_;
     report.damaged = damage_;
     report.values = values_.usage();
-    context_.reply(envelope, report);
+    return report;
 }
 
 // ---- digests

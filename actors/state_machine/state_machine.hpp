@@ -91,7 +91,9 @@ public:
     std::string describe() const override;
 
     // How many reads wait. The gateway's limit of requests in flight bounds them.
-    std::size_t waiting() const { return waiting_.size() + long_reads_.size() + early_.size(); }
+    std::size_t waiting() const {
+        return waiting_.size() + long_reads_.size() + disk_reads_.size() + early_.size();
+    }
     // The most work that one burst took so far.
     std::uint64_t most_work() const { return most_work_; }
     // The work that the last burst took.
@@ -128,10 +130,6 @@ private:
         Envelope envelope;
         ReadState read;
     };
-    struct WaitingReport {
-        Envelope envelope;
-        AskReport ask;
-    };
     // A request that names no index, from before the state had come back to the log's end.
     struct EarlyRequest {
         Envelope envelope;
@@ -148,6 +146,7 @@ private:
     struct Installing {
         SnapshotName snapshot;
         std::shared_ptr<Status> result;
+        StateReport before;  // STATUS is told this meanwhile
     };
     using Phase = std::variant<Idle, PreparingFlush, Flushing, Installing>;
 
@@ -174,7 +173,7 @@ private:
     void fetched();
     void go_on();
     void go_on_later();
-    void report(const AskReport& ask, const Envelope& envelope);
+    StateReport report() const;
 
     void maybe_flush();
     void prepare_flush();
@@ -193,6 +192,7 @@ private:
     void answer_or_hold(const ReadState& read, const Envelope& envelope);
     bool answer(const ReadState& read, const Envelope& envelope);
     std::optional<Answer> answer_to(const Query& query);
+    bool waits_for_reader(const Query& query) const;
     void expect(std::span<const Query> queries);
     bool settled() const;
     void maybe_settle();
@@ -243,7 +243,7 @@ private:
     // ---- reads
     std::multimap<LogIndex, WaitingRead> waiting_;  // by the index they wait for, then as they came
     std::deque<WaitingRead> long_reads_;  // scans that need many turns; the first is under way
-    std::vector<WaitingReport> reports_;  // requested while a snapshot is being installed
+    std::deque<WaitingRead> disk_reads_;  // that wait until the reader has room
     std::uint64_t answered_bytes_ = 0;    // in this burst
     EntryId log_end_;                     // as found at start; {0, 0}: the state is back there
     std::vector<EarlyRequest> early_;     // bounded as waiting_, watches and backups are

@@ -24,8 +24,9 @@ void StateMachine::damaged(const std::string& what) {
     tell_judged();
     for (const auto& [at, waited] : std::exchange(waiting_, {}))
         answer_damaged(waited.read, waited.envelope);
-    for (const WaitingRead& waited : std::exchange(long_reads_, {}))
-        answer_damaged(waited.read, waited.envelope);
+    for (auto* reads : {&long_reads_, &disk_reads_})
+        for (const WaitingRead& waited : std::exchange(*reads, {}))
+            answer_damaged(waited.read, waited.envelope);
     for (const EarlyRequest& early : std::exchange(early_, {}))
         std::visit([&](const auto& request) { on(request, early.envelope); }, early.request);
 }

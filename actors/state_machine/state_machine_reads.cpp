@@ -24,7 +24,7 @@ std::uint64_t bytes_of(const Item& item) {
 std::uint64_t bytes_of(const Answer& answer) {
     if (const auto* get = std::get_if<GetAnswer>(&answer))
         return get->item ? bytes_of(*get->item) : 0;
-    if (std::holds_alternative<NoAnswer>(answer)) return 0;
+    if (!std::holds_alternative<ScanAnswer>(answer)) return 0;
     std::uint64_t bytes = 0;
     for (const Item& item : std::get<ScanAnswer>(answer).items) bytes += bytes_of(item);
     return bytes;
@@ -52,7 +52,13 @@ void StateMachine::maybe_settle() {
 // ---- reads
 
 bool StateMachine::may_answer() const {
-    return at_one_index() && answered_bytes_ < kAnswersAtOnce && work_.left() && !reader_.full();
+    return at_one_index() && answered_bytes_ < kAnswersAtOnce && work_.left();
+}
+
+bool StateMachine::waits_for_reader(const Query& query) const {
+    if (!reader_.full()) return false;
+    const auto* get = std::get_if<GetQuery>(&query);
+    return get ? values_.on_disk_only(get->key.view()) : !std::get<ScanQuery>(query).keys_only;
 }
 
 void StateMachine::on(const ReadState& read, const Envelope& envelope) {
@@ -73,6 +79,11 @@ void StateMachine::answer_waiting() {
         long_reads_.pop_front();
         if (!answer(first.read, first.envelope)) long_reads_.push_front(first);
     }
+    while (!disk_reads_.empty() && !reader_.full() && may_answer()) {
+        const WaitingRead first = std::move(disk_reads_.front());
+        disk_reads_.pop_front();
+        answer_or_hold(first.read, first.envelope);
+    }
     // Each is taken out first: one that finds the state damaged answers all others that wait.
     const auto due = [this] {
         return !waiting_.empty() && waiting_.begin()->first <= state_.applied().index;
@@ -81,8 +92,8 @@ void StateMachine::answer_waiting() {
         const WaitingRead waited = waiting_.extract(waiting_.begin()).mapped();
         answer_or_hold(waited.read, waited.envelope);
     }
-    if (reader_.full()) return;  // the end of a fetch brings the next turn
-    if (due() || (!long_reads_.empty() && !reads_explore_)) go_on_later();
+    const bool disk_due = !disk_reads_.empty() && !reader_.full();  // else a fetch brings a turn
+    if (due() || disk_due || (!long_reads_.empty() && !reads_explore_)) go_on_later();
 }
 
 void StateMachine::answer_or_hold(const ReadState& read, const Envelope& envelope) {
@@ -91,11 +102,17 @@ void StateMachine::answer_or_hold(const ReadState& read, const Envelope& envelop
     go_on_later();
 }
 
-// Answers at least the first query. False: that needs more turns.
+// Answers at least the first query, unless all of them wait for the reader. False: that needs more
+// turns.
 bool StateMachine::answer(const ReadState& read, const Envelope& envelope) {
     CHECK(at_one_index(), "a half-done batch is shown to nobody");
     CHECK(!damage_, "a damaged state answers nothing");
     CHECK(read.at <= state_.applied().index, "a read waits for its index");
+    if (std::ranges::all_of(read.queries,
+                            [&](const Query& one) { return waits_for_reader(one); })) {
+        disk_reads_.push_back({envelope, read});
+        return true;
+    }
     StateRead reply;
     reply.read = read.read;
     reply.applied = state_.applied().index;
@@ -138,6 +155,7 @@ void StateMachine::expect(std::span<const Query> queries) {
 
 // Nullopt: a scan that is not done yet.
 std::optional<Answer> StateMachine::answer_to(const Query& query) {
+    if (waits_for_reader(query)) return AskAgain{};
     if (const auto* get = std::get_if<GetQuery>(&query)) {
         GetAnswer answer{state_.get_some(get->key.view(), work_)};
         work_.spend_find(answer.item ? answer.item->value.size() : 0);

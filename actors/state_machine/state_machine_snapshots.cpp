@@ -134,7 +134,7 @@ void StateMachine::maybe_install() {
     }
     CHECK(snapshot.last.index >= state_.applied().index, "a snapshot never takes the state back");
     const auto result = std::make_shared<Status>(Done{});
-    phase_ = Installing{snapshot, result};
+    phase_ = Installing{snapshot, result, report()};
     context_.run_in_background(
         kInstall, [result, work = state_.begin_install(std::move(whole), snapshot.last,
                                                        digests_.sound_at(snapshot.last.index))] {
@@ -144,7 +144,7 @@ void StateMachine::maybe_install() {
 
 void StateMachine::installed() {
     CHECK(in<Installing>(), "an install was begun");
-    const auto [snapshot, result] = std::get<Installing>(std::exchange(phase_, Idle()));
+    const auto [snapshot, result, before] = std::get<Installing>(std::exchange(phase_, Idle()));
     state_.end_install(result->ok());
     if (result->ok())
         begin_with_installed(snapshot);

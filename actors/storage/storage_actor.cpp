@@ -18,6 +18,9 @@ using namespace std::chrono_literals;
 constexpr TimerId kRetryTimer = 1;
 constexpr TimerId kIdleTimer = 2;
 constexpr TimerId kTrimTimer = 3;
+constexpr TimerId kOfferTimer = 4;
+constexpr JobId kSideloadJob = 1;
+constexpr Duration kOfferFor = 5s;
 constexpr Duration kRetryAfter = 100ms;
 // The log is sealed after one to two of these without a write.
 constexpr Duration kIdleAfter = 10ms;
@@ -40,7 +43,8 @@ StorageActor::StorageActor(Context& context, Log& log)
       log_(log),
       retry_timer_(context, kRetryTimer),
       idle_timer_(context, kIdleTimer),
-      trim_timer_(context, kTrimTimer) {}
+      trim_timer_(context, kTrimTimer),
+      offer_timer_(context, kOfferTimer) {}
 
 void StorageActor::on(const SaveHardState& save, const Envelope& envelope) {
     CHECK(waiting_saves_.empty() || save.term >= waiting_saves_.back().save.term,
@@ -69,6 +73,32 @@ void StorageActor::on(const ReadLog& read, const Envelope& envelope) {
 
 void StorageActor::on(const Compact& compact, const Envelope& envelope) {
     burst_.push_back({envelope, compact});
+}
+
+void StorageActor::on(const Sideload& sideload, const Envelope&) {
+    if (sideloads_.size() == 2) {
+        context_.tell(ActorName::replicator, Sideloaded{sideloads_.back().name});
+        sideloads_.pop_back();
+    }
+    sideloads_.push_back(sideload);
+    if (sideloads_.size() == 1) begin_sideload();
+}
+
+void StorageActor::begin_sideload() {
+    sideloaded_ = std::make_shared<SideloadedBody>();
+    context_.run_in_background(kSideloadJob,
+                               [&log = log_, into = sideloaded_, body = sideloads_.front().body] {
+                                   *into = log.sideload(body);
+                               });
+}
+
+void StorageActor::on_job_done(JobId job) {
+    CHECK(job == kSideloadJob, "there are no other jobs");
+    log_.offer(std::exchange(*sideloaded_, {}));
+    offer_timer_.start(kOfferFor);
+    context_.tell(ActorName::replicator, Sideloaded{sideloads_.front().name});
+    sideloads_.pop_front();
+    if (!sideloads_.empty()) begin_sideload();
 }
 
 // A restart is never refused: it waits for room. All later appends wait behind it, because they are
@@ -138,6 +168,7 @@ void StorageActor::await_room_for_saves() {
 }
 
 void StorageActor::on_timer(TimerId id) {
+    if (offer_timer_.fired(id)) log_.offer({});
     if (retry_timer_.fired(id)) {
         stage_saves();
         take_waiting_changes();

@@ -4,9 +4,11 @@
 //
 // Owns: the requests of the current burst, in order, and those that the disk has no room for.
 // Must not know: roles, what a term means, files.
-// Takes: SaveHardState (election); Append, RestartLog, Compact (replicator); ReadLog (replicator,
+// Takes: SaveHardState (election); Append, RestartLog, Compact, Sideload (replicator); ReadLog
+// (replicator,
 //   gateway, state machine).
-// Sends: HardStateSaved (election); Appended, AppendRefused, Compacted (replicator); LogRead
+// Sends: HardStateSaved (election); Appended, AppendRefused, Compacted, Sideloaded (replicator);
+// LogRead
 //   (replicator, gateway, state machine).
 //
 // A burst costs one sync. Its changes are staged as they come, written together when the burst is
@@ -26,7 +28,7 @@
 
 namespace raftbus {
 
-using StorageInbox = Messages<SaveHardState, Append, ReadLog, RestartLog, Compact>;
+using StorageInbox = Messages<SaveHardState, Append, ReadLog, RestartLog, Compact, Sideload>;
 
 class StorageActor : public ActorOf<StorageActor, StorageInbox> {
 public:
@@ -38,6 +40,8 @@ public:
     void on(const ReadLog& read, const Envelope& envelope);
     void on(const RestartLog& restart, const Envelope& envelope);
     void on(const Compact& compact, const Envelope& envelope);
+    void on(const Sideload& sideload, const Envelope& envelope);
+    void on_job_done(JobId job) override;
     void on_timer(TimerId id) override;
     void on_drained() override;
     std::string describe() const override;
@@ -77,6 +81,7 @@ private:
     void answer(const Pending& pending);
     LogRead read(const ReadLog& read);
     Compacted compact(const Compact& compact);
+    void begin_sideload();
     void note_room(bool room);
 
     Context& context_;
@@ -100,6 +105,10 @@ private:
     Timer retry_timer_;  // runs while saves or changes wait for room
     Timer idle_timer_;   // runs while the log is active or idle
     Timer trim_timer_;   // runs while the log is sealed and keeps more files than it needs
+
+    std::deque<Sideload> sideloads_;              // the one under way, and the newest after it
+    std::shared_ptr<SideloadedBody> sideloaded_;  // shared with the job
+    Timer offer_timer_;  // a sideloaded body whose Append does not come is dropped
 };
 
 }  // namespace raftbus

@@ -85,7 +85,8 @@ WallTime SystemContext::wall_time() const {
 }
 
 void SystemContext::run_in_background(JobId id, std::function<void()> work) {
-    shared_.jobs.submit({parts_.index, self_.actor, id, std::move(work)});
+    JobRunner& runner = self_.actor == ActorName::storage ? shared_.storage_jobs : shared_.jobs;
+    runner.submit({parts_.index, self_.actor, id, std::move(work)});
 }
 
 void SystemContext::read_in_background(JobId id, std::function<void()> work) {

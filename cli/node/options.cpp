@@ -161,6 +161,8 @@ void read_raft(const Options& options, RaftOptions& raft) {
     raft.priority = static_cast<std::uint32_t>(std::min<std::uint64_t>(priority, UINT32_MAX));
     raft.snapshot_bytes_per_second =
         options.bytes("snapshot-rate").value_or(raft.snapshot_bytes_per_second);
+    if (options.given("write-throttle"))
+        raft.throttle.enabled = options.text("write-throttle") == "on";
     raft.storage_stall = options.duration("storage-stall", 1ms).value_or(raft.storage_stall);
     refuse_fault(options, fault_in(raft));
 }

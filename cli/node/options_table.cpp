@@ -159,6 +159,11 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
         spec("snapshot-rate", "SIZE",
              "bytes per second when the state is sent to followers far behind" +
                  default_size(raft.snapshot_bytes_per_second)),
+        spec("write-throttle", "on|off",
+             "slow heavy loads of large values to half their speed while a follower or garbage "
+             "collection is behind" +
+                 by_default(raft.throttle.enabled ? "on" : "off"),
+             "on|off"),
         spec("storage-stall", "TIME",
              "how long a leader waits for its disk before it hands over" +
                  default_time(raft.storage_stall)),

@@ -268,6 +268,7 @@ Parts open_parts(const NodeSettings& settings, spdlog::logger& log) {
     parts.identity = identity_for(*parts.disk, settings, log);
     give_id(*parts.disk, parts.identity, settings.data);
     LogOptions log_options = settings.log;
+    log_options.align_bodies = settings.disk.direct_appends;
     log_options.values =
         std::make_shared<ValueFiles>(open_posix_value_disk(settings.data, parts.disk.get()),
                                      settings.log.segment_bytes, settings.state.values.threshold);

@@ -249,6 +249,7 @@ void each_field(const StatusReply& reply, Field field) {
     field("large_value_bytes", reply.values.live);
     field("value_file_bytes", reply.values.files);
     field("value_pinned_bytes", reply.values.pinned);
+    field("log_bytes", reply.values.log);
     field("cluster_name", reply.cluster_name);
     field("incarnation", reply.incarnation);
     if (reply.diverged) field("diverged", *reply.diverged);

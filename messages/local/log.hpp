@@ -44,6 +44,19 @@ struct AppendRefused {
     RAFTBUS_FIELDS(AppendRefused, request);
 };
 
+// replicator -> storage: an Append with this huge body will probably follow: write the body now, in
+// the background.
+struct Sideload {
+    BodyName name;
+    SharedBytes body;
+    RAFTBUS_FIELDS(Sideload, name, body);
+};
+// storage -> replicator: done, or given up: then the Append writes the body like any other.
+struct Sideloaded {
+    BodyName name;
+    RAFTBUS_FIELDS(Sideloaded, name);
+};
+
 // replicator, gateway, state machine -> storage: read whole batches, beginning with the one that
 // holds `from`, until `bytes_max` is exceeded; at least one if there is any.
 struct ReadLog {

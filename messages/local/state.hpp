@@ -27,7 +27,8 @@ struct Applied {
     WallTime clock;               // of the state: the newest time of the batches it has applied
     std::optional<WallTime> due;  // the clock at which something expires next
     std::uint64_t digest = 0;     // of the state at `index`
-    RAFTBUS_FIELDS(Applied, index, clock, due, digest);
+    bool overloaded = false;      // garbage grows faster than it is collected
+    RAFTBUS_FIELDS(Applied, index, clock, due, digest, overloaded);
 };
 
 // What a command did. Revisions are log indexes.
@@ -124,7 +125,11 @@ struct NoAnswer {
 struct LaterAnswer {
     RAFTBUS_FIELDS(LaterAnswer);
 };
-using Answer = std::variant<GetAnswer, ScanAnswer, NoAnswer, LaterAnswer>;
+// Too many reads wait for the disk: ask for this one again, apart from those that need no disk.
+struct AskAgain {
+    RAFTBUS_FIELDS(AskAgain);
+};
+using Answer = std::variant<GetAnswer, ScanAnswer, NoAnswer, LaterAnswer, AskAgain>;
 
 // gateway -> state machine: answer these queries once `at` is applied.
 struct ReadState {
@@ -147,7 +152,8 @@ struct ValueUsage {
     std::uint64_t live = 0;    // bytes of large values
     std::uint64_t files = 0;   // bytes of value files; segments of the log do not count
     std::uint64_t pinned = 0;  // of those, kept only for snapshots, backups and reads under way
-    RAFTBUS_FIELDS(ValueUsage, live, files, pinned);
+    std::uint64_t log = 0;     // bytes of the log, with what it keeps for slow followers
+    RAFTBUS_FIELDS(ValueUsage, live, files, pinned, log);
 };
 
 // This node's state had another digest than the expected one.

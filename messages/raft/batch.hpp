@@ -24,6 +24,13 @@ enum class BatchKind : std::uint8_t {
            // gap of revisions that are never assigned
 };
 
+// Names a body of commands, also before it has a place in the log.
+struct BodyName {
+    NodeId origin;
+    ProposalNumber proposal;
+    RAFTBUS_FIELDS(BodyName, origin, proposal);
+};
+
 struct BatchHeader {
     BatchKind kind = BatchKind::commands;
     LogIndex first;           // index of the first command
@@ -39,6 +46,7 @@ struct BatchHeader {
 
     LogIndex last() const { return LogIndex(first.value + count - 1); }
     LogIndex end() const { return first + count; }
+    BodyName body_name() const { return {origin, proposal}; }
 };
 
 struct Batch {

@@ -76,9 +76,9 @@ struct CampaignReply {
 // leader's replicator -> peer's replicator: entries after `previous`, possibly none (Raft §5.3).
 struct AppendEntries {
     Term term;
-    EntryId previous;  // the entry before the first batch
-    LogIndex commit;   // the leader's commit index
-    std::vector<Batch> batches;
+    EntryId previous;            // the entry before the first batch
+    LogIndex commit;             // the leader's commit index
+    std::vector<Batch> batches;  // one whose body was sent in pieces comes alone, and without it
     RAFTBUS_FIELDS(AppendEntries, term, previous, commit, batches);
 };
 
@@ -125,8 +125,9 @@ struct HeartbeatReply {
     // How long this node votes for nobody from now on, so that the leader may count on a lease; 0:
     // it runs without leases, or is of an older release.
     Duration promised{};
+    bool overloaded = false;  // as in Applied
     RAFTBUS_FIELDS(HeartbeatReply, term, round, last, matched, priority, disk, state_wanted,
-                   promised);
+                   promised, overloaded);
 };
 
 // replicator -> peer's replicator: "Your term is over." The answer to a leader of an older term.
@@ -162,6 +163,25 @@ struct InstallSnapshotReply {
     RAFTBUS_FIELDS(InstallSnapshotReply, term, snapshot, received, installed);
 };
 
+// leader's replicator, gateway -> peer's replicator: a piece of a huge body, ahead of the
+// AppendEntries or Propose that names it.
+struct BodyPiece {
+    Term term;
+    BodyName name;
+    std::uint64_t size = 0;  // of the whole body
+    std::uint64_t offset = 0;
+    SharedBytes bytes;
+    RAFTBUS_FIELDS(BodyPiece, term, name, size, offset, bytes);
+};
+// replicator -> the sender of the pieces: how much of the body has arrived. Promises nothing.
+struct BodyPieceReply {
+    Term term;                   // echoed
+    BodyName name;               // echoed
+    std::uint64_t received = 0;  // bytes from its beginning, without gaps
+    bool ready = false;          // for the message that names it
+    RAFTBUS_FIELDS(BodyPieceReply, term, name, received, ready);
+};
+
 // election -> leader's replicator: hand leadership to `target`; 0: to the best successor.
 struct TransferLeadership {
     NodeId target;
@@ -188,7 +208,7 @@ struct Propose {
     ProposalNumber proposal;
     std::uint32_t count = 0;     // commands in the body
     std::uint32_t body_crc = 0;  // CRC32C of the body
-    SharedBytes body;
+    SharedBytes body;            // empty: it was sent in pieces
     RAFTBUS_FIELDS(Propose, term, proposal, count, body_crc, body);
 };
 
@@ -199,6 +219,7 @@ enum class Refusal : std::uint8_t {
     no_space,      // the disk is full
     unsupported,   // the cluster is not configured for it
     invalid,       // the request itself is wrong
+    body_missing,  // its pieces are no longer here: propose it again
 };
 
 // replicator -> gateway: the proposal was certainly not appended.

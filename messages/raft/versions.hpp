@@ -23,13 +23,16 @@ struct Versions {
 };
 
 // Known by this release.
-inline constexpr Versions kVersions{1, 4};
+inline constexpr Versions kVersions{1, 5};
 // From this version on, nodes know each other by their data directories
 // (actors/leader/formation.hpp).
 inline constexpr std::uint32_t kKnowsDisks = 3;
 // From this version on, states refer to large values, and snapshots carry those as attachments
 // (storage/values/transfer.hpp).
 inline constexpr std::uint32_t kKnowsReferences = 4;
+// From this version on, huge bodies travel in pieces (actors/bodies/), and commands may carry the
+// checksums of their values.
+inline constexpr std::uint32_t kKnowsPieces = 5;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

@@ -159,6 +159,16 @@ LargeValueOptions draw_values(std::uint64_t seed) {
     return values;
 }
 
+// In some runs many bodies count as huge, or are throttled. Not where bits of values change: in a
+// sideloaded body that is damage to the log, after which a node does not start.
+void draw_pieces(std::uint64_t seed, Plan& plan) {
+    Random random = stream(seed, 15);
+    RaftOptions& raft = plan.node.raft;
+    if (random.below(3) == 0 && !has(plan.faults, Fault::state_rot))
+        plan.node.gateway.pieces = raft.pieces = {40 + random.below(100), 20 + random.below(100)};
+    if (random.below(6) == 0) raft.throttle = {true, random.below(60), 1 + random.below(500)};
+}
+
 WorkloadOptions draw_workload(const RunOptions& options, const Plan& plan) {
     Random random = stream(options.seed, 5);
     WorkloadOptions load;
@@ -280,6 +290,7 @@ Plan make_plan(const RunOptions& options) {
     draw_small_limits(options.seed, plan.node);
     plan.node.state.values = draw_values(options.seed);
     draw_work(options.seed, plan);
+    draw_pieces(options.seed, plan);
     plan.priorities = draw_priorities(options.seed, plan.nodes + plan.spares);
     plan.clock_rates = draw_clocks(options, plan);
     plan.workload = draw_workload(options, plan);

@@ -19,6 +19,7 @@ enum Field : std::uint32_t {
     kTtl,
     kSession,
     kSeq,
+    kValueCrc,
     kFieldsMax
 };
 
@@ -30,6 +31,7 @@ bool has_value(CommandKind kind) {
 }
 
 std::uint32_t fields_of(const Command& command) {
+    if (command.value_crc) return kValueCrc + 1;
     if (command.seq) return kSeq + 1;
     if (command.ttl_ms) return kTtl + 1;
     if (command.if_value) return kIfValue + 1;
@@ -50,6 +52,8 @@ const char* complaint(const Command& command, bool key, bool value) {
     // Clients are refused such numbers, and what a peer forges must not overflow any sum here.
     if (command.seq >= kIndexEnd) return "a number beyond 2^53";
     if (command.ttl_ms > kIndexEnd) return "a time beyond 2^53 ms";
+    if (command.value_crc && command.value.size() < kSummedOnceFrom)
+        return "a checksum without a large value";
     switch (command.kind) {
         case CommandKind::set:
             if (!key) return "a set without a key";
@@ -74,6 +78,10 @@ const char* complaint(const Command& command, bool key, bool value) {
 bool get(const MsgpackValue& field, std::uint64_t& value) {
     value = field.number;
     return field.kind == MsgpackKind::unsigned_integer;
+}
+bool get(const MsgpackValue& field, std::uint32_t& value) {
+    value = static_cast<std::uint32_t>(field.number);
+    return field.kind == MsgpackKind::unsigned_integer && value == field.number;
 }
 bool get(const MsgpackValue& field, std::string_view& value) {
     value = field.bytes;
@@ -127,7 +135,7 @@ bool take_plain_set(std::string_view& rest, Command& command) {
 
 }  // namespace
 
-void append_command(std::string& body, const Command& command) {
+std::size_t append_command(std::string& body, const Command& command) {
     Sink sink{body};
     Packer packer(sink);
     const std::uint32_t fields = fields_of(command);
@@ -149,6 +157,7 @@ void append_command(std::string& body, const Command& command) {
     };
     if (fields > kKey) bytes_or_nil(has_key(command.kind), command.key);
     if (fields > kValue) bytes_or_nil(has_value(command.kind), command.value);
+    const std::size_t value_end = body.size();
     if (fields > kIfRevision)
         number_or_nil(command.if_revision.has_value(), command.if_revision.value_or(0));
     if (fields > kIfValue)
@@ -156,6 +165,8 @@ void append_command(std::string& body, const Command& command) {
     if (fields > kTtl) number_or_nil(command.ttl_ms != 0, command.ttl_ms);
     if (fields > kSession) packer.pack_uint64(command.session);
     if (fields > kSeq) packer.pack_uint64(command.seq);
+    if (fields > kValueCrc) packer.pack_uint32(*command.value_crc);
+    return value_end;
 }
 
 Result<Command> CommandReader::next() {
@@ -186,6 +197,8 @@ Result<Command> CommandReader::next() {
     if (fields > kSession && !take(in, command.session))
         return malformed("its session is not a number");
     if (fields > kSeq && !take(in, command.seq)) return malformed("its seq is not a number");
+    if (fields > kValueCrc && !take_or_nil(in, command.value_crc))
+        return malformed("its checksum is not a number of 32 bits");
     command.key = key.value_or(std::string_view());
     command.value = value.value_or(std::string_view());
     command.ttl_ms = ttl.value_or(0);

@@ -22,6 +22,8 @@ enum class CommandKind : std::uint8_t {
     transaction = 5,  // its value says which (storage/commands/transaction.hpp)
 };
 
+inline constexpr std::size_t kSummedOnceFrom = 4 << 10;
+
 // Views into a body, or into memory that the caller keeps alive.
 struct Command {
     CommandKind kind = CommandKind::no_op;
@@ -34,11 +36,14 @@ struct Command {
     std::uint64_t ttl_ms = 0;
     std::uint64_t session = 0;  // that the write belongs to, if it has a seq
     std::uint64_t seq = 0;      // the write's number in the session, from 1; 0: it has no session
+    // set: the CRC32C of a value of kSummedOnceFrom bytes or more, so that no state sums it again.
+    std::optional<std::uint32_t> value_crc = {};
     bool operator==(const Command&) const = default;
 };
 
-// Appends the command to `body`. Allocates nothing but what the string needs to grow.
-void append_command(std::string& body, const Command& command);
+// Appends the command to `body`. Allocates nothing but what the string needs to grow. Returns where
+// its value ends in the body, if it has one.
+std::size_t append_command(std::string& body, const Command& command);
 
 // Walks over a body without copying.
 class CommandReader {

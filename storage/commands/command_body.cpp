@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/commands/command_body.hpp"
 
+#include "messages/crc32c.hpp"
 #include "storage/commands/transaction.hpp"
 
 namespace raftbus {
@@ -23,6 +24,16 @@ bool holds_commands(std::string_view body, std::uint32_t count) {
     for (std::uint32_t i = 0; i < count; ++i)
         if (!commands.next()) return false;
     return commands.done();
+}
+
+bool values_match_their_checksums(std::string_view body) {
+    if (body.size() < kSummedOnceFrom) return true;
+    for (CommandReader reader(body); !reader.done();) {
+        const Result<Command> command = reader.next();
+        if (!command) break;
+        if (command->value_crc && *command->value_crc != crc32c(command->value)) return false;
+    }
+    return true;
 }
 
 }  // namespace raftbus

@@ -19,6 +19,9 @@ namespace raftbus {
 // else.
 bool holds_commands(std::string_view body, std::uint32_t count);
 
+// False if a command carries a checksum that is not its value's.
+bool values_match_their_checksums(std::string_view body);
+
 // Walks over the commands of a body. Call next() no more often than the header counts commands.
 class CommandBody {
 public:

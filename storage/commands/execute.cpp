@@ -176,7 +176,8 @@ private:
     // None: not done yet.
     std::optional<CommandOutcome> execute(const Command& command, std::uint64_t index, Work& work) {
         if (!running_ && command.if_value && !fetch_for(command)) return std::nullopt;
-        if (command.kind == CommandKind::set) value_crc_ = crc32c(command.value);
+        if (command.kind == CommandKind::set)
+            value_crc_ = command.value_crc ? *command.value_crc : crc32c(command.value);
         // Once, and not in each turn that it takes: a large one would use all of them up.
         if (!running_) work.spend(Work::kCommand + command.value.size() / Work::kBytes);
         std::optional<CommandOutcome> outcome =

@@ -10,14 +10,16 @@
 #include <cstring>
 
 #include "messages/check.hpp"
+#include "storage/disk/posix_calls.hpp"
 
 namespace raftbus {
 namespace {
 
 constexpr std::uint64_t kBlock = kDiskBlockBytes;
-// The most that one call writes, and that memory_ holds; longer appends take several calls.
+// The most that memory_ holds; longer appends take several calls.
 constexpr std::size_t kAtOnce = 4 << 20;
 constexpr std::size_t kMemoryMin = 64 << 10;
+constexpr std::size_t kInPlaceFrom = 8 * kBlock;
 static_assert(std::has_single_bit(kBlock), "aligned_alloc() takes powers of two");
 static_assert(std::has_single_bit(kAtOnce), "make_room() rounds up to powers of two");
 static_assert(kAtOnce % kBlock == 0);
@@ -44,24 +46,12 @@ int DirectWrites::append(std::uint64_t offset, const std::vector<std::string_vie
     if (!set_direct(true)) return EINVAL;
     CHECK(at_ + known_bytes_ == offset, "the last block is written again up to the new bytes");
 
-    std::size_t filled = known_bytes_;
-    for (std::string_view part : parts)
-        while (!part.empty()) {
-            if (filled == kAtOnce) {
-                if (const int error = write_blocks(filled)) return error;
-                keep_last_block(filled);
-                filled = 0;
-            }
-            const std::size_t count = std::min(part.size(), kAtOnce - filled);
-            CHECK(filled + count <= memory_bytes_, "make_room() counts the last block, too");
-            std::memcpy(memory_.get() + filled, part.data(), count);
-            part.remove_prefix(count);
-            filled += count;
-        }
-    const std::size_t whole = whole_blocks(filled);
-    std::memset(memory_.get() + filled, 0, whole - filled);
-    if (const int error = write_blocks(whole)) return error;
-    keep_last_block(filled);
+    filled_ = known_bytes_;
+    listed_ = 0;
+    runs_.clear();
+    for (const std::string_view part : parts)
+        if (const int error = add(part)) return error;
+    if (const int error = write_blocks()) return error;
     CHECK(at_ + known_bytes_ == end, "the next append continues there");
     return 0;
 }
@@ -107,27 +97,52 @@ int DirectWrites::begin(std::uint64_t offset) {
     return 0;
 }
 
-int DirectWrites::write_blocks(std::size_t bytes) {
-    CHECK(bytes % kBlock == 0, "O_DIRECT takes whole blocks");
-    CHECK(at_ % kBlock == 0, "O_DIRECT takes whole blocks");
-    std::size_t done = 0;
-    while (done < bytes) {
-        const ssize_t wrote =
-            ::pwrite(fd_, memory_.get() + done, bytes - done, static_cast<off_t>(at_ + done));
-        if (wrote < 0 && errno == EINTR) continue;
-        // EINVAL promises that nothing was written, which is true of the first call only.
-        if (wrote < 0) return errno == EINVAL && done > 0 ? EIO : errno;
-        done += block_of(static_cast<std::uint64_t>(wrote));
-        if (wrote < static_cast<ssize_t>(kBlock)) return EIO;
+// Whole blocks that are aligned in the caller's memory are written from there.
+int DirectWrites::add(std::string_view part) {
+    const auto address = reinterpret_cast<std::uintptr_t>(part.data());
+    if (part.size() < kInPlaceFrom || (address - filled_) % kBlock != 0) return copy(part);
+    const std::size_t head = whole_blocks(filled_) - filled_;
+    const std::size_t blocks = block_of(part.size() - head);
+    if (const int error = copy(part.substr(0, head))) return error;
+    list_memory_up_to(filled_);
+    runs_.push_back(posix::to_iovec(part.substr(head, blocks)));
+    return copy(part.substr(head + blocks));
+}
+
+int DirectWrites::copy(std::string_view part) {
+    while (!part.empty()) {
+        if (filled_ == kAtOnce)
+            if (const int error = write_blocks()) return error;
+        const std::size_t count = std::min(part.size(), kAtOnce - filled_);
+        CHECK(filled_ + count <= memory_bytes_, "make_room() counts the last block, too");
+        std::memcpy(memory_.get() + filled_, part.data(), count);
+        part.remove_prefix(count);
+        filled_ += count;
+        copied_ += count;
     }
     return 0;
 }
 
-void DirectWrites::keep_last_block(std::size_t bytes) {
-    const std::size_t last = block_of(bytes);
-    known_bytes_ = bytes - last;
-    at_ += last;
+void DirectWrites::list_memory_up_to(std::size_t end) {
+    CHECK(end % kBlock == 0, "O_DIRECT takes whole blocks");
+    if (end > listed_) runs_.push_back({memory_.get() + listed_, end - listed_});
+    listed_ = end;
+}
+
+// Keeps the last block if it is not full.
+int DirectWrites::write_blocks() {
+    CHECK(at_ % kBlock == 0, "O_DIRECT takes whole blocks");
+    const std::size_t whole = whole_blocks(filled_), last = block_of(filled_);
+    std::memset(memory_.get() + filled_, 0, whole - filled_);
+    list_memory_up_to(whole);
+    if (const int error = posix::write_all(fd_, at_, runs_)) return error;
+    for (const iovec& run : runs_) at_ += run.iov_len;
+    at_ -= whole - last;
+    filled_ = known_bytes_ = filled_ - last;
     std::memmove(memory_.get(), memory_.get() + last, known_bytes_);
+    runs_.clear();
+    listed_ = 0;
+    return 0;
 }
 
 }  // namespace raftbus

@@ -8,18 +8,16 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cerrno>
-#include <chrono>
 #include <filesystem>
 #include <future>
 #include <mutex>
 #include <optional>
-#include <thread>
 #include <utility>
 
 #include "messages/check.hpp"
 #include "storage/disk/direct_writes.hpp"
+#include "storage/disk/gentle_pace.hpp"
 #include "storage/disk/posix_calls.hpp"
 
 namespace raftbus {
@@ -104,33 +102,6 @@ private:
     std::optional<DirectWrites> direct_;
 };
 
-// Fills a file in the background slowly, in chunks that are each synced, with pauses in between, so
-// that the log's own syncs seldom find the disk busy with it.
-class GentlePace {
-public:
-    static constexpr std::size_t kChunk = 256 << 10;
-    static_assert(kChunk % kDiskBlockBytes == 0, "no block is written twice");
-
-    // From any thread: no more pauses, the file is being waited for.
-    void hurry() { hurry_.store(true, std::memory_order_relaxed); }
-    void begin() { hurry_.store(false, std::memory_order_relaxed); }
-    // Calls `chunk`, which writes and syncs, then pauses for twice that time. Returns its result.
-    template <class Chunk>
-    int take(const Chunk& chunk) {
-        using Clock = std::chrono::steady_clock;
-        const auto start = Clock::now();
-        const int error = chunk();
-        if (error == 0 && !hurry_.load(std::memory_order_relaxed))
-            std::this_thread::sleep_for(
-                std::min<Clock::duration>(2 * (Clock::now() - start), kRestMax));
-        return error;
-    }
-
-private:
-    static constexpr auto kRestMax = std::chrono::milliseconds(5);
-    std::atomic<bool> hurry_{false};
-};
-
 // Fills a new file with zeros, durably; without a pace as fast as it can. Returns 0, or the error.
 int fill_with_zeros(int fd, std::uint64_t bytes, Blocks blocks, GentlePace* pace) {
     const bool reserved = ::fallocate(fd, 0, 0, static_cast<off_t>(bytes)) == 0;
@@ -138,15 +109,10 @@ int fill_with_zeros(int fd, std::uint64_t bytes, Blocks blocks, GentlePace* pace
     if (reserved && blocks == Blocks::reserved) return ::fsync(fd) == 0 ? 0 : errno;
     const std::string zeros(std::min<std::uint64_t>(pace ? pace->kChunk : kZeroChunk, bytes), '\0');
     for (std::uint64_t at = 0; at < bytes; at += zeros.size()) {
-        const std::size_t count = std::min<std::uint64_t>(zeros.size(), bytes - at);
-        const auto write = [&] {
-            return write_all(fd, at, {to_iovec(std::string_view(zeros).substr(0, count))});
-        };
-        const auto write_and_sync = [&] {
-            const int error = write();
-            return error != 0 || ::fdatasync(fd) == 0 ? error : errno;
-        };
-        if (const int error = pace ? pace->take(write_and_sync) : write()) return error;
+        const std::string_view chunk = std::string_view(zeros).substr(0, bytes - at);
+        if (const int error =
+                pace ? pace->write(fd, at, chunk) : write_all(fd, at, {to_iovec(chunk)}))
+            return error;
     }
     if (::fsync(fd) != 0) return errno;
     ::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);  // zeros are never read

@@ -7,6 +7,7 @@
 #include "messages/check.hpp"
 #include "messages/codec.hpp"
 #include "messages/crc32c.hpp"
+#include "storage/values/reference.hpp"
 
 namespace raftbus {
 namespace {
@@ -15,6 +16,12 @@ constexpr std::string_view kSegmentPrefix = "seg-";
 constexpr std::size_t kNumberDigits = 16;
 constexpr std::size_t kSummedAgainMax = 8 << 10;  // bytes; for fewer that is faster
 constexpr char kZeros[kRecordAlignment] = {};
+
+// Added to the length of a batch's header if a BodyFile follows. An older release refuses such a
+// record; one of an unknown kind it would take for an unfinished write.
+constexpr std::uint32_t kSideloadedFlag = 1U << 31;
+constexpr std::size_t kBatchHeaderAt = kRecordHeaderBytes + 4;
+constexpr std::size_t kFillerMax = kDiskBlockBytes - 1;
 
 // Places in the record header. The checksum covers all that follows it, padding included.
 constexpr std::size_t kCrcAt = 0;
@@ -138,16 +145,47 @@ std::string_view RecordParts::padding() const {
     return {kZeros, aligned(payload_bytes()) - payload_bytes()};
 }
 
-RecordParts make_batch_record(const Batch& batch) {
+RecordParts make_batch_record(const Batch& batch, BodyFile sideloaded) {
     RecordParts record = begin_record(RecordKind::batch);
     const std::string header = encode_header(batch.header);
-    append_int(record.head, static_cast<std::uint32_t>(header.size()));
+    append_int(record.head, static_cast<std::uint32_t>(header.size()) |
+                                (sideloaded.number ? kSideloadedFlag : 0));
     record.head += header;
+    if (sideloaded.number) {
+        append_int(record.head, sideloaded.number);
+        append_int(record.head, sideloaded.bytes);
+        record.sideloaded = sideloaded;
+        return record;
+    }
     record.body = batch.body;
     record.body_crc = batch.header.body_crc;
     record.small_batch = batch.header.kind != BatchKind::commands;
     CHECK(record.payload_bytes() <= kRecordPayloadMax, "a batch must fit into a record");
     return record;
+}
+
+// Readers skip the surplus fields of a header. The first few are left to later releases, as zeros.
+void add_filler(RecordParts& record) {
+    constexpr std::size_t kFields = 15;  // of the longest fixarray
+    const auto fields = static_cast<std::size_t>(record.head[kBatchHeaderAt] & 0xf);
+    CHECK(fields < kFields);
+    record.head[kBatchHeaderAt] = static_cast<char>(0x90 | kFields);
+    record.head.append(kFields - 1 - fields, '\0');
+    record.head += '\xc5';  // bin 16
+    record.head.append(2 + kFillerMax, '\0');
+    record.has_filler = true;
+}
+
+void align_body(RecordParts& record, std::uint64_t offset) {
+    if (!record.has_filler) return;
+    const std::size_t begin = record.head.size() - kFillerMax;
+    const auto address = reinterpret_cast<std::uintptr_t>(record.body.data());
+    const std::size_t filler = (address - offset - begin) % kDiskBlockBytes;
+    record.head[begin - 2] = static_cast<char>(filler >> 8);
+    record.head[begin - 1] = static_cast<char>(filler);
+    record.head.resize(begin + filler);
+    put_int(record.head, kRecordHeaderBytes,
+            static_cast<std::uint32_t>(record.head.size() - kBatchHeaderAt));
 }
 
 RecordParts make_hard_state_record(const HardState& hard_state) {
@@ -200,12 +238,19 @@ void finish_record(RecordParts& record, const SegmentId& id, std::uint64_t offse
 
 Result<BatchView> parse_batch(std::string_view payload) {
     if (payload.size() < 4) return Error{"the batch record is too short for a batch"};
-    const auto header_bytes = get_int<std::uint32_t>(payload, 0);
+    const auto length = get_int<std::uint32_t>(payload, 0);
+    const std::uint32_t header_bytes = length & ~kSideloadedFlag;
     if (header_bytes > payload.size() - 4)
         return Error{"the batch's header does not fit its record"};
     Result<BatchHeader> header = decode_header(payload.substr(4, header_bytes));
     if (!header) return header.error();
-    return BatchView{*header, payload.substr(4 + header_bytes)};
+    const std::string_view rest = payload.substr(4 + header_bytes);
+    if (length == header_bytes) return BatchView{*header, rest};
+    if (rest.size() != 12 || get_int<std::uint64_t>(rest, 0) < kFirstOwnFile ||
+        header->kind != BatchKind::commands)
+        return Error{"the batch does not name the file of its body"};
+    return BatchView{
+        *header, {}, {get_int<std::uint64_t>(rest, 0), get_int<std::uint32_t>(rest, 8)}};
 }
 
 Result<HardState> parse_hard_state(std::string_view payload) {

@@ -85,6 +85,12 @@ struct RecordView {
 std::optional<RecordView> parse_record(std::string_view bytes, const SegmentId& id,
                                        std::uint64_t offset);
 
+// The file that holds the body of a batch in place of its record.
+struct BodyFile {
+    std::uint64_t number = 0;  // of a value file; 0: the body is in the record
+    std::uint32_t bytes = 0;
+};
+
 // A record to be written: `head` + `body` + padding.
 struct RecordParts {
     std::string head;  // kRecordHeaderBytes for the header, then the payload up to the body
@@ -93,6 +99,8 @@ struct RecordParts {
     RecordKind kind = RecordKind::batch;
     // A batch of the leader's, not of a client: its first entry, its time, or a configuration.
     bool small_batch = false;
+    bool has_filler = false;
+    BodyFile sideloaded;
 
     std::uint64_t payload_bytes() const { return head.size() - kRecordHeaderBytes + body.size(); }
     std::uint64_t bytes() const { return record_bytes(payload_bytes()); }
@@ -100,7 +108,12 @@ struct RecordParts {
     std::string_view padding() const;
 };
 
-RecordParts make_batch_record(const Batch& batch);
+RecordParts make_batch_record(const Batch& batch, BodyFile sideloaded = {});
+// Gives the header of a batch record a filler, of as many bytes as align_body() may need.
+void add_filler(RecordParts& record);
+// Shortens the filler, if there is one, so that the body of the record at `offset` is as far into a
+// block on disk as it is in memory. A direct write then needs no copy of it.
+void align_body(RecordParts& record, std::uint64_t offset);
 RecordParts make_hard_state_record(const HardState& hard_state);
 RecordParts make_truncate_record(LogIndex from);
 RecordParts make_seal_record();
@@ -113,6 +126,7 @@ void finish_record(RecordParts& record, const SegmentId& id, std::uint64_t offse
 struct BatchView {
     BatchHeader header;
     std::string_view body;
+    BodyFile sideloaded = {};
 };
 Result<BatchView> parse_batch(std::string_view payload);
 Result<HardState> parse_hard_state(std::string_view payload);

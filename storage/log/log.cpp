@@ -94,7 +94,8 @@ public:
         std::vector<RecordParts> records;
         records.reserve(batches.size() + 1);
         if (truncates) records.push_back(make_truncate_record(truncate_from));
-        for (const Batch& batch : batches) records.push_back(make_batch_record(batch));
+        const FilePin offered = offered_.file;  // until the log has it
+        for (const Batch& batch : batches) records.push_back(record_of(batch));
         if (!writer_.make_room(records)) return false;
 
         auto record = records.begin();
@@ -107,6 +108,12 @@ public:
         CHECK(record == records.end(), "room was made for another change than this one");
         return true;
     }
+
+    SideloadedBody sideload(SharedBytes body) const override {
+        FilePin file = options_.values ? options_.values->sideload(body.view()) : nullptr;
+        return {std::move(body), std::move(file)};
+    }
+    void offer(SideloadedBody sideloaded) override { offered_ = std::move(sideloaded); }
 
     void sync() override { writer_.sync(); }
     void seal() override { writer_.seal(); }
@@ -121,7 +128,8 @@ public:
         const bool all = keep == Keep::nothing;
         CHECK(!writer_.staged(), "staged records may be of what is dropped");
         CHECK(flushed <= index_.last().index, "the state is never ahead of the log");
-        if (all && index_.last().index > writer_.segments().back().before.index &&
+        const bool heavy = writer_.segments().back().sideloaded_bytes() >= options_.segment_bytes;
+        if ((all || heavy) && index_.last().index > writer_.segments().back().before.index &&
             writer_.begin_segment(before()))
             writer_.sync();
         while (may_drop_oldest(flushed) && (all || keeps_too_much(flushed)))
@@ -171,7 +179,8 @@ private:
     }
     bool keeps_too_much(LogIndex flushed) const {
         std::uint64_t bytes = 0;
-        for (const SegmentStart& segment : writer_.segments()) bytes += segment.bytes;
+        for (const SegmentStart& segment : writer_.segments())
+            bytes += segment.bytes + segment.sideloaded_bytes();
         const LogIndex kept_after = writer_.segments().front().before.index;
         return bytes > options_.keep_bytes ||
                flushed.distance_from(kept_after) > options_.keep_entries;
@@ -179,25 +188,40 @@ private:
 
     LogWriter::Before before() const { return {index_.last(), hard_state_}; }
 
+    RecordParts record_of(const Batch& batch) {
+        constexpr std::size_t kAlignedFrom = 128 << 10;  // the filler costs 1.6 % of it on average
+        const SharedBytes &body = batch.body, &offered = offered_.body;
+        if (offered_.file && batch.header.kind == BatchKind::commands &&
+            body.size() == offered.size() && (body.data() == offered.data() || body == offered))
+            return make_batch_record(batch, {std::exchange(offered_, {}).file->number,
+                                             static_cast<std::uint32_t>(body.size())});
+        RecordParts record = make_batch_record(batch);
+        if (options_.align_bodies && body.size() >= kAlignedFrom) add_filler(record);
+        return record;
+    }
+
     void place(const BatchHeader& header, RecordParts record) {
-        const auto bytes = static_cast<std::uint32_t>(record.bytes());
-        const auto body = static_cast<std::uint32_t>(record.head.size());
         const LogWriter::Place place = writer_.place(std::move(record), before());
         const BatchLocation batch{.first = header.first,
                                   .term = header.term,
                                   .segment = place.segment,
                                   .count = header.count,
                                   .offset = static_cast<std::uint32_t>(place.offset),
-                                  .bytes = bytes,
-                                  .body = body};
+                                  .bytes = static_cast<std::uint32_t>(place.bytes),
+                                  .body = static_cast<std::uint32_t>(place.body)};
         index_.add(batch);
         announce(batch);
     }
 
     void announce(const BatchLocation& batch) const {
         if (!options_.values) return;
-        options_.values->add_body({batch.first, batch.term},
-                                  {batch.segment, batch.offset + batch.body},
+        const auto& segments = writer_.segments();
+        const auto& files = segments.at(batch.segment - segments.front().number).sideloaded;
+        const EntryId first{batch.first, batch.term};
+        if (const auto file = files.find(batch.offset); file != files.end())
+            return options_.values->add_body(first, batch.segment, {file->second.number, 0},
+                                             file->second.bytes);
+        options_.values->add_body(first, batch.segment, {batch.segment, batch.offset + batch.body},
                                   batch.bytes - batch.body);
     }
 
@@ -208,6 +232,7 @@ private:
     HardState hard_state_;  // as saved or staged
     LogWriter writer_;
     LogReader reader_;
+    SideloadedBody offered_;
 };
 
 }  // namespace

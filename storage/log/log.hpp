@@ -20,6 +20,13 @@
 namespace raftbus {
 
 class ValueFiles;
+struct ValueFile;
+
+// A body that was written to a file of its own.
+struct SideloadedBody {
+    SharedBytes body;
+    std::shared_ptr<const ValueFile> file;  // null: it was not
+};
 
 struct HardState {
     Term term;
@@ -40,6 +47,8 @@ struct LogOptions {
     // Is told where the batches are, and keeps the dropped segments that the state refers to. May
     // be null only if no such segment is dropped.
     std::shared_ptr<ValueFiles> values = nullptr;
+    // Long bodies are placed by their addresses in memory, for direct writes (align_body()).
+    bool align_bodies = false;
 };
 // nullopt if a node may run with them. Tests also use smaller segments.
 std::optional<OptionFault> fault_in(const LogOptions& options);
@@ -89,6 +98,10 @@ public:
     // First truncates the log from `truncate_from` on (0 truncates nothing), then adds the batches,
     // which must follow the log's end (CHECKed).
     virtual bool stage(LogIndex truncate_from, const std::vector<Batch>& batches) = 0;
+    // Writes a body to a file of its own, durably, if there is room. From any thread.
+    virtual SideloadedBody sideload(SharedBytes body) const = 0;
+    // The next batch with that very body only names the file. Replaces the last such offer.
+    virtual void offer(SideloadedBody sideloaded) = 0;
     // Writes all that is staged, in that order, with one write and one fdatasync (more only across
     // segments). It is durable when this returns. Does nothing if nothing is staged.
     virtual void sync() = 0;

@@ -4,10 +4,20 @@
 #include <utility>
 
 #include "messages/check.hpp"
+#include "messages/crc32c.hpp"
 #include "storage/log/damage.hpp"
 #include "storage/log/format.hpp"
+#include "storage/values/reference.hpp"
 
 namespace raftbus {
+
+Result<SharedBytes> read_sideloaded(Disk& disk, const BatchView& batch) {
+    const std::string name = value_file_name(batch.sideloaded.number);
+    std::string body = disk.open(name)->read(0, batch.sideloaded.bytes);
+    if (body.size() != batch.sideloaded.bytes || crc32c(body) != batch.header.body_crc)
+        return Error{"the batch's body in " + name + " is damaged"};
+    return SharedBytes::own(std::move(body));
+}
 
 Batch LogReader::read(const BatchLocation& location) {
     CHECK(location.segment > 0, "a batch that was never placed");
@@ -27,7 +37,10 @@ Batch LogReader::read(const BatchLocation& location) {
     if (!batch) throw damaged(batch.error().message);
     if (batch->header.first != location.first || batch->header.count != location.count)
         throw damaged("it holds another batch than the one that was written there");
-    return {batch->header, bytes.part(batch->body)};
+    if (!batch->sideloaded.number) return {batch->header, bytes.part(batch->body)};
+    const Result<SharedBytes> body = read_sideloaded(disk_, *batch);
+    if (!body) throw damaged(body.error().message);
+    return {batch->header, *body};
 }
 
 }  // namespace raftbus

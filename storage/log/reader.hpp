@@ -10,8 +10,12 @@
 #include "messages/raft/batch.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/log/batch_index.hpp"
+#include "storage/log/format.hpp"
 
 namespace raftbus {
+
+// The body of a sideloaded batch, whose file exists. The error says what is wrong with that.
+Result<SharedBytes> read_sideloaded(Disk& disk, const BatchView& batch);
 
 class LogReader {
 public:

@@ -10,6 +10,8 @@
 #include "messages/check.hpp"
 #include "storage/log/damage.hpp"
 #include "storage/log/format.hpp"
+#include "storage/log/reader.hpp"
+#include "storage/values/reference.hpp"
 
 namespace raftbus {
 namespace {
@@ -61,7 +63,8 @@ private:
     }
 
     Status find_segments() {
-        for (const std::string& name : disk_.list())
+        names_ = disk_.list();
+        for (const std::string& name : names_)
             if (const auto number = segment_number(name)) segments_.push_back(*number);
         for (std::size_t i = 1; i < segments_.size(); ++i)
             if (segments_[i] != segments_.front() + i)
@@ -229,6 +232,16 @@ private:
                                kRecordHeaderBytes + record.payload.size() - batch->body.size())});
         if (header.kind == BatchKind::config)
             result_.configurations.push_back({header.first, SharedBytes::copy(batch->body)});
+        return batch->sideloaded.number ? apply_sideloaded(*batch, at) : Done{};
+    }
+
+    // The file was durable before its record was written.
+    Status apply_sideloaded(const BatchView& batch, std::uint64_t at) {
+        const std::string name = value_file_name(batch.sideloaded.number);
+        if (!std::ranges::binary_search(names_, name))
+            return Error{"the batch's body in " + name + " is missing"};
+        if (const auto body = read_sideloaded(disk_, batch); !body) return body.error();
+        result_.end.segments.back().sideloaded[at] = batch.sideloaded;
         return Done{};
     }
 
@@ -349,6 +362,7 @@ private:
 
     Disk& disk_;
     const LogOptions& options_;
+    std::vector<std::string> names_;       // of all files, sorted
     std::vector<NewTime> times_;           // batches left in the log, each newer than all before it
     std::vector<std::uint64_t> segments_;  // those with records, without gaps
     std::uint64_t oldest_ = 0;             // number of the oldest segment that was found

@@ -47,8 +47,11 @@ LogWriter::LogWriter(Disk& disk, const LogOptions& options, LogEnd end)
     CHECK(!segments_.empty());
     CHECK(segments_.back().number == end.segment, "the log is written at its end");
     if (options.values)
-        for (const SegmentStart& segment : segments_)
+        for (const SegmentStart& segment : segments_) {
             options.values->add_segment(segment.number, segment.bytes);
+            for (const auto& [offset, body] : segment.sideloaded)
+                options.values->set_in_log(body.number, true);
+        }
     OpenSegment current;
     current.id = {options.identity, end.segment};
     current.bytes = end.file->size();
@@ -122,17 +125,26 @@ void LogWriter::remove_oldest(OldFile file) {
     CHECK(segments_.size() > open_.size(), "it is still being written to");
     const SegmentStart oldest = segments_.front();
     segments_.pop_front();
-    if (options_.values && options_.values->retire(oldest.number)) return;
-    if (file == OldFile::recycled && oldest.bytes == options_.segment_bytes)
-        disk_.recycle(segment_name(oldest.number));
-    else
-        disk_.remove(segment_name(oldest.number));
+    if (!options_.values || !options_.values->retire(oldest.number)) {
+        if (file == OldFile::recycled && oldest.bytes == options_.segment_bytes)
+            disk_.recycle(segment_name(oldest.number));
+        else
+            disk_.remove(segment_name(oldest.number));
+    }
+    if (!options_.values) return;
+    for (const auto& [offset, body] : oldest.sideloaded)
+        options_.values->set_in_log(body.number, false);
 }
 
 LogWriter::Place LogWriter::place(RecordParts record, const Before& before) {
     while (open_.back().end + record.bytes() > limit(record, open_.back().bytes)) roll(before);
     OpenSegment& segment = open_.back();
-    const Place place{segment.id.number, segment.end};
+    align_body(record, segment.end);
+    const Place place{segment.id.number, segment.end, record.bytes(), record.head.size()};
+    if (record.sideloaded.number) {
+        segments_.back().sideloaded[place.offset] = record.sideloaded;
+        options_.values->set_in_log(record.sideloaded.number, true);
+    }
     gather(segment, std::move(record));
     return place;
 }

@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -32,8 +33,14 @@ struct SegmentStart {
     // The last entry of the log that is in older segments: the log's end when this one was begun,
     // or less if the log was truncated to there since.
     EntryId before;
-    std::uint64_t bytes = 0;  // of the file
+    std::uint64_t bytes = 0;                            // of the file
+    std::map<std::uint64_t, BodyFile> sideloaded = {};  // by the offsets of their records
 
+    std::uint64_t sideloaded_bytes() const {
+        std::uint64_t sum = 0;
+        for (const auto& [offset, file] : sideloaded) sum += file.bytes;
+        return sum;
+    }
     void truncate_after(EntryId last) {
         if (last.index < before.index) before = last;
     }
@@ -60,6 +67,8 @@ public:
     struct Place {
         std::uint64_t segment = 0;
         std::uint64_t offset = 0;
+        std::uint64_t bytes = 0;  // of the record
+        std::uint64_t body = 0;   // where that begins in the record
     };
 
     LogWriter(Disk& disk, const LogOptions& options, LogEnd end);

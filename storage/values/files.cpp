@@ -32,12 +32,13 @@ void ValueFiles::add_segment(FileNumber segment, std::uint64_t bytes) {
     add(segment, bytes, /*in_log=*/true);
 }
 
-void ValueFiles::add_body(EntryId first, ValuePlace place, std::uint64_t bytes) {
+void ValueFiles::add_body(EntryId first, FileNumber segment, ValuePlace place,
+                          std::uint64_t bytes) {
     if (threshold_ == 0 || bytes < threshold_) return;
     const std::lock_guard guard(mutex_);
-    CHECK(place.file <= newest_segment_, "a segment is added before its batches");
+    CHECK(files_.contains(place.file), "a file is added before its batches");
     while (!bodies_.empty() && bodies_.back().first.index >= first.index) bodies_.pop_back();
-    bodies_.push_back({first, place});
+    bodies_.push_back({first, segment, place});
 }
 
 // All that is in the segment was applied, so no pin is added unless there is one already.
@@ -45,7 +46,7 @@ bool ValueFiles::retire(FileNumber segment) {
     File file;
     {
         const std::lock_guard guard(mutex_);
-        while (!bodies_.empty() && bodies_.front().place.file <= segment) bodies_.pop_front();
+        while (!bodies_.empty() && bodies_.front().segment <= segment) bodies_.pop_front();
         const auto found = files_.find(segment);
         if (found == files_.end() || !found->second->in_log) return false;
         if (found->second.use_count() == 1) {
@@ -58,6 +59,23 @@ bool ValueFiles::retire(FileNumber segment) {
     bytes_ += file->bytes;
     file->in_log = false;
     return true;
+}
+
+FilePin ValueFiles::sideload(std::string_view body) {
+    const FileNumber number = next_own_++;
+    if (!disk_->sideload(number, body)) return nullptr;
+    const std::lock_guard guard(mutex_);
+    return add(number, body.size(), /*in_log=*/false);
+}
+
+void ValueFiles::set_in_log(FileNumber sideloaded, bool in_log) {
+    const std::lock_guard guard(mutex_);
+    ValueFile& file = *files_.at(sideloaded);
+    if (file.in_log.exchange(in_log) == in_log) return;
+    if (in_log)
+        bytes_ -= file.bytes;
+    else
+        bytes_ += file.bytes;
 }
 
 std::optional<ValuePlace> ValueFiles::body_of(EntryId first) const {
@@ -119,6 +137,14 @@ std::uint64_t ValueFiles::unpinned_bytes() const {
     std::uint64_t bytes = 0;
     for (const auto& [number, file] : files_)
         if (unneeded(file)) bytes += file->bytes;
+    return bytes;
+}
+
+std::uint64_t ValueFiles::log_bytes() const {
+    const std::lock_guard guard(mutex_);
+    std::uint64_t bytes = 0;
+    for (const auto& [number, file] : files_)
+        if (file->in_log) bytes += file->bytes;
     return bytes;
 }
 

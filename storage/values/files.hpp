@@ -41,9 +41,13 @@ public:
     // Tells of a segment, before the first batch in it. Again does no harm.
     void add_segment(FileNumber segment, std::uint64_t bytes);
     // The body of the batch that begins with `first` is there. Replaces all batches from there on.
-    void add_body(EntryId first, ValuePlace place, std::uint64_t bytes);
+    void add_body(EntryId first, FileNumber segment, ValuePlace place, std::uint64_t bytes);
     // The oldest segment leaves the log. True: it is a value file now. False: nobody needs it.
     bool retire(FileNumber segment);
+    // Makes a file of a huge body, durably. Null if the disk has no room for it.
+    FilePin sideload(std::string_view body);
+    // A record of the log names that file; or the last segment with such a record is gone, durably.
+    void set_in_log(FileNumber sideloaded, bool in_log);
 
     // ---- for the state
 
@@ -63,10 +67,12 @@ public:
     // Of value files: all, and those that sweep() would remove.
     std::uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
     std::uint64_t unpinned_bytes() const;
+    std::uint64_t log_bytes() const;  // of all other files
 
 private:
     struct Body {
         EntryId first;
+        FileNumber segment;  // of its record
         ValuePlace place;
     };
     using File = std::shared_ptr<ValueFile>;
@@ -82,7 +88,7 @@ private:
 
     mutable std::mutex mutex_;  // of what follows; never held while the disk works
     std::map<FileNumber, File> files_;
-    std::deque<Body> bodies_;  // ascending by index and by place
+    std::deque<Body> bodies_;  // ascending by index and by segment
     FileNumber newest_segment_ = 0;
 };
 

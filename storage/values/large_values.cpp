@@ -12,6 +12,8 @@ namespace {
 // files are then collected when 42 % of them is live, so each byte is written 1 / (1 - 0.42) = 1.7
 // times (Rosenblum and Ousterhout 1992, §3.4).
 constexpr std::uint64_t kGarbagePercent = 50;
+// From this much of that on, in percent, writers should slow down.
+constexpr std::uint64_t kOverloadedFrom = 115;
 // Emptied files, counted in `file_bytes`, that are worth a flush under load.
 constexpr std::uint64_t kEmptiedFilesMax = 5;
 // Bytes that may be copied for one that is freed: a third of a file is garbage; on a full disk, 5
@@ -36,7 +38,7 @@ ValueIndex LargeValues::replace(ValueIndex index) {
 
 ValueUsage LargeValues::usage() const {
     if (!files_) return {};
-    ValueUsage usage{.files = files_->bytes()};
+    ValueUsage usage{.files = files_->bytes(), .log = files_->log_bytes()};
     FilePins named = index_.changes().emptied;
     named.insert(frozen_.begin(), frozen_.end());
     for (const auto& [number, file] : index_.files()) {
@@ -154,19 +156,21 @@ void LargeValues::tick() {
     weigh_flush();
 }
 
-// Without load any garbage is.
-bool LargeValues::too_much_garbage() const {
+// In percent of what is left alone under load.
+std::uint64_t LargeValues::garbage_level() const {
     std::uint64_t live = 0, garbage = 0;
     for (const auto& [number, file] : index_.files()) {
         live += file.live;
         garbage += file.pin->in_log ? 0 : file.garbage();
     }
     const std::uint64_t slack = std::min(kSlackForRecent * recent(), options_.slack_bytes);
-    return recent() == 0 || garbage > std::max(slack, live * kGarbagePercent / 100);
+    return 100 * garbage / (1 + std::max(slack, live * kGarbagePercent / 100));
 }
 
 std::shared_ptr<Collection> LargeValues::begin_collection() {
-    if (wants_flush_ || !too_much_garbage()) return nullptr;
+    const std::uint64_t level = garbage_level();
+    overloaded_ = recent() > 0 && level >= kOverloadedFrom;
+    if (wants_flush_ || (recent() > 0 && level < 100)) return nullptr;
     const Collection::Terms terms{
         .bytes_max = 1 + (options_.file_bytes - 1) / round_part_,
         .price_max = needy_ticks_ > 0 ? kPriceMaxWithoutRoom : kPriceMax,

@@ -86,6 +86,10 @@ public:
 
     // The value; or, if wanted() has grown, memory that the next fetch will fill with it.
     SharedBytes read(const ValueRef& ref);
+    bool on_disk_only(std::string_view key) const {
+        const ValueRef* ref = index_.find(key);
+        return ref && !cache_.find(*ref);
+    }
     // Has the next fetch, if there is one, bring the key's value into the cache, if that has room.
     void read_ahead(std::string_view key);
     std::size_t wanted() const { return wanted_ ? wanted_->reads_.size() : 0; }
@@ -121,6 +125,8 @@ public:
     std::shared_ptr<Collection> begin_collection();
     // False: nothing was copied, because the disk is full or a value is damaged.
     bool end_collection(Collection& collection);
+    // Garbage has grown faster than it was collected, as of the last begin_collection().
+    bool overloaded() const { return overloaded_; }
     // Bytes per second that may be copied.
     std::uint64_t collect_rate() const { return options_.collect_rate + recent(); }
 
@@ -128,7 +134,7 @@ private:
     bool locate(std::string_view key);
     // Bytes of large values that were written in about the last two seconds.
     std::uint64_t recent() const { return written_[0] + written_[1] + written_[2]; }
-    bool too_much_garbage() const;
+    std::uint64_t garbage_level() const;
     void weigh_flush();
 
     const std::shared_ptr<ValueFiles> files_;
@@ -146,6 +152,7 @@ private:
     std::uint64_t table_bytes_ = 0;
     FilePins frozen_;  // emptied before the flush that is under way or put off
     bool wants_flush_ = false;
+    bool overloaded_ = false;
     std::array<std::uint64_t, 3> written_{};  // bytes since the last tick, and of the two before
     std::uint64_t round_part_ = 1;  // rounds are smaller by this factor after one found no room
     std::size_t needy_ticks_ = 0;

@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "messages/check.hpp"
+#include "storage/disk/gentle_pace.hpp"
 #include "storage/disk/posix_calls.hpp"
 #include "storage/log/format.hpp"
 #include "storage/values/value_disk.hpp"
@@ -17,7 +18,7 @@ namespace raftbus {
 namespace {
 
 // Of a new file, what is on its way to the disk at a time: a sync of the log waits for no more.
-constexpr std::size_t kWrittenAtOnce = 2 << 20;
+constexpr std::size_t kWrittenAtOnce = 1 << 20;
 // Values that are this close are requested from the disk together.
 constexpr std::uint32_t kNeighbours = 16 << 10;
 // Of a longer range, the kernel may read ahead only a part.
@@ -49,17 +50,16 @@ public:
 
     bool write(FileNumber file, std::string_view bytes, std::uint64_t besides) override {
         CHECK(disk_, "this directory is only read");
-        const std::string name = path(value_file_name(file));
-        const auto has_room = [&] {
-            std::error_code unknown;  // then the write will tell
-            return std::filesystem::space(directory_, unknown).available >= bytes.size() + besides;
-        };
-        if (!has_room() && !(disk_->release_reserve() && has_room())) return false;
-        const int error = write_file(name, bytes);
-        if (posix::no_room(error) || error == EMFILE || error == ENFILE) return false;
-        if (error != 0) posix::fail("cannot write", name, error);
-        sync_names();
-        return true;
+        const std::uint64_t needed = bytes.size() + besides;
+        if (available() < needed && !(disk_->release_reserve() && available() >= needed))
+            return false;
+        return make_file(file, bytes, write_steadily);
+    }
+
+    bool sideload(FileNumber file, std::string_view bytes) override {
+        CHECK(disk_, "this directory is only read");
+        return disk_->hold_reserve() && available() >= bytes.size() &&
+               make_file(file, bytes, write_gently);
     }
 
     void retire(FileNumber segment) override {
@@ -82,6 +82,11 @@ public:
 
 private:
     std::string path(const std::string& name) const { return directory_ + "/" + name; }
+
+    std::uint64_t available() const {
+        std::error_code unknown;  // then the write will tell
+        return std::filesystem::space(directory_, unknown).available;
+    }
 
     // None if it is missing or unreadable. In this order, because a segment may be retired
     // meanwhile.
@@ -137,23 +142,36 @@ private:
         }
     }
 
-    // Returns 0; or the error, and leaves no file.
-    static int write_file(const std::string& name, std::string_view bytes) {
-        const posix::Fd fd(::open(name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0640));
-        if (!fd) return errno;
-        int error = ::fallocate(fd.get(), 0, 0, static_cast<off_t>(bytes.size())) == 0 ? 0 : errno;
-        if (error == EOPNOTSUPP) error = 0;
-        for (std::size_t at = 0; error == 0 && at < bytes.size(); at += kWrittenAtOnce) {
-            error =
-                posix::write_all(fd.get(), at, {posix::to_iovec(bytes.substr(at, kWrittenAtOnce))});
-            constexpr unsigned kNextWhenDone = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
-            if (error == 0 && ::sync_file_range(fd.get(), 0, 0, kNextWhenDone) != 0 &&
-                errno != ENOSYS)
-                error = errno;
+    // Both return 0 once the bytes are durable, or the error.
+    static int write_steadily(int fd, std::string_view bytes) {
+        constexpr unsigned kNextWhenDone = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
+        for (std::size_t at = 0; at < bytes.size(); at += kWrittenAtOnce) {
+            const iovec chunk = posix::to_iovec(bytes.substr(at, kWrittenAtOnce));
+            if (const int error = posix::write_all(fd, at, {chunk})) return error;
+            if (::sync_file_range(fd, 0, 0, kNextWhenDone) != 0 && errno != ENOSYS) return errno;
         }
-        if (error == 0 && ::fdatasync(fd.get()) != 0) error = errno;
-        if (error != 0) ::unlink(name.c_str());
-        return error;
+        return ::fdatasync(fd) == 0 ? 0 : errno;
+    }
+    static int write_gently(int fd, std::string_view bytes) {
+        constexpr std::size_t kChunk = 2 * GentlePace::kChunk;  // a client waits for it
+        GentlePace pace;
+        for (std::size_t at = 0; at < bytes.size(); at += kChunk)
+            if (const int error = pace.write(fd, at, bytes.substr(at, kChunk))) return error;
+        return 0;
+    }
+
+    // False, with no file left, if there is no room.
+    bool make_file(FileNumber file, std::string_view bytes, int (*fill)(int, std::string_view)) {
+        const std::string name = path(value_file_name(file));
+        const posix::Fd fd(::open(name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0640));
+        int error =
+            fd && ::fallocate(fd.get(), 0, 0, static_cast<off_t>(bytes.size())) == 0 ? 0 : errno;
+        if (fd && (error == 0 || error == EOPNOTSUPP)) error = fill(fd.get(), bytes);
+        if (fd && error != 0) ::unlink(name.c_str());
+        if (posix::no_room(error) || error == EMFILE || error == ENFILE) return false;
+        if (error != 0) posix::fail("cannot write", name, error);
+        sync_names();
+        return true;
     }
 
     void sync_names() const {

@@ -35,6 +35,8 @@ public:
     // Makes a value file, durable with its name. False, with nothing left behind, unless the disk
     // and its reserve have room for it and for `besides` bytes more. A crash may leave a part.
     virtual bool write(FileNumber file, std::string_view bytes, std::uint64_t besides) = 0;
+    // The same for what a client writes: never into the reserve, and at a gentle pace.
+    virtual bool sideload(FileNumber file, std::string_view bytes) = 0;
     // Turns a segment into a value file, atomically and durably.
     virtual void retire(FileNumber segment) = 0;
     virtual void remove(FileNumber file, OldFile how) = 0;

@@ -29,6 +29,7 @@ raftbus_test(actors_test
 raftbus_test(raft_test
     SOURCES
         forged_test.cpp
+        huge_bodies_test.cpp
         leaderless_test.cpp
         members_test.cpp
         paper_test.cpp

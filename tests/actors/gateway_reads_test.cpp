@@ -158,5 +158,16 @@ TEST(GatewayReads, AScanIsAnsweredWithItsItems) {
     EXPECT_EQ(reply.at("more"), true);
 }
 
+TEST(GatewayReadsAgain, ThoseThatNeedTheDiskAreAskedForApart) {
+    GatewayScene scene;
+    std::vector<Json> requests{get(1, "large"), get(2, "small")};
+    for (Json& request : requests) request["consistency"] = "local";
+    scene.ask_all(requests);
+    const auto read = scene.sent<ReadState>();
+    scene.deliver(StateRead{read.read, {}, {AskAgain{}, GetAnswer{}}});
+    EXPECT_EQ(scene.reply()["id"], 2);
+    EXPECT_EQ(scene.sent<ReadState>().queries, std::vector{read.queries[0]});
+}
+
 }  // namespace gateway_reads_test
 }  // namespace raftbus

@@ -376,5 +376,31 @@ TEST(GatewayWrites, LongRepliesBeyondTwiceWhatAClientMayLeaveUnreadAreDropped) {
     EXPECT_NE(replies[2].second.value("message", "").find("not been read"), std::string::npos);
 }
 
+TEST(GatewayChecksums, ALargeValueIsSummedOnceIfTheClusterKnowsThat) {
+    const std::string value(kSummedOnceFrom, 'v');
+    for (const std::uint32_t version : {kKnowsPieces - 1, kKnowsPieces}) {
+        GatewayScene scene({}, version);
+        scene.leader(1, 1);
+        scene.ask_all({set(1, "a", value), set(2, "b"), set(3, "c", value)});
+        const auto propose = scene.sent<Propose>();
+        EXPECT_EQ(propose.body_crc, crc32c(propose.body.view()));
+        EXPECT_EQ(CommandReader(propose.body.view()).next()->value_crc == crc32c(value),
+                  version == kKnowsPieces);
+    }
+}
+
+TEST(GatewayPieces, AHugeBodyGoesFirstAndOtherProposalsPassIt) {
+    GatewayScene scene({.pieces = {100, 1'000}});
+    scene.leader(1, 2);
+    scene.ask(set(1, "huge", std::string(100, 'v')));
+    const auto piece = scene.sent<BodyPiece>();
+    scene.ask(set(2, "small"));
+    EXPECT_FALSE(scene.sent<Propose>().body.empty());
+    scene.pass(BodyTransfer::kPatience);
+    EXPECT_EQ(scene.sent<BodyPiece>(), piece) << "it was lost";
+    scene.deliver(BodyPieceReply{Term(1), piece.name, piece.size, true});
+    EXPECT_TRUE(scene.sent<Propose>().body.empty());
+}
+
 }  // namespace gateway_writes_test
 }  // namespace raftbus

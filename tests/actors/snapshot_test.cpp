@@ -313,13 +313,14 @@ TEST_F(ServingTest, DuringAnInstallReadsWaitAndOutcomesAreLost) {
     give(ReadState{ReadNumber(4), LogIndex(1), {GetQuery{SharedBytes::copy("k")}}});
     give(AskReport{8});
     EXPECT_TRUE(context.take<StateRead>().empty());
-    EXPECT_TRUE(context.take<StateReport>().empty());
+    EXPECT_EQ(context.take<StateReport>().at(0).applied, LogIndex(1)) << "STATUS does not wait";
     context.take<OutcomesReady>();
     context.finish_job(actor);
     EXPECT_EQ(context.take<StateInstalled>(), (std::vector<StateInstalled>{{name, true}}));
     const auto reads = context.take<StateRead>();
     ASSERT_EQ(reads.size(), 1U);
     EXPECT_EQ(std::get<GetAnswer>(reads[0].answers[0]).item->value.view(), "9");
+    give(AskReport{9});
     EXPECT_EQ(context.take<StateReport>().at(0).applied, LogIndex(9));
     const auto outcomes = context.take<OutcomesReady>();
     ASSERT_EQ(outcomes.size(), 1U);

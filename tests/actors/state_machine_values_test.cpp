@@ -70,6 +70,14 @@ TEST_F(StateMachineValues, ReadsWaitWhileTooMuchIsBeingFetched) {
     EXPECT_EQ(node.take<StateRead>().size(), 80U);
 }
 
+TEST_F(StateMachineValues, SmallReadsPassThoseThatWait) {
+    store.write(set("huge", large('h', 1 << 20)));
+    for (int i = 0; i < 40; ++i) read({"huge"});
+    node.sent.clear();
+    read({"huge", "small"});
+    EXPECT_EQ(answers(), (std::vector<Answer>{AskAgain{}, found("s", 3)}));
+}
+
 TEST_F(StateMachineValues, RotIsAnsweredWithItsNameAndAsksForAnotherState) {
     store.rot("large");
     read({"large"});

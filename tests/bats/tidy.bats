@@ -73,7 +73,7 @@ floors=(messages process storage client load actors bus sim cli)
 @test "what the simulator runs has no clock, no randomness, no thread and no socket" {
     grep -rnE '_clock::now|clock_gettime|random_device|sleep_for|thread_local|std::(mutex|thread|async|atomic)|#include <zmq' \
         messages storage actors sim --include='*.?pp' |
-        grep -vE '^storage/(disk/posix_disk.cpp:|values/files.hpp:.*std::(atomic|mutex))' | none
+        grep -vE '^storage/(disk/(posix_disk.cpp|gentle_pace.hpp):|values/files.hpp:.*std::(atomic|mutex))' | none
 }
 
 @test "six places start threads or lock" {
@@ -174,7 +174,7 @@ takes_what_it_says() {
 
 @test "each actor sends what the heads of its sources say" {
     local folders
-    for folders in election 'replicator actors/leader' storage state_machine 'gateway actors/clients'; do
+    for folders in election 'replicator actors/leader actors/bodies' storage state_machine 'gateway actors/clients'; do
         # shellcheck disable=SC2086
         python3 tests/bats/sends.py actors/$folders 2>&1
     done | none

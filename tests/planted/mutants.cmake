@@ -176,7 +176,7 @@ mutate(clock_sleeps sim/faults/nemesis_machines.cpp
          after(strike.lasts, [&machine, this] {
              machine.clock().set_rate(cluster_.now(), NodeClock::kTrueRate);
          });]])
-mutate(proposal_not_read actors/leader/leader.cpp
+mutate(proposal_not_read actors/leader/leader_proposals.cpp
     REPLACE [[!intact || !holds_commands(body, propose.count)]]
     BY [[propose.count == 0]])
 mutate(rival_leader_believed actors/replicator/replicator.cpp
@@ -225,3 +225,6 @@ mutate(deleted_value_resurrected storage/values/index.cpp
 mutate(last_file_not_collected storage/values/collection.cpp
     REPLACE [[victims.empty()]]
     BY [[victims.size() < 2]])
+mutate(sideloaded_not_in_log storage/values/files.cpp
+    REPLACE [[file.in_log.exchange(in_log) == in_log]]
+    BY [[true]])

@@ -114,7 +114,7 @@ TEST(Command, ThatIsWrongIsRefusedWithTheReason) {
 }
 
 TEST(Command, WithAFieldOfALaterVersionIsNotTakenForAnOlderOne) {
-    EXPECT_EQ(refusal("\x99\x01\xc4\x01k\xc4\x01v\xc0\xc0\x05\x01\x01\x01"),
+    EXPECT_EQ(refusal("\x9a\x01\xc4\x01k\xc4\x01v\xc0\xc0\x05\x01\x01\xc0\x01"),
               "malformed command: fields that this version does not know");
 }
 

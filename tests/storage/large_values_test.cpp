@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: MPL-2.0
 // Large values stay where the log has written them: references, garbage, snapshots, damage.
+#include <fcntl.h>
 #include <gtest/gtest.h>
 
 #include "messages/random.hpp"
 #include "storage/commands/transaction.hpp"
+#include "storage/disk/direct_writes.hpp"
+#include "storage/disk/posix_calls.hpp"
 #include "storage/kv/records.hpp"
+#include "storage/log/recovery.hpp"
 #include "storage/rocksdb/archive.hpp"
 #include "tests/testing/value_store.hpp"
 
@@ -264,6 +268,83 @@ TEST(RottenValue, AMissingFileIsNamedAndTheOthersAreKept) {
     EXPECT_EQ(store.state->damage(), "the state is damaged: val-0000000000000001 is missing");
     store.values().files()->sweep();
     EXPECT_EQ(store.file_bytes(), ValueStore::kSegmentBytes);
+}
+
+void write_sideloaded(ValueStore& store, const std::string& value) {
+    const Batch batch =
+        testing::batch_of(store.log->last().index.next(), Term(1), {set("k", value)});
+    store.log->offer(store.log->sideload(batch.body));
+    store.state->apply(store.append(batch), nullptr);
+}
+
+TEST(Sideloaded, AFileLivesWhileTheLogOrTheStateNeedsIt) {
+    ValueStore store;
+    write_sideloaded(store, large('a'));
+    const std::string first = store.file_of("k");
+    write_sideloaded(store, large('b'));
+    store.open();
+    store.state->begin_flush()();
+    store.state->end_flush();
+    store.values().files()->sweep();
+    EXPECT_TRUE(store.log->read(LogIndex(2), 0).at(0).body.view().ends_with(large('a')));
+    store.flush();
+    EXPECT_FALSE(std::filesystem::exists(first));
+    EXPECT_LT(store.file_bytes(), 1'100U) << "no segment is kept for it";
+    EXPECT_EQ(store.get("k"), large('b'));
+}
+
+TEST(Sideloaded, OneWhoseEntryNeverComesIsRemoved) {
+    ValueStore store;
+    const Batch other = testing::batch_of(LogIndex(2), Term(1), {set("k", large('x'))});
+    store.log->offer(store.log->sideload(other.body));
+    store.write(set("k", large('a')));
+    store.open();
+    store.values().files()->sweep();
+    EXPECT_EQ(store.file_bytes(), 0U);
+    EXPECT_EQ(store.get("k"), large('a'));
+}
+
+TEST(Sideloaded, DamageToOneIsDamageToTheLog) {
+    ValueStore store;
+    write_sideloaded(store, large('a'));
+    const auto verdict = [&] { return judge_log(*store.disk, {}).error().message; };
+    store.rot("k");
+    EXPECT_THROW(store.log->read(LogIndex(2), 0), DiskFailed);
+    EXPECT_NE(verdict().find("val-8000000000000000 is damaged"), std::string::npos);
+    std::filesystem::remove(store.file_of("k"));
+    EXPECT_NE(verdict().find("val-8000000000000000 is missing"), std::string::npos);
+}
+
+TEST(AlignedBody, IsWrittenFromWhereItIsAndReadLikeAnyOther) {
+    const testing::TempDirectory directory;
+    const std::string path = std::string(directory.path()) + "/file";
+    const posix::Fd fd(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    std::string content(1 << 20, '\0');
+    std::filesystem::resize_file(path, content.size());
+    DirectWrites writes(fd.get());
+    std::map<std::uint64_t, Batch> written;
+    for (std::uint64_t at = kSegmentHeaderBytes; written.size() < 4;) {
+        const Batch batch =
+            testing::batch_of(LogIndex(at), Term(1), {set("k", large('a', 200'000))});
+        RecordParts record = make_batch_record(batch);
+        add_filler(record);
+        align_body(record, at);
+        finish_record(record, {}, at, at);
+        const int error =
+            writes.append(at, {record.head, batch.body.view(), record.padding()}, content.size());
+        if (error == EINVAL && writes.copied() == 0)
+            GTEST_SKIP() << "this file system has no direct writes";
+        ASSERT_EQ(error, 0);
+        written[std::exchange(at, at + record.bytes())] = batch;
+    }
+    EXPECT_LT(writes.copied(), written.size() * 4 * kDiskBlockBytes);
+    std::ifstream(path).read(content.data(), static_cast<std::streamsize>(content.size()));
+    for (const auto& [at, batch] : written) {
+        const auto record = parse_record(std::string_view(content).substr(at), {}, at);
+        const BatchView read = parse_batch(record.value().payload).value();
+        EXPECT_EQ(read.header, batch.header);
+        EXPECT_TRUE(read.body == batch.body.view());
+    }
 }
 
 }  // namespace large_values_test

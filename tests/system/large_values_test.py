@@ -37,7 +37,7 @@ def copies(node):
 
 def ready(cluster):
     leader = cluster.wait_until_ready()
-    eventually(lambda: cluster.status(leader)["cluster_version"] >= 4, "all nodes know references")
+    eventually(lambda: cluster.status(leader)["cluster_version"] >= 5, "all nodes know references and pieces")
     return leader
 
 
@@ -153,6 +153,23 @@ class LargeValues(unittest.TestCase):
             self.assertTrue(cluster.ask(one, "SET", key="k", value=value, timeout_ms=15_000)["ok"])
             self.assertTrue(cluster.ask(other, "GET", key="k", timeout_ms=15_000)["value"] == value)
             self.assertEqual(cluster.ask(one, "SET", key="k", value=value + b"!")["error"], "TOO_LARGE")
+
+    def test_huge_values_have_files_of_their_own_also_on_a_follower_that_was_away(self):
+        values = {key: os.urandom(3 << 20) for key in KEYS[:3]}
+        with Cluster(3, ("--value-bytes-max", "15MiB")) as cluster:
+            one, away = cluster.others(ready(cluster))
+            cluster.node(away).kill()
+            for key, value in values.items():
+                self.assertTrue(cluster.ask(one, "SET", key=key, value=value, timeout_ms=15_000)["ok"])
+            for _ in range(2):  # the leader reads them back for it; then it does so itself
+                cluster.kill_all()
+                cluster.start()
+                ready(cluster)
+                for key, value in values.items():
+                    self.assertTrue(cluster.ask(away, "GET", key=key, timeout_ms=15_000)["value"] == value)
+            cluster.kill_all()
+            self.assertTrue(copies(cluster.node(away)))
+            self.assertEqual(raftbus("check", cluster.node(away).data).returncode, 0)
 
     @unittest.skipIf(volatile_disk.missing(), volatile_disk.missing())
     def test_a_power_cut_during_collections_loses_nothing(self):
