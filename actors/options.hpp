@@ -25,6 +25,9 @@ inline constexpr Term kTermMax{1ULL << 62};
 struct PieceOptions {
     std::uint64_t huge_bytes = 2 << 20;  // a body is huge from this size on; > 0
     std::uint64_t piece_bytes = 256 << 10;
+    // While one has waited this long at the leader, more are refused. Otherwise the repeats of
+    // clients that time out would keep every one waiting for longer than its timeout.
+    Duration wait_max = 2s;
 };
 
 // See actors/leader/write_throttle.hpp.

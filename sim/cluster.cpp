@@ -85,7 +85,7 @@ void Cluster::join(std::uint32_t node) {
     if (born(node) || !known) return;
     std::vector<Member>& members = node_options_[node - 1].raft.members;
     members = known->everybody();
-    if (!known->find(NodeId(node))) members.push_back({NodeId(node), false, "", ""});
+    if (!known->find(NodeId(node))) members.push_back(places().at(NodeId(node)));
     for (Member& member : members)
         if (member.node == NodeId(node)) member.voter = false;
     born_[node - 1] = true;
@@ -173,7 +173,7 @@ void Cluster::post(SimNode& from, const Envelope& envelope, const AnyMessage& me
     if (envelope.to.node == from.id())
         post_inside(from, pipe, std::move(letter));
     else
-        post_between(envelope, pipe, std::move(letter));
+        post_between(envelope, message, pipe, std::move(letter));
 }
 
 void Cluster::post_inside(SimNode& node, Mail::PipeNumber pipe, Letter letter) {
@@ -182,14 +182,22 @@ void Cluster::post_inside(SimNode& node, Mail::PipeNumber pipe, Letter letter) {
     if (!options_.by_hand) node.expect_letter(due, pipe);
 }
 
-void Cluster::post_between(const Envelope& envelope, Mail::PipeNumber pipe, Letter letter) {
+void Cluster::post_between(const Envelope& envelope, const AnyMessage& message,
+                           Mail::PipeNumber pipe, Letter letter) {
     SimNode& to = node(envelope.to.node);
     if (!admitted(envelope.from.node, envelope.to.node)) return;
     if (options_.by_hand) {
         if (!network_.cut(envelope.from.node, envelope.to.node)) mail_.put(pipe, std::move(letter));
         return;
     }
-    const Network::Fate fate = network_.send(envelope.from.node, envelope.to.node, letter.sent);
+    Network::Fate fate = network_.send(envelope.from.node, envelope.to.node, letter.sent);
+    // An address must not arrive after that of the node's next process. The bus sees to that: it
+    // ignores a process that was replaced.
+    const auto* change = message.get_if<ChangeMembers>();
+    if (change && change->wanted.kind == ChangeKind::moved) {
+        fate.copy_due.reset();
+        if (fate.what == Network::Fate::What::overtaken) return;
+    }
     if (fate.copy_due)
         to.expect_stray(*fate.copy_due, mail_.put_stray(pipe, letter), envelope.to.actor);
     letter.due = fate.due;

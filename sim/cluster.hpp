@@ -178,7 +178,8 @@ private:
     void on_released(NodeId from, NodeId to, std::uint64_t parcel, Moment due) override;
 
     void post_inside(SimNode& node, Mail::PipeNumber pipe, Letter letter);
-    void post_between(const Envelope& envelope, Mail::PipeNumber pipe, Letter letter);
+    void post_between(const Envelope& envelope, const AnyMessage& message, Mail::PipeNumber pipe,
+                      Letter letter);
     void stop_when_idle(NodeId node);
     void follow(NodeId node, const Reconfigured& reconfigured);
     bool admitted(NodeId from, NodeId to);

@@ -160,6 +160,8 @@ void Leader::replicate_to(NodeId node, PeerProgress& peer) {
 
 // Sends those before the first huge one. If that is the peer's next, its body goes first.
 void Leader::offer_entries(NodeId node, PeerProgress& peer, std::vector<Batch> batches) {
+    // The peer may have acknowledged some while they were read from the disk.
+    std::erase_if(batches, [&](const Batch& batch) { return batch.header.last() < peer.next(); });
     const auto first =
         std::ranges::find_if(batches, [&](const Batch& batch) { return huge(batch); });
     if (first == batches.begin() && first != batches.end() && !peer.probing()) {

@@ -89,6 +89,7 @@ private:
     struct Accepted {  // a proposal
         Batch batch;   // without its place, term and time
         RequestId request;
+        Moment since;
     };
     struct Ahead {  // the first huge body is on its way
         Moment began;

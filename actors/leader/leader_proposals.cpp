@@ -29,12 +29,16 @@ std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& e
                               .proposal = propose.proposal,
                               .body_crc = propose.body_crc},
                              propose.body},
-                            envelope.request};
+                            envelope.request,
+                            context_.now()};
     const bool large = body.size() / propose.count >= options_.throttle.command_bytes;
     const bool waits =
         huge(accepted.batch) || (large && (!throttled_.empty() || something_is_behind()));
     if (log_.uncommitted_bytes() + (waits ? waiting_bytes_ : 0) > options_.uncommitted_bytes_max)
         return Refusal::busy;
+    const bool jammed =
+        !huge_.empty() && accepted.since - huge_.front().since > options_.pieces.wait_max;
+    if (jammed && huge(accepted.batch)) return Refusal::busy;
     if (waits)
         hold(accepted);
     else

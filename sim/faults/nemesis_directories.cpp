@@ -6,6 +6,7 @@
 #include "actors/replicator/replicator.hpp"
 #include "messages/text.hpp"
 #include "sim/faults/nemesis.hpp"
+#include "storage/log/format.hpp"
 
 namespace raftbus::sim {
 namespace {
@@ -13,6 +14,15 @@ namespace {
 bool known_by_their_disks(const Configuration& now) {
     return now.formed && !now.joint() &&
            std::ranges::all_of(now.members, [](const Member& member) { return member.disk != 0; });
+}
+
+// A first start on a full disk leaves none. Only its file `identity` says whose such a directory
+// is, and simulated nodes do not look at that.
+bool has_log(SimDisk& disk) {
+    return std::ranges::any_of(disk.copy(), [](const auto& file) {
+        const auto header = decode_segment_header(file.second);
+        return segment_number(file.first) && header && *header;
+    });
 }
 
 }  // namespace
@@ -54,6 +64,9 @@ void Nemesis::mix_up(const Strike& strike, Random& random) {
     std::erase_if(nodes, [&](std::uint32_t n) { return !has_its_own(n); });
     if (nodes.size() < 2) return;
     const std::uint32_t a = nodes[0], b = nodes[1];
+    for (const std::uint32_t node : {a, b})
+        if (cluster_.node(node).disk().has("identity") && !has_log(cluster_.node(node).disk()))
+            return;
     const bool both = random.below(2) == 0;
     note(strike, to_text(NodeId(a)) + (both ? " and " : " has a copy of the data of ") +
                      to_text(NodeId(b)) + (both ? " have each other's data" : ""));

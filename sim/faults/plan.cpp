@@ -165,7 +165,8 @@ void draw_pieces(std::uint64_t seed, Plan& plan) {
     Random random = stream(seed, 15);
     RaftOptions& raft = plan.node.raft;
     if (random.below(3) == 0 && !has(plan.faults, Fault::state_rot))
-        plan.node.gateway.pieces = raft.pieces = {40 + random.below(100), 20 + random.below(100)};
+        plan.node.gateway.pieces =
+            raft.pieces = {40 + random.below(100), 20 + random.below(100), 100ms};
     if (random.below(6) == 0) raft.throttle = {true, random.below(60), 1 + random.below(500)};
 }
 
@@ -180,6 +181,10 @@ WorkloadOptions draw_workload(const RunOptions& options, const Plan& plan) {
     load.timeout_min = between(random, 100ms, 500ms);
     load.timeout_max = load.timeout_min + between(random, 100ms, 3s);
     load.value_bytes_max = one_of(random, std::array<std::size_t, 4>{16, 64, 64, 500});
+    // A value takes no more round trips than its client's timeout has room for.
+    load.value_bytes_large =
+        std::min(load.value_bytes_large, 4 * plan.node.raft.pieces.piece_bytes);
+    load.value_bytes_max = std::min(load.value_bytes_max, load.value_bytes_large);
     load.way_max = spread(random, 200us, 20ms);
     load.lost = has(plan.faults, Fault::loss) ? rate(random, 50'000) : 0;
     load.leases = plan.node.raft.lease.has_value();

@@ -129,6 +129,33 @@ TEST_F(HugeBodies, ThoseThatWaitAreBoundedAndLeaveRoomForSmallWrites) {
               (std::vector{ProposeRefused{ProposalNumber(2), Refusal::busy}}));
 }
 
+TEST_F(HugeBodies, NoMoreAreTakenWhileOneHasWaitedLong) {
+    lead();
+    propose(1, kHuge);
+    node.pass(options.pieces.wait_max + 1ms);
+    propose(2, kHuge);
+    EXPECT_EQ(node.take<ProposeRefused>().at(0).why, Refusal::busy);
+}
+
+// Seed 2017694, of 6 nodes.
+TEST_F(HugeBodies, OneMayBecomeAPeersNextWhileTheLogIsReadForIt) {
+    options.tail_bytes_max = 0;
+    lead();
+    give(PeerLost{NodeId(3)}, {NodeId(1), ActorName::bus});
+    propose(2, kSmall);
+    propose(1, kHuge);
+    for (const std::uint32_t who : {1, 2}) has_body(who);
+    const auto batches = actor->log().tail().batches_from(LogIndex(3), UINT64_MAX);
+    acknowledge({2});
+    give(PeerUp{NodeId(3)}, {NodeId(1), ActorName::bus});
+    for (const std::uint64_t index : {2, 3})
+        give(AppendEntriesReply{kTerm, Matched{LogIndex(index)}}, replicator(3));
+    node.take<BodyPiece>();
+    give(LogRead{node.take<ReadLog>().at(0).request, LogIndex(2), LogIndex(4), batches},
+         storage(1));
+    EXPECT_FALSE(node.take<BodyPiece>().empty());
+}
+
 TEST_F(HugeBodies, AProposalWithoutItsBodyOrWithAWrongChecksumIsRefused) {
     lead();
     const std::string value(kSummedOnceFrom, 'v');

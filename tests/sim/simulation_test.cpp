@@ -120,6 +120,19 @@ TEST(Simulation, SeedsWithNodesThatWereLeftBehind) {
     }
 }
 
+// Huge bodies that piled up, a survivor that had just joined, an old address that came late, a
+// directory without a log.
+TEST(Simulation, SeedsOfSmallClusters) {
+    using Run = std::pair<std::uint64_t, std::size_t>;
+    for (const auto& [seed, nodes] :
+         {Run{2'004'611, 2}, {2'016'656, 2}, {2'025'818, 3}, {2'025'830, 3}}) {
+        RunOptions options = run_of(seed, 60s);
+        options.nodes = nodes;
+        const RunResult result = simulate(options);
+        EXPECT_FALSE(result.failed()) << "seed " << seed << ": " << result.what;
+    }
+}
+
 // A text in a log or an event that shows a rare branch, and the fault that leads there.
 struct Mark {
     std::string says;
