@@ -23,21 +23,19 @@ std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& e
     }
     if (transfer_.under_way()) return Refusal::transferring;
     if (log_.out_of_space()) return Refusal::no_space;
-    const Accepted accepted{{{.kind = BatchKind::commands,
-                              .count = propose.count,
-                              .origin = envelope.from.node,
-                              .proposal = propose.proposal,
-                              .body_crc = propose.body_crc},
-                             propose.body},
-                            envelope.request,
-                            context_.now()};
+    const BatchHeader header{.kind = BatchKind::commands,
+                             .count = propose.count,
+                             .origin = envelope.from.node,
+                             .proposal = propose.proposal,
+                             .body_crc = propose.body_crc};
+    const Moment now = context_.now();
+    const Accepted accepted{{header, propose.body}, envelope.request, now};
     const bool large = body.size() / propose.count >= options_.throttle.command_bytes;
     const bool waits =
         huge(accepted.batch) || (large && (!throttled_.empty() || something_is_behind()));
     if (log_.uncommitted_bytes() + (waits ? waiting_bytes_ : 0) > options_.uncommitted_bytes_max)
         return Refusal::busy;
-    const bool jammed =
-        !huge_.empty() && accepted.since - huge_.front().since > options_.pieces.wait_max;
+    const bool jammed = !huge_.empty() && now - huge_.front().since > options_.pieces.wait_max;
     if (jammed && huge(accepted.batch)) return Refusal::busy;
     if (waits)
         hold(accepted);

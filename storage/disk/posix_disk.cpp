@@ -323,8 +323,9 @@ private:
         const Fd fd = create(name);
         if (!fd) return false;
         const int error = fill_with_zeros(fd.get(), bytes, blocks, pace);
-        if (error == 0) return true;
-        if (!no_room(error)) fail("cannot allocate", in_path(name), error);
+        // The reserve may have been released meanwhile, for a flush or a collection.
+        if (error == 0 && reserve_.hold()) return true;
+        if (error != 0 && !no_room(error)) fail("cannot allocate", in_path(name), error);
         remove(name);
         return false;
     }

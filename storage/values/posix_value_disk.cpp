@@ -58,8 +58,11 @@ public:
 
     bool sideload(FileNumber file, std::string_view bytes) override {
         CHECK(disk_, "this directory is only read");
-        return disk_->hold_reserve() && available() >= bytes.size() &&
-               make_file(file, bytes, write_gently);
+        if (!disk_->hold_reserve() || available() < bytes.size()) return false;
+        if (!make_file(file, bytes, write_gently)) return false;
+        if (disk_->hold_reserve()) return true;
+        remove(file, OldFile::removed);  // it took room that was released for others meanwhile
+        return false;
     }
 
     void retire(FileNumber segment) override {

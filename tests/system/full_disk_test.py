@@ -5,21 +5,22 @@ import os
 import pathlib
 import random
 import subprocess
+import tempfile
 import unittest
 
 from cluster import Cluster, eventually
 
 SIZE = "24m"
 SMALL = ["--segment-bytes", "1MiB", "--flush-bytes", "1MiB", "--log-keep-bytes", "1MiB",
-         "--disk-reserve", "4MiB", "--value-bytes-max", "64KiB"]
+         "--value-bytes-max", "64KiB"]
 MERGED_FROM = 8  # files of flushes
 
 
 class FullDisks:
     """A cluster whose nodes' directories are on small file systems, one for each."""
 
-    def __init__(self, nodes=3, size=SIZE, options=()):
-        self.options = [*SMALL, *options]
+    def __init__(self, nodes=3, size=SIZE, options=(), reserve="4MiB"):
+        self.options = [*SMALL, "--disk-reserve", reserve, *options]
         self.nodes = nodes
         self.size = size
 
@@ -65,8 +66,7 @@ class FullDisks:
 
 
 def may_mount():
-    here = pathlib.Path("/tmp/raftbus-test-mount")
-    here.mkdir(exist_ok=True)
+    here = pathlib.Path(tempfile.mkdtemp(prefix="raftbus-test-mount-"))
     mounted = subprocess.run(["mount", "-t", "tmpfs", "tmpfs", here], capture_output=True)
     if mounted.returncode == 0:
         subprocess.run(["umount", here], check=True)
