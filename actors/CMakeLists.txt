@@ -1,6 +1,8 @@
 add_library(raftbus_actors STATIC
     invariants.cpp
     options.cpp
+    access/access.cpp
+    access/keys.cpp
     bodies/body_receiver.cpp
     bodies/body_transfer.cpp
     clients/deadlines.cpp
@@ -11,6 +13,7 @@ add_library(raftbus_actors STATIC
     election/leaderless.cpp
     gateway/elections.cpp
     gateway/gateway.cpp
+    gateway/gateway_access.cpp
     gateway/log_reads.cpp
     gateway/members.cpp
     gateway/proposals.cpp
@@ -38,6 +41,7 @@ add_library(raftbus_actors STATIC
     replicator/raft_log.cpp
     replicator/replicator.cpp
     replicator/replicator_identity.cpp
+    state_machine/audit_trail.cpp
     state_machine/backup_reader.cpp
     state_machine/open_snapshot.cpp
     state_machine/snapshot_reader.cpp

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "actors/clients/streams.hpp"
+#include "messages/access/key_files.hpp"
 #include "messages/local/local.hpp"
 #include "messages/raft/versions.hpp"
 #include "messages/types.hpp"
@@ -103,7 +104,9 @@ struct GatewayOptions {
     std::optional<Member> moved;
     // Drawn when the process started, below 2^16: the upper bits of request ids.
     std::uint64_t life = 0;
-    bool leases = false;  // clients may ask for consistency `lease`
+    bool leases = false;                 // clients may ask for consistency `lease`
+    std::optional<auth::Founding> keys;  // from this node's key file; nullopt: it has none
+    std::string security = "loopback";   // for STATUS
     std::uint64_t key_bytes_max = 4 << 10;
     std::uint64_t value_bytes_max = 1 << 20;
     std::uint64_t requests_max = 100'000;            // in flight, of all clients together

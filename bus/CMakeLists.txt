@@ -7,6 +7,9 @@ add_library(raftbus_bus STATIC
     open_files.cpp
     port_limit.cpp
     trace_port.cpp
+    access/known_keys.cpp
+    access/visitors.cpp
+    access/zap.cpp
     clients/client_gate.cpp
     clients/client_port.cpp
     peers/endpoint.cpp

@@ -21,11 +21,18 @@ constexpr TimerId kStopLimit = 2;
 constexpr TimerId kChangeLinks = 3;
 constexpr TimerId kTellTaken = 4;
 constexpr TimerId kLookAtNames = 5;
+constexpr TimerId kCheckKeys = 6;
 constexpr Duration kCheckInterval = std::chrono::milliseconds(250);
 constexpr Duration kTellTakenEvery = std::chrono::milliseconds(10);
 
 PortLimit::Marks marks_at(std::size_t connections_max) {
     return {connections_max, connections_max - 1};
+}
+
+// At the ports for peers and for tracers, which have few visitors.
+Visitors::Limits of_each_address(const NodeConfig& config) {
+    if (!config.keys) return {};
+    return {.connections = 64, .handshakes_per_second = 200};
 }
 
 }  // namespace
@@ -36,48 +43,48 @@ Bus::Bus(NodeShared& shared, Worker& worker, Context& context, std::function<voi
       context_(context),
       finished_(std::move(finished)),
       complaints_(shared.log),
+      keys_(shared.config, shared.log),
+      zap_(shared.zmq),
       scheduling_(shared.config.threads.scheduling),
       trace_port_(shared.zmq, shared.tracing),
       trace_inbox_(shared.zmq, trace_port_),
       resolver_([this] { context_.set_timer(kLookAtNames, Duration(0)); }),
-      links_(shared, complaints_, resolver_, *this),
+      links_(shared, keys_, complaints_, resolver_, *this),
       peer_inbox_(shared.zmq, [this](NodeId peer, Frames& message) { links_.send(peer, message); }),
       peer_port_(
-          shared, complaints_, [this](const Member& guest) { on_guest(guest); },
+          shared, keys_, complaints_, [this](const Member& guest) { on_guest(guest); },
           [this](const PeerSpeaks& speaks, const std::string& endpoint) {
               if (links_.peer_is_at(speaks.peer, endpoint))
                   context_.set_timer(kLookAtNames, Duration(0));
               tell({ActorName::replicator, ActorName::gateway}, speaks);
           }),
-      client_port_(shared, complaints_,
+      client_port_(shared, zap_, keys_, complaints_,
                    [this](ClientRequests requests) {
                        context_.send(shared_.address(ActorName::gateway), std::move(requests));
                    }),
-      peer_limit_(shared.zmq, "peers", marks_at(shared.config.peer_connections_max), complaints_),
-      trace_limit_(shared.zmq, "tracers", marks_at(shared.config.trace_connections_max),
-                   complaints_) {
+      peer_limit_(shared.zmq, "peer", marks_at(shared.config.peer_connections_max),
+                  of_each_address(shared.config), keys_, complaints_),
+      trace_limit_(shared.zmq, "tracer", marks_at(shared.config.trace_connections_max),
+                   of_each_address(shared.config), keys_, complaints_) {
     peer_limit_.guard(peer_port_.socket());
     trace_limit_.guard(trace_port_.socket());
+    if (keys_)
+        zap_.guard(trace_port_.socket(), "tracers",
+                   std::bind_front(&KnownKeys::judge_tracer, &keys_));
+    if (!keys_.peer_secret().empty())
+        zap_.guard(peer_port_.socket(), "peers", std::bind_front(&KnownKeys::judge_peer, &keys_));
 }
 
 Status Bus::open() {
-    const NodeConfig& config = shared_.config;
-    auto peers = bind(peer_port_.socket(), config.peer_bind, "peers");
-    if (!peers) return peers.error();
-    auto clients = bind(client_port_.socket(), config.client_bind, "clients");
-    if (!clients) return clients.error();
-    peer_endpoint_ = *peers;
-    client_endpoint_ = *clients;
-    if (!config.trace_bind.empty()) {
-        auto traces = bind(trace_port_.socket(), config.trace_bind, "traces");
-        if (!traces) return traces.error();
-        trace_endpoint_ = *traces;
+    if (const Status bound = bind(); !bound) return bound;
+    if (!trace_endpoint().empty()) {
         worker_.set_trace(trace_port_);
         worker_.add(trace_port_, Rank::rest);
         worker_.add(trace_limit_.source(), Rank::control);
         worker_.add(trace_inbox_, Rank::rest);
     }
     warn_of_ephemeral_ports();
+    warn_of_plain_ports();
 
     worker_.add(resolver_.source(), Rank::control);
     worker_.post().set_peers(links_);
@@ -86,14 +93,55 @@ Status Bus::open() {
     worker_.add(peer_port_, Rank::peers);
     worker_.add(peer_limit_.source(), Rank::control);
     worker_.add(client_port_, Rank::clients);
-    for (EventSource* source : client_port_.gate().sources()) worker_.add(*source, Rank::clients);
+    worker_.add(zap_.source(), Rank::clients);
+    worker_.add(client_port_.gate().source(), Rank::clients);
     worker_.add(peer_inbox_, Rank::rest);
     return Done{};
 }
 
-Result<std::string> Bus::bind(zmq::socket_t& socket, const std::string& endpoint,
-                              std::string_view purpose) {
-    return bind_endpoint(socket, endpoint, purpose, shared_.config.insecure_bind);
+// Each endpoint of a socket keeps the mechanism with which it was bound.
+Status Bus::bind() {
+    const NodeConfig& config = shared_.config;
+    const bool insecure = config.insecure_bind;
+    Status bound = peers_at_.bind(config.peer_bind, keys_.peer_secret(), insecure);
+    if (bound && !config.plain_client_bind.empty())
+        bound = Listener(client_port_.socket(), "clients without keys")
+                    .bind(config.plain_client_bind, {}, insecure);
+    if (bound) bound = clients_at_.bind(config.client_bind, keys_.server_secret(), insecure);
+    if (bound && !config.trace_bind.empty())
+        bound = traces_at_.bind(config.trace_bind, keys_.server_secret(), insecure);
+    return bound;
+}
+
+void Bus::warn_of_plain_ports() {
+    const std::string_view security = shared_.config.security();
+    if (security == "insecure")
+        context_.log(LogLevel::warning,
+                     "--insecure-bind: anyone who reaches this node can read, write and remove "
+                     "nodes; raftbus keys init makes keys (docs/security.md)");
+    if (security == "transition")
+        context_.log(LogLevel::warning,
+                     "this node has keys, but still takes plain connections: it is safe only "
+                     "without --peer-encryption, and without --plain-client tcp://…");
+}
+
+void Bus::on(const KeysInForce& keys, const Envelope&) {
+    keys_.follow(keys);
+    context_.set_timer(kCheckKeys, Duration(0));
+}
+
+void Bus::check_keys() {
+    constexpr Duration kPortCloses = 20ms;
+    for (Listener* listener : {&peers_at_, &traces_at_})
+        if (const Status bound = listener->resume(); !bound)
+            complaints_.say(LogLevel::error, "listen again", bound.error().message, context_.now());
+    const bool rotated = keys_.own_key_changed(context_.now()) && !keys_.peer_secret().empty();
+    const bool expelled = keys_.a_tracer_has_to_go();
+    if (rotated) peers_at_.restart(keys_.peer_secret());
+    if (expelled) traces_at_.restart(keys_.server_secret());
+    peer_port_.set_ready(true);  // any call on a socket may consume its signal
+    trace_port_.set_ready(true);
+    context_.set_timer(kCheckKeys, rotated || expelled ? kPortCloses : kCheckInterval);
 }
 
 void Bus::close() {
@@ -102,6 +150,7 @@ void Bus::close() {
     trace_limit_.close();
     peer_port_.socket().close();
     client_port_.gate().close();
+    zap_.close();
     client_port_.socket().close();
     trace_port_.socket().close();
 }
@@ -109,7 +158,7 @@ void Bus::close() {
 void Bus::warn_of_ephemeral_ports() {
     const auto range = ephemeral_ports();
     if (!range) return;
-    std::vector<std::string> endpoints{peer_endpoint_, client_endpoint_, trace_endpoint_};
+    std::vector<std::string> endpoints{peer_endpoint(), client_endpoint(), trace_endpoint()};
     for (const Member& member : shared_.config.members) endpoints.push_back(member.peer);
     std::ranges::sort(endpoints);
     endpoints.erase(std::unique(endpoints.begin(), endpoints.end()), endpoints.end());
@@ -135,12 +184,13 @@ void Bus::tell(std::initializer_list<ActorName> actors, const News& news) {
 }
 
 void Bus::start() {
+    if (keys_) check_keys();
     context_.set_timer(kCheckLinks, kCheckInterval);
     context_.log(LogLevel::info,
                  fmt::format("node {} of cluster \"{}\" serves clients at {}, peers at {}{}",
-                             shared_.config.id.value, shared_.config.cluster, client_endpoint_,
-                             peer_endpoint_,
-                             trace_endpoint_.empty() ? "" : ", traces at " + trace_endpoint_));
+                             shared_.config.id.value, shared_.config.cluster, client_endpoint(),
+                             peer_endpoint(),
+                             trace_endpoint().empty() ? "" : ", traces at " + trace_endpoint()));
 }
 
 void Bus::on_timer(TimerId id) {
@@ -154,6 +204,8 @@ void Bus::on_timer(TimerId id) {
         tell_unreachable();
         scheduling_.look(context_.now());
         context_.set_timer(kCheckLinks, kCheckInterval);
+    } else if (id == kCheckKeys) {
+        check_keys();
     } else if (id == kTellTaken) {
         tell_taken();
     } else if (id == kChangeLinks) {
@@ -186,7 +238,7 @@ void Bus::tell_taken() {
 void Bus::tell_connected() {
     ConnectionCount& count = client_port_.gate().count();
     count.settle(context_.now());
-    const ClientsConnected now{count.connected(), count.refused()};
+    const ClientsConnected now{count.connected(), client_port_.gate().refused()};
     if (now == connected_told_) return;
     connected_told_ = now;
     tell({ActorName::gateway}, now);

@@ -3,9 +3,9 @@
 // Address{self, bus}.
 //
 // Owns: all network sockets, and the orderly stop.
-// Takes: ClientReplies, StreamReplies, Stopped, Reconfigured. Sends: PeerUp, PeerLost, PeerSpeaks,
-// RemovalTold, KeptOut, ClientRequests, RepliesTaken, StreamsTaken, ClientsConnected,
-// PeersUnreachable, LongestTurn, Stop.
+// Takes: ClientReplies, StreamReplies, Stopped, Reconfigured, KeysInForce.
+// Sends: PeerUp, PeerLost, PeerSpeaks, RemovalTold, KeptOut, ClientRequests, RepliesTaken,
+//   StreamsTaken, ClientsConnected, PeersUnreachable, LongestTurn, Stop.
 // Must not know: what any other message means.
 #pragma once
 
@@ -13,6 +13,7 @@
 #include <memory>
 #include <string>
 
+#include "bus/access/listener.hpp"
 #include "bus/clients/client_port.hpp"
 #include "bus/peers/links.hpp"
 #include "bus/peers/port.hpp"
@@ -25,7 +26,8 @@
 namespace raftbus {
 
 class Bus final
-    : public ActorOf<Bus, Messages<ClientReplies, Stopped, Reconfigured, StreamReplies>>,
+    : public ActorOf<Bus,
+                     Messages<ClientReplies, Stopped, Reconfigured, StreamReplies, KeysInForce>>,
       public LinkEvents {
 public:
     // `worker` serves the bus. `finished` is called in its thread when the node has stopped.
@@ -40,9 +42,9 @@ public:
     // can.
     void stop();
 
-    const std::string& peer_endpoint() const { return peer_endpoint_; }
-    const std::string& client_endpoint() const { return client_endpoint_; }
-    const std::string& trace_endpoint() const { return trace_endpoint_; }
+    const std::string& peer_endpoint() const { return peers_at_.endpoint(); }
+    const std::string& client_endpoint() const { return clients_at_.endpoint(); }
+    const std::string& trace_endpoint() const { return traces_at_.endpoint(); }
 
     // ---- Actor
     void start() override;
@@ -51,6 +53,7 @@ public:
     void on(const StreamReplies& replies, const Envelope& envelope);
     void on(const Stopped& stopped, const Envelope& envelope);
     void on(const Reconfigured& reconfigured, const Envelope& envelope);
+    void on(const KeysInForce& keys, const Envelope& envelope);
     std::string describe() const override { return "bus"; }
 
     // ---- LinkEvents
@@ -61,8 +64,9 @@ public:
 private:
     enum class Phase { running, election_stops, gateway_stops, finished };
 
-    Result<std::string> bind(zmq::socket_t& socket, const std::string& endpoint,
-                             std::string_view purpose);
+    Status bind();
+    void check_keys();
+    void warn_of_plain_ports();
     bool has(ActorName actor) const;
     template <class News>
     void tell(std::initializer_list<ActorName> actors, const News& news);
@@ -81,6 +85,8 @@ private:
     Context& context_;
     std::function<void()> finished_;
     Complaints complaints_;
+    KnownKeys keys_;
+    Zap zap_;
     ThreadScheduling scheduling_;
     TracePort trace_port_;
     TraceInbox trace_inbox_;
@@ -91,9 +97,9 @@ private:
     ClientPort client_port_;
     PortLimit peer_limit_;
     PortLimit trace_limit_;
-    std::string peer_endpoint_;
-    std::string client_endpoint_;
-    std::string trace_endpoint_;
+    Listener peers_at_{peer_port_.socket(), "peers"};
+    Listener clients_at_{client_port_.socket(), "clients"};
+    Listener traces_at_{trace_port_.socket(), "traces"};
     Phase phase_ = Phase::running;
     std::vector<Member> peers_;   // as the replicator named them last
     std::vector<Member> guests_;  // provisional peers, which are not among them

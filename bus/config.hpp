@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/actor.hpp"
+#include "messages/access/key_files.hpp"
 #include "messages/local/local.hpp"
 #include "messages/raft/versions.hpp"
 #include "process/thread_options.hpp"
@@ -65,18 +66,37 @@ struct ClientPortOptions {
     // Connections that are served, or told to try again. At this number the port is closed to
     // further ones.
     std::size_t accepted_max = SIZE_MAX;
+    // Of one remote address; further connections are closed at once. 0: no limit.
+    std::uint64_t connections_per_address_max = 0;
+    std::uint64_t handshakes_per_second = 0;  // and twice as many of all addresses together
+};
+
+// A port has one mechanism, so a running cluster takes three steps to encryption.
+enum class PeerEncryption : std::uint8_t {
+    allow,    // listens plain; connects encrypted, or else plain
+    prefer,   // listens encrypted; connects encrypted, or else plain
+    require,  // nothing is plain
+};
+
+struct KeyOptions {
+    std::string path;  // of `file`, which is read again when this node's key is rotated
+    auth::NodeKeyFile file;
+    auth::Keyring keyring;  // as the state has it at start
+    PeerEncryption peers = PeerEncryption::require;
 };
 
 struct NodeConfig {
     NodeId id;
-    std::string cluster;          // the cluster's id
-    std::vector<Member> members;  // all nodes of the cluster, this one included
-    bool moved = false;           // the others may not know this node's address yet
-    std::vector<Member> listed;   // other addresses of members, given by an operator
-    std::string peer_bind;        // where this node listens for peers
-    std::string client_bind;      // and for clients
-    std::string trace_bind;       // and for tracers; empty: nowhere
-    bool insecure_bind = false;   // may listen beyond loopback, though without keys
+    std::string cluster;             // the cluster's id
+    std::vector<Member> members;     // all nodes of the cluster, this one included
+    bool moved = false;              // the others may not know this node's address yet
+    std::vector<Member> listed;      // other addresses of members, given by an operator
+    std::string peer_bind;           // where this node listens for peers
+    std::string client_bind;         // and for clients
+    std::string trace_bind;          // and for tracers; empty: nowhere
+    bool insecure_bind = false;      // may listen beyond loopback, though without keys
+    std::string plain_client_bind;   // a second port for clients, without keys; empty: none
+    std::optional<KeyOptions> keys;  // nullopt: all ports are plain
 
     std::uint64_t disk = 0;         // the id of the data directory; 0: it has none
     Versions versions = kVersions;  // that this node speaks
@@ -97,6 +117,14 @@ struct NodeConfig {
     // Called once, from the thread that failed, after the reason is in the log. By default it ends
     // the process with status 70. If it returns, no further message leaves the node.
     std::function<void(const std::string&)> on_fatal;
+
+    // As STATUS says it.
+    std::string_view security() const {
+        if (!keys) return insecure_bind ? "insecure" : "loopback";
+        const bool plain =
+            keys->peers != PeerEncryption::require || plain_client_bind.starts_with("tcp://");
+        return plain ? "transition" : "keys";
+    }
 };
 
 // Makes the actor of that name. The context outlives it.

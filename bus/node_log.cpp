@@ -9,7 +9,6 @@
 namespace raftbus {
 namespace {
 
-constexpr Duration kComplaintPause = std::chrono::seconds(1);
 constexpr std::size_t kComplaintKindsMax = 256;
 
 spdlog::level::level_enum spdlog_level(LogLevel level) {
@@ -40,10 +39,15 @@ void NodeLog::write(LogLevel level, ActorName actor, std::string_view text) cons
 }
 
 bool Complaints::say(LogLevel level, const std::string& cause, std::string_view text, Moment now) {
-    if (kinds_.size() >= kComplaintKindsMax && !kinds_.contains(cause)) kinds_.clear();
-    const auto [it, fresh] = kinds_.try_emplace(cause, Kind{now});
+    const auto full = [&] {
+        return kinds_.size() >= kComplaintKindsMax && !kinds_.contains(cause);
+    };
+    if (full())
+        std::erase_if(kinds_, [&](const auto& one) { return now - one.second.last >= pause_; });
+    // Causes beyond the limit count as one, so that many of them do not flood the log.
+    const auto [it, fresh] = kinds_.try_emplace(full() ? "" : cause, Kind{now});
     Kind& kind = it->second;
-    if (!fresh && now - kind.last < kComplaintPause) {
+    if (!fresh && now - kind.last < pause_) {
         ++kind.left_out;
         return false;
     }

@@ -28,11 +28,12 @@ private:
     std::shared_ptr<spdlog::logger> logger_;
 };
 
-// Lines about what others do wrong, at most one a second for each cause. The next one says how many
-// were left out. Used by one thread.
+// Lines about what others do wrong, at most one in each pause for each cause. The next one says how
+// many were left out. Used by one thread.
 class Complaints {
 public:
-    explicit Complaints(const NodeLog& log) : log_(log) {}
+    explicit Complaints(const NodeLog& log, Duration pause = std::chrono::seconds(1))
+        : log_(log), pause_(pause) {}
 
     // `cause` names the kind of complaint, `text` is the line. True if it was written.
     bool say(LogLevel level, const std::string& cause, std::string_view text, Moment now);
@@ -43,6 +44,7 @@ private:
         std::uint64_t left_out = 0;
     };
     const NodeLog& log_;
+    const Duration pause_;
     std::map<std::string, Kind> kinds_;
 };
 

@@ -13,11 +13,12 @@
 
 namespace raftbus {
 
-PortLimit::PortLimit(zmq::context_t& context, std::string whose, Marks marks,
-                     Complaints& complaints)
-    : whose_(std::move(whose)),
+PortLimit::PortLimit(zmq::context_t& context, const std::string& whom, Marks marks,
+                     Visitors::Limits each, KnownKeys& keys, Complaints& complaints)
+    : whose_(whom + "s"),
       marks_(marks),
       complaints_(complaints),
+      visitors_(whom, each, keys),
       monitor_(context, zmq::socket_type::pair, [this](const Frames& event) { take(event); }) {
     CHECK(marks.reopened_at <= marks.closed_at);
 }
@@ -26,8 +27,7 @@ void PortLimit::guard(zmq::socket_t& socket, int events, OnEvent on_event) {
     guarded_ = &socket;
     wanted_ = events;
     on_event_ = std::move(on_event);
-    events |=
-        ZMQ_EVENT_LISTENING | ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_ACCEPT_FAILED | ZMQ_EVENT_DISCONNECTED;
+    events |= Visitors::kEvents | ZMQ_EVENT_ACCEPT_FAILED | ZMQ_EVENT_CLOSED;
     const std::string address = "inproc://monitor." + whose_;
     if (zmq_socket_monitor(socket.handle(), address.c_str(), events) != 0) throw zmq::error_t();
     monitor_.socket().connect(address);
@@ -45,13 +45,23 @@ void PortLimit::take(const Frames& event) {
     CHECK(event[0].size() >= sizeof kind + sizeof value);
     std::memcpy(&kind, event[0].data(), sizeof kind);
     std::memcpy(&value, static_cast<const char*>(event[0].data()) + sizeof kind, sizeof value);
-    if (kind == ZMQ_EVENT_LISTENING) listener_ = value;
+    constexpr std::string_view kRaise = "raise the limit of open files (ulimit -n, LimitNOFILE)";
+    const Moment now = steady_now();
+    visitors_.on_event(kind, value, now);
+    if (kind == ZMQ_EVENT_LISTENING) listeners_.insert(value);
+    if (kind == ZMQ_EVENT_CLOSED) {  // with all its connections, which are not reported
+        listeners_.erase(value);
+        for (const int fd : std::exchange(open_, {}))
+            visitors_.on_event(ZMQ_EVENT_DISCONNECTED, fd, now);
+        shut_ = false;
+    }
     if (kind == ZMQ_EVENT_DISCONNECTED) open_.erase(value);
-    if (kind == ZMQ_EVENT_ACCEPT_FAILED) shut(std::strerror(value));
+    if (kind == ZMQ_EVENT_ACCEPT_FAILED) shut(fmt::format("{}; {}", std::strerror(value), kRaise));
     if (kind == ZMQ_EVENT_ACCEPTED) {
         open_.insert(value);
         if (open_.size() >= marks_.closed_at)
-            shut(fmt::format("{} connections are open", open_.size()));
+            shut(fmt::format("{} connections are open; {}", open_.size(), kRaise));
+        if (visitors_.overrun(now)) shut("too many handshakes at once (--handshakes-per-second)");
     }
     if (kind & wanted_) on_event_(kind, value);
 }
@@ -59,23 +69,25 @@ void PortLimit::take(const Frames& event) {
 // With a filter that passes nothing, the kernel drops attempts to connect; open connections do not
 // notice. Unbinding, which is libzmq's own way, would end them all.
 void PortLimit::shut(std::string_view why) {
-    if (shut_ || listener_ < 0) return;
+    if (shut_ || listeners_.empty()) return;
     sock_filter nothing = BPF_STMT(BPF_RET | BPF_K, 0);
     const sock_fprog program{1, &nothing};
-    shut_ = setsockopt(listener_, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
-    complaints_.say(LogLevel::error, "port shut to " + whose_,
-                    fmt::format("closed the {}' port to new connections until some have left: "
-                                "{}; raise the limit of open files (ulimit -n, LimitNOFILE)",
-                                whose_, why),
-                    steady_now());
+    for (const int listener : listeners_)
+        shut_ |= setsockopt(listener, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
+    complaints_.say(
+        LogLevel::error, "port shut to " + whose_,
+        fmt::format("closed the {}' port to new connections until some have left: {}", whose_, why),
+        steady_now());
 }
 
 void PortLimit::look(Moment now) {
     constexpr std::uint64_t kFreeToReopen = 16;  // files
-    if (!shut_ || open_.size() > marks_.reopened_at) return;
+    visitors_.look(now);
+    if (!shut_ || visitors_.overrun(now) || open_.size() > marks_.reopened_at) return;
     if (open_files() > open_files_limit() - kFreeToReopen) return;
     const int unused = 0;
-    if (setsockopt(listener_, SOL_SOCKET, SO_DETACH_FILTER, &unused, sizeof unused) != 0) return;
+    for (const int listener : listeners_)
+        setsockopt(listener, SOL_SOCKET, SO_DETACH_FILTER, &unused, sizeof unused);
     shut_ = false;
     complaints_.say(LogLevel::info, "port open to " + whose_,
                     fmt::format("further {} may connect again", whose_), now);

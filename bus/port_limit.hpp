@@ -2,7 +2,7 @@
 // port_limit: bounds the connections of one port, each of which is an open file.
 //
 // Owns: the monitor of the port's socket. At the limit the port is closed to new connections until
-// some have left; those that are open are still served. Must not know: who connects.
+// some have left; those that are open are still served. Must not know: what they say.
 #pragma once
 
 #include <functional>
@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "bus/access/visitors.hpp"
 #include "bus/inlet.hpp"
 #include "bus/node_log.hpp"
 
@@ -24,8 +25,10 @@ public:
     // A ZMQ_EVENT_… with its value.
     using OnEvent = std::function<void(int kind, int value)>;
 
-    // `whose`: "clients", for the log; each port has another one.
-    PortLimit(zmq::context_t& context, std::string whose, Marks marks, Complaints& complaints);
+    // `whom`: "client", for the log; each port has another one.
+    PortLimit(zmq::context_t& context, const std::string& whom, Marks marks, Visitors::Limits each,
+              KnownKeys& keys, Complaints& complaints);
+    Visitors& visitors() { return visitors_; }
 
     // Guards a socket that is not bound yet. A socket has only one monitor, so `on_event` is given
     // the `events` that the caller wants to know of.
@@ -43,12 +46,13 @@ private:
     const std::string whose_;
     const Marks marks_;
     Complaints& complaints_;
+    Visitors visitors_;
     Inlet monitor_;
     zmq::socket_t* guarded_ = nullptr;
     int wanted_ = 0;
     OnEvent on_event_;
-    int listener_ = -1;   // libzmq's descriptor of the port
-    std::set<int> open_;  // those of its connections
+    std::set<int> listeners_;  // libzmq's descriptors of the port
+    std::set<int> open_;       // those of its connections
     bool shut_ = false;
 };
 

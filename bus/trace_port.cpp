@@ -6,6 +6,7 @@ namespace {
 
 constexpr int kEventsWaitingMax = 50'000;  // for one listener, or between two threads
 constexpr std::int64_t kTopicBytesMax = 4096;
+constexpr int kTracerHandshakeMs = 2'000;
 constexpr const char* kInbox = "inproc://trace";
 
 void append_event(Frames& frames, const TraceEvent& event) {
@@ -20,6 +21,7 @@ TracePort::TracePort(zmq::context_t& context, TraceSwitch& tracing)
     socket_.set(zmq::sockopt::linger, 0);
     socket_.set(zmq::sockopt::sndhwm, kEventsWaitingMax);
     socket_.set(zmq::sockopt::maxmsgsize, kTopicBytesMax);
+    socket_.set(zmq::sockopt::handshake_ivl, kTracerHandshakeMs);
 }
 
 void TracePort::publish(const TraceEvent& event) {

@@ -11,6 +11,7 @@ add_library(raftbus_cli STATIC
     runner.cpp
     trouble.cpp
     verbs.cpp
+    commands/audit.cpp
     commands/backup.cpp
     commands/backup_file.cpp
     commands/bench.cpp
@@ -20,6 +21,7 @@ add_library(raftbus_cli STATIC
     commands/completion.cpp
     commands/export.cpp
     commands/help.cpp
+    commands/keys.cpp
     commands/lock.cpp
     commands/log.cpp
     commands/members.cpp
@@ -33,6 +35,10 @@ add_library(raftbus_cli STATIC
     commands/txn.cpp
     commands/watch.cpp
     commands/write.cpp
+    keys/changes.cpp
+    keys/files.cpp
+    keys/listing.cpp
+    keys/offline.cpp
     node/join.cpp
     node/logger.cpp
     node/offline.cpp

@@ -14,6 +14,7 @@
 
 #include "cli/files.hpp"
 #include "cli/help.hpp"
+#include "cli/keys/files.hpp"
 #include "client/display.hpp"
 #include "client/endpoints.hpp"
 #include "client/interrupt.hpp"
@@ -39,12 +40,6 @@ std::size_t verb_position(const std::vector<std::string>& arguments) {
     while (at < arguments.size() && arguments[at].starts_with('-'))
         at += takes_value(arguments[at]) ? 2 : 1;
     return at;
-}
-
-std::string config_path(const Environment& environment) {
-    if (const auto config = environment("XDG_CONFIG_HOME")) return *config + "/raftbus/config";
-    if (const auto home = environment("HOME")) return *home + "/.config/raftbus/config";
-    return {};
 }
 
 [[noreturn]] void throw_unknown_verb(const std::string& word) {
@@ -194,7 +189,7 @@ Exit Runner::run_verb(const Verb& verb, const std::vector<std::string>& argument
                       "use text, json or table");
     }
     Client* client = nullptr;
-    if (verb.speaks_to_cluster) {
+    if (verb.speaks_to_cluster && !(verb.offline && verb.offline(options))) {
         watch_interrupts();
         client = &client_for(options);
     }
@@ -208,7 +203,7 @@ void Runner::resolve_common(Options& options) const {
             options.add(spec.name, *setting);
     }
     add_environment(options, common_options(), environment_);
-    const std::string path = config_path(environment_);
+    const std::string path = config_path(environment_, "config");
     std::ifstream file(path);
     if (!path.empty() && file.is_open()) {
         add_file(options, common_options(), path, {std::istreambuf_iterator<char>(file), {}});
@@ -239,10 +234,14 @@ Client& Runner::client_for(const Options& options) {
     if (timeout <= 0s)
         refuse(options.find("timeout")->where, options.text("timeout"), "must be more than zero",
                "write 500ms or 5s");
+    const auth::ClientKey key =
+        find_client_key(options.text("key-file"), environment_, endpoints->front());
     for (const auto& client : clients_) {
-        if (client->endpoints() == *endpoints && client->timeout() == timeout) return *client;
+        if (client->endpoints() == *endpoints && client->timeout() == timeout &&
+            client->key() == key)
+            return *client;
     }
-    return *clients_.emplace_back(std::make_unique<Client>(*endpoints, timeout));
+    return *clients_.emplace_back(std::make_unique<Client>(*endpoints, timeout, key));
 }
 
 }  // namespace raftbus::cli

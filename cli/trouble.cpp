@@ -44,9 +44,16 @@ std::string unreachable(const Value& status) {
     return text;
 }
 
+std::string unprotected(const Value& status) {
+    if (status["security"].text() == "transition") return "still takes connections without keys";
+    return status["security"].text() == "insecure" ? "open to all who reach it (--insecure-bind)"
+                                                   : "";
+}
+
 // One function for each kind of trouble, the gravest first.
 using Kind = std::string (*)(const Value& status);
-constexpr Kind kKinds[] = {removed, diverged, damaged, silent_disk, full_disk, unreachable};
+constexpr Kind kKinds[] = {removed,   diverged,    damaged,    silent_disk,
+                           full_disk, unreachable, unprotected};
 
 }  // namespace
 

@@ -27,7 +27,7 @@ struct Session {
 
 // What the arguments of a verb are, for completion. `changes`: a subcommand of `members`, then a
 // node.
-enum class Words { none, keys, nodes, verbs, shells, changes };
+enum class Words { none, keys, nodes, verbs, shells, changes, key_actions };
 
 struct Example {
     std::string_view command;
@@ -47,6 +47,7 @@ struct Verb {
     Words words = Words::none;
     bool speaks_to_cluster = true;  // takes --endpoints and the other common options
     bool in_shell = true;
+    bool (*offline)(const Options&) = nullptr;  // true: this time it needs no client
     Exit (*run)(Session&) = nullptr;
 };
 
@@ -56,7 +57,7 @@ const Verb* find_verb(std::string_view name);
 // All names, for suggestions.
 std::vector<std::string> verb_names();
 
-// --endpoints, --timeout, --output and --color, for every verb that talks to a cluster.
+// --endpoints, --key-file, --timeout, --output and --color, for every verb that talks to a cluster.
 const std::vector<OptionSpec>& common_options();
 // --help and --version, for every verb.
 const std::vector<OptionSpec>& universal_options();
@@ -83,6 +84,8 @@ Verb members_verb();
 Verb heartbeat_verb();
 Verb elect_verb();
 Verb snapshot_verb();
+Verb keys_verb();
+Verb audit_verb();
 Verb log_verb();
 Verb trace_verb();
 Verb watch_verb();

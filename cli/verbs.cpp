@@ -8,11 +8,12 @@ namespace raftbus::cli {
 
 const std::vector<Verb>& all_verbs() {
     static const std::vector<Verb> verbs = {
-        set_verb(),    get_verb(),      delete_verb(),    txn_verb(),    scan_verb(),
-        no_op_verb(),  status_verb(),   members_verb(),   log_verb(),    heartbeat_verb(),
-        elect_verb(),  snapshot_verb(), lock_verb(),      watch_verb(),  trace_verb(),
-        shell_verb(),  node_verb(),     check_verb(),     repair_verb(), recover_verb(),
-        backup_verb(), restore_verb(),  export_verb(),    import_verb(), bench_verb(),
+        set_verb(),    get_verb(),      delete_verb(),    txn_verb(),     scan_verb(),
+        no_op_verb(),  status_verb(),   members_verb(),   log_verb(),     heartbeat_verb(),
+        elect_verb(),  snapshot_verb(), keys_verb(),      audit_verb(),   lock_verb(),
+        watch_verb(),  trace_verb(),    shell_verb(),     node_verb(),    check_verb(),
+        repair_verb(), recover_verb(),  backup_verb(),    restore_verb(), export_verb(),
+        import_verb(), bench_verb(),
 #ifdef RAFTBUS_SIM
         sim_verb(),
 #endif
@@ -47,6 +48,9 @@ const std::vector<OptionSpec>& common_options() {
                  "127.0.0.1:7238,7248,7258)",
          .letter = 'e',
          .from_surroundings = true},
+        {.name = "key-file",
+         .value = "FILE",
+         .help = "this client's key, or none (default RAFTBUS_KEY, or ~/.config/raftbus/key)"},
         {.name = "timeout",
          .value = "TIME",
          .help = "how long to try in total, for example 500ms (default 5s)",

@@ -90,7 +90,8 @@ void BulkWriter::connect() {
         paused_until_ = Clock::now() + kPause;
         for (auto& [seq, write] : under_way_) write.sent = {};
     }
-    connection_ = std::make_unique<Connection>(context_, client_.endpoints()[endpoint_]);
+    connection_ =
+        std::make_unique<Connection>(context_, client_.endpoints()[endpoint_], client_.key());
 }
 
 void BulkWriter::send_due() {

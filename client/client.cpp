@@ -10,6 +10,7 @@
 #include "client/interrupt.hpp"
 #include "messages/client/value_codec.hpp"
 #include "messages/duration.hpp"
+#include "process/clock.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -70,6 +71,10 @@ std::optional<Value> take_reply(Connection& connection, std::uint64_t id) {
         tried += fmt::format("{} ({})", short_form(connection->endpoint()),
                              connection->failed() ? connection->reason() : "no answer");
     }
+    if (std::ranges::any_of(connections,
+                            [](const auto& one) { return one && one->unauthorized(); }))
+        throw Failure(Exit::unauthorized, "no node lets this client in: " + tried,
+                      kAdviceAboutKeys);
     throw Failure(Exit::unreachable, "no node is reachable: " + tried, advice_when_unreachable());
 }
 
@@ -105,8 +110,12 @@ constexpr const char* kReadFirst = "read the key before you write it again";
 
 }  // namespace
 
-Client::Client(std::vector<std::string> endpoints, std::chrono::microseconds timeout)
-    : endpoints_(std::move(endpoints)), timeout_(timeout), connections_(endpoints_.size()) {}
+Client::Client(std::vector<std::string> endpoints, std::chrono::microseconds timeout,
+               auth::ClientKey key)
+    : endpoints_(std::move(endpoints)),
+      timeout_(timeout),
+      key_(std::move(key)),
+      connections_(endpoints_.size()) {}
 
 Reply Client::call(Value::Map request, Effect effect) {
     const auto deadline = Clock::now() + timeout_;
@@ -220,7 +229,7 @@ Connection& Client::reach(Clock::time_point deadline) {
         if (tried < count && (!hoping || Clock::now() >= next_try)) {
             const std::size_t i = (preferred_ + tried++) % count;
             if (!connections_[i]) {
-                connections_[i] = std::make_unique<Connection>(context_, endpoints_[i]);
+                connections_[i] = std::make_unique<Connection>(context_, endpoints_[i], key_);
             }
             next_try = Clock::now() + kNextEndpointAfter;
             continue;
@@ -279,7 +288,7 @@ std::vector<Answer> Client::ask_each(const std::vector<std::string>& endpoints, 
     std::vector<Ask> asks;
     std::vector<Answer> answers;
     for (const std::string& endpoint : endpoints) {  // lookups do not count for the timeout
-        asks.push_back({std::make_unique<Connection>(context_, endpoint)});
+        asks.push_back({std::make_unique<Connection>(context_, endpoint, key_)});
         answers.push_back({endpoint, std::nullopt, "no answer"});
     }
     const auto start = Clock::now();
@@ -301,6 +310,7 @@ std::vector<Answer> Client::ask_each(const std::vector<std::string>& endpoints, 
                 answers[i].reply = Reply{std::move(*reply), endpoints[i], took};
             } else if (connection.failed()) {
                 answers[i].reason = connection.reason();
+                answers[i].unauthorized = connection.unauthorized();
             } else {
                 waiting.push_back(&connection);
             }
@@ -325,6 +335,17 @@ Exit exit_of(const Value& reply) {
 
 namespace {
 
+std::string advice_when_unauthorized(const Value& reply) {
+    if (reply["time_ms"].empty())
+        return "an admin changes what a name may do with raftbus keys grant";
+    const WallTime now = wall_now();
+    const Duration apart =
+        std::chrono::milliseconds(reply["time_ms"].number()) - Duration(now.value);
+    if (std::chrono::abs(apart) < 1min) return {};
+    return "this machine's clock says " + auth::date_text(now) +
+           ", far from the node's: set the one that is wrong";
+}
+
 std::string advice_for(const Value& reply) {
     const std::string_view error = reply["error"].text();
     if (error != "TIMEOUT" && reply["executed"].text() == "unknown")
@@ -342,7 +363,7 @@ std::string advice_for(const Value& reply) {
     if (error == "NO_SPACE") return "nothing was executed; free space on the nodes' disks";
     if (error == "TIMEOUT") return "it may still happen: read the key before writing again";
     if (error == "SESSION_EXPIRED") return "nothing was executed, try again";
-    if (error == "UNAUTHORIZED") return "this client's key may not do that";
+    if (error == "UNAUTHORIZED") return advice_when_unauthorized(reply);
     return {};
 }
 

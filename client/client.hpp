@@ -40,13 +40,15 @@ struct Reply {
 struct Answer {
     std::string endpoint;
     std::optional<Reply> reply;
-    std::string reason;  // why there is no reply
+    std::string reason;         // why there is no reply
+    bool unauthorized = false;  // the reason is about keys
 };
 
 class Client {
 public:
     // `endpoints` as tcp://host:port, at least one.
-    Client(std::vector<std::string> endpoints, std::chrono::microseconds timeout);
+    Client(std::vector<std::string> endpoints, std::chrono::microseconds timeout,
+           auth::ClientKey key = {});
 
     // Sends a request: the field `op` and the fields that belong to it. Returns the reply, which
     // may be a refusal. Throws Failure: unreachable, unknown (no reply in time, or the connection
@@ -62,6 +64,7 @@ public:
     // The endpoint that is asked first: the last that answered.
     const std::string& preferred() const { return endpoints_[preferred_]; }
     std::chrono::microseconds timeout() const { return timeout_; }
+    const auth::ClientKey& key() const { return key_; }
 
 private:
     using Clock = std::chrono::steady_clock;
@@ -83,6 +86,7 @@ private:
 
     std::vector<std::string> endpoints_;
     std::chrono::microseconds timeout_;
+    auth::ClientKey key_;
     zmq::context_t context_;
     std::vector<std::unique_ptr<Connection>> connections_;  // one per endpoint; null: not opened
     std::size_t preferred_ = 0;

@@ -10,6 +10,7 @@
 #include "client/endpoints.hpp"
 #include "client/failure.hpp"
 #include "process/clock.hpp"
+#include "process/curve.hpp"
 #include "process/resolver.hpp"
 
 namespace raftbus::cli {
@@ -37,6 +38,7 @@ struct KnownName {
 // Throws Failure if `text` is not an endpoint. A name is looked up once, and again after a while if
 // it was unknown. Empty if it is still unknown.
 std::vector<std::string> addresses_of(const std::string& text) {
+    if (is_ipc(text)) return {text};
     const auto endpoint = parse_endpoint(text);
     if (!endpoint)
         throw Failure(Exit::refused, endpoint.error().message, "an endpoint is host:port");
@@ -60,7 +62,7 @@ bool on_this_machine(std::string_view endpoint) {
 
 }  // namespace
 
-Connection::Connection(zmq::context_t& context, std::string endpoint)
+Connection::Connection(zmq::context_t& context, std::string endpoint, const auth::ClientKey& key)
     : endpoint_(std::move(endpoint)),
       dealer_(context, zmq::socket_type::dealer),
       monitor_(context, zmq::socket_type::pair) {
@@ -71,6 +73,8 @@ Connection::Connection(zmq::context_t& context, std::string endpoint)
     dealer_.set(zmq::sockopt::heartbeat_ivl, kPingMs);
     dealer_.set(zmq::sockopt::heartbeat_timeout, kPingTimeoutMs);
     dealer_.set(zmq::sockopt::reconnect_ivl, kReconnectMs);
+    has_key_ = key && !is_ipc(endpoint_);
+    if (has_key_) connect_with(dealer_, key);
     monitor_.set(zmq::sockopt::linger, 0);
 
     const std::string inproc = fmt::format("inproc://monitor-{}", dealer_.handle());
@@ -85,10 +89,10 @@ Connection::Connection(zmq::context_t& context, std::string endpoint)
 // connections.
 void Connection::connect() {
     if (addresses_.empty()) return;
-    const std::string address = addresses_.front();
+    address_ = addresses_.front();
     addresses_.erase(addresses_.begin());
     try {
-        dealer_.connect(address);
+        dealer_.connect(address_);
     } catch (const zmq::error_t& wrong) {
         throw Failure(Exit::refused,
                       fmt::format("cannot connect to {}: {}", short_form(endpoint_), wrong.what()),
@@ -104,6 +108,18 @@ void Connection::fail(std::string reason) {
     if (failed()) return;
     state_ = State::failed;
     reason_ = std::move(reason);
+}
+
+// A node hangs up without a word on a key that it cannot use, so its greeting has to tell why.
+void Connection::fail_handshake(std::string reason) {
+    if (failed()) return;
+    const std::string mechanism = mechanism_at(address_);
+    unauthorized_ = mechanism == "CURVE" || (mechanism == "NULL" && has_key_);
+    if (!unauthorized_) return fail(std::move(reason));
+    if (mechanism == "NULL") return fail("it runs without keys, and this client has one");
+    fail(has_key_ ? "wrong server key: the key file is another cluster's, or this is not a port "
+                    "for clients"
+                  : "it is encrypted, and this client has no key");
 }
 
 void Connection::update() {
@@ -128,16 +144,16 @@ void Connection::update() {
                 fail("it refuses this client's key");
                 break;
             case ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL:
-                fail(value == ZMQ_PROTOCOL_ERROR_ZMTP_INVALID_METADATA
-                         ? "a ZeroMQ socket of another kind: perhaps a node's port for traces"
-                         : "it does not speak ZeroMQ as a raftbus node does");
+                fail_handshake(
+                    value == ZMQ_PROTOCOL_ERROR_ZMTP_INVALID_METADATA
+                        ? "a ZeroMQ socket of another kind: perhaps a node's port for traces"
+                        : "it does not speak ZeroMQ as a raftbus node does");
                 break;
             case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL:
                 // `value` is the system's error number. A node's trace port may close the
                 // connection before this end has read what kind of socket it is.
-                fail(value == EPIPE || value == ECONNRESET
-                         ? kHangsUp
-                         : "no ZeroMQ handshake: it hangs, or is not a raftbus node");
+                if (value == EPIPE || value == ECONNRESET) fail_handshake(kHangsUp);
+                fail("no ZeroMQ handshake: it hangs, or is not a raftbus node");
                 break;
             case ZMQ_EVENT_CLOSED:  // also reported of an attempt, before CONNECT_RETRIED
                 if (state_ == State::opening && !addresses_.empty()) break;

@@ -11,6 +11,8 @@
 #include <vector>
 #include <zmq.hpp>
 
+#include "messages/access/key_files.hpp"
+
 namespace raftbus::cli {
 
 class Connection {
@@ -22,8 +24,8 @@ public:
     };
 
     // Starts to connect. `endpoint` is tcp://host:port; a name is looked up first, for one second
-    // at most.
-    Connection(zmq::context_t& context, std::string endpoint);
+    // at most. Or it is ipc://path, where the key is not used.
+    Connection(zmq::context_t& context, std::string endpoint, const auth::ClientKey& key);
     ~Connection();
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
@@ -33,6 +35,8 @@ public:
     bool ready() const { return state_ == State::ready; }
     bool failed() const { return state_ == State::failed; }
     const std::string& reason() const { return reason_; }
+    // It failed because this client and the node disagree about keys.
+    bool unauthorized() const { return unauthorized_; }
 
     // Updates the state from what the monitor has reported. Never waits.
     void update();
@@ -50,6 +54,7 @@ private:
     enum class Progress { none, asked, connected };
 
     void fail(std::string reason);
+    void fail_handshake(std::string reason);
     void connect();
     std::string reason_not_connected() const;
 
@@ -60,6 +65,9 @@ private:
     State state_ = State::opening;
     Progress progress_ = Progress::none;
     std::string reason_;
+    std::string address_;  // that is being tried
+    bool has_key_ = false;
+    bool unauthorized_ = false;
 };
 
 }  // namespace raftbus::cli

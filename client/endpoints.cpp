@@ -41,6 +41,10 @@ Result<std::vector<std::string>> parse_endpoints(std::string_view text) {
     for (std::string item : split(text, ',')) {
         item.erase(0, item.find_first_not_of(' '));
         item.erase(item.find_last_not_of(' ') + 1);
+        if (is_ipc(item)) {
+            endpoints.push_back(item);
+            continue;
+        }
         std::string_view rest = item;
         if (rest.starts_with(kScheme)) rest.remove_prefix(kScheme.size());
         std::uint16_t port = kClientPort;
@@ -84,6 +88,12 @@ std::string advice_when_unreachable() {
 std::string short_form(std::string_view endpoint) {
     if (endpoint.starts_with(kScheme)) endpoint.remove_prefix(kScheme.size());
     return std::string(endpoint);
+}
+
+bool is_ipc(std::string_view endpoint) {
+    constexpr std::string_view kIpc = "ipc://";
+    return endpoint.starts_with(kIpc) &&
+           endpoint.find_first_not_of("@*", kIpc.size()) == kIpc.size();
 }
 
 }  // namespace raftbus::cli

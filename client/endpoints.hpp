@@ -31,4 +31,12 @@ std::string advice_when_unreachable();
 // Without "tcp://", for people.
 std::string short_form(std::string_view endpoint);
 
+// "ipc://PATH": a Unix socket that is a file, so that the file's permissions guard it.
+bool is_ipc(std::string_view endpoint);
+
+// What to do if nodes and client disagree about keys.
+inline constexpr const char* kAdviceAboutKeys =
+    "name this cluster's key file with --key-file or RAFTBUS_KEY (`none` for a cluster without "
+    "keys); an admin makes one with raftbus keys add";
+
 }  // namespace raftbus::cli

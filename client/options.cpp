@@ -26,6 +26,9 @@ po::options_description described(const std::vector<OptionSpec>& specs) {
         if (spec.letter != 0) names += fmt::format(",{}", spec.letter);
         if (spec.value.empty()) {
             description.add_options()(names.c_str(), po::bool_switch());
+        } else if (spec.repeats) {
+            description.add_options()(names.c_str(),
+                                      po::value<std::vector<std::string>>()->multitoken());
         } else {
             description.add_options()(names.c_str(), po::value<std::string>());
         }
@@ -162,6 +165,11 @@ Options parse_arguments(const std::vector<OptionSpec>& specs,
                 continue;
             }
             const std::string where = "--" + option.string_key;
+            if (spec_of(specs, option.string_key).repeats) {
+                std::ranges::copy(option.value,
+                                  std::back_inserter(options.lists[option.string_key]));
+                continue;
+            }
             if (options.given(option.string_key)) {
                 throw Failure(Exit::refused, where + " is given twice", "give it once");
             }
@@ -251,6 +259,8 @@ std::optional<std::chrono::microseconds> duration_from(std::string_view text,
         us = 60e6;
     else if (suffix == "h")
         us = 3600e6;
+    else if (suffix == "d")
+        us = 24 * 3600e6;
     else if (!suffix.empty())
         return std::nullopt;
     if (count * us > 1e15) return std::nullopt;

@@ -26,6 +26,7 @@ struct OptionSpec {
     char letter = 0;                 // 'e'; 0: none
     std::string_view choices{};      // "text|json": the values it takes; empty: any
     bool from_surroundings = false;  // can also be set by RAFTBUS_… and in a file
+    bool repeats = false;  // takes several values, and may be repeated: see Options::lists
 };
 
 // A setting, and where it came from.
@@ -41,6 +42,7 @@ Environment process_environment();
 class Options {
 public:
     std::vector<std::string> words;  // the arguments that are not options, in order
+    std::map<std::string, std::vector<std::string>> lists;  // of the options that repeat
 
     const Setting* find(std::string_view name) const;
     bool given(std::string_view name) const { return find(name) != nullptr; }

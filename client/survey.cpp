@@ -58,11 +58,15 @@ std::vector<std::string> unasked_members(const Answers& answers) {
 [[noreturn]] void throw_nobody(const Answers& answers) {
     std::string tried;
     for (const auto& [endpoint, answer] : answers) {
+        if (answer.reply && answer.reply->error() == "UNAUTHORIZED") succeeded(*answer.reply);
         if (!tried.empty()) tried += ", ";
         tried += fmt::format(
             "{} ({})", short_form(endpoint),
             answer.reply ? escaped(answer.reply->body["message"].text()) : answer.reason);
     }
+    if (std::ranges::any_of(answers, [](const auto& one) { return one.second.unauthorized; }))
+        throw Failure(Exit::unauthorized, "no node lets this client in: " + tried,
+                      kAdviceAboutKeys);
     throw Failure(Exit::unreachable, "no node is reachable: " + tried, advice_when_unreachable());
 }
 

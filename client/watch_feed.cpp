@@ -26,10 +26,11 @@ constexpr auto kSpeakEvery = 4s;
 
 }  // namespace
 
-WatchFeed::WatchFeed(std::vector<std::string> endpoints, std::chrono::microseconds timeout,
-                     WatchTarget target, std::function<void(std::string_view)> note)
-    : endpoints_(std::move(endpoints)),
-      timeout_(timeout),
+WatchFeed::WatchFeed(const Client& client, WatchTarget target,
+                     std::function<void(std::string_view)> note)
+    : endpoints_(client.endpoints()),
+      key_(client.key()),
+      timeout_(client.timeout()),
       target_(std::move(target)),
       note_(std::move(note)),
       began_(Clock::now()) {}
@@ -61,7 +62,7 @@ bool WatchFeed::connect() {
     const auto now = Clock::now();
     if (!connection_) {
         if (now < again_) return false;
-        connection_ = std::make_unique<Connection>(context_, endpoints_[endpoint_]);
+        connection_ = std::make_unique<Connection>(context_, endpoints_[endpoint_], key_);
         asked_ = false;
         heard_ = now;
     }
@@ -69,6 +70,10 @@ bool WatchFeed::connect() {
     if (connection_->failed() || now >= heard_ + kSilence) {
         // Replies that arrived before the connection broke still count.
         if (asked_ && there_is_more()) return true;
+        if (connection_->unauthorized() && !begun_ && endpoint_ + 1 == endpoints_.size())
+            throw Failure(Exit::unauthorized,
+                          "no node lets this client in: " + connection_->reason(),
+                          kAdviceAboutKeys);
         give_up(connection_->failed() ? connection_->reason() : "it does not answer");
         return false;
     }
@@ -174,7 +179,7 @@ void WatchFeed::refuse(const Value& reply) const {
     const std::string message =
         fmt::format("{}: {}", reply["error"].text(), escaped(reply["message"].text()));
     const std::string_view error = reply["error"].text();
-    if (error != "COMPACTED" && error != "BAD_REVISION") throw Failure(Exit::refused, message);
+    if (error != "COMPACTED" && error != "BAD_REVISION") throw Failure(exit_of(reply), message);
     const std::uint64_t first =
         error == "COMPACTED" ? reply["first"].number() : reply["revision"].number() + 1;
     throw Failure(

@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-#include "client/connection.hpp"
+#include "client/client.hpp"
 #include "messages/client/value.hpp"
 
 namespace raftbus::cli {
@@ -32,8 +32,7 @@ public:
 
     // Tries nodes for `timeout` until the first one answers, and without a limit afterwards. Calls
     // `note` with a line for the user when the node changes.
-    WatchFeed(std::vector<std::string> endpoints, std::chrono::microseconds timeout,
-              WatchTarget target, std::function<void(std::string_view)> note);
+    WatchFeed(const Client& client, WatchTarget target, std::function<void(std::string_view)> note);
 
     // The next change, as the node sent it; nullopt if the deadline passed. Throws Failure:
     // unreachable, refused, compacted (as refused), interrupted.
@@ -52,6 +51,7 @@ private:
     void wait(Clock::time_point deadline);
 
     std::vector<std::string> endpoints_;
+    auth::ClientKey key_;
     std::chrono::microseconds timeout_;
     WatchTarget target_;
     std::function<void(std::string_view)> note_;

@@ -11,6 +11,7 @@ usage() {
 usage: launch/cluster.sh COMMAND
 
   up [N]      install and build what is missing, start N nodes (default 3), wait for a leader
+              with --secure: encrypt everything, with keys that the command line finds
   down        stop all nodes; their data is kept
   status      show which nodes run, and their own status; exit 0 if one leads, else 1
   kill I      kill -9 node I, as in a crash
@@ -39,6 +40,8 @@ home=${RAFTBUS_HOME:-$top/.cluster}
 [[ $home == /* ]] || home=$PWD/$home
 bin=${RAFTBUS_BIN:-$top/build/raftbus}
 self=${BASH_SOURCE[0]}
+# shellcheck source=launch/keys.sh
+source "$top/launch/keys.sh"
 readonly nodes_max=9       # each has ten ports; more are of no use on one machine
 readonly leader_seconds=30 # to wait for a leader, and for a node to answer
 readonly stop_seconds=15   # to wait for an orderly stop
@@ -155,6 +158,7 @@ spawn() {
     refuse_taken_port "$(client_port "$i")" "$i"
     read -r -a options <<<"${RAFTBUS_NODE_OPTIONS:-}"
     [[ -e $home/n$i.ran ]] && options+=(--expect-existing)
+    is_secure && link_key "$i" && options+=(--keys "$home/keys/n$i.key")
     mkdir -p "$home/n$i"
     setsid "$bin" node --id "$i" --data "$home/n$i" --peers "$(peers)" \
         --client "tcp://127.0.0.1:$(client_port "$i")" \
@@ -243,7 +247,14 @@ build() {
 }
 
 cmd_up() {
-    local wanted=${1:-$((size ? size : 3))} i lead
+    local word words=() secure=false i lead
+    for word; do
+        if [[ $word == --secure ]]; then secure=true; else words+=("$word"); fi
+    done
+    no_more up 1 "${words[@]}"
+    local wanted=${words[0]:-$((size ? size : 3))}
+    $secure && ((size)) && ! is_secure && fail "this cluster was made without keys" \
+        "$self down && $self wipe && $self up --secure   # a new cluster; this deletes the data"
     [[ $wanted =~ ^[1-9]$ ]] ||
         fail_usage "up takes a number of nodes from 1 to $nodes_max, not '$wanted'"
     if ((size && wanted != size)); then
@@ -252,6 +263,7 @@ cmd_up() {
     fi
     build
     size=$wanted
+    if $secure; then make_keys && use_keys; fi
     save_cluster
     for ((i = 1; i <= size; i++)); do
         spawn "$i"
@@ -285,6 +297,7 @@ greet() {
             "$(client_port "$i")" "$(peer_port "$i")" "$(trace_port "$i")" \
             "$( ((i == $1)) && echo '  leads')"
     done
+    is_secure && printf '\nAll ports are encrypted. The command line uses %s.\n' "$RAFTBUS_KEY"
     printf '\nThe cluster is ready. Try:\n'
     [[ $(endpoints) == 127.0.0.1:7238,127.0.0.1:7248,127.0.0.1:7258 ]] ||
         printf '  export RAFTBUS_ENDPOINTS=%s\n' "$(endpoints)"
@@ -296,6 +309,7 @@ greet() {
 
 cmd_down() {
     local i
+    unlink_keys
     if ! any_runs; then
         echo "no node runs"
         return 0
@@ -406,6 +420,7 @@ cmd_wipe() {
         rm -rf "$home/n$i"
         rm -f "$home/n$i.log" "$home/n$i.pid" "$home/n$i.ran"
     done
+    wipe_keys
     rm -f "$home/cluster" "$home/build.log" "$home/lock"
     rmdir "$home" 2>/dev/null || true
     echo "wiped: there is no cluster in $home now"
@@ -450,8 +465,9 @@ main() {
     esac
     [[ $command == logs || $command == status ]] || lock "$command"
     load_cluster
+    use_keys
     case $command in
-    up) no_more up 1 "$@" && cmd_up "$@" ;;
+    up) cmd_up "$@" ;;
     down | status | wipe) no_more "$command" 0 "$@" && "cmd_$command" ;;
     kill | stop | start | pause | resume)
         need_node "$command" "$@"

@@ -4,4 +4,4 @@ add_library(raftbus_load STATIC
     load.cpp
     requests.cpp
 )
-target_link_libraries(raftbus_load PUBLIC raftbus_messages cppzmq)
+target_link_libraries(raftbus_load PUBLIC raftbus_messages raftbus_process cppzmq)

@@ -11,6 +11,7 @@
 #include <zmq.hpp>
 
 #include "messages/random.hpp"
+#include "process/curve.hpp"
 
 namespace raftbus::bench {
 namespace {
@@ -97,7 +98,9 @@ private:
         made.socket.set(zmq::sockopt::linger, 0);
         made.socket.set(zmq::sockopt::sndhwm, 0);
         made.socket.set(zmq::sockopt::rcvhwm, 0);
-        made.socket.connect(options_.endpoints[number % options_.endpoints.size()]);
+        const std::string& endpoint = options_.endpoints[number % options_.endpoints.size()];
+        if (endpoint.starts_with("tcp://")) connect_with(made.socket, options_.key);
+        made.socket.connect(endpoint);
         made.fd = made.socket.get(zmq::sockopt::fd);
         epoll_event event{};
         event.events = EPOLLIN;

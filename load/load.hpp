@@ -21,11 +21,13 @@
 
 #include "load/histogram.hpp"
 #include "load/requests.hpp"
+#include "messages/access/key_files.hpp"
 
 namespace raftbus::bench {
 
 struct LoadOptions {
     std::vector<std::string> endpoints;  // ZeroMQ; clients take turns
+    auth::ClientKey key = {};            // for tcp:// endpoints
     std::size_t clients = 1;             // connections
     std::size_t in_flight = 1;  // requests at a time on each connection; clients × in_flight < 2^20
     RequestShape shape;

@@ -7,6 +7,10 @@ add_library(raftbus_messages STATIC
     msgpack_reader.cpp
     text.cpp
     trace.cpp
+    access/gate.cpp
+    access/key_files.cpp
+    access/keyring.cpp
+    access/roles.cpp
     client/codec.cpp
     client/fields.cpp
     client/protocol.cpp

@@ -9,6 +9,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "messages/access/messages.hpp"
 #include "messages/check.hpp"
 #include "messages/envelope.hpp"
 #include "messages/local/backups.hpp"
@@ -48,7 +49,7 @@ using PeerMessages =
              TransferLeadership, Introduction, Propose, ProposeRefused, ReadIndex, ReadIndexReply,
              ReadRefused, InstallSnapshot, InstallSnapshotReply, ChangeMembers, MembersChanged,
              ChangeRefused, CompareDigest, CompareDigestReply, DigestVerdict, BodyPiece,
-             BodyPieceReply>;
+             BodyPieceReply, NodeKeys>;
 
 // Accepted only from actors of this node.
 using LocalMessages =
@@ -61,7 +62,8 @@ using LocalMessages =
              Reconfigured, RemovalTold, Resign, Watch, Unwatch, WatchCredit, Watching, WatchEvents,
              WatchEnded, LogCompacted, StreamReplies, StreamsTaken, ReadBackup, BackupRead,
              StateJudged, RepliesTaken, ClientsConnected, PeerSpeaks, LongestTurn, PeersUnreachable,
-             KeptOut, ClusterChanged, Sideload, Sideloaded>;
+             KeptOut, ClusterChanged, Sideload, Sideloaded, KeyringChanged, KeysInForce, ReadAudit,
+             AuditRead>;
 
 using AllMessages = decltype(PeerMessages() + LocalMessages());
 inline constexpr MessageType kPeerMessageCount = PeerMessages::kCount;

@@ -120,6 +120,8 @@ private:
             if (name == "promised" && f == Duration()) return;
         if constexpr (std::is_same_v<F, bool>)
             if (name == "overloaded" && !f) return;
+        if constexpr (std::is_same_v<F, std::string> || std::is_same_v<F, SharedBytes>)
+            if ((name == "by" || name == "public_key") && f.empty()) return;
         if (text.size() > begin) text += ' ';
         text += name;
         text += '=';

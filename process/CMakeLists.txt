@@ -1,8 +1,9 @@
-# What a process uses of its system besides sockets: clocks, threads, host names, wake-ups. Used by
-# nodes and by clients.
+# What a process uses of its system besides sockets: clocks, threads, host names, wake-ups, keys.
+# Used by nodes and by clients.
 add_library(raftbus_process STATIC
+    curve.cpp
     resolver.cpp
     scheduling.cpp
     wakeup.cpp
 )
-target_link_libraries(raftbus_process PUBLIC raftbus_messages Threads::Threads)
+target_link_libraries(raftbus_process PUBLIC raftbus_messages cppzmq Threads::Threads)

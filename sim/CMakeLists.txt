@@ -21,10 +21,12 @@ add_library(raftbus_sim STATIC
     checkers/register_search.cpp
     checkers/reply_rules.cpp
     checkers/revision_order.cpp
+    checkers/role_model.cpp
     checkers/search_plan.cpp
     checkers/value_rules.cpp
     checkers/visited_states.cpp
     clients/client_frames.cpp
+    clients/key_clients.cpp
     clients/lock_clients.cpp
     clients/renewed_keys.cpp
     clients/timed_keys.cpp

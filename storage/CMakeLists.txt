@@ -1,10 +1,13 @@
 add_library(raftbus_storage STATIC
+    audit/files.cpp
+    audit/records.cpp
     commands/change_history.cpp
     commands/command.cpp
     commands/command_body.cpp
     commands/execute.cpp
     commands/expiries.cpp
     commands/outcome_notes.cpp
+    commands/permission.cpp
     commands/sessions.cpp
     commands/transaction.cpp
     disk/direct_writes.cpp

@@ -11,12 +11,14 @@ usage() {
 usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh power-cuts [ROUNDS]
        tests/soak.sh pauses [N]
+       tests/soak.sh permissions [N]
        tests/soak.sh upgrade [REVISION]
        tests/soak.sh fuzz [MINUTES]
        tests/soak.sh clang-tidy
 
   power-cuts  cuts the power of real nodes' disks, ROUNDS times for each file system (default 20)
   pauses      pauses and resumes real followers, N times (default 500)
+  permissions sends N drawn requests under drawn roles to real nodes (default 10000000)
   upgrade     builds an earlier revision (default af685d7, which speaks version 1), and replaces the
               nodes of its cluster by those of build/raftbus, one by one, under load
   fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5); does nothing if
@@ -50,6 +52,12 @@ fi
 if [[ ${1:-} == pauses ]]; then
     cd "$(dirname "${BASH_SOURCE[0]}")/.."
     RAFTBUS_PAUSES=${2:-500} exec "$python" tests/system/run.py network_test.Pauses
+fi
+
+if [[ ${1:-} == permissions ]]; then
+    cd "$(dirname "${BASH_SOURCE[0]}")/.."
+    RAFTBUS_REQUESTS=${2:-10000000} RAFTBUS_SEED=${RAFTBUS_SEED:-$RANDOM} \
+        exec "$python" tests/system/run.py permissions_test
 fi
 
 if [[ ${1:-} == upgrade ]]; then

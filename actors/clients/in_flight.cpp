@@ -3,6 +3,7 @@
 
 #include <limits>
 
+#include "messages/access/budget.hpp"
 #include "messages/check.hpp"
 #include "messages/client/route.hpp"
 
@@ -19,6 +20,12 @@ std::optional<std::string> InFlight::full(std::string_view route, std::uint64_t 
         return "this client has " + std::to_string(client->second) +
                " requests in flight, its limit: read replies before sending more";
     return std::nullopt;
+}
+
+bool InFlight::within_share(auth::Caller caller) const {
+    const Share own = caller.holder < shares_.size() ? shares_[caller.holder] : Share();
+    return auth::within_fair_share(own.requests, size(), limits_.requests_max) &&
+           auth::within_fair_share(own.bytes, bytes_, limits_.bytes_max);
 }
 
 RequestKey InFlight::add(InFlightRequest request) {
@@ -42,6 +49,11 @@ RequestKey InFlight::add(InFlightRequest request) {
 
     const RequestKey key{place, slot.generation};
     bytes_ += request.bytes;
+    if (const std::uint32_t holder = request.caller.holder) {
+        if (holder >= shares_.size()) shares_.resize(holder + 1);
+        ++shares_[holder].requests;
+        shares_[holder].bytes += request.bytes;
+    }
     deadlines_.add(place, request.deadline);
     slot.request = std::move(request);
     return key;
@@ -66,6 +78,10 @@ std::optional<InFlightRequest> InFlight::take(RequestKey key) {
     deadlines_.remove(key.slot);
     CHECK(bytes_ >= request.bytes);
     bytes_ -= request.bytes;
+    if (const std::uint32_t holder = request.caller.holder) {
+        --shares_[holder].requests;
+        shares_[holder].bytes -= request.bytes;
+    }
     Clients::pointer client = std::exchange(slot.client, nullptr);
     CHECK(client != nullptr);
     CHECK(client->second > 0, "each request counts for its client");

@@ -45,6 +45,9 @@ struct InFlightRequest {
     std::uint64_t bytes = 0;  // that it counts against the limit
     Moment deadline;
     BatchNumber batch;  // writes only
+    auth::Caller caller = {};
+    bool held = false;      // it waits at the gate, and no other part knows it
+    bool internal = false;  // the gateway itself has made it: there is no client to answer
 };
 
 struct InFlightLimits {
@@ -61,6 +64,8 @@ public:
     // fits.
     std::optional<std::string> full(std::string_view route, std::uint64_t bytes) const;
 
+    // Whether the caller's name may have one more: it leaves room for other names.
+    bool within_share(auth::Caller caller) const;
     RequestKey add(InFlightRequest request);
     // Null if the request is no longer in flight. Valid until the next add or take.
     const InFlightRequest* find(RequestKey key) const;
@@ -113,7 +118,11 @@ private:
     std::vector<Slot> slots_;
     std::vector<std::uint32_t> free_;
     Clients clients_;
-    Deadlines deadlines_;  // of slots
+    struct Share {
+        std::uint64_t requests = 0, bytes = 0;
+    };
+    std::vector<Share> shares_;  // by the place of a name in the keyring
+    Deadlines deadlines_;        // of slots
     std::uint64_t bytes_ = 0;
 };
 

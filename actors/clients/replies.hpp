@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -53,10 +54,11 @@ public:
     template <class Reply>
     void give(RequestKey key, const Reply& reply) {
         const std::optional<InFlightRequest> request = in_flight_.take(key);
-        if (!request) return;
+        if (!request || request->internal) return;
         const std::string name = request->trace ? to_text(request->request) : std::string();
         const std::size_t size = append(request->route, {request->id, name}, reply);
         unread_.given(request->route.view(), size);
+        if (request->caller) charge_(request->caller, size);
         if (context_.traced())
             context_.mark(request->request, "Reply (" + std::to_string(size) + " B)");
     }
@@ -64,6 +66,10 @@ public:
     // Answers a request that was never in flight. `id` as in client::ReplyHead. A long refusal is
     // dropped if the client has too many unread replies.
     void refuse(const SharedBytes& route, std::string_view id, const client::Failure& failure);
+
+    // Is told the size of each reply to a client that has a name.
+    using Charge = std::function<void(auth::Caller, std::uint64_t bytes)>;
+    void charge_by(Charge charge) { charge_ = std::move(charge); }
 
     // What clients have not read yet.
     UnreadReplies& unread() { return unread_; }
@@ -105,6 +111,7 @@ private:
     std::string bytes_;
     std::vector<Frame> frames_;
     UnreadReplies unread_;
+    Charge charge_;
 };
 
 }  // namespace raftbus

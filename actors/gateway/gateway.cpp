@@ -7,6 +7,7 @@
 #include "actors/gateway/transactions.hpp"
 #include "actors/gateway/write_failures.hpp"
 #include "messages/check.hpp"
+#include "messages/client/op_kinds.hpp"
 #include "storage/commands/sessions.hpp"
 
 namespace raftbus {
@@ -31,7 +32,8 @@ enum GatewayTimer : TimerId {
     kMoreAnswers,
     kMoreNews,
     kLeaderless,
-    kPieces
+    kPieces,
+    kConfirm
 };
 
 // Requests that are answered at their deadlines in one turn, which then takes some milliseconds.
@@ -49,38 +51,6 @@ Command command_of(const client::Delete& erase) {
     return {
         CommandKind::erase, erase.key, {}, erase.condition.if_revision, erase.condition.if_value};
 }
-Command session_of(std::uint64_t life_ms) {
-    Command command;
-    command.kind = CommandKind::session;
-    command.ttl_ms = life_ms;
-    return command;
-}
-
-bool is_write(Op op) {
-    return op == Op::set || op == Op::erase || op == Op::no_op || op == Op::session ||
-           op == Op::txn;
-}
-bool is_read(Op op) {
-    return op == Op::get || op == Op::scan || op == Op::heartbeat;
-}
-
-bool is_local(const client::Operation& operation) {
-    const auto* get = std::get_if<client::Get>(&operation);
-    const auto* scan = std::get_if<client::Scan>(&operation);
-    return (get && get->consistency == client::Consistency::local) ||
-           (scan && scan->consistency == client::Consistency::local);
-}
-
-// Needs this node's state.
-bool needs_state(Op op) {
-    return is_write(op) || op == Op::get || op == Op::scan || op == Op::backup || op == Op::watch;
-}
-
-// Its reply may be long, and cannot be put off like that of a read.
-bool may_be_long(Op op) {
-    return op == Op::log || op == Op::txn || op == Op::backup;
-}
-
 Failure not_served(const StateJudged& judged) {
     if (judged.damaged) return state_damaged();
     return {ErrorCode::busy,
@@ -93,11 +63,6 @@ Failure not_served(const StateJudged& judged) {
 // What a request counts against the limit: its id is stored a second time.
 std::uint64_t bytes_of(const ClientFrame& frame, std::string_view id) {
     return frame.body->size() + frame.route.size() + id.size();
-}
-
-bool is_change(Op op) {
-    return op == Op::add || op == Op::remove || op == Op::promote || op == Op::demote ||
-           op == Op::incarnate || op == Op::update;
 }
 
 template <class... Functions>
@@ -124,9 +89,11 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
       elections_(context, in_flight_, replies_),
       snapshots_(context, in_flight_, replies_),
       backups_(context, replies_),
+      audits_(context, replies_),
       members_(context, options_, in_flight_, replies_, kRetryMembers),
       watches_(context, options_, in_flight_, replies_,
                {kRetryStreams, kProgress, kMoreNews, kLeaderless}),
+      confirm_(context, kConfirm),
       sessions_timer_(context, kSessions),
       deadline_(context, kDeadline),
       stop_(context, kStop) {
@@ -135,6 +102,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
     CHECK(options.life <= UINT16_MAX, "numbers of requests have 16 bits for it");
     watches_.ask_newest_by([this](RequestKey key) { reads_.add_newest(key); });
     reads_.on_newest([this](RequestKey key, LogIndex newest) { watches_.on_newest(key, newest); });
+    if (options.keys) set_up_access();
 }
 
 // ---- requests
@@ -143,11 +111,18 @@ void Gateway::on(const ClientRequests& requests, const Envelope&) {
     for (const ClientFrame& frame : requests.frames) take(frame);
 }
 
-// Refuses the request at once, or takes it in flight.
-void Gateway::take(const ClientFrame& frame) {
+// Refuses the request at once, or takes it in flight. `held_until`: its deadline, if it has waited
+// at the gate.
+void Gateway::take(const ClientFrame& frame, std::optional<Moment> held_until) {
     if (!frame.body) return replies_.refuse(frame.route, {}, client::not_whole(frame.fault));
     watches_.heard(frame.route.view());
     const client::Decoded decoded = client::decode_request(frame.body->view(), limits_);
+    const Moment deadline = held_until ? *held_until : deadline_of(decoded);
+    auth::Caller caller;
+    if (!frame.public_key.empty() && !stopping_) {
+        caller = access_.value().pass({frame, decoded, deadline, held_until.has_value()});
+        if (!caller) return;
+    }
     if (const auto* failure = std::get_if<Failure>(&decoded.outcome))
         return replies_.refuse(frame.route, decoded.id, *failure);
     if (stopping_)
@@ -168,17 +143,23 @@ void Gateway::take(const ClientFrame& frame) {
     const bool damaged = unserved_ && unserved_->code == ErrorCode::damaged;
     if (unserved_ && (needs_state(op) || (damaged && op == Op::snapshot)))
         return replies_.refuse(frame.route, decoded.id, *unserved_);
-    begin(admit(frame, decoded, request), request);
+    begin(admit(frame, decoded, deadline, caller), request, author(caller));
 }
 
-RequestKey Gateway::admit(const ClientFrame& frame, const client::Decoded& decoded,
-                          const client::Request& request) {
+Moment Gateway::deadline_of(const client::Decoded& decoded) const {
+    const auto* request = std::get_if<client::Request>(&decoded.outcome);
+    if (!request || !request->timeout_ms) return context_.now() + options_.timeout_default;
     const auto max = static_cast<std::uint64_t>(options_.timeout_max / 1ms);
-    const Duration timeout =
-        request.timeout_ms ? Duration(std::chrono::milliseconds(std::min(*request.timeout_ms, max)))
-                           : options_.timeout_default;
+    return context_.now() + std::chrono::milliseconds(std::min(*request->timeout_ms, max));
+}
+
+RequestKey Gateway::admit(const ClientFrame& frame, const client::Decoded& decoded, Moment deadline,
+                          auth::Caller caller) {
+    const auto& request = std::get<client::Request>(decoded.outcome);
     const RequestId name = next_request();
-    if (context_.traced()) context_.mark(name, client::to_text(request.operation));
+    // The mark names keys, and the tracer's own may have been revoked.
+    if (context_.traced() && (!access_ || access_->keys.recent()))
+        context_.mark(name, client::to_text(request.operation));
     return in_flight_.add({
         .route = frame.route,
         .id = std::string(decoded.id),
@@ -187,7 +168,8 @@ RequestKey Gateway::admit(const ClientFrame& frame, const client::Decoded& decod
         .local = is_local(request.operation),
         .request = name,
         .bytes = bytes_of(frame, decoded.id),
-        .deadline = context_.now() + timeout,
+        .deadline = deadline,
+        .caller = caller,
     });
 }
 
@@ -197,8 +179,10 @@ RequestId Gateway::next_request() {
 }
 
 // Copies what is kept of the request: its frame may share the memory of a whole burst.
-void Gateway::begin(RequestKey key, const client::Request& request) {
+void Gateway::begin(RequestKey key, const client::Request& request, const Author& by) {
+    const auto change = [&](MemberChange wanted) { members_.add(key, std::move(wanted), by.name); };
     const auto write = [&](Command command) {
+        command.author = by;
         if (request.session) {
             command.session = request.session->session;
             command.seq = request.session->seq;
@@ -228,20 +212,23 @@ void Gateway::begin(RequestKey key, const client::Request& request) {
                    [&](const client::Elect& elect) { elections_.add(key, elect); },
                    [&](const client::Snapshot&) { snapshots_.add(key); },
                    [&](const client::Backup& backup) { backups_.add(key, backup); },
-                   [&](const client::Demote& demote) { members_.add(key, change_of(demote)); },
-                   [&](const client::Add& add) { members_.add(key, change_of(add)); },
-                   [&](const client::Update& update) { members_.add(key, change_of(update)); },
+                   [&](const client::Demote& demote) { change(change_of(demote)); },
+                   [&](const client::Add& add) { change(change_of(add)); },
+                   [&](const client::Update& update) { change(change_of(update)); },
                    [&](const client::Remove& remove) {
-                       members_.add(key, change_of(ChangeKind::remove, remove.node));
+                       change(change_of(ChangeKind::remove, remove.node));
                    },
                    [&](const client::Promote& promote) {
-                       members_.add(key, change_of(ChangeKind::promote, promote.node));
+                       change(change_of(ChangeKind::promote, promote.node));
                    },
+                   [&](const client::Audit& audit) { audits_.add(key, audit); },
+                   [&](const client::Keys&) { list_keys(key, by); },
+                   [&](const client::ChangeKey& wanted) { change_keys(key, wanted, by); },
                    [&](const client::Watch& watch) { watches_.add(key, watch); },
                    [&](const client::Cancel&) { watches_.cancel(key); },
                    [&](const client::KeepAlive&) { watches_.keep_alive(key); },
                    [&](const client::Incarnate& incarnate) {
-                       members_.add(key, change_of(incarnate, context_.random(kIndexEnd)));
+                       change(change_of(incarnate, context_.random(kIndexEnd)));
                    },
                },
                request.operation);
@@ -263,7 +250,10 @@ void Gateway::maybe_open_sessions() {
         return;
     }
     for (const RequestKey key : std::exchange(sessions_, {}))
-        if (in_flight_.has(key)) writes_.add(key, session_of(options_.session_life_ms));
+        if (const InFlightRequest* request = in_flight_.find(key))
+            writes_.add(key, {.kind = CommandKind::session,
+                              .ttl_ms = options_.session_life_ms,
+                              .author = author(request->caller)});
 }
 
 void Gateway::begin_scan(RequestKey key, const client::Scan& scan) {
@@ -290,6 +280,7 @@ void Gateway::on(const LeaderChanged& leader, const Envelope&) {
     elections_.on_leader_changed(leader);
     members_.on_leader_changed(leader);
     watches_.on_leader_changed(leader);
+    if (access_) access_->keys.on_leader(leader.leader);
 }
 
 void Gateway::on(const ProposeRefused& refused, const Envelope&) {
@@ -298,10 +289,14 @@ void Gateway::on(const ProposeRefused& refused, const Envelope&) {
 void Gateway::on(const OutcomesReady& ready, const Envelope&) {
     writes_.on_outcomes(ready);
     watches_.on_news(ready.index);
+    if (access_) access_->keys.on_applied(ready.index);
+    take_released();
 }
 
 void Gateway::on(const ReadIndexReply& reply, const Envelope& envelope) {
     reads_.on_confirmed(reply, envelope);
+    if (access_) access_->keys.on(reply);
+    take_released();
 }
 void Gateway::on(const ReadRefused& refused, const Envelope&) {
     reads_.on_refused(refused);
@@ -335,6 +330,7 @@ void Gateway::on(const PeerUp& peer, const Envelope&) {
     status_.on_peer_up(peer.peer);
     writes_.on_peer_up(peer.peer);
     members_.on_peer_up(peer.peer);
+    if (access_) access_->keys.on_peer_up(peer.peer);
 }
 
 void Gateway::on(const MembersChanged& changed, const Envelope&) {
@@ -344,9 +340,11 @@ void Gateway::on(const ChangeRefused& refused, const Envelope&) {
     members_.on_refused(refused);
 }
 
-// The gateway does nothing then: the log will tell whether a proposal has reached it, and election
+// Requests are left alone: the log will tell whether a proposal has reached it, and election
 // who leads.
-void Gateway::on(const PeerLost&, const Envelope&) {}
+void Gateway::on(const PeerLost& peer, const Envelope&) {
+    if (access_) access_->keys.on_peer_lost(peer.peer);
+}
 
 void Gateway::on(const Stop&, const Envelope&) {
     if (stopping_) return;
@@ -366,6 +364,7 @@ void Gateway::on(const Watching& watching, const Envelope&) {
     watches_.on_news(watching);
 }
 void Gateway::on(const WatchEvents& events, const Envelope&) {
+    if (access_ && !access_->keys.recent()) check_watches();
     watches_.on_news(events);
 }
 void Gateway::on(const WatchEnded& ended, const Envelope&) {
@@ -423,6 +422,7 @@ void Gateway::on(const LongestTurn& turn, const Envelope&) {
 // ---- time
 
 void Gateway::on_timer(TimerId id) {
+    if (confirm_.fired(id)) confirm_keys();
     if (sessions_timer_.fired(id)) maybe_open_sessions();
     if (deadline_.fired(id)) expire(in_flight_.due(context_.now(), kExpireAtOnce));
     if (stop_.fired(id)) {
@@ -446,6 +446,7 @@ void Gateway::expire(const std::vector<RequestKey>& keys) {
 }
 
 Failure Gateway::expired(RequestKey key, const InFlightRequest& request) {
+    if (request.held) return access_->expired(request);
     if (std::erase(sessions_, key) > 0) return write_failures::not_taken();
     if (is_write(request.op)) return writes_.expired(request);
     if (is_read(request.op)) {
@@ -472,6 +473,7 @@ void Gateway::restart_deadlines() {
 }
 
 void Gateway::on_drained() {
+    if (access_) access_->keys.send_waiting();
     writes_.send_waiting();
     reads_.send_waiting();
     status_.send_waiting();

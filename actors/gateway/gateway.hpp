@@ -11,17 +11,21 @@
 //   CampaignReply (elections of all nodes); ReplicatorReport, StateFlushed, ClusterChanged
 //   (replicator); ProposeRefused, BodyPieceReply, ReadIndexReply, ReadRefused, MembersChanged,
 //   ChangeRefused (the leader's replicator); StateRead, OutcomesReady, StateReport, StateJudged,
-//   BackupRead, Watching, WatchEvents, WatchEnded (state machine); LogRead (storage); Introduction
-//   (peers' gateways).
-// Sends: ClientReplies, StreamReplies, Stopped (bus); Campaign (elections of all nodes); Propose,
-//   BodyPiece, ReadIndex, ChangeMembers (the leader's replicator); AskReport (election, replicator,
-//   state machine); ReadState, ReadBackup, FlushState, Watch, Unwatch, WatchCredit (state machine);
-//   ReadLog (storage); Introduction (peers' gateways).
+//   BackupRead, AuditRead, KeyringChanged, Watching, WatchEvents, WatchEnded (state machine);
+//   LogRead (storage); Introduction, NodeKeys (peers' gateways).
+// Sends: ClientReplies, StreamReplies, KeysInForce, Stopped (bus); Campaign (elections of all
+//   nodes); Propose, BodyPiece, ReadIndex, ChangeMembers (the leader's replicator); AskReport
+//   (election, replicator, state machine); ReadState, ReadBackup, ReadAudit, FlushState, Watch,
+//   Unwatch, WatchCredit (state machine); ReadLog (storage); Introduction, NodeKeys (peers'
+//   gateways).
 #pragma once
 
 #include <string>
 #include <variant>
 
+#include "actors/access/access.hpp"
+#include "actors/access/audits.hpp"
+#include "actors/access/version_gate.hpp"
 #include "actors/actor.hpp"
 #include "actors/clients/in_flight.hpp"
 #include "actors/clients/replies.hpp"
@@ -32,7 +36,6 @@
 #include "actors/gateway/reads.hpp"
 #include "actors/gateway/snapshots.hpp"
 #include "actors/gateway/status.hpp"
-#include "actors/gateway/version_gate.hpp"
 #include "actors/gateway/watches.hpp"
 #include "actors/gateway/writes.hpp"
 #include "actors/options.hpp"
@@ -47,7 +50,7 @@ using GatewayInbox =
              CampaignReply, Introduction, PeerUp, PeerLost, Stop, StateFlushed, MembersChanged,
              ChangeRefused, BackupRead, StateJudged, RepliesTaken, ClientsConnected, LongestTurn,
              PeersUnreachable, ClusterChanged, PeerSpeaks, Watching, WatchEvents, WatchEnded,
-             StreamsTaken, BodyPieceReply>;
+             StreamsTaken, BodyPieceReply, KeyringChanged, NodeKeys, AuditRead>;
 
 class Gateway : public ActorOf<Gateway, GatewayInbox> {
 public:
@@ -86,7 +89,11 @@ public:
     void on(const WatchEvents& events, const Envelope& envelope);
     void on(const WatchEnded& ended, const Envelope& envelope);
     void on(const StreamsTaken& taken, const Envelope& envelope);
+    void on(const KeyringChanged& changed, const Envelope& envelope);
+    void on(const NodeKeys& nodes, const Envelope& envelope);
+    void on(const AuditRead& page, const Envelope&) { audits_.on_read(page); }
 
+    void start() override;
     void on_timer(TimerId id) override;
     void on_drained() override;
     std::string describe() const override;
@@ -98,10 +105,11 @@ public:
     std::size_t proposals_outstanding() const { return writes_.outstanding_count(); }
 
 private:
-    void take(const ClientFrame& frame);
-    RequestKey admit(const ClientFrame& frame, const client::Decoded& decoded,
-                     const client::Request& request);
-    void begin(RequestKey key, const client::Request& request);
+    void take(const ClientFrame& frame, std::optional<Moment> held_until = {});
+    Moment deadline_of(const client::Decoded& decoded) const;
+    RequestKey admit(const ClientFrame& frame, const client::Decoded& decoded, Moment deadline,
+                     auth::Caller caller);
+    void begin(RequestKey key, const client::Request& request, const Author& by);
     void begin_scan(RequestKey key, const client::Scan& scan);
     void expire(const std::vector<RequestKey>& keys);
     client::Failure expired(RequestKey key, const InFlightRequest& request);
@@ -109,6 +117,16 @@ private:
     void open_session(RequestKey key);
     void maybe_open_sessions();
     RequestId next_request();
+
+    // gateway_access.cpp
+    void set_up_access();
+    Author author(auth::Caller caller) const;
+    void confirm_keys();
+    void take_released();
+    void check_watches();
+    client::Failure keyless();
+    void list_keys(RequestKey key, const Author& by);
+    void change_keys(RequestKey key, const client::ChangeKey& wanted, const Author& by);
 
     Context& context_;
     GatewayOptions options_;
@@ -131,8 +149,12 @@ private:
     GatewayElections elections_;
     GatewaySnapshots snapshots_;
     GatewayBackups backups_;
+    GatewayAudits audits_;
     GatewayMembers members_;
     GatewayWatches watches_;
+    std::optional<GatewayAccess> access_;   // nullopt: this node has no keys
+    std::optional<RequestKey> own_change_;  // of the keyring, from this node's key file
+    Timer confirm_;
 
     // SESSIONs that wait for version 2, see GatewayOptions::session_patience.
     std::vector<RequestKey> sessions_;

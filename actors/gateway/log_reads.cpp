@@ -25,6 +25,8 @@ client::LogEntry entry_of(const Command& command) {
             return {.kind = "session"};
         case CommandKind::transaction:
             return {.kind = "txn"};
+        case CommandKind::keys:
+            return {.kind = "keys"};
     }
     CHECK(false, "a command without a name");
     return {};

@@ -67,7 +67,7 @@ MemberChange change_of(ChangeKind kind, NodeId node) {
     return {kind, {node}};
 }
 
-void GatewayMembers::add(RequestKey key, MemberChange wanted) {
+void GatewayMembers::add(RequestKey key, MemberChange wanted, std::string_view by) {
     CHECK(in_flight_.has(key));
     constexpr std::size_t kChangesMax = 64;  // all of them are repeated at each retry
     prune();
@@ -75,7 +75,7 @@ void GatewayMembers::add(RequestKey key, MemberChange wanted) {
         return replies_.give(
             key, Failure{ErrorCode::busy,
                          "64 changes of the members are waiting at this node: try again later"});
-    wanted_.push_back({.key = key, .change = std::move(wanted)});
+    wanted_.push_back({.key = key, .change = std::move(wanted), .by = std::string(by)});
     ask(wanted_.back());
     if (!retry_.running()) retry_.start(kChangeAgainAfter);
 }
@@ -86,7 +86,8 @@ void GatewayMembers::ask(Wanted& wanted) {
     if (wanted.asked) wanted.may_happen = true;
     wanted.asked = last_change_ = last_change_.next();
     context_.send({leader_.leader, ActorName::replicator},
-                  ChangeMembers{wanted.asked, wanted.change}, context_.cause_for(request->request));
+                  ChangeMembers{wanted.asked, wanted.change, wanted.by},
+                  context_.cause_for(request->request));
 }
 
 void GatewayMembers::ask_all() {

@@ -40,7 +40,7 @@ public:
           retry_(context, retry_timer) {}
 
     // Takes the change of a request that is in flight, and keeps it until that is answered.
-    void add(RequestKey key, MemberChange wanted);
+    void add(RequestKey key, MemberChange wanted, std::string_view by);
 
     void on_leader_changed(const LeaderChanged& leader);
     void on_peer_up(NodeId peer);
@@ -56,6 +56,7 @@ private:
     struct Wanted {
         RequestKey key;
         MemberChange change;
+        std::string by;             // the client's name
         ChangeNumber asked;         // of the last request; 0: none yet, or it was refused
         bool may_happen = false;    // an earlier request may have begun the change
         std::string obstacle = {};  // the reason for the last refusal

@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kCommandOverhead = 64;
 
 std::size_t size_of(const Command& command) {
-    return command.key.size() + command.value.size() +
+    return command.key.size() + command.value.size() + command.author.name.size() +
            command.if_value.value_or(std::string_view()).size() + kCommandOverhead;
 }
 

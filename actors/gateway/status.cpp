@@ -110,15 +110,27 @@ void GatewayStatus::answer(const Asked& asked) {
         .unreachable = unreachable_.peers,
         .cluster_name = options_.cluster,
         .incarnation = asked.replicator->incarnation,
+        .security = options_.security,
+        .unauthorized = access_ ? access_->refused() : 0,
     };
     for (const RequestKey key : asked.keys) {
         const InFlightRequest* request = in_flight_.find(key);
         if (request == nullptr) continue;
         if (request->op == client::Op::status)
-            replies_.give(key, status);
+            replies_.give(key, shown_to(request->caller, status));
         else
             replies_.give(key, client::MembersReply{members});
     }
+}
+
+// Two digests would let a client test its guesses about the write between them.
+client::StatusReply GatewayStatus::shown_to(auth::Caller caller, client::StatusReply status) const {
+    if (!caller || auth::Needs(access_->holder(caller).grant).inspect().met()) return status;
+    status.digest = status.keys = 0;
+    status.values = {};
+    if (status.diverged) status.diverged->digest = status.diverged->expected = 0;
+    if (!status.damaged.empty()) status.damaged = "the state is damaged: see this node's log";
+    return status;
 }
 
 std::vector<client::MemberInfo> GatewayStatus::described(const std::vector<Member>& members) const {

@@ -12,10 +12,11 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/access/access.hpp"
+#include "actors/access/version_gate.hpp"
 #include "actors/clients/in_flight.hpp"
 #include "actors/clients/replies.hpp"
 #include "actors/context.hpp"
-#include "actors/gateway/version_gate.hpp"
 #include "actors/options.hpp"
 
 namespace raftbus {
@@ -37,6 +38,7 @@ public:
     void on_peer_up(NodeId peer);
     // This node may have been removed without hearing of it. Peers that know refuse its messages.
     void on_no_leader();
+    void guarded_by(const GatewayAccess& access) { access_ = &access; }
     void on_connected(const ClientsConnected& connected) { connected_ = connected; }
     void on_turn(const LongestTurn& turn) { turn_ = turn; }
     void on_unreachable(const PeersUnreachable& unreachable) { unreachable_ = unreachable; }
@@ -55,6 +57,7 @@ private:
     template <class Report>
     void take(const Report& report, std::optional<Report> Asked::*place);
     void answer(const Asked& asked);
+    client::StatusReply shown_to(auth::Caller caller, client::StatusReply status) const;
     std::string_view role(const Asked& asked) const;
     void introduce(NodeId peer);
     bool introduced_lately(NodeId peer) const;
@@ -65,6 +68,7 @@ private:
     InFlight& in_flight_;
     Replies& replies_;
     const VersionGate& versions_;
+    const GatewayAccess* access_ = nullptr;  // null: this node has no keys
     Moment started_;
     std::map<NodeId, Introduction> introductions_;
     std::map<NodeId, Moment> introduced_;  // when this node last told each peer where it is

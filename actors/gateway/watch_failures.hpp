@@ -21,6 +21,9 @@ inline constexpr std::string_view kExpelled =
 inline constexpr std::string_view kLeaderless =
     "this node has not heard a leader for a long time, so it may miss changes: resume the watch at "
     "another node";
+inline constexpr std::string_view kUnconfirmed =
+    "no majority has confirmed this node's keyring for a second, so the key may have been revoked: "
+    "resume the watch at another node";
 inline constexpr std::string_view kSilent =
     "the client gave no sign of life for longer than the watch allows (keepalive_ms): resume it";
 inline constexpr std::string_view kSilentBehindProxy =

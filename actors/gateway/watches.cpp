@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "actors/gateway/watch_failures.hpp"
+#include "messages/access/budget.hpp"
 #include "messages/check.hpp"
 #include "messages/client/route.hpp"
 
@@ -59,6 +60,8 @@ void GatewayWatches::add(RequestKey key, const client::Watch& watch) {
     watched.key = SharedBytes::copy(watch.key);
     watched.prefix = watch.prefix;
     watched.request = key;
+    watched.caller = request->caller;
+    ++by_name_[watched.caller.holder];
     bytes_ += bytes_of(watched);
     const auto time_of = [&](std::uint64_t ms) -> Duration {
         return std::chrono::milliseconds(
@@ -102,6 +105,11 @@ std::optional<Failure> GatewayWatches::refusal(const InFlightRequest& request,
         return busy("this node has " + std::to_string(watches_.size()) +
                     " watches, its limit (node option watches-max): watch a prefix instead of its "
                     "keys, or at another node");
+    if (request.caller && !auth::within_fair_share(by_name_[request.caller.holder], watches_.size(),
+                                                   options_.watches_max))
+        return busy(
+            "this name has its share of this node's watches (node option watches-max): watch a "
+            "prefix instead of its keys");
     const std::uint64_t bytes =
         bytes_ + watch.key.size() + request.id.size() + 2 * route.size() + kWatchOverhead;
     if (bytes > options_.watch_bytes_max)
@@ -202,6 +210,7 @@ GatewayWatches::Watched GatewayWatches::remove(ByNumber::iterator at) {
     if (watched.request) unanswered_.erase(*watched.request);
     CHECK(bytes_ >= bytes_of(watched));
     bytes_ -= bytes_of(watched);
+    --by_name_[watched.caller.holder];
     const auto connection = by_connection_.find(client_of(watched.route.view()));
     CHECK(connection != by_connection_.end(), "each watch counts for its connection");
     if (--connection->second == 0) by_connection_.erase(connection);
@@ -242,6 +251,18 @@ std::uint64_t GatewayWatches::bytes_of(const Watched& watched) {
 
 void GatewayWatches::end_all(const client::Failure& failure) {
     while (!watches_.empty()) end(watches_.begin(), failure, EndedBy::gateway);
+}
+
+void GatewayWatches::end_if(const std::function<std::optional<Failure>(const Named&)>& judge) {
+    std::vector<std::pair<WatchNumber, Failure>> ending;
+    for (const auto& [number, watched] : watches_) {
+        if (!watched.caller) continue;
+        if (auto failure =
+                judge({watched.caller, {watched.key.view(), watched.prefix}, told(watched)}))
+            ending.emplace_back(number, *std::move(failure));
+    }
+    for (const auto& [number, failure] : ending)
+        end(watches_.find(number), failure, EndedBy::gateway);
 }
 
 // ---- what became of the messages

@@ -78,6 +78,14 @@ public:
     void stop();
     // Ends every watch with this failure.
     void end_all(const client::Failure& failure);
+    // A watch whose client has a name.
+    struct Named {
+        auth::Caller caller;
+        client::Watch asked;  // its key or prefix
+        LogIndex told;
+    };
+    // Ends those for which `judge` returns a failure.
+    void end_if(const std::function<std::optional<client::Failure>(const Named&)>& judge);
     // This node was removed from the cluster: ends every watch, and refuses new ones.
     void expelled();
     // Drops all messages that were not sent yet.
@@ -98,6 +106,7 @@ private:
         std::string id;  // msgpack, as the client sent it
         SharedBytes key;
         bool prefix = false;
+        auth::Caller caller;
         std::optional<RequestKey> request;  // until the watch has begun
         std::optional<Duration> progress;   // how often the client wants to be told it
         std::optional<Duration> keepalive;  // how often the client promised a sign of life
@@ -184,6 +193,7 @@ private:
     ByRoute<Client> clients_;               // those with watches; looked up, never iterated
     ByRoute<std::uint64_t> by_connection_;  // numbers of watches; looked up, never iterated
     std::uint64_t bytes_ = 0;               // of keys, ids and routes
+    absl::btree_map<std::uint32_t, std::uint64_t> by_name_;  // numbers of watches
     std::function<void(RequestKey)> ask_newest_;
     bool expelled_ = false;
     Moment room_again_;                                    // when make_room() may search again

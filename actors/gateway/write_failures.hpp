@@ -72,6 +72,10 @@ inline Failure not_done(const AnswerTooLarge& large) {
                             ": nothing was done");
 }
 
+inline Failure not_done(const Rejected& rejected) {
+    return not_executed(ErrorCode::bad_request, std::string(rejected.why.view()));
+}
+
 // A new incarnation of the cluster explains why the session is gone.
 inline Failure not_done(const SessionExpired&, const Incarnation& incarnation) {
     const std::string why = told(incarnation);

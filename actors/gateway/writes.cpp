@@ -178,6 +178,8 @@ void GatewayWrites::give(RequestKey key, client::Op op, const CommandOutcome& ou
         [&]<class O>(const O& what) {
             if constexpr (std::is_same_v<O, Transacted>)
                 give_answer(key, what);
+            else if constexpr (std::is_same_v<O, Denied>)
+                give_denial(key, what);
             else if constexpr (std::is_same_v<O, SessionExpired>)
                 replies_.give(key, write_failures::not_done(what, incarnation_));
             else if constexpr (std::is_same_v<O, OutcomeForgotten>)
@@ -190,6 +192,13 @@ void GatewayWrites::give(RequestKey key, client::Op op, const CommandOutcome& ou
                 replies_.give(key, success(op, what));
         },
         outcome);
+}
+
+void GatewayWrites::give_denial(RequestKey key, const Denied& denied) {
+    const InFlightRequest* request = in_flight_.find(key);
+    if (request == nullptr) return;
+    replies_.give(key, access_ ? access_->unauthorized(request->caller, denied.needs.view())
+                               : write_failures::not_done(SessionExpired{}, {}));
 }
 
 void GatewayWrites::give_answer(RequestKey key, const Transacted& transacted) {

@@ -9,6 +9,7 @@
 
 #include <deque>
 
+#include "actors/access/access.hpp"
 #include "actors/bodies/body_transfer.hpp"
 #include "actors/clients/in_flight.hpp"
 #include "actors/clients/replies.hpp"
@@ -38,6 +39,7 @@ public:
     void on_peer_up(NodeId peer);
     void on_pieces(const BodyPieceReply& reply);
     void cluster_speaks(std::uint32_t version) { version_ = version; }
+    void guarded_by(GatewayAccess& access) { access_ = &access; }
     void on_timer(TimerId id);
     std::size_t outstanding_count() const { return proposals_.outstanding_count(); }
     // The cluster's incarnation: a new one explains why a session is gone.
@@ -62,11 +64,13 @@ private:
     bool too_much_at_once(std::uint64_t bytes);
     void give_late();
     void give(RequestKey key, client::Op op, const CommandOutcome& outcome);
+    void give_denial(RequestKey key, const Denied& denied);
     void give_answer(RequestKey key, const Transacted& transacted);
 
     Context& context_;
     InFlight& in_flight_;
     Replies& replies_;
+    GatewayAccess* access_ = nullptr;  // null: this node has no keys
     Proposals proposals_;
     LeaderChanged leader_;
     Term applied_term_;          // of the last entry that this node has applied

@@ -391,7 +391,8 @@ bool Leader::member(NodeId node) const {
 }
 
 void Leader::on(const ChangeMembers& ask, const Envelope& envelope) {
-    if (const auto next = changes_.on(ask, envelope, members_view())) append_configuration(*next);
+    if (const auto next = changes_.on(ask, envelope, members_view()))
+        append_configuration(*next, ask.by);
 }
 
 void Leader::continue_reconfiguration() {
@@ -400,12 +401,14 @@ void Leader::continue_reconfiguration() {
 
 // An incarnation whose revisions must be greater than all earlier ones begins after a gap; the
 // cluster's first one only gets an id.
-void Leader::append_configuration(Configuration configuration) {
+void Leader::append_configuration(Configuration configuration, const std::string& by) {
     const Configuration& now = log_.configurations().in_force().configuration;
     CHECK(configuration.version >= now.version, "the cluster's version never decreases");
     CHECK(!now.cluster || configuration.cluster == now.cluster, "a cluster keeps its id");
     CHECK(!now.joint() || !configuration.joint(), "one change at a time");
     CHECK(!configuration.voter_sets().front().empty(), "the last voter stays");
+    configuration.by = by;
+    configuration.asked = by.empty() ? WallTime() : context_.wall_time();
     Incarnation& incarnation = configuration.incarnation;
     if (configuration.version >= 2 && !incarnation.id)
         incarnation = next_incarnation(context_.random(kIndexEnd), {}, Incarnation::Cause::formed);

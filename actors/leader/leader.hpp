@@ -6,9 +6,9 @@
 // Owns: each peer's progress; the entries that it appends, and their time; removed peers that are
 // still to be told. Its parts own the rest: HeartbeatRounds, LeadershipTransfer, Reconfiguration,
 // SnapshotSender, DigestCheck, WriteThrottle. Must not know: the fence. The caller has made sure
-// that messages are of this term. Sends: AppendEntries, Heartbeat, BodyPiece (peers' replicators);
-// ReadIndexReply, ReadRefused (gateways);
-//   QuorumLost (election); Sideload (storage); and what its parts send.
+// that messages are of this term.
+// Sends: AppendEntries, Heartbeat, BodyPiece (peers' replicators); ReadIndexReply, ReadRefused
+//   (gateways); QuorumLost (election); Sideload (storage); and what its parts send.
 // Implements: Raft §5.3, §5.4.2, §6, §8; Diss. §4.2.2, §6.2, §6.4, §10.2.1.
 #pragma once
 
@@ -100,7 +100,7 @@ private:
 
     // `header` says what the batch is; its place, term, leader and time are filled in.
     void append(BatchHeader header, SharedBytes body = {}, RequestId request = {});
-    void append_configuration(Configuration configuration);
+    void append_configuration(Configuration configuration, const std::string& by = {});
     void append_tick_if_due();
     void follow_configuration();
     void forget_demoted(const Configuration& configuration);

@@ -5,15 +5,13 @@
 // role in this term: Follower or Leader. Must not know: votes. It leads when election says so and
 // the fence allows it.
 //
-// Takes: Fence, TermSaved, Lead (election); Appended, AppendRefused, LogRead, Compacted,
-//   Sideloaded (storage);
-//   Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled, StateJudged (state machine);
-//   CompareDigestReply (state machines of all nodes);
-//   AppendEntries, AppendEntriesReply, Heartbeat, HeartbeatReply, InstallSnapshot,
-//   InstallSnapshotReply, NewerTerm, TransferLeadership, BodyPiece, BodyPieceReply (network);
-//   Propose, ReadIndex,
-//   ChangeMembers (gateways of all nodes); AskReport (gateway); PeerUp, PeerLost, PeerSpeaks,
-//   RemovalTold, KeptOut (bus).
+// Takes: Fence, TermSaved, Lead (election); Appended, AppendRefused, LogRead, Compacted, Sideloaded
+//   (storage); Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled, StateJudged (state
+//   machine); CompareDigestReply (state machines of all nodes); AppendEntries, AppendEntriesReply,
+//   Heartbeat, HeartbeatReply, InstallSnapshot, InstallSnapshotReply, NewerTerm,
+//   TransferLeadership, BodyPiece, BodyPieceReply (network); Propose, ReadIndex, ChangeMembers
+//   (gateways of all nodes); AskReport (gateway); PeerUp, PeerLost, PeerSpeaks, RemovalTold,
+//   KeptOut (bus).
 // Sends: Fenced, TermSeen, LeaderHeard (election); NewerTerm (peers); ProposeRefused, ReadRefused,
 //   ChangeRefused (gateways of all nodes); ReplicatorReport, StateFlushed (gateway); LogCompacted
 //   (state machine); and what Follower, Leader, RaftLog and ConfigurationNews send.

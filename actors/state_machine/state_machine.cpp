@@ -25,6 +25,7 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
                            std::uint64_t txn_answer_bytes_max)
     : context_(context),
       state_(state),
+      audit_(context, {kWriteAudit, kReadAudit, kGatherAudit}),
       values_(state.values()),
       reader_(context, values_, kFetch),
       collector_(context, values_, {kCollect, kSweep, kCollectTick, kCollectPause}),
@@ -46,6 +47,7 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
 void StateMachine::start() {
     digests_.begin(state_.applied().index, state_.digest());
     maybe_another_incarnation();
+    maybe_tell_keyring();
     damaged(state_.damage());
     if (state_.flushed().index) tell_flushed(0);
     maybe_settle();
@@ -66,6 +68,7 @@ void StateMachine::on_timer(TimerId timer) {
     if (next_turn_.fired(timer)) return go_on();
     snapshots_.on_timer(timer);
     backups_.on_timer(timer);
+    audit_.on_timer(timer);
     collector_.on_timer(timer);
     flush_again_.fired(timer);
 }
@@ -76,7 +79,7 @@ void StateMachine::on_job_done(JobId job) {
     if (collector_.on_job_done(job)) return collector_found(collector_.take_damage());
     if (job == kFetch) return fetched();
     if (job == kInstall) return installed();
-    if (job == kLeftovers) return;
+    if (job == kLeftovers || audit_.on_job_done(job)) return;
     if (job == kExplore) return explored();
     CHECK(job == kFlush, "there are no other jobs");
     flushed();
@@ -138,6 +141,7 @@ void StateMachine::apply_batches() {
             if (ours)
                 done_.batches.push_back({batch.header.proposal, std::exchange(outcomes_, {})});
             digests_.applied(state_.applied().index, state_.digest());
+            audit_.applied(batch, state_.outcome_notes());
         }
         const bool configures = batch.header.kind == BatchKind::config;
         to_apply_.pop_front();
@@ -173,10 +177,19 @@ void StateMachine::tell_applied() {
         ActorName::replicator,
         Applied{ready.index, state_.clock(), state_.due(), state_.digest(), values_.overloaded()},
         cause);
+    maybe_tell_keyring();
     tell(watches_.applied(ready.index));
     if (maybe_another_incarnation()) tell(watches_.jumped(ready.index));
     context_.tell(ActorName::gateway, std::move(ready), cause);
     take_up_waiting();
+}
+
+void StateMachine::maybe_tell_keyring() {
+    const auth::Keyring& keyring = state_.keyring();
+    if (keyring.changed() <= keyring_told_) return;
+    keyring_told_ = keyring.changed();
+    context_.tell(ActorName::gateway,
+                  KeyringChanged{state_.applied().index, SharedBytes::own(keyring.encode())});
 }
 
 // Takes up the requests that waited for this index, for the end of a batch or for an install.
@@ -322,6 +335,7 @@ void StateMachine::maybe_read_log() {
 
 // Once the state is being replaced, watches are told nothing more of the old log.
 void StateMachine::on(const LogRead& read, const Envelope&) {
+    if (audit_.on(read, may_apply() ? &state_.outcome_notes() : nullptr)) return;
     CHECK(read.request == last_request_, "one piece is read at a time");
     if (!may_apply()) return watches_.forget_read();
     if (mid_batch_) {

@@ -3,12 +3,12 @@
 // §5.3, §8).
 //
 // Takes: Apply, ReadSnapshot, WriteSnapshot, InstallState, LogCompacted (replicator); FlushState
-//   (gateway, replicator); ReadState, AskReport, ReadBackup, Watch, Unwatch, WatchCredit (gateway);
-//   LogRead (storage); CompareDigest, DigestVerdict (the leader's replicator).
+//   (gateway, replicator); ReadState, AskReport, ReadBackup, ReadAudit, Watch, Unwatch, WatchCredit
+//   (gateway); LogRead (storage); CompareDigest, DigestVerdict (the leader's replicator).
 // Sends: Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled (replicator);
-//   OutcomesReady, StateRead, StateReport, BackupRead, Watching, WatchEvents, WatchEnded (gateway);
-//   ReadLog (storage); CompareDigestReply (the leader's replicator); StateJudged (replicator,
-//   gateway).
+//   OutcomesReady, StateRead, StateReport, BackupRead, AuditRead, KeyringChanged, Watching,
+//   WatchEvents, WatchEnded (gateway); ReadLog (storage); CompareDigestReply (the leader's
+//   replicator); StateJudged (replicator, gateway).
 // Owns: how far the state is applied, which reads wait for which index, when the state is flushed,
 //   and when another node's replaces it. Sends what watches are told; watch_registry.hpp decides
 //   what that is.
@@ -26,6 +26,7 @@
 
 #include "actors/actor.hpp"
 #include "actors/options.hpp"
+#include "actors/state_machine/audit_trail.hpp"
 #include "actors/state_machine/backup_reader.hpp"
 #include "actors/state_machine/digest_history.hpp"
 #include "actors/state_machine/snapshot_reader.hpp"
@@ -41,7 +42,7 @@ namespace raftbus {
 using StateMachineInbox =
     Messages<Apply, ReadState, AskReport, FlushState, ReadSnapshot, WriteSnapshot, InstallState,
              ReadBackup, CompareDigest, DigestVerdict, LogCompacted, Watch, Unwatch, WatchCredit,
-             LogRead>;
+             LogRead, ReadAudit>;
 
 class StateMachine : public ActorOf<StateMachine, StateMachineInbox> {
 public:
@@ -57,6 +58,8 @@ public:
                  std::uint64_t past_piece_bytes = kPastPieceBytes,
                  std::uint64_t work_max = kStateWorkMax,
                  std::uint64_t txn_answer_bytes_max = kTxnAnswerBytesMax);
+    // Call it before start(). The files must outlive the node's jobs.
+    void keep_audit_in(AuditFiles& files) { audit_.keep_in(files); }
 
     // Skips batches that are applied already: after a start the replicator sends the log again from
     // an earlier index. They are answered all the same, with Applied and OutcomesReady.
@@ -83,6 +86,7 @@ public:
     void on(const Unwatch& unwatch, const Envelope& envelope);
     void on(const WatchCredit& credit, const Envelope& envelope);
     void on(const LogRead& read, const Envelope& envelope);
+    void on(const ReadAudit& query, const Envelope&) { audit_.on(query, state_.applied().index); }
 
     void start() override;
     void on_timer(TimerId timer) override;
@@ -115,7 +119,9 @@ private:
         kExplore,
         kFetch,
         kCollect,
-        kSweep
+        kSweep,
+        kWriteAudit,
+        kReadAudit
     };
     enum TimerName : TimerId {
         kSnapshotIdle = 1,
@@ -123,7 +129,8 @@ private:
         kFlushAgain,
         kNextTurn,
         kCollectTick,
-        kCollectPause
+        kCollectPause,
+        kGatherAudit
     };
 
     struct WaitingRead {
@@ -167,6 +174,7 @@ private:
     void apply_batches();
     void bound_answers(std::size_t first);
     void tell_applied();
+    void maybe_tell_keyring();
     void take_up_waiting();
     bool explore();
     void explored();
@@ -212,6 +220,8 @@ private:
 
     Context& context_;
     KvState& state_;
+    AuditTrail audit_;
+    LogIndex keyring_told_;  // its last change that the gateway knows
 
     // ---- large values
     LargeValues& values_;

@@ -43,6 +43,7 @@ void StateMachine::collector_found(const std::string& damage) {
 
 // The batches before an unfinished one were applied: their outcomes count, and clients get them.
 void StateMachine::tell_of_whole_batches() {
+    maybe_tell_keyring();
     OutcomesReady ready = std::exchange(done_, {});
     ready.index = state_.applied().index;
     ready.term = state_.applied().term;

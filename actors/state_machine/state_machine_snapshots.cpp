@@ -48,6 +48,7 @@ void StateMachine::prepare_flush() {
     }
     const auto damage = std::make_shared<std::string>();
     phase_ = Flushing{damage};
+    audit_.write();
     context_.run_in_background(kFlush,
                                [damage, work = std::move(work)] { *damage = damage_in(work); });
 }
@@ -135,6 +136,7 @@ void StateMachine::maybe_install() {
     CHECK(snapshot.last.index >= state_.applied().index, "a snapshot never takes the state back");
     const auto result = std::make_shared<Status>(Done{});
     phase_ = Installing{snapshot, result, report()};
+    audit_.write();
     context_.run_in_background(
         kInstall, [result, work = state_.begin_install(std::move(whole), snapshot.last,
                                                        digests_.sound_at(snapshot.last.index))] {
@@ -164,6 +166,7 @@ void StateMachine::begin_with_installed(const SnapshotName& snapshot) {
     state_.log_begins_at(applied.index.next());
     forget_put_off_flush();
     maybe_another_incarnation();
+    maybe_tell_keyring();
     tell(watches_.jumped(applied.index));
     // The gateway must know that it will not hear the outcomes of the entries in between.
     context_.tell(ActorName::gateway, OutcomesReady{applied.index, applied.term, {}, true});

@@ -5,11 +5,9 @@
 // Owns: the requests of the current burst, in order, and those that the disk has no room for.
 // Must not know: roles, what a term means, files.
 // Takes: SaveHardState (election); Append, RestartLog, Compact, Sideload (replicator); ReadLog
-// (replicator,
-//   gateway, state machine).
-// Sends: HardStateSaved (election); Appended, AppendRefused, Compacted, Sideloaded (replicator);
-// LogRead
 //   (replicator, gateway, state machine).
+// Sends: HardStateSaved (election); Appended, AppendRefused, Compacted, Sideloaded (replicator);
+//   LogRead (replicator, gateway, state machine).
 //
 // A burst costs one sync. Its changes are staged as they come, written together when the burst is
 // drained, and only then answered, in the order of the requests. If the disk fails, DiskFailed is

@@ -12,8 +12,6 @@
 namespace raftbus {
 namespace {
 
-constexpr const char* kZap = "inproc://zeromq.zap.01";
-constexpr const char* kDomain = "clients";
 constexpr int kHandshakeMs = 2'000;
 constexpr Duration kSettled = std::chrono::milliseconds(2 * kHandshakeMs);
 constexpr int kHandshakeFailed = ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
@@ -21,7 +19,6 @@ constexpr int kHandshakeFailed = ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
                                  ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
 constexpr int kMonitored =
     ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED | kHandshakeFailed;
-constexpr std::size_t kQuestionFrames = 2;  // version and request id are echoed
 
 // The port opens again when half of the connections that are not served have left.
 PortLimit::Marks marks_of(const ClientPortOptions& options) {
@@ -31,45 +28,35 @@ PortLimit::Marks marks_of(const ClientPortOptions& options) {
 
 }  // namespace
 
-ClientGate::ClientGate(zmq::context_t& context, const ClientPortOptions& options,
+ClientGate::ClientGate(zmq::context_t& context, const ClientPortOptions& options, KnownKeys& keys,
                        Complaints& complaints)
     : max_(options.connections_max),
+      keys_(keys),
       complaints_(complaints),
       count_(max_, kSettled),
-      questions_(context, zmq::socket_type::rep,
-                 [this](const Frames& question) { answer(question); }),
-      limit_(context, "clients", marks_of(options), complaints) {
-    questions_.socket().bind(kZap);
-}
+      limit_(context, "client", marks_of(options),
+             {options.connections_per_address_max, options.handshakes_per_second}, keys,
+             complaints) {}
 
-void ClientGate::guard(zmq::socket_t& socket) {
+void ClientGate::guard(zmq::socket_t& socket, Zap& zap) {
     socket.set(zmq::sockopt::handshake_ivl, kHandshakeMs);
-    socket.set(zmq::sockopt::zap_domain, kDomain);
+    zap.guard(socket, "clients", std::bind_front(&ClientGate::judge, this));
     limit_.guard(socket, kMonitored, [this](int kind, int value) { on_event(kind, value); });
 }
 
-void ClientGate::close() {
-    limit_.close();
-    questions_.socket().close();
-}
-
-void ClientGate::answer(const Frames& question) {
-    CHECK(question.size() >= kQuestionFrames, "libzmq asks as its specification says");
+Zap::Verdict ClientGate::judge(const std::string& address, const std::string& key) {
     const Moment now = steady_now();
-    const bool admitted = count_.admit(now);
-    if (!admitted)
-        complaints_.say(LogLevel::warning, "too many clients",
-                        fmt::format("refused a client: {} are connected, which is the limit "
-                                    "(--connections-max)",
-                                    max_),
-                        now);
-    Frames reply;
-    for (std::size_t i = 0; i < kQuestionFrames; ++i)
-        reply.push_back(copied_frame(view_of(question[i])));
-    for (const std::string_view part : {admitted ? "200" : "300", "", "", ""})
-        reply.push_back(copied_frame(part));
-    send_frames(questions_.socket(), reply);
-    questions_.set_ready(true);
+    if (const std::string why = key.empty() ? "" : keys_.refusal(key); !why.empty()) {
+        keys_.complain("client", address, why);
+        limit_.visitors().stranger_at(address, now);
+    }
+    if (count_.admit(now)) return Zap::Verdict::admit;
+    complaints_.say(LogLevel::warning, "too many clients",
+                    fmt::format("refused a client: {} are connected, which is the limit "
+                                "(--connections-max)",
+                                max_),
+                    now);
+    return Zap::Verdict::later;
 }
 
 void ClientGate::on_event(int kind, int value) {
@@ -98,10 +85,14 @@ void ClientGate::on_disconnected(int fd, Moment now) {
     count_.closed(fd);
 }
 
-void ClientGate::heard(const zmq::message_t& frame) {
-    if (!count_.wonders()) return;
+std::string_view ClientGate::heard(const zmq::message_t& frame) {
+    if (!keys_ && !count_.wonders()) return {};
     const int fd = zmq_msg_get(const_cast<zmq::message_t&>(frame).handle(), ZMQ_SRCFD);
-    if (fd >= 0) count_.heard(fd);
+    if (count_.wonders()) count_.heard(fd);
+    if (!keys_) return {};
+    const std::string_view key = Zap::key_of(frame);
+    limit_.visitors().heard(fd, key);
+    return key;
 }
 
 }  // namespace raftbus

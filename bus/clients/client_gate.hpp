@@ -7,6 +7,7 @@
 //
 // A client beyond the limit is told to try again (status 300): a ZeroMQ client does so by itself,
 // and is served when another one has left. After a plain refusal (400) it would never try again.
+// So a key that is not honoured is let in, too: only then can the gateway tell it why.
 #pragma once
 
 #include <zmq.hpp>
@@ -22,28 +23,30 @@ namespace raftbus {
 
 class ClientGate {
 public:
-    ClientGate(zmq::context_t& context, const ClientPortOptions& options, Complaints& complaints);
+    ClientGate(zmq::context_t& context, const ClientPortOptions& options, KnownKeys& keys,
+               Complaints& complaints);
 
     // Guards a socket that is not bound yet.
-    void guard(zmq::socket_t& socket);
-    // A message arrived: its connection is served.
-    void heard(const zmq::message_t& frame);
-    std::vector<EventSource*> sources() { return {&questions_, &limit_.source()}; }
+    void guard(zmq::socket_t& socket, Zap& zap);
+    // A message arrived: its connection is served. Returns its key; empty if its port is plain.
+    std::string_view heard(const zmq::message_t& frame);
+    EventSource& source() { return limit_.source(); }
+    std::uint64_t refused() { return count_.refused() + limit_.visitors().refused(); }
     // To be called regularly: opens the port again once there is room.
     void look(Moment now) { limit_.look(now); }
     // The connections so far.
     ConnectionCount& count() { return count_; }
-    void close();
+    void close() { limit_.close(); }
 
 private:
-    void answer(const Frames& question);
+    Zap::Verdict judge(const std::string& address, const std::string& key);
     void on_event(int kind, int value);
     void on_disconnected(int fd, Moment now);
 
     const std::size_t max_;
+    KnownKeys& keys_;
     Complaints& complaints_;
     ConnectionCount count_;
-    Inlet questions_;
     PortLimit limit_;
     bool failed_ = false;           // a handshake; the end of its connection is reported next
     std::size_t shaken_hands_ = 0;  // successful handshakes of open connections

@@ -24,6 +24,10 @@ int backlog(const ClientPortOptions& options) {
     return static_cast<int>(std::clamp<std::size_t>(room / 2, 1, kBacklogMax));
 }
 
+bool drawn_by_libzmq(std::string_view routing_id) {
+    return routing_id.size() == 1 + sizeof(std::uint32_t) && routing_id.front() == '\0';
+}
+
 }  // namespace
 
 SharedBytes RouteCache::shared(std::string_view packed) {
@@ -33,11 +37,12 @@ SharedBytes RouteCache::shared(std::string_view packed) {
     return kept;
 }
 
-ClientPort::ClientPort(NodeShared& shared, Complaints& complaints, Deliver deliver)
+ClientPort::ClientPort(NodeShared& shared, Zap& zap, KnownKeys& keys, Complaints& complaints,
+                       Deliver deliver)
     : shared_(shared),
       complaints_(complaints),
       deliver_(std::move(deliver)),
-      gate_(shared.zmq, shared.config.client_port, complaints),
+      gate_(shared.zmq, shared.config.client_port, keys, complaints),
       socket_(shared.zmq, zmq::socket_type::router) {
     const ClientPortOptions& options = shared.config.client_port;
     socket_.set(zmq::sockopt::linger, kLingerMs);
@@ -50,7 +55,7 @@ ClientPort::ClientPort(NodeShared& shared, Complaints& complaints, Deliver deliv
     socket_.set(zmq::sockopt::tcp_keepalive_idle, kKeepaliveIdleSeconds);
     socket_.set(zmq::sockopt::tcp_keepalive_intvl, kKeepaliveIntervalSeconds);
     socket_.set(zmq::sockopt::tcp_keepalive_cnt, kKeepaliveProbes);
-    gate_.guard(socket_);
+    gate_.guard(socket_, zap);
 }
 
 bool ClientPort::take(std::size_t) {
@@ -65,7 +70,6 @@ bool ClientPort::take(std::size_t) {
         const Receipt receipt = receive_frames(socket_, incoming_, limits);
         more = receipt != Receipt::nothing;
         if (!more) break;
-        gate_.heard(incoming_[0]);
         bytes += incoming_.back().size();
         add_request(requests.frames, receipt == Receipt::whole);
     }
@@ -92,6 +96,10 @@ void ClientPort::add_request(std::vector<ClientFrame>& requests, bool whole) {
     }
     ClientFrame& request = requests.emplace_back(ClientFrame{routes_.shared(packed_), {}});
     request.fault = fault(whole, delimited, next);
+    if (const std::string_view key = gate_.heard(incoming_[0]); !key.empty()) {
+        request.public_key = keys_.shared(key);
+        if (!drawn_by_libzmq(view_of(incoming_[0]))) request.fault = ClientFault::routing_id;
+    }
     if (request.fault != ClientFault::none) return shared_.counters.client_malformed.add();
     if (incoming_[next].size() < kInlineBytesMax) {
         short_bodies_.push_back({requests.size() - 1, short_bytes_.size()});

@@ -33,7 +33,8 @@ private:
 class ClientPort final : public EventSource {
 public:
     using Deliver = std::function<void(ClientRequests)>;
-    ClientPort(NodeShared& shared, Complaints& complaints, Deliver deliver);
+    ClientPort(NodeShared& shared, Zap& zap, KnownKeys& keys, Complaints& complaints,
+               Deliver deliver);
 
     zmq::socket_t& socket() { return socket_; }
     // Sends each frame's body along its route. What cannot be sent at once is dropped and counted:
@@ -79,7 +80,7 @@ private:
     ByConnection unread_;             // of replies
     ByConnection streams_;            // of long messages that answer no single request
     std::uint64_t streams_left_ = 0;  // bytes of them that are unread, as of the last burst
-    RouteCache routes_;
+    RouteCache routes_, keys_;
     std::string packed_;          // the current request's route, kept for its memory
     std::size_t last_burst_ = 0;  // its number of requests
 

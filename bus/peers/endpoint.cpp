@@ -5,6 +5,7 @@
 #include <net/if.h>
 
 #include <charconv>
+#include <filesystem>
 #include <fstream>
 
 #include "messages/endpoint.hpp"
@@ -13,7 +14,7 @@
 namespace raftbus {
 namespace {
 
-constexpr std::string_view kTcp = "tcp://";
+constexpr std::string_view kTcp = "tcp://", kIpc = "ipc://";
 
 std::string next_step(int error, std::string_view endpoint) {
     switch (error) {
@@ -99,9 +100,15 @@ Result<std::string> bind_endpoint(zmq::socket_t& socket, const std::string& endp
     if (!insecure && !is_loopback(*numeric))
         return Error{fmt::format(
             "refused to bind {} for {}: without keys, anyone who can reach this address "
-            "could read and write; bind 127.0.0.1, or pass --insecure-bind if the "
-            "network is trusted",
+            "could read and write; make keys with `raftbus keys init DIR`, and start the node with "
+            "--keys; or bind 127.0.0.1, or pass --insecure-bind if the network is trusted",
             endpoint, purpose)};
+    std::error_code unknown;
+    const std::filesystem::path file =
+        endpoint.starts_with(kIpc) ? endpoint.substr(kIpc.size()) : "";
+    if (exists(file, unknown) && !is_socket(file, unknown))  // libzmq would remove it
+        return Error{fmt::format("cannot bind {} for {}: that file exists; name another one",
+                                 endpoint, purpose)};
     try {
         socket.set(zmq::sockopt::ipv6, numeric->find('[') != std::string::npos);
         socket.bind(*numeric);
@@ -109,6 +116,7 @@ Result<std::string> bind_endpoint(zmq::socket_t& socket, const std::string& endp
         return Error{fmt::format("cannot bind {} for {}: {}; {}", endpoint, purpose, error.what(),
                                  next_step(error.num(), endpoint))};
     }
+    if (!file.empty()) permissions(file, std::filesystem::perms(0660), unknown);
     return socket.get(zmq::sockopt::last_endpoint);
 }
 

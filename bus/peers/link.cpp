@@ -7,6 +7,7 @@
 
 #include "bus/peers/endpoint.hpp"
 #include "process/clock.hpp"
+#include "process/curve.hpp"
 
 namespace raftbus {
 namespace {
@@ -22,11 +23,12 @@ constexpr std::size_t kAnswersPerCheck = 10'000;
 }  // namespace
 
 PeerLink::PeerLink(zmq::context_t& context, const Member& peer, std::string address,
-                   const LinkOptions& options, std::string preamble, LinkEvents& events,
-                   std::uint64_t number)
+                   auth::ClientKey key, const LinkOptions& options, std::string preamble,
+                   LinkEvents& events, std::uint64_t number)
     : context_(context),
       peer_(peer),
       address_(std::move(address)),
+      key_(std::move(key)),
       options_(options),
       preamble_(std::move(preamble)),
       events_(events),
@@ -68,9 +70,10 @@ void PeerLink::open() {
     monitor_ = zmq::socket_t(context_, zmq::socket_type::pair);
     monitor_.set(zmq::sockopt::linger, 0);
     monitor_.connect(monitor);
+    connect_with(socket_, key_);
     socket_.connect(address_);
     failed_ = false;
-    in_vain_ = false;
+    in_vain_ = rejected_ = false;
     stirred_ = true;
 }
 
@@ -132,7 +135,10 @@ void PeerLink::on_monitor_event(std::uint16_t event) {
             break;
         case ZMQ_EVENT_CONNECTED:
             connecting_.reset();
-            trouble_ = "it does not complete the handshake: it hangs, or is another program";
+            trouble_ =
+                key_ ? "it does not complete the handshake: it hangs, has another key, or has none"
+                     : "it does not complete the handshake: it hangs, or is another program, or "
+                       "has keys";
             break;
         case ZMQ_EVENT_CLOSED:
             trouble_ = connect_trouble();
@@ -150,13 +156,17 @@ void PeerLink::on_monitor_event(std::uint16_t event) {
             break;
         case ZMQ_EVENT_DISCONNECTED:
             if (up_) trouble_ = "the connection broke";
+            rejected_ = !up_;
             closed_ = true;
             lose();
             break;
         case ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL:
         case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
-            trouble_ = "it does not speak as a raftbus peer: another program has its address";
-            failed_ = true;
+            trouble_ = event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH
+                           ? "it refuses this node's key: see raftbus keys list"
+                           : "it does not speak as a raftbus peer: another program has its "
+                             "address, or only one of the two has keys";
+            failed_ = rejected_ = true;
             lose();
             break;
         default:

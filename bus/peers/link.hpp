@@ -36,7 +36,7 @@ class PeerLink final : public EventSource {
 public:
     // `address`: where to connect, tcp://ADDRESS:PORT. `number`: names the monitor; unique among
     // the links of this node. Throws zmq::error_t.
-    PeerLink(zmq::context_t& context, const Member& peer, std::string address,
+    PeerLink(zmq::context_t& context, const Member& peer, std::string address, auth::ClientKey key,
              const LinkOptions& options, std::string preamble, LinkEvents& events,
              std::uint64_t number);
     ~PeerLink() override;
@@ -49,6 +49,10 @@ public:
     const std::string& address() const { return address_; }
     // Takes effect with the next rebuild().
     void set_address(std::string address) { address_ = std::move(address); }
+    const auth::ClientKey& key() const { return key_; }
+    void set_key(auth::ClientKey key) { key_ = std::move(key); }
+    // The other end has hung up during the handshake: it may want another key.
+    bool rejected() const { return rejected_ && !up_; }
     // Why it is not up, as far as the monitor tells; empty while nothing has failed.
     std::string_view trouble() const { return up_ ? std::string_view{} : trouble_; }
 
@@ -81,6 +85,7 @@ private:
     zmq::context_t& context_;
     const Member peer_;
     std::string address_;
+    auth::ClientKey key_;
     const LinkOptions options_;
     std::string preamble_;
     LinkEvents& events_;
@@ -91,6 +96,7 @@ private:
     bool up_ = false;          // the handshake has succeeded and nothing broke since
     bool failed_ = false;      // libzmq will not try again
     bool in_vain_ = false;
+    bool rejected_ = false;
     bool stirred_ = true;               // the monitor has reported something since the last check
     Moment last_sign_;                  // at the last check that found it up or stirred
     std::string_view trouble_;          // what went wrong last

@@ -19,9 +19,9 @@ constexpr Duration kTryNext = std::chrono::seconds(10);
 
 }  // namespace
 
-PeerLinks::PeerLinks(NodeShared& shared, Complaints& complaints, Resolver& resolver,
-                     LinkEvents& events)
-    : shared_(shared), complaints_(complaints), resolver_(resolver), events_(events) {
+PeerLinks::PeerLinks(NodeShared& shared, const KnownKeys& keys, Complaints& complaints,
+                     Resolver& resolver, LinkEvents& events)
+    : shared_(shared), keys_(keys), complaints_(complaints), resolver_(resolver), events_(events) {
     const Moment now = steady_now();
     for (const Member& member : shared.config.members)
         if (member.node == shared.config.id) endpoint_ = member.peer;
@@ -143,8 +143,11 @@ void PeerLinks::take_names(Moment now) {
 
 std::unique_ptr<PeerLink> PeerLinks::made(const Wanted& wanted, Moment now) {
     const Member& member = wanted.member;
+    const std::vector<auth::ClientKey> ways = keys_.ways_to(member.node);
+    if (ways.empty()) return nullptr;
+    const auth::ClientKey& key = wanted.link ? wanted.link->key() : ways.front();
     try {
-        return std::make_unique<PeerLink>(shared_.zmq, member, wanted.places.current(),
+        return std::make_unique<PeerLink>(shared_.zmq, member, wanted.places.current(), key,
                                           shared_.config.link, preamble_for(member.node), events_,
                                           ++links_made_);
     } catch (const zmq::error_t& error) {
@@ -183,6 +186,7 @@ void PeerLinks::drop(std::unique_ptr<PeerLink>& link, Poller& watched) {
 void PeerLinks::check(Moment now, Poller& watched) {
     take_names(now);
     for (auto& [peer, wanted] : wanted_) {
+        if (wanted.link) check_key(wanted, now, watched);
         if (!wanted.link) {
             ask(wanted, now);
             if (make(wanted, now)) watched.add(*wanted.link, static_cast<int>(Rank::control));
@@ -208,6 +212,22 @@ void PeerLinks::check(Moment now, Poller& watched) {
         }
         if (dead || wanted.link->address() != wanted.places.current())
             rebuild(wanted, now, watched);
+    }
+}
+
+// A link ends with its key. During a rotation or an upgrade there are several ways to try in turn.
+void PeerLinks::check_key(Wanted& wanted, Moment now, Poller& watched) {
+    const std::vector<auth::ClientKey> ways = keys_.ways_to(wanted.member.node);
+    const auto way = std::ranges::find(ways, wanted.link->key());
+    if (way == ways.end()) {
+        drop(wanted.next, watched);
+        watched.remove(*wanted.link);
+        std::exchange(wanted.link, nullptr)->end();
+    } else if (wanted.link->rejected() && ways.size() > 1) {
+        const Moment tried_since = wanted.tried_since;
+        wanted.link->set_key(way + 1 == ways.end() ? ways.front() : way[1]);
+        rebuild(wanted, now, watched);
+        wanted.tried_since = tried_since;  // the place is still the same
     }
 }
 
@@ -264,7 +284,9 @@ void PeerLinks::send(NodeId peer, Frames& message) {
 std::vector<UnreachablePeer> PeerLinks::unreachable() const {
     std::vector<UnreachablePeer> peers;
     for (const auto& [peer, wanted] : wanted_) {
-        if (!wanted.link)
+        if (keys_.ways_to(peer).empty())
+            peers.push_back({peer, "it has no key: raftbus keys add gives it one"});
+        else if (!wanted.link)
             peers.push_back({peer, wanted.places.current().empty()
                                        ? "its host name cannot be resolved"
                                        : "this node has no socket for it"});

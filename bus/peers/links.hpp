@@ -14,6 +14,7 @@
 #include <optional>
 #include <vector>
 
+#include "bus/access/known_keys.hpp"
 #include "bus/peers/link.hpp"
 #include "bus/workers/poller.hpp"
 #include "bus/workers/router.hpp"
@@ -24,7 +25,8 @@ namespace raftbus {
 
 class PeerLinks final : public PeerOutlet {
 public:
-    PeerLinks(NodeShared& shared, Complaints& complaints, Resolver& resolver, LinkEvents& events);
+    PeerLinks(NodeShared& shared, const KnownKeys& keys, Complaints& complaints, Resolver& resolver,
+              LinkEvents& events);
 
     void send(NodeId peer, const EncodedMessage& message) override;
     // The same for a message in frames; frame 0 is reserved for the preamble.
@@ -78,6 +80,7 @@ private:
     // Makes the link if it is missing and an address is known. True: it was made.
     bool make(Wanted& wanted, Moment now);
     void rebuild(Wanted& wanted, Moment now, Poller& watched);
+    void check_key(Wanted& wanted, Moment now, Poller& watched);
     void check_next(Wanted& wanted, Moment now, Poller& watched);
     void take_over(Wanted& wanted, Poller& watched);
     void drop(std::unique_ptr<PeerLink>& link, Poller& watched);
@@ -85,6 +88,7 @@ private:
     void complain(const Member& member, std::string_view why, Moment now);
 
     NodeShared& shared_;
+    const KnownKeys& keys_;
     Complaints& complaints_;
     Resolver& resolver_;
     LinkEvents& events_;

@@ -45,8 +45,10 @@ std::string_view misaddressed(const Delivery& delivery, const NodeShared& shared
 
 }  // namespace
 
-PeerPort::PeerPort(NodeShared& shared, Complaints& complaints, OnGuest on_guest, OnPeer on_peer)
+PeerPort::PeerPort(NodeShared& shared, const KnownKeys& keys, Complaints& complaints,
+                   OnGuest on_guest, OnPeer on_peer)
     : shared_(shared),
+      keys_(keys),
       complaints_(complaints),
       on_guest_(std::move(on_guest)),
       on_peer_(std::move(on_peer)),
@@ -94,6 +96,10 @@ void PeerPort::take_message(Moment now) {
         if (answer_client()) return complain("client", "a client sent it, to the wrong port", now);
         return complain("preamble", preamble.error().message, now);
     }
+    if (!keys_.sent_by(preamble->from, frames_[kPreambleFrame]))
+        return complain(
+            "key", fmt::format("its sender does not have the key of node {}", preamble->from.value),
+            now);
     const std::size_t provisional = admission_.provisional().size();
     const auto verdict = admission_.judge(*preamble, now);
     if (admission_.provisional().size() > provisional)

@@ -10,6 +10,7 @@
 
 #include <zmq.hpp>
 
+#include "bus/access/known_keys.hpp"
 #include "bus/frames.hpp"
 #include "bus/node_log.hpp"
 #include "bus/workers/router.hpp"
@@ -24,7 +25,8 @@ public:
     using OnGuest = std::function<void(const Member& guest)>;
     // A peer's process was heard for the first time; it says that it listens at `endpoint`.
     using OnPeer = std::function<void(const PeerSpeaks& speaks, const std::string& endpoint)>;
-    PeerPort(NodeShared& shared, Complaints& complaints, OnGuest on_guest, OnPeer on_peer);
+    PeerPort(NodeShared& shared, const KnownKeys& keys, Complaints& complaints, OnGuest on_guest,
+             OnPeer on_peer);
 
     zmq::socket_t& socket() { return socket_; }
     void set_post(Router& post) { post_ = &post; }
@@ -41,6 +43,7 @@ private:
     void complain(const std::string& cause, const std::string& text, Moment now);
 
     NodeShared& shared_;
+    const KnownKeys& keys_;
     Complaints& complaints_;
     OnGuest on_guest_;
     OnPeer on_peer_;

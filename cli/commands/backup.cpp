@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "cli/commands/state_copy.hpp"
+#include "cli/keys/actions.hpp"
 #include "cli/progress.hpp"
 #include "cli/verb.hpp"
 #include "client/bulk.hpp"
@@ -24,15 +25,6 @@ using namespace std::chrono_literals;
 constexpr auto kVersionPatience = 6s;
 constexpr auto kVersionPause = 100ms;
 
-std::string date_text(std::uint64_t made_ms) {
-    const auto seconds = static_cast<std::time_t>(made_ms / 1000);
-    std::tm date{};
-    gmtime_r(&seconds, &date);
-    char text[32];
-    std::strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S UTC", &date);
-    return text;
-}
-
 Value::Map record_of(const BackupHead& head) {
     return {{"cluster", head.cluster}, {"node", head.node},     {"revision", head.revision},
             {"term", head.term},       {"digest", head.digest}, {"time_us", head.time_us},
@@ -41,7 +33,8 @@ Value::Map record_of(const BackupHead& head) {
 
 std::string line_of(const BackupHead& head) {
     return fmt::format("cluster {} up to revision {}, {}, made {}", in_quotes(head.cluster),
-                       head.revision, bytes_text(head.size), date_text(head.made_ms));
+                       head.revision, bytes_text(head.size),
+                       auth::date_text(WallTime(static_cast<std::int64_t>(head.made_ms * 1000))));
 }
 
 Exit verify(Session& session, const std::string& path) {
@@ -156,6 +149,7 @@ Exit begin_after_volumes(Session& session) {
     if (!session.options.words.empty())
         throw Failure(Exit::refused, "--volumes takes no FILE",
                       "raftbus restore --volumes is for nodes that run on restored directories");
+    keys::suspend_others(session);
     if (const std::string why = begin_incarnation(session, 0); !why.empty())
         throw Failure(Exit::refused, "nothing was changed: " + why,
                       "all nodes must have been started with this release: see raftbus status");
@@ -170,6 +164,7 @@ Exit run_restore(Session& session) {
         throw Failure(Exit::refused, "FILE is missing", "raftbus restore --help shows how");
     const StateCopy copy = StateCopy::unpacked(session, session.options.words[0]);
     refuse_unless_empty(session);
+    keys::revoke_as_in(copy.counts().keyring, session);
     if (const std::string why = begin_incarnation(session, copy.head().revision); !why.empty())
         session.output.note(
             "warning: revisions and fencing tokens may be smaller than those of the old cluster: " +

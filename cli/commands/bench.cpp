@@ -138,6 +138,7 @@ void prepare(Session& session, const LoadOptions& options) {
 Exit run_bench(Session& session) {
     LoadOptions options = load_options(session.options);
     options.endpoints = targets(session);
+    options.key = session.client->key();
     watch_interrupts();
     allow_descriptors();
     const bool reads = options.mix[1] + options.mix[2] > 0;

@@ -44,8 +44,18 @@ std::vector<Value> status_row(const NodeView& view) {
         return row;
     }
     const Value& s = *view.status;
-    return {view.node,   s["role"],    s["term"], s["leader"], s["first"],      s["last"],
-            s["commit"], s["applied"], s["keys"], s["digest"], versions_text(s)};
+    const bool hidden = s["applied"].number() > 0 && s["digest"].text() == "0000000000000000";
+    return {view.node,
+            s["role"],
+            s["term"],
+            s["leader"],
+            s["first"],
+            s["last"],
+            s["commit"],
+            s["applied"],
+            hidden ? Value() : s["keys"],
+            hidden ? Value() : s["digest"],
+            versions_text(s)};
 }
 
 // True if any member leads or hears a leader.

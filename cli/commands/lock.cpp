@@ -84,8 +84,7 @@ private:
     // False once the time to wait is over.
     bool wait_until_free(std::uint64_t held) {
         if (Deadline::clock::now() >= deadline_) return false;
-        WatchFeed feed(session_.client->endpoints(), session_.client->timeout(),
-                       {lock_.key(), false, held + 1},
+        WatchFeed feed(*session_.client, {lock_.key(), false, held + 1},
                        [&](std::string_view text) { session_.output.note(text); });
         try {
             while (const auto change = feed.next(deadline_))

@@ -97,6 +97,7 @@ void tell_plan(const Output& output, const Inspection& found, const SoleSurvivor
         "  term; among equals, the one with the longest log\n"
         "  new revisions are far above all earlier ones. Sessions and watches of clients end\n"
         "  with an error that says that the cluster was recovered\n"
+        "  with keys: all names but admins are suspended until raftbus keys resume\n"
         "Nothing was changed. Repeat the command with --yes to do it\n",
         found.identity->node.value, plan.index.value, plan.term.value, removed_text(plan), certain,
         last > certain

@@ -72,9 +72,10 @@ void fetch_backup(Session& session, const std::function<void(const BackupHead&)>
         {{"op", "SCAN"}, {"prefix", ""}, {"limit", std::uint64_t(1)}, {"keys_only", true}},
         Effect::reads);
     succeeded(read);
-    Client node({read.endpoint}, session.client->timeout());
+    Client node({read.endpoint}, session.client->timeout(), session.client->key());
     const Value status = succeeded(node.call({{"op", "STATUS"}}, Effect::reads)).body;
-    Client patient({read.endpoint}, std::max(session.client->timeout(), kBeginPatience));
+    Client patient({read.endpoint}, std::max(session.client->timeout(), kBeginPatience),
+                   session.client->key());
     Value piece = succeeded(patient.call({{"op", "BACKUP"}}, Effect::writes)).body;
     const std::uint64_t backup = piece["backup"].number(), size = piece["size"].number();
     CHECK(backup < kIndexEnd);

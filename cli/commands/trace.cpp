@@ -99,7 +99,7 @@ private:
     Session& session_;
     TraceFilter filter_;
     TraceMerge merge_;
-    TraceSource source_;
+    TraceSource source_{session_.client->key()};
     std::uint64_t most_ = kDefaultCount;
     std::uint64_t shown_ = 0;
     Clock::time_point deadline_ = Clock::time_point::max();

@@ -39,8 +39,7 @@ void print_change(const Output& output, const Value& reply) {
 
 Exit run_watch(Session& session) {
     const std::uint64_t most = session.options.number("count").value_or(UINT64_MAX);
-    WatchFeed feed(session.client->endpoints(), session.client->timeout(),
-                   target_from(session.options),
+    WatchFeed feed(*session.client, target_from(session.options),
                    [&](std::string_view text) { session.output.note(text); });
     for (std::uint64_t shown = 0; shown < most && session.output.out; ++shown)
         print_change(session.output, feed.next(WatchFeed::Clock::time_point::max()).value());

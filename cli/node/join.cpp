@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "cli/ids.hpp"
+#include "cli/keys/files.hpp"
 #include "client/client.hpp"
 #include "client/endpoints.hpp"
 #include "messages/raft/membership.hpp"
@@ -25,7 +26,10 @@ public:
           settings_(settings),
           begun_(begun),
           log_(log),
-          client_({settings.join}, kJoinPatience),
+          client_({settings.join}, kJoinPatience,
+                  settings.keys.empty()
+                      ? auth::ClientKey()
+                      : find_client_key(settings.join_key, process_environment(), settings.join)),
           self_{settings.id, false, settings.peer, reachable(settings.client, settings.peer)} {}
 
     Identity run() {
@@ -59,6 +63,10 @@ private:
             return client_.call(std::move(request), effect).body;
         } catch (const Failure& failure) {
             if (failure.exit == Exit::interrupted || failure.exit == Exit::terminated) throw;
+            if (failure.exit == Exit::unauthorized)
+                fail(failure.exit, failure.what(),
+                     "a node joins a cluster that has keys with --keys, from raftbus keys add, and "
+                     "an operator's --key-file");
             fail(failure.exit, failure.what(),
                  "--join takes the address for clients of a running node; start again with the "
                  "same command line");
@@ -67,6 +75,8 @@ private:
 
     std::string cluster() {
         const Value status = ask({{"op", "STATUS"}}, Effect::reads);
+        if (status["error"].text() == "UNAUTHORIZED")
+            fail(Exit::unauthorized, std::string(status["message"].text()), "");
         const std::string cluster(cluster_name(status));
         formed_ = status["cluster"].text() != cluster;
         if (!status["ok"].is_true() || cluster.empty())

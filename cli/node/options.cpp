@@ -138,6 +138,36 @@ void read_endpoints(const Options& options, NodeSettings& settings) {
     settings.insecure_bind = options.on("insecure-bind");
 }
 
+void read_security(const Options& options, NodeSettings& settings) {
+    settings.keys = options.text("keys");
+    settings.join_key = options.text("key-file");
+    if (options.given("keys") && settings.keys.empty())
+        refuse_option(options, "keys", "names no file", "");
+    if (options.given("peer-encryption") && settings.keys.empty())
+        refuse_option(options, "peer-encryption", "needs --keys", "raftbus keys init makes them");
+    const std::string step = options.text("peer-encryption");
+    if (step == "allow") settings.peer_encryption = PeerEncryption::allow;
+    if (step == "prefer") settings.peer_encryption = PeerEncryption::prefer;
+    settings.plain_client = options.text("plain-client");
+    if (!is_ipc(settings.plain_client))
+        settings.plain_client = checked_endpoint(options, "plain-client", "");
+    if (settings.plain_client == settings.client_bind)
+        refuse_option(options, "plain-client", "is also --client's address",
+                      "each needs its own port");
+    for (const auto& [name, limit] :
+         {std::pair("connections-per-address-max", &settings.connections_per_address_max),
+          std::pair("handshakes-per-second", &settings.handshakes_per_second)})
+        *limit = options.number(name).value_or(settings.keys.empty() ? 0 : *limit);
+}
+
+void read_audit(const Options& options, AuditOptions& audit) {
+    audit.directory = options.text("audit");
+    audit.bytes_max = options.bytes("audit-bytes-max").value_or(audit.bytes_max);
+    audit.keep = options.duration("audit-keep", 1s).value_or(audit.keep);
+    if (audit.bytes_max < 4096)
+        refuse_option(options, "audit-bytes-max", "must be at least 4KiB", "");
+}
+
 // "300ms-600ms"
 void read_election_timeout(const Options& options, RaftOptions& raft) {
     const Setting* setting = options.find("election-timeout");
@@ -268,6 +298,8 @@ NodeSettings node_settings(const Options& options) {
     read_members(options, settings);
     read_endpoints(options, settings);
     read_join(options, settings);
+    read_security(options, settings);
+    read_audit(options, settings.audit);
     read_raft(options, settings.raft);
     settings.gateway.leases = settings.raft.lease.has_value();
     read_limits(options, settings.gateway);

@@ -13,6 +13,7 @@
 #include "bus/config.hpp"
 #include "client/options.hpp"
 #include "process/thread_options.hpp"
+#include "storage/audit/files.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/kv/layers.hpp"
 #include "storage/log/log.hpp"
@@ -35,6 +36,14 @@ struct NodeSettings {
     std::string trace;  // empty: no trace
     std::string trace_bind;
     bool insecure_bind = false;
+    std::string keys;  // path of this node's key file; empty: it runs without keys
+    PeerEncryption peer_encryption = PeerEncryption::require;
+    std::string plain_client;  // empty: none
+    std::string join_key;      // path of an operator's key file; empty: found as by other commands
+    // Of one address; 0: no limit. Without keys there is none unless it is given.
+    std::uint64_t connections_per_address_max = 2'500;
+    std::uint64_t handshakes_per_second = 1'000;
+    AuditOptions audit;
     RaftOptions raft;  // without members
     std::uint64_t connections_max = ClientPortOptions().connections_max;
     GatewayOptions gateway;  // only limits and leases

@@ -75,6 +75,24 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
         spec("client-bind", "ENDPOINT", "address to listen on for clients (default: --client)"),
         spec("trace-bind", "ENDPOINT", "address to listen on for traces (default: --trace)"),
         spec("cluster", "NAME", "the cluster's name, one word (default: derived from --peers)"),
+        spec("keys", "FILE",
+             "this node's file from raftbus keys init: encrypts all ports, and lets only known "
+             "keys in"),
+        spec("key-file", "FILE",
+             "with --keys and --join: an operator's key to ask with (default RAFTBUS_KEY)"),
+        spec("peer-encryption", "STEP",
+             "with --keys: take all nodes of a running cluster through allow, then prefer, to "
+             "require (the default)",
+             "allow|prefer|require"),
+        spec("plain-client", "ENDPOINT",
+             "a further address for clients, who need no key there and may do everything but "
+             "manage keys: ipc://PATH, or tcp:// while clients move to keys"),
+        spec("audit", "DIR", "directory for files that tell who wrote what, beyond the log"),
+        spec(
+            "audit-bytes-max", "SIZE",
+            "size of those files; the oldest are removed" + default_size(defaults.audit.bytes_max)),
+        spec("audit-keep", "TIME",
+             "age at which they are removed, for example 90d (default: none)"),
         spec("insecure-bind", "", "listen beyond loopback, without encryption or authentication"),
         spec("heartbeat", "TIME",
              "interval between a leader's heartbeats" + default_time(raft.heartbeat)),
@@ -114,6 +132,13 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
              "the same, per connection" + default_size(gateway.unread_bytes_per_client_max)),
         spec("connections-max", "N",
              "maximum number of connected clients" + default_number(defaults.connections_max)),
+        spec("connections-per-address-max", "N",
+             fmt::format("the same, from one address; 0: no limit (default with --keys {})",
+                         defaults.connections_per_address_max)),
+        spec("handshakes-per-second", "N",
+             fmt::format("new connections of clients from one address, and half of those from all; "
+                         "0: no limit (default with --keys {})",
+                         defaults.handshakes_per_second)),
         spec("watches-max", "N",
              "maximum number of watches, of all clients" + default_number(gateway.watches_max)),
         spec("watches-per-client-max", "N",

@@ -17,6 +17,7 @@
 #include "bus/node.hpp"
 #include "bus/open_files.hpp"
 #include "cli/ids.hpp"
+#include "cli/keys/files.hpp"
 #include "cli/node/join.hpp"
 #include "cli/node/logger.hpp"
 #include "cli/node/sd_notify.hpp"
@@ -119,7 +120,8 @@ std::optional<Identity> known_identity(Disk& disk, const NodeSettings& settings,
 }
 
 // What the directory already says, or what the first start writes there.
-Identity identity_for(Disk& disk, const NodeSettings& settings, spdlog::logger& log) {
+Identity identity_for(Disk& disk, const NodeSettings& settings,
+                      const std::optional<KeyOptions>& keys, spdlog::logger& log) {
     bool set_up_again = false;
     const std::optional<Identity> known = known_identity(disk, settings, log, set_up_again);
     if (!known && settings.expect_existing && !set_up_again)
@@ -141,8 +143,9 @@ Identity identity_for(Disk& disk, const NodeSettings& settings, spdlog::logger& 
                             "join a running cluster with --join tcp://127.0.0.1:7238",
                             settings.data, settings.id.value));
         }
-        Identity fresh{settings.cluster.value_or(derived_cluster(settings.members)), settings.id,
-                       settings.members};
+        Identity fresh{settings.cluster.value_or(keys ? keys->file.cluster
+                                                      : derived_cluster(settings.members)),
+                       settings.id, settings.members};
         fresh.disk = draw_id();
         if (!save_identity(disk, fresh)) {
             throw Failure(Exit::refused, fmt::format("no room on the disk for {}", settings.data),
@@ -181,6 +184,8 @@ struct Parts {
     std::unique_ptr<KvState> state;
     RaftOptions raft;
     GatewayOptions gateway;
+    std::optional<KeyOptions> keys;
+    std::optional<AuditFiles> audit;
 };
 
 std::string first_peer_endpoint(const Identity& identity) {
@@ -262,10 +267,42 @@ void give_id(Disk& disk, Identity& identity, const std::string& data) {
                       "free some space");
 }
 
+std::optional<KeyOptions> keys_for(const NodeSettings& settings) {
+    if (settings.keys.empty()) return std::nullopt;
+    const auth::NodeKeyFile file = node_keys_in(settings.keys);
+    if (file.node != settings.id)
+        throw Failure(Exit::refused,
+                      fmt::format("{} holds the key of node {}, but --id says {}", settings.keys,
+                                  file.node.value, settings.id.value),
+                      "give each node its own file");
+    return KeyOptions{settings.keys, file, auth::provisional_keyring(file.founding),
+                      settings.peer_encryption};
+}
+
+// The state knows what has changed since the key file was written.
+void open_security(Parts& parts, const NodeSettings& settings, spdlog::logger& log) {
+    const auth::Keyring& keyring = parts.state->keyring();
+    if (parts.keys) {
+        auth::Founding& founding = parts.keys->file.founding;
+        if (keyring.changed()) parts.keys->keyring = keyring;
+        if (keyring.nodes().serial >= founding.nodes.serial) founding.nodes = keyring.nodes();
+        parts.gateway.keys = founding;
+    } else if (keyring.changed()) {
+        log.warn(
+            "this cluster has keys, but this node runs without --keys: it serves its data to every "
+            "client that reaches it");
+    }
+    if (settings.audit.directory.empty()) return;
+    parts.audit = opened(AuditFiles::open(
+        settings.audit,
+        fmt::format("node {} of cluster {}", settings.id.value, parts.identity.cluster)));
+}
+
 Parts open_parts(const NodeSettings& settings, spdlog::logger& log) {
     Parts parts;
+    parts.keys = keys_for(settings);
     parts.disk = opened(open_posix_disk(settings.data, settings.disk));
-    parts.identity = identity_for(*parts.disk, settings, log);
+    parts.identity = identity_for(*parts.disk, settings, parts.keys, log);
     give_id(*parts.disk, parts.identity, settings.data);
     LogOptions log_options = settings.log;
     log_options.align_bodies = settings.disk.direct_appends;
@@ -310,6 +347,7 @@ Parts open_parts(const NodeSettings& settings, spdlog::logger& log) {
     if (parts.address.news)
         parts.gateway.moved =
             Member{.node = settings.id, .peer = parts.address.at, .client = parts.address.client};
+    open_security(parts, settings, log);
     return parts;
 }
 
@@ -329,6 +367,10 @@ NodeConfig config_for(const NodeSettings& settings, const Parts& parts,
     config.client_bind = settings.client_bind;
     config.trace_bind = settings.trace_bind;
     config.insecure_bind = settings.insecure_bind;
+    config.plain_client_bind = settings.plain_client;
+    config.keys = parts.keys;
+    config.client_port.connections_per_address_max = settings.connections_per_address_max;
+    config.client_port.handshakes_per_second = settings.handshakes_per_second;
     config.threads = settings.threads;
     const ClientFiles files = files_for_clients(settings, parts.identity.members.size(), *log);
     config.client_port.connections_max = files.connections;
@@ -351,8 +393,11 @@ std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts
                                                 parts.state->configuration());
         case ActorName::storage:
             return std::make_unique<StorageActor>(context, *parts.log);
-        case ActorName::state_machine:
-            return std::make_unique<StateMachine>(context, *parts.state, recovered.last);
+        case ActorName::state_machine: {
+            auto machine = std::make_unique<StateMachine>(context, *parts.state, recovered.last);
+            if (parts.audit) machine->keep_audit_in(*parts.audit);
+            return machine;
+        }
         case ActorName::gateway:
             return std::make_unique<Gateway>(context, parts.gateway);
         case ActorName::bus:
@@ -387,10 +432,11 @@ Exit run_node_process(const NodeSettings& settings) {
         log->warn(
             "this process may not use SCHED_BATCH: it runs with the system's default scheduling");
     Parts parts = open_parts(settings, *log);
-    auto node =
-        opened(Node::open(config_for(settings, parts, log), [&](ActorName name, Context& context) {
-            return make_actor(name, context, parts);
-        }));
+    const NodeConfig config = config_for(settings, parts, log);
+    parts.gateway.security = config.security();
+    auto node = opened(Node::open(config, [&](ActorName name, Context& context) {
+        return make_actor(name, context, parts);
+    }));
     remember(parts, settings);
     g_node = node.get();
     handle(SIGINT, on_stop_signal);

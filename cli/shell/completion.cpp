@@ -73,6 +73,9 @@ std::vector<std::string> words_for(const Verb& verb, std::size_t place, const st
             return {"bash", "zsh", "fish"};
         case Words::changes:
             return {"add", "demote", "promote", "remove", "replace", "update"};
+        case Words::key_actions:
+            return {"add",     "grant",  "init",   "list",   "recover",
+                    "refresh", "resume", "revoke", "rotate", "show"};
         case Words::none:
             break;
     }

@@ -35,6 +35,8 @@ std::string text_of(const Command& command) {
             return "session";
         case CommandKind::transaction:
             return "txn";
+        case CommandKind::keys:
+            return "keys";
         case CommandKind::no_op:
             break;
     }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/trace/source.hpp"
 
+#include "client/failure.hpp"
 #include "messages/endpoint.hpp"
+#include "process/curve.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -14,7 +16,11 @@ constexpr std::size_t kBurstMax = 10'000;  // returned by one call
 
 }  // namespace
 
-TraceSource::TraceSource() : subscriber_(context_, zmq::socket_type::sub) {
+TraceSource::TraceSource(const auth::ClientKey& key)
+    : subscriber_(context_, zmq::socket_type::sub), refusals_(context_, zmq::socket_type::pair) {
+    connect_with(subscriber_, key);
+    zmq_socket_monitor(subscriber_.handle(), "inproc://refusals", ZMQ_EVENT_HANDSHAKE_FAILED_AUTH);
+    refusals_.connect("inproc://refusals");
     subscriber_.set(zmq::sockopt::linger, 0);
     subscriber_.set(zmq::sockopt::ipv6, true);
     subscriber_.set(zmq::sockopt::rcvhwm, kEventsWaitingMax);
@@ -37,6 +43,9 @@ std::vector<TraceEvent> TraceSource::receive(std::chrono::milliseconds patience)
         zmq::pollitem_t item{subscriber_.handle(), 0, ZMQ_POLLIN, 0};
         zmq::poll(&item, 1, patience);
         zmq::message_t topic, body;
+        if (refusals_.recv(body, zmq::recv_flags::dontwait))
+            throw Failure(Exit::unauthorized, "a node refuses its trace to this key",
+                          "traces name keys, so they need an admin, or an operator with --read ''");
         while (events.size() < kBurstMax && subscriber_.recv(topic, zmq::recv_flags::dontwait)) {
             bool more = topic.more();
             if (more) (void)subscriber_.recv(body);

@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::string_view kOps =
     "SET, GET, DELETE, NO-OP, TXN, SESSION, SCAN, STATUS, HEARTBEAT, LOG, ELECT, MEMBERS, ADD, "
-    "REMOVE, PROMOTE, DEMOTE, UPDATE, SNAPSHOT, BACKUP, WATCH, CANCEL, KEEPALIVE, INCARNATE";
+    "REMOVE, PROMOTE, DEMOTE, UPDATE, SNAPSHOT, BACKUP, WATCH, CANCEL, KEEPALIVE, INCARNATE, "
+    "KEYS, CHANGE-KEY, AUDIT";
 constexpr std::uint64_t kProgressMinMs = 100;
 constexpr std::uint64_t kKeepaliveMinMs = 1'000;
 constexpr std::uint64_t kAddressesChangeSince = 2;             // version of the cluster
@@ -53,6 +54,9 @@ public:
         if (op == "KEEPALIVE") return KeepAlive{};
         if (op == "INCARNATE") return Incarnate{LogIndex(fields_.number(Field::above).value_or(0))};
         if (op == "UPDATE") return update();
+        if (op == "KEYS") return Keys{};
+        if (op == "CHANGE-KEY") return key_change(), ChangeKey{body_};
+        if (op == "AUDIT") return audit();
         unknown(op);
         return std::nullopt;
     }
@@ -71,6 +75,28 @@ public:
                             "a transaction's conditions belong in its field 'if'");
             return step;
         });
+    }
+
+    auth::KeyChange key_change() {
+        using auth::Action;
+        auth::KeyChange change{.action = action()};
+        change.name = fields_.text(Field::name).value_or("");
+        change.key = fields_.text(Field::public_key).value_or("");
+        change.life_ms = fields_.number(Field::expires_ms);
+        change.grace_ms = fields_.number(Field::grace_ms).value_or(0);
+        const bool grants = change.action <= Action::grant && !auth::node_named(change.name);
+        const auto role =
+            auth::role_from(fields_.text(Field::role).value_or(grants ? "app" : "watcher"));
+        if (!role) bad("field 'role' must be 'watcher', 'app', 'operator' or 'admin'");
+        change.grant = {role.value_or(auth::Role::watcher),
+                        fields_.list(Field::read, limits_.key_bytes_max),
+                        fields_.list(Field::write, limits_.key_bytes_max),
+                        fields_.number(Field::rate).value_or(0),
+                        fields_.number(Field::bytes_per_second).value_or(0)};
+        if (change.action > Action::grant && change.grant != auth::Grant())
+            bad("only the actions 'add' and 'grant' take a role, prefixes and rates");
+        if (std::string fault = auth::fault_in(change); !fault.empty()) bad(std::move(fault));
+        return change;
     }
 
     // For a write; nullopt: it names no session.
@@ -159,6 +185,21 @@ private:
         watch.incarnation = fields_.number(Field::incarnation).value_or(0);
         return watch;
     }
+    auth::Action action() {
+        using enum auth::Action;
+        const auto name = fields_.text(Field::action);
+        for (const auth::Action one : {add, grant, rotate, revoke, suspend, resume})
+            if (name == to_string(one)) return one;
+        missing("CHANGE-KEY", "'action' (str): add, grant, rotate, revoke, suspend or resume");
+        return add;
+    }
+
+    Operation audit() {
+        return Audit{LogIndex(fields_.number(Field::from).value_or(0)),
+                     fields_.bytes(Field::key, limits_.key_bytes_max).value_or(""),
+                     fields_.bytes(Field::by, limits_.key_bytes_max).value_or("")};
+    }
+
     Operation cancel() {
         if (!fields_.has(Field::id)) missing("CANCEL", "'id', that of the watch");
         return Cancel{};
@@ -300,7 +341,17 @@ TxnParts read_txn(const Txn& txn, const Limits& limits) {
     return Ops(txn.map, fields, limits).txn_parts();
 }
 
+auth::KeyChange read_change(const ChangeKey& change, const Limits& limits) {
+    Fields fields(change.map);
+    return Ops(change.map, fields, limits).key_change();
+}
+
 Failure not_whole(ClientFault fault) {
+    if (fault == ClientFault::routing_id)
+        return {ErrorCode::bad_request,
+                "a client with a key must not set a routing id (ZMQ_ROUTING_ID, identity): replies "
+                "go to that id, and no key protects it",
+                {}};
     if (fault == ClientFault::frames)
         return {ErrorCode::bad_request,
                 "the message has more frames than the limit of " +

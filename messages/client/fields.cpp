@@ -4,22 +4,48 @@
 namespace raftbus::client {
 namespace {
 
-constexpr std::array<std::string_view, kFieldCount> kNames = {"op",           "id",
-                                                              "timeout_ms",   "trace",
-                                                              "session",      "seq",
-                                                              "key",          "value",
-                                                              "if_revision",  "if_value",
-                                                              "ttl_ms",       "consistency",
-                                                              "prefix",       "start",
-                                                              "end",          "limit",
-                                                              "keys_only",    "from",
-                                                              "node",         "peer",
-                                                              "client",       "learner",
-                                                              "progress_ms",  "backup",
-                                                              "offset",       "needs_version",
-                                                              "from_part",    "incarnation",
-                                                              "keepalive_ms", "above",
-                                                              "disk"};
+constexpr std::array<std::string_view, kFieldCount> kNames = {"op",
+                                                              "id",
+                                                              "timeout_ms",
+                                                              "trace",
+                                                              "session",
+                                                              "seq",
+                                                              "key",
+                                                              "value",
+                                                              "if_revision",
+                                                              "if_value",
+                                                              "ttl_ms",
+                                                              "consistency",
+                                                              "prefix",
+                                                              "start",
+                                                              "end",
+                                                              "limit",
+                                                              "keys_only",
+                                                              "from",
+                                                              "node",
+                                                              "peer",
+                                                              "client",
+                                                              "learner",
+                                                              "progress_ms",
+                                                              "backup",
+                                                              "offset",
+                                                              "needs_version",
+                                                              "from_part",
+                                                              "incarnation",
+                                                              "keepalive_ms",
+                                                              "above",
+                                                              "disk",
+                                                              "action",
+                                                              "name",
+                                                              "public_key",
+                                                              "role",
+                                                              "read",
+                                                              "write",
+                                                              "expires_ms",
+                                                              "grace_ms",
+                                                              "rate",
+                                                              "bytes_per_second",
+                                                              "by"};
 
 std::size_t place(Field field) {
     return static_cast<std::size_t>(field);
@@ -149,6 +175,26 @@ std::optional<std::string_view> Fields::text(Field field) {
     if (value->kind == MsgpackKind::string) return value->bytes;
     mistyped(field, "str", *value);
     return std::nullopt;
+}
+
+std::vector<std::string> Fields::list(Field field, std::uint64_t bytes_max) {
+    constexpr std::uint64_t kItemsMax = 256;
+    const MsgpackValue* value = find(field);
+    if (value == nullptr) return {};
+    MsgpackReader reader(value->raw);
+    MsgpackValue item;
+    bool valid = reader.enter(item) && item.kind == MsgpackKind::array && item.number <= kItemsMax;
+    std::vector<std::string> items;
+    while (valid && !reader.done()) {
+        valid = reader.read(item) && item.bytes.size() <= bytes_max &&
+                (item.kind == MsgpackKind::binary || item.kind == MsgpackKind::string);
+        if (valid) items.emplace_back(item.bytes);
+    }
+    if (!valid)
+        fail(ErrorCode::bad_request,
+             quoted(field) + " must be an array of at most 256 bin or str, of at most " +
+                 std::to_string(bytes_max) + " bytes each");
+    return items;
 }
 
 }  // namespace raftbus::client

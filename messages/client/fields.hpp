@@ -49,8 +49,19 @@ enum class Field : std::uint8_t {
     keepalive_ms,
     above,
     disk,
+    action,
+    name,
+    public_key,
+    role,
+    read,
+    write,
+    expires_ms,
+    grace_ms,
+    rate,
+    bytes_per_second,
+    by,
 };
-inline constexpr std::size_t kFieldCount = 31;
+inline constexpr std::size_t kFieldCount = 42;
 std::string_view to_string(Field field);
 
 class Fields {
@@ -73,6 +84,8 @@ public:
     std::optional<std::uint64_t> number(Field field);
     std::optional<bool> boolean(Field field);
     std::optional<std::string_view> text(Field field);
+    // An array of such bytes; empty if the field is missing.
+    std::vector<std::string> list(Field field, std::uint64_t bytes_max);
 
 private:
     void walk(std::string_view body);

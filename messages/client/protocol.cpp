@@ -19,7 +19,9 @@ static_assert(kNumbered<Set, Op::set> && kNumbered<Get, Op::get> && kNumbered<De
               kNumbered<Txn, Op::txn> && kNumbered<Watch, Op::watch> &&
               kNumbered<Cancel, Op::cancel> && kNumbered<Demote, Op::demote> &&
               kNumbered<Backup, Op::backup> && kNumbered<KeepAlive, Op::keep_alive> &&
-              kNumbered<Incarnate, Op::incarnate> && kNumbered<Update, Op::update>);
+              kNumbered<Incarnate, Op::incarnate> && kNumbered<Update, Op::update> &&
+              kNumbered<Keys, Op::keys> && kNumbered<ChangeKey, Op::change_key> &&
+              kNumbered<Audit, Op::audit>);
 
 struct Line {
     std::string operator()(const Set& set) const {
@@ -68,6 +70,9 @@ struct Line {
         return "Watch " + printable(watch.key) + (watch.prefix ? "*" : "") +
                (watch.from ? " from " + std::to_string(*watch.from) : "");
     }
+    std::string operator()(const Keys&) const { return "Keys"; }
+    std::string operator()(const ChangeKey&) const { return "ChangeKey"; }
+    std::string operator()(const Audit&) const { return "Audit"; }
     std::string operator()(const Cancel&) const { return "Cancel"; }
     std::string operator()(const KeepAlive&) const { return "KeepAlive"; }
     std::string operator()(const Incarnate& incarnate) const {
@@ -90,8 +95,9 @@ std::optional<std::string> end_of_prefix(std::string_view prefix) {
 
 std::string_view to_string(ErrorCode code) {
     constexpr std::string_view names[] = {
-        "BAD_REQUEST", "TOO_LARGE",   "CONDITION_FAILED", "NO_LEADER", "BUSY",         "NO_SPACE",
-        "TIMEOUT",     "UNSUPPORTED", "SESSION_EXPIRED",  "COMPACTED", "BAD_REVISION", "DAMAGED"};
+        "BAD_REQUEST",  "TOO_LARGE", "CONDITION_FAILED", "NO_LEADER",       "BUSY",
+        "NO_SPACE",     "TIMEOUT",   "UNSUPPORTED",      "SESSION_EXPIRED", "COMPACTED",
+        "BAD_REVISION", "DAMAGED",   "UNAUTHORIZED"};
     return names[static_cast<std::size_t>(code)];
 }
 

@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "messages/access/keyring.hpp"
 #include "messages/local/backups.hpp"
 #include "messages/local/local.hpp"
 #include "messages/local/watches.hpp"
@@ -145,9 +146,20 @@ struct Incarnate {
     LogIndex above;
 };
 
-using Operation = std::variant<Set, Get, Delete, NoOp, Scan, Status, Heartbeat, Log, Elect, Members,
-                               Snapshot, Add, Remove, Promote, OpenSession, Txn, Watch, Cancel,
-                               Demote, Backup, KeepAlive, Incarnate, Update>;
+struct Keys {};
+// A valid change of the keyring, which read_change() takes apart.
+struct ChangeKey {
+    std::string_view map;  // the request
+};
+struct Audit {
+    LogIndex from;
+    std::string_view key, by;  // empty: any
+};
+
+using Operation =
+    std::variant<Set, Get, Delete, NoOp, Scan, Status, Heartbeat, Log, Elect, Members, Snapshot,
+                 Add, Remove, Promote, OpenSession, Txn, Watch, Cancel, Demote, Backup, KeepAlive,
+                 Incarnate, Update, Keys, ChangeKey, Audit>;
 
 // An operation's number in Operation.
 enum class Op : std::uint8_t {
@@ -173,7 +185,10 @@ enum class Op : std::uint8_t {
     backup,
     keep_alive,
     incarnate,
-    update
+    update,
+    keys,
+    change_key,
+    audit
 };
 inline Op op_of(const Operation& operation) {
     return static_cast<Op>(operation.index());
@@ -208,6 +223,7 @@ enum class ErrorCode : std::uint8_t {
     compacted,
     bad_revision,
     damaged,
+    unauthorized,
 };
 // As on the wire: "BAD_REQUEST".
 std::string_view to_string(ErrorCode code);
@@ -226,6 +242,8 @@ struct Failure {
     std::optional<LogIndex> told = {};
     std::uint64_t seq = 0;          // of a watch: its place in the stream, from 1; 0: none
     std::uint64_t incarnation = 0;  // of the revisions that are named; 0: not said
+    std::string needs = {};         // unauthorized: the missing permission
+    WallTime time = {};             // unauthorized: the node's clock, if a key is not honoured
 };
 
 // ---- replies
@@ -266,6 +284,12 @@ struct BackupReply {
     const BackupPiece& piece;
 };
 
+struct KeysReply {
+    const auth::Keyring& keyring;
+};
+struct AuditReply {
+    const AuditRead& page;
+};
 struct MemberInfo {
     Member member;
     std::string trace;                     // ZeroMQ endpoint; empty: none, or not known
@@ -307,6 +331,8 @@ struct StatusReply {
     std::vector<UnreachablePeer> unreachable;  // members that this node cannot reach
     std::string_view cluster_name;             // as files and peers know the cluster
     std::uint64_t incarnation = 0;             // of the cluster; 0: it has none
+    std::string_view security = {};            // "keys", "transition", "loopback" or "insecure"
+    std::uint64_t unauthorized = 0;  // requests that were refused as such, since the start
 };
 
 // A watch has begun: every change after the revision will be reported.

@@ -20,6 +20,12 @@ struct Binary {
     std::string_view bytes;
 };
 struct Nil {};
+struct Milliseconds {  // since 1970
+    WallTime of;
+};
+struct Prefixes {
+    const std::vector<std::string>& all;
+};
 struct Versions {  // [oldest, newest]; an empty array if they are not known
     std::uint64_t oldest, newest;
 };
@@ -124,6 +130,40 @@ public:
             .field("key", entry.key)
             .field("value", entry.value);
     }
+    void write(Milliseconds time) { packer_.pack_int64(time.of.value / 1000); }
+    void write(Prefixes prefixes) {
+        packer_.pack_array(static_cast<std::uint32_t>(prefixes.all.size()));
+        for (const std::string& prefix : prefixes.all) write(Binary{prefix});
+    }
+    MapWriter& fields_of(const PublicKeys& keys) {
+        return field("public_key", std::string_view(keys.current))
+            .field("previous", std::string_view(keys.previous))
+            .field("previous_until_ms", Milliseconds{keys.previous_until});
+    }
+    void write(const NodeKey& node) {
+        MapWriter(appender_.out, 4).field("node", node.node).fields_of(node.keys);
+    }
+    void write(const auth::Holder& holder) {
+        MapWriter(appender_.out, 12)
+            .field("name", std::string_view(holder.name))
+            .field("standing", to_string(holder.standing))
+            .field("role", to_string(holder.grant.role))
+            .field("read", Prefixes{holder.grant.read})
+            .field("write", Prefixes{holder.grant.write})
+            .field("rate", holder.grant.rate)
+            .field("bytes_per_second", holder.grant.bytes_per_second)
+            .field("expires_at_ms", Milliseconds{holder.expires})
+            .field("revision", holder.changed)
+            .fields_of(holder.keys);
+    }
+    void write(const AuditRecord& record) {
+        MapWriter(appender_.out, 5)
+            .field("revision", record.revision)
+            .field("time_ms", Milliseconds{record.time})
+            .field("by", std::string_view(record.by))
+            .field("what", std::string_view(record.what))
+            .field("subject", Binary{record.subject.view()});
+    }
     template <class Element>
     void write(const std::vector<Element>& elements) {
         packer_.pack_array(static_cast<std::uint32_t>(elements.size()));
@@ -140,7 +180,8 @@ private:
 void append_reply(std::string& out, const ReplyHead& head, const Failure& failure) {
     MapWriter map(out, head, false,
                   3 + (failure.current ? 2 : 0) + failure.first.has_value() +
-                      failure.told.has_value() + (failure.seq != 0) + (failure.incarnation != 0));
+                      failure.told.has_value() + (failure.seq != 0) + (failure.incarnation != 0) +
+                      !failure.needs.empty() + bool(failure.time));
     map.field("error", to_string(failure.code))
         .field("message", std::string_view(failure.message))
         .field(
@@ -152,6 +193,8 @@ void append_reply(std::string& out, const ReplyHead& head, const Failure& failur
     if (failure.told) map.field("revision", *failure.told);
     if (failure.seq) map.field("seq", failure.seq);
     if (failure.incarnation) map.field("incarnation", failure.incarnation);
+    if (!failure.needs.empty()) map.field("needs", std::string_view(failure.needs));
+    if (failure.time) map.field("time_ms", Milliseconds{failure.time});
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const WriteReply& reply) {
@@ -252,6 +295,8 @@ void each_field(const StatusReply& reply, Field field) {
     field("log_bytes", reply.values.log);
     field("cluster_name", reply.cluster_name);
     field("incarnation", reply.incarnation);
+    field("security", reply.security);
+    field("unauthorized", reply.unauthorized);
     if (reply.diverged) field("diverged", *reply.diverged);
     if (!reply.damaged.empty()) field("damaged", reply.damaged);
 }
@@ -351,6 +396,21 @@ void append_reply(std::string& out, const ReplyHead& head, const BackupReply& re
         .field("offset", piece.offset)
         .field("crc", std::uint64_t{piece.crc})
         .field("bytes", Binary{piece.bytes.view()});
+}
+
+void append_reply(std::string& out, const ReplyHead& head, const KeysReply& reply) {
+    MapWriter(out, head, true, 4)
+        .field("revision", reply.keyring.changed())
+        .field("names", reply.keyring.holders())
+        .field("nodes", reply.keyring.nodes().nodes)
+        .field("serial", reply.keyring.nodes().serial);
+}
+
+void append_reply(std::string& out, const ReplyHead& head, const AuditReply& reply) {
+    MapWriter(out, head, true, 3)
+        .field("records", reply.page.records)
+        .field("next", reply.page.next)
+        .field("applied", reply.page.applied);
 }
 
 }  // namespace raftbus::client

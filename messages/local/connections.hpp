@@ -47,6 +47,7 @@ enum class ClientFault : std::uint8_t {
     frames,       // more than kClientFramesMax frames
     bytes,        // more than twice the limit of one frame
     route_bytes,  // more than kRouteBytesMax before the body
+    routing_id,   // a client with a key has chosen its routing id
 };
 // One message from or to a client. `route` is every frame up to and including the first empty one,
 // packed; the reply carries it unchanged.
@@ -54,7 +55,8 @@ struct ClientFrame {
     SharedBytes route;
     std::optional<SharedBytes> body;  // nullopt: `fault` says why
     ClientFault fault = ClientFault::none;
-    RAFTBUS_FIELDS(ClientFrame, route, body, fault);
+    SharedBytes public_key = {};  // that its sender has proved; empty: it came by a plain port
+    RAFTBUS_FIELDS(ClientFrame, route, body, fault, public_key);
 };
 // bus -> gateway: the requests that arrived since the last message.
 struct ClientRequests {

@@ -65,8 +65,18 @@ struct OutcomeForgotten {
     std::uint64_t newest = 0;  // number in that session
     RAFTBUS_FIELDS(OutcomeForgotten, newest);
 };
+// The command's author may not do that, at its place in the log. Nothing was done.
+struct Denied {
+    SharedBytes needs;  // the missing permission; empty: the author's key is not honoured
+    RAFTBUS_FIELDS(Denied, needs);
+};
+// The keyring cannot be changed in that way. Nothing was done.
+struct Rejected {
+    SharedBytes why;
+    RAFTBUS_FIELDS(Rejected, why);
+};
 using CommandOutcome = std::variant<Written, ConditionFailed, Transacted, AnswerTooLarge,
-                                    SessionExpired, OutcomeForgotten>;
+                                    SessionExpired, OutcomeForgotten, Denied, Rejected>;
 
 struct BatchOutcome {
     ProposalNumber proposal;

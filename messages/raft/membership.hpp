@@ -51,7 +51,10 @@ struct Configuration {
     Incarnation incarnation;
     std::uint64_t cluster = 0;  // drawn when the cluster was formed; 0: it has no id yet
     bool formed = false;        // the entry with that id is committed for certain
-    RAFTBUS_FIELDS(Configuration, members, before, removed, version, incarnation, cluster, formed);
+    std::string by = {};        // the name that asked for it; empty: the cluster itself, or no name
+    WallTime asked = {};        // when, by the leader's clock; 0 without a name
+    RAFTBUS_FIELDS(Configuration, members, before, removed, version, incarnation, cluster, formed,
+                   by, asked);
 
     bool joint() const { return !before.empty(); }
     // Looks among the members and, while joint, among those before; null: in neither.

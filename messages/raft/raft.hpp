@@ -260,7 +260,8 @@ struct ReadRefused {
 struct ChangeMembers {
     ChangeNumber change;
     MemberChange wanted;
-    RAFTBUS_FIELDS(ChangeMembers, change, wanted);
+    std::string by = {};  // the client's name, for the audit; may be empty
+    RAFTBUS_FIELDS(ChangeMembers, change, wanted, by);
 };
 // leader's replicator -> gateway: the membership is as wanted, and committed.
 struct MembersChanged {

@@ -23,7 +23,7 @@ struct Versions {
 };
 
 // Known by this release.
-inline constexpr Versions kVersions{1, 5};
+inline constexpr Versions kVersions{1, 6};
 // From this version on, nodes know each other by their data directories
 // (actors/leader/formation.hpp).
 inline constexpr std::uint32_t kKnowsDisks = 3;
@@ -33,6 +33,8 @@ inline constexpr std::uint32_t kKnowsReferences = 4;
 // From this version on, huge bodies travel in pieces (actors/bodies/), and commands may carry the
 // checksums of their values.
 inline constexpr std::uint32_t kKnowsPieces = 5;
+// From this version on, the state may have a keyring, and commands name their authors.
+inline constexpr std::uint32_t kKnowsKeys = 6;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

@@ -63,6 +63,7 @@ Workload::~Workload() {
 void Workload::start() {
     watchers_.start();
     lockers_.start();
+    if (options_.named) named_.start();
     for (std::size_t c = 0; c < clients_.size(); ++c) later(c, options_.think_max);
 }
 
@@ -214,6 +215,7 @@ void Workload::on_reply(NodeId, const ClientFrame& frame) {
     const std::string_view route = frame.route.view();
     if (WatchClients::own(frame.route)) return watchers_.on_reply(frame);
     if (LockClients::own(frame.route)) return lockers_.on_reply(frame);
+    if (KeyClients::own(route)) return named_.on_reply(frame.body->view());
     if (!route.starts_with("client-")) throw RuleBroken("a reply to a client that does not exist");
     const std::size_t number = std::stoul(std::string(route.substr(7)));
     Client& client = clients_.at(number);

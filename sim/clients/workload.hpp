@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "sim/clients/client_frames.hpp"
+#include "sim/clients/key_clients.hpp"
 #include "sim/clients/lock_clients.hpp"
 #include "sim/clients/renewed_keys.hpp"
 #include "sim/clients/timed_keys.hpp"
@@ -38,6 +39,7 @@ struct WorkloadOptions {
     std::size_t watchers = 0;       // clients that watch, besides the others
     bool proxies = false;           // which drop some of the messages to these
     std::size_t lockers = 0;        // clients that take locks, besides the others
+    bool named = false;             // there are clients with keys, too
     std::int64_t fastest_clock = 1'000'000;  // of all nodes, in a million true microseconds
 };
 
@@ -53,6 +55,7 @@ public:
         stopping_ = true;
         watchers_.calm_down();
         lockers_.calm_down();
+        named_.stop();
     }
     // No operation is under way.
     bool idle() const;
@@ -109,7 +112,9 @@ private:
     void on_reply(NodeId node, const ClientFrame& frame) override;
     Heard on_stream(NodeId, const StreamFrame& frame) override {
         if (LockClients::own(frame.route)) return lockers_.on_stream(frame);
-        return watchers_.on_stream(frame);
+        if (!KeyClients::own(frame.route.view())) return watchers_.on_stream(frame);
+        named_.on_reply(frame.body.view());
+        return Heard::taken;
     }
     NodeId some_node(Client& client, bool member) const;
     void later(std::size_t client, Duration wait);
@@ -147,6 +152,7 @@ private:
     RenewedKeys renewed_;
     WatchClients watchers_;
     LockClients lockers_;
+    KeyClients named_{cluster_, ~options_.seed};
     bool stopping_ = false;
     std::uint64_t last_id_ = 0;
     std::size_t answered_ = 0;

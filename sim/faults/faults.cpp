@@ -44,6 +44,7 @@ constexpr std::array<Named, kFaults> kFaultNames{{
     {"mixed-disks", "a node starts on a copy of another's data, or two on each other's"},
     {"old-disk", "a node comes back with the data that it had before it was rebuilt"},
     {"recover", "all nodes but one are lost, and that one continues, as with `raftbus recover`"},
+    {"keys", "names are added, narrowed, rotated and revoked while their clients ask"},
 }};
 
 }  // namespace

@@ -54,8 +54,10 @@ enum class Fault : std::uint8_t {
     mixed_disks,
     old_disk,
     recover,
+    // weather
+    keys,
 };
-inline constexpr std::size_t kFaults = 33;
+inline constexpr std::size_t kFaults = 34;
 using Faults = std::bitset<kFaults>;
 
 std::string_view to_string(Fault fault);

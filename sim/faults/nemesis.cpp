@@ -144,6 +144,7 @@ void Nemesis::strike(const Strike& strike) {
         case Fault::duplicate:
         case Fault::reorder:
         case Fault::proxy:
+        case Fault::keys:
             return;  // weather
     }
 }

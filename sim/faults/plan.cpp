@@ -45,6 +45,8 @@ Faults draw_faults(const RunOptions& options) {
     const std::uint64_t share = 1 + random.below(8);  // in eighths
     Faults drawn;
     for (std::size_t f = 0; f < kFaults; ++f) drawn[f] = random.below(8) < share;
+    drawn[static_cast<std::size_t>(Fault::keys)] =
+        random.below(4) == 0;  // with few faults as with many
     Faults faults = options.faults.value_or(drawn) & ~options.without;
     // A node whose disk rots does not come back: with nodes that leave, too few might be left.
     if (has(faults, Fault::membership)) faults[static_cast<std::size_t>(Fault::rot)] = false;
@@ -201,6 +203,7 @@ WorkloadOptions draw_workload(const RunOptions& options, const Plan& plan) {
     load.lockers = one_of(locks, std::array<std::size_t, 4>{0, 2, 3, 5});
     if (load.clients == 0) load.watchers = load.lockers = 0;
     load.proxies = has(plan.faults, Fault::proxy);
+    load.named = has(plan.faults, Fault::keys) && load.clients > 0;
     return load;
 }
 
@@ -299,6 +302,7 @@ Plan make_plan(const RunOptions& options) {
     plan.priorities = draw_priorities(options.seed, plan.nodes + plan.spares);
     plan.clock_rates = draw_clocks(options, plan);
     plan.workload = draw_workload(options, plan);
+    if (plan.workload.named) plan.node.gateway.keys = auth::Founding{KeyClients::key(0)};
     plan.strikes = draw_strikes(options, plan.faults);
     return plan;
 }

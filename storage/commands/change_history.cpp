@@ -42,6 +42,7 @@ void tell_command(const Command& command, std::uint64_t revision, const OutcomeN
             return tell_transaction(command, revision, note, sink);
         case CommandKind::no_op:
         case CommandKind::session:
+        case CommandKind::keys:
             return;
     }
 }

@@ -20,6 +20,9 @@ enum Field : std::uint32_t {
     kSession,
     kSeq,
     kValueCrc,
+    kAuthor,
+    kRotations,
+    kTime,
     kFieldsMax
 };
 
@@ -27,10 +30,12 @@ bool has_key(CommandKind kind) {
     return kind == CommandKind::set || kind == CommandKind::erase;
 }
 bool has_value(CommandKind kind) {
-    return kind == CommandKind::set || kind == CommandKind::transaction;
+    return kind == CommandKind::set || kind == CommandKind::transaction ||
+           kind == CommandKind::keys;
 }
 
 std::uint32_t fields_of(const Command& command) {
+    if (!command.author.name.empty()) return kTime + 1;
     if (command.value_crc) return kValueCrc + 1;
     if (command.seq) return kSeq + 1;
     if (command.ttl_ms) return kTtl + 1;
@@ -52,6 +57,7 @@ const char* complaint(const Command& command, bool key, bool value) {
     // Clients are refused such numbers, and what a peer forges must not overflow any sum here.
     if (command.seq >= kIndexEnd) return "a number beyond 2^53";
     if (command.ttl_ms > kIndexEnd) return "a time beyond 2^53 ms";
+    if (command.author.time_ms > kIndexEnd) return "a time of day beyond 2^53 ms";
     if (command.value_crc && command.value.size() < kSummedOnceFrom)
         return "a checksum without a large value";
     switch (command.kind) {
@@ -70,6 +76,11 @@ const char* complaint(const Command& command, bool key, bool value) {
         case CommandKind::transaction:
             if (!value) return "a transaction without steps";
             return key || conditions || command.ttl_ms ? "a transaction with fields" : nullptr;
+        case CommandKind::keys:
+            if (!value) return "a change of keys without a value";
+            return key || conditions || command.ttl_ms || command.seq
+                       ? "a change of keys with fields"
+                       : nullptr;
     }
     return "of a kind that this version does not know";
 }
@@ -98,6 +109,11 @@ bool take_or_nil(MsgpackReader& in, std::optional<T>& value) {
     MsgpackValue field;
     if (!in.enter(field)) return false;
     return field.kind == MsgpackKind::nil || get(field, value.emplace());
+}
+
+bool take(MsgpackReader& in, Author& author) {
+    return take(in, author.name) && !author.name.empty() && take(in, author.rotations) &&
+           take(in, author.time_ms);
 }
 
 // Takes a bin of less than 64 KiB off `rest`. False if `rest` does not begin with one.
@@ -165,7 +181,12 @@ std::size_t append_command(std::string& body, const Command& command) {
     if (fields > kTtl) number_or_nil(command.ttl_ms != 0, command.ttl_ms);
     if (fields > kSession) packer.pack_uint64(command.session);
     if (fields > kSeq) packer.pack_uint64(command.seq);
-    if (fields > kValueCrc) packer.pack_uint32(*command.value_crc);
+    if (fields > kValueCrc)
+        number_or_nil(command.value_crc.has_value(), command.value_crc.value_or(0));
+    if (fields > kAuthor) {
+        pack_bytes(packer, command.author.name);
+        packer.pack_uint32(command.author.rotations).pack_uint64(command.author.time_ms);
+    }
     return value_end;
 }
 
@@ -184,7 +205,7 @@ Result<Command> CommandReader::next() {
     std::optional<std::string_view> key, value;
     std::optional<std::uint64_t> ttl;
     if (!take(in, kind)) return malformed("its kind is not a number");
-    if (kind > std::uint64_t(CommandKind::transaction))
+    if (kind > std::uint64_t(CommandKind::keys))
         return malformed("of a kind that this version does not know");
     command.kind = static_cast<CommandKind>(kind);
     if (fields > kKey && !take_or_nil(in, key)) return malformed("its key is not bin");
@@ -199,6 +220,8 @@ Result<Command> CommandReader::next() {
     if (fields > kSeq && !take(in, command.seq)) return malformed("its seq is not a number");
     if (fields > kValueCrc && !take_or_nil(in, command.value_crc))
         return malformed("its checksum is not a number of 32 bits");
+    if (fields > kAuthor && (fields <= kTime || !take(in, command.author)))
+        return malformed("its author is not a name, a count and a time");
     command.key = key.value_or(std::string_view());
     command.value = value.value_or(std::string_view());
     command.ttl_ms = ttl.value_or(0);

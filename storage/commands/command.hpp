@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "messages/result.hpp"
+#include "messages/types.hpp"
 
 namespace raftbus {
 
@@ -20,15 +21,26 @@ enum class CommandKind : std::uint8_t {
     no_op = 3,
     session = 4,      // opens a session; Sessions::fresh_id() gives its id
     transaction = 5,  // its value says which (storage/commands/transaction.hpp)
+    keys = 6,         // its value is a change of the keyring (messages/access/keyring.hpp)
 };
 
 inline constexpr std::size_t kSummedOnceFrom = 4 << 10;
+
+// The client that sent a command.
+struct Author {
+    std::string_view name;        // empty: it has no key, or the node itself made the command
+    std::uint32_t rotations = 0;  // tells which of the name's keys it used
+    std::uint64_t time_ms = 0;    // by the wall clock of the node that took the request
+
+    WallTime time() const { return WallTime(static_cast<std::int64_t>(time_ms) * 1000); }
+    bool operator==(const Author&) const = default;
+};
 
 // Views into a body, or into memory that the caller keeps alive.
 struct Command {
     CommandKind kind = CommandKind::no_op;
     std::string_view key;    // set, erase
-    std::string_view value;  // set, transaction
+    std::string_view value;  // set, transaction, keys
     // Conditions: the key's revision is this one (0: the key is absent); its value is this one.
     std::optional<std::uint64_t> if_revision;
     std::optional<std::string_view> if_value;
@@ -38,6 +50,7 @@ struct Command {
     std::uint64_t seq = 0;      // the write's number in the session, from 1; 0: it has no session
     // set: the CRC32C of a value of kSummedOnceFrom bytes or more, so that no state sums it again.
     std::optional<std::uint32_t> value_crc = {};
+    Author author = {};
     bool operator==(const Command&) const = default;
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/commands/command_body.hpp"
 
+#include "messages/access/keyring.hpp"
 #include "messages/crc32c.hpp"
 #include "storage/commands/transaction.hpp"
 
@@ -15,6 +16,8 @@ std::optional<Command> CommandBody::next() {
     }
     const bool steps = command->kind == CommandKind::transaction;
     if (steps && !read_transaction(command->value)) return std::nullopt;
+    if (command->kind == CommandKind::keys && !auth::decode_change(command->value))
+        return std::nullopt;
     return *command;
 }
 

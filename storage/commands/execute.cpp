@@ -6,6 +6,7 @@
 
 #include "messages/crc32c.hpp"
 #include "storage/commands/command_body.hpp"
+#include "storage/commands/permission.hpp"
 #include "storage/commands/transaction.hpp"
 
 namespace raftbus {
@@ -93,6 +94,8 @@ public:
     // The history of before has broken off at `index`: clients are told so.
     void begin_incarnation(std::uint64_t index) {
         parts_.sessions.clear();
+        if (parts_.incarnation.cause == Incarnation::Cause::recovered)
+            parts_.keyring.suspend_all_but_admins(LogIndex(index));
         parts_.outcome_notes.compact_before(LogIndex(index).next());
         note_gone(Gone::sessions, index, parts_.incarnation.id);
     }
@@ -105,7 +108,8 @@ private:
                 if (!work.left()) return false;
                 const std::uint64_t index = (header.first + done_).value;
                 std::optional<CommandOutcome> outcome =
-                    commands_[at_] ? execute(*commands_[at_], index, work) : pass_over(index, work);
+                    commands_[at_] ? execute(*commands_[at_], index, work)
+                                   : pass_over(ConditionFailed{}, index, work);
                 if (!outcome) return false;
                 if (outcomes) outcomes->push_back(std::move(*outcome));
             }
@@ -124,11 +128,10 @@ private:
         target_.expect({keys.data(), ahead_});
     }
 
-    // A command that cannot be read: takes its index, does nothing, and nobody waits for it.
-    CommandOutcome pass_over(std::uint64_t index, Work& work) {
+    // A command that cannot be read, or is denied: takes its index, and does nothing.
+    CommandOutcome pass_over(CommandOutcome outcome, std::uint64_t index, Work& work) {
         work.spend(Work::kCommand);
         parts_.outcome_notes.add_nothing(index);
-        const CommandOutcome outcome = ConditionFailed{};
         digest_ = digest_after(digest_, index, Command{}, 0, outcome);
         return outcome;
     }
@@ -175,6 +178,11 @@ private:
 
     // None: not done yet.
     std::optional<CommandOutcome> execute(const Command& command, std::uint64_t index, Work& work) {
+        if (!running_ && (parts_.keyring.changed() || !command.author.name.empty())) {
+            caller_ = parts_.keyring.by_name(command.author.name, command.author.rotations);
+            if (auto denied = denial(command, caller_, parts_.keyring, parts_.sessions))
+                return pass_over(*std::move(denied), index, work);
+        }
         if (!running_ && command.if_value && !fetch_for(command)) return std::nullopt;
         if (command.kind == CommandKind::set)
             value_crc_ = command.value_crc ? *command.value_crc : crc32c(command.value);
@@ -225,6 +233,9 @@ private:
                 return open_session(command, index);
             case CommandKind::transaction:
                 return transact(command, index, work);
+            case CommandKind::keys:
+                work.spend(parts_.keyring.holders().size() * Work::kCommand);
+                return change_keys(command, index);
         }
         CHECK(false, "a command of no known kind");
         return {};
@@ -288,9 +299,21 @@ private:
         const Duration life = std::chrono::milliseconds(command.ttl_ms);
         const std::uint64_t id = parts_.sessions.fresh_id(parts_.incarnation.id, index);
         for (const std::uint64_t gone :
-             parts_.sessions.open(id, index, life, parts_.progress.clock))
+             parts_.sessions.open(id, index, life, parts_.progress.clock, caller_.holder))
             note_gone(Gone::crowded_out_session, index, gone);
         return Written{id, false};
+    }
+
+    CommandOutcome change_keys(const Command& command, std::uint64_t index) {
+        const auto configuration = decode_configuration(parts_.progress.configuration.body.view());
+        const Result<bool> changed =
+            parts_.keyring.apply(auth::decode_change(command.value).value(),
+                                 {LogIndex(index), command.author.time(), caller_,
+                                  configuration ? configuration->voters() : std::vector<NodeId>()});
+        digest(crc32c(parts_.keyring.encode()));
+        if (!changed || !*changed) parts_.outcome_notes.add_nothing(index);
+        if (!changed) return Rejected{SharedBytes::copy(changed.error().message)};
+        return Written{index, false};
     }
 
     void store(std::string_view key, std::string_view value, std::uint32_t crc,
@@ -374,6 +397,7 @@ private:
     CommandBody body_;
     std::uint64_t digest_;
     std::uint32_t value_crc_ = 0;  // of the set under way: for its reference, and for the digest
+    auth::Caller caller_;          // the author of the command under way
     bool advanced_ = false;
     std::size_t gone_ = 0;
     std::vector<std::uint64_t> ended_;  // sessions, before this batch

@@ -14,6 +14,7 @@
 #include <variant>
 #include <vector>
 
+#include "messages/access/keyring.hpp"
 #include "messages/local/local.hpp"
 #include "messages/raft/membership.hpp"
 #include "storage/commands/changes.hpp"
@@ -41,10 +42,10 @@ struct KvProgress {
     bool references = false;            // of a flush: it refers to large values (storage/values/)
     bool operator==(const KvProgress&) const = default;
 };
-static_assert(
-    std::is_same_v<CommandOutcome, std::variant<Written, ConditionFailed, Transacted,
-                                                AnswerTooLarge, SessionExpired, OutcomeForgotten>>,
-    "the digest has an outcome's place among these: new ones come last");
+static_assert(std::is_same_v<CommandOutcome,
+                             std::variant<Written, ConditionFailed, Transacted, AnswerTooLarge,
+                                          SessionExpired, OutcomeForgotten, Denied, Rejected>>,
+              "the digest has an outcome's place among these: new ones come last");
 
 // What a state has besides its keys.
 struct KvParts {
@@ -52,6 +53,7 @@ struct KvParts {
     Expiries expiries;
     Sessions sessions;
     OutcomeNotes outcome_notes;
+    auth::Keyring keyring;
     // From the configuration. One that cannot be read leaves them as they are.
     std::uint32_t version = 1;
     Incarnation incarnation;

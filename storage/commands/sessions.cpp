@@ -92,7 +92,7 @@ std::uint64_t Sessions::fresh_id(std::uint64_t incarnation, std::uint64_t index)
 }
 
 std::vector<std::uint64_t> Sessions::open(std::uint64_t id, std::uint64_t index, Duration life,
-                                          WallTime clock) {
+                                          WallTime clock, std::uint32_t owner) {
     CHECK(id != 0, "0 is no session's id");
     CHECK(!by_id_.contains(id), "the id is a fresh one");
     std::vector<std::uint64_t> gone;
@@ -103,6 +103,7 @@ std::vector<std::uint64_t> Sessions::open(std::uint64_t id, std::uint64_t index,
     changing(id);
     Session& session = by_use_.emplace_back();
     session.id = id;
+    session.owner = owner;
     session.life = life;
     session.used = clock;
     session.used_at = index;
@@ -245,7 +246,7 @@ std::string Sessions::content_of(const Session& session) {
     std::string content;
     Sink sink{content};
     Packer packer(sink);
-    packer.pack_array(5);
+    packer.pack_array(session.owner ? 6 : 5);
     packer.pack_uint64(static_cast<std::uint64_t>(session.life.count()));
     packer.pack_int64(session.used.value).pack_uint64(session.used_at).pack_uint64(session.newest);
     packer.pack_map(static_cast<std::uint32_t>(session.outcomes.size()));
@@ -253,6 +254,7 @@ std::string Sessions::content_of(const Session& session) {
         packer.pack_uint64(seq);
         pack_bytes(packer, outcome);
     }
+    if (session.owner) packer.pack_uint32(session.owner);
     return content;
 }
 
@@ -298,8 +300,9 @@ bool Sessions::load(std::string_view name, std::string_view content) {
     CHECK(by_id_.empty(), "all are loaded before any is used");
     if (name.size() != 1 + kBigEndianBytes || name[0] != kSpace) return false;
     MsgpackReader in(content);
-    MsgpackValue array, life, used, used_at, newest, outcomes;
-    if (!in.enter(array) || array.kind != MsgpackKind::array || array.number != 5) return false;
+    MsgpackValue array, life, used, used_at, newest, outcomes, owner;
+    if (!in.enter(array) || array.kind != MsgpackKind::array) return false;
+    if (array.number != 5 && array.number != 6) return false;
     if (!in.read(life) || !in.read(used) || !in.read(used_at) || !in.read(newest)) return false;
     if (!in.enter(outcomes) || outcomes.kind != MsgpackKind::map) return false;
     Session session;
@@ -315,6 +318,8 @@ bool Sessions::load(std::string_view name, std::string_view content) {
         session.bytes += outcome.bytes.size();
         session.outcomes.emplace(seq.number, std::string(outcome.bytes));
     }
+    if (array.number == 6 && !in.read(owner)) return false;
+    session.owner = static_cast<std::uint32_t>(owner.number);
     by_use_.push_back(std::move(session));
     return true;
 }

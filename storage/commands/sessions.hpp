@@ -54,7 +54,12 @@ public:
     // Opens session `id`, which must not exist yet (CHECKed), by the command at `index`. Returns
     // the sessions that were dropped for it, in order.
     std::vector<std::uint64_t> open(std::uint64_t id, std::uint64_t index, Duration life,
-                                    WallTime clock);
+                                    WallTime clock, std::uint32_t owner = 0);
+    // The place in the keyring of the name that opened it, or 0; nullopt: there is no such session.
+    std::optional<std::uint32_t> owner(std::uint64_t id) const {
+        const auto found = by_id_.find(id);
+        return found == by_id_.end() ? std::nullopt : std::optional(found->second->owner);
+    }
     // Removes all.
     void clear();
     // Whether the bytes of all sessions are limited. Once they are, they stay so.
@@ -94,6 +99,7 @@ public:
 private:
     struct Session {
         std::uint64_t id = 0;
+        std::uint32_t owner = 0;
         Duration life{};
         WallTime used;              // the log's time at its last use
         std::uint64_t used_at = 0;  // the index of its last use

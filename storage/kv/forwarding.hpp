@@ -25,6 +25,7 @@ public:
     const std::string& damage() const override { return state_->damage(); }
     EntryId applied() const override { return state_->applied(); }
     const StoredConfiguration& configuration() const override { return state_->configuration(); }
+    const auth::Keyring& keyring() const override { return state_->keyring(); }
     std::uint64_t digest() const override { return state_->digest(); }
     WallTime clock() const override { return state_->clock(); }
     std::optional<WallTime> due() const override { return state_->due(); }

@@ -138,6 +138,11 @@ void KvLayers::load_notes(KvBase& base, KvParts& parts) {
     base.each_note(OutcomeNotes::kSpace, [&](std::string_view name, std::string_view content) {
         intact = intact && parts.outcome_notes.load(name, content);
     });
+    base.each_note(auth::Keyring::kSpace, [&](std::string_view, std::string_view content) {
+        auto keyring = auth::Keyring::decode(content);
+        if (!keyring) throw StateDamaged("the state is damaged: its keyring cannot be read");
+        parts.keyring = std::move(*keyring);
+    });
     if (!intact)
         throw StateDamaged(
             "the state is damaged: a session, an expiry or an outcome note cannot be read");
@@ -285,6 +290,8 @@ void KvLayers::end_explore() {
 
 bool KvLayers::wants_flush() const {
     if (frozen_) return !written_;  // true: put off; false: under way
+    // A node needs its keyring at start, before any leader can tell it what is committed.
+    if (parts_.keyring.changed() > flushed_.index) return true;
     const std::uint64_t replay = parts_.progress.applied.index.distance_from(flushed_.index);
     return values_.wants_flush() ||
            table_.bytes() + values_.unflushed_bytes() >= options_.flush_bytes ||
@@ -314,6 +321,8 @@ void KvLayers::freeze() {
     frozen_expiries_ = std::make_shared<Expiries::Changes>(parts_.expiries.take_changes());
     parts_.sessions.freeze();
     parts_.outcome_notes.note_changes(table_);
+    if (parts_.keyring.changed() > flushed_.index)
+        table_.note(std::string(1, auth::Keyring::kSpace), parts_.keyring.encode());
     const std::size_t keys = table_.entries().size();
     freezing_ = std::make_shared<KvTable>(std::exchange(table_, KvTable(keys)));
     frozen_ = freezing_;

@@ -93,6 +93,7 @@ public:
     const StoredConfiguration& configuration() const override {
         return parts_.progress.configuration;
     }
+    const auth::Keyring& keyring() const override { return parts_.keyring; }
     std::uint64_t digest() const override { return parts_.progress.digest; }
     WallTime clock() const override { return parts_.progress.clock; }
     std::optional<WallTime> due() const override { return parts_.expiries.next(); }

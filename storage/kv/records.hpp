@@ -8,6 +8,7 @@
 //   'm' + "configuration" -> index (8 bytes, little-endian), the body of its batch; absent until a
 //                       configuration is applied
 //   'n' + …          -> outcome notes (storage/commands/outcome_notes.hpp); or a deletion
+//   'r'              -> the keyring (messages/access/keyring.hpp)
 //   's' + id         -> a session (storage/commands/sessions.cpp); or a deletion
 //   'v' + key        -> the reference to a large value (storage/values/reference.hpp), which counts
 //                       in place of the key's empty 'k' record; or a deletion

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/access/keyring.hpp"
 #include "messages/local/local.hpp"
 #include "messages/result.hpp"
 #include "storage/commands/changes.hpp"
@@ -58,6 +59,8 @@ public:
     virtual EntryId applied() const = 0;
     // The last configuration applied; its index is 0 before the first.
     virtual const StoredConfiguration& configuration() const = 0;
+    // Names and keys, as of what is applied.
+    virtual const auth::Keyring& keyring() const = 0;
     // Of everything applied so far: equal on all nodes at equal applied(), whatever was flushed.
     virtual std::uint64_t digest() const = 0;
     // The latest time of the batches that were applied.

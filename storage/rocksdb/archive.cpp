@@ -151,6 +151,10 @@ public:
                 if (!sessions.load(name, view(at->value())))
                     return wrong("a session cannot be read");
                 ++counts.sessions;
+            } else if (name.front() == auth::Keyring::kSpace) {
+                auto keyring = auth::Keyring::decode(view(at->value()));
+                if (!keyring) return wrong("the keyring cannot be read");
+                counts.keyring = std::move(*keyring);
             } else if (name.front() == Expiries::kSpace) {
                 if (!expiries.load(name)) return wrong("an expiry cannot be read");
             }

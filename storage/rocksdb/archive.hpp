@@ -23,6 +23,7 @@ struct ArchiveCounts {
     std::uint64_t sessions = 0;
     std::uint64_t key_bytes = 0;    // of all keys
     std::uint64_t value_bytes = 0;  // of all values
+    auth::Keyring keyring = {};
 };
 
 class KvArchive {

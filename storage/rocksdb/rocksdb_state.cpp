@@ -44,7 +44,8 @@ constexpr std::string_view kInstalledFile = "INSTALLED";  // in the directory un
 
 static_assert(kUserPrefix < kConfigurationKey[0] && kConfigurationKey < kProgressKey &&
                   kProgressKey[0] < OutcomeNotes::kSpace &&
-                  OutcomeNotes::kSpace < Sessions::kSpace && Sessions::kSpace < ValueRef::kSpace &&
+                  OutcomeNotes::kSpace < auth::Keyring::kSpace &&
+                  auth::Keyring::kSpace < Sessions::kSpace && Sessions::kSpace < ValueRef::kSpace &&
                   ValueRef::kSpace < Expiries::kSpace,
               "a flush writes its parts in this order");
 

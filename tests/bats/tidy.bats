@@ -174,7 +174,7 @@ takes_what_it_says() {
 
 @test "each actor sends what the heads of its sources say" {
     local folders
-    for folders in election 'replicator actors/leader actors/bodies' storage state_machine 'gateway actors/clients'; do
+    for folders in election 'replicator actors/leader actors/bodies' storage state_machine 'gateway actors/clients actors/access'; do
         # shellcheck disable=SC2086
         python3 tests/bats/sends.py actors/$folders 2>&1
     done | none

@@ -5,5 +5,5 @@
 // connect (ZAP) itself, with code that the compiler has put into this program.
 extern "C" const char* __tsan_default_suppressions() {
     return "called_from_lib:libzmq.so\n"
-           "race:raftbus::ClientGate::answer\n";
+           "race:raftbus::Zap::answer\n";
 }

@@ -36,6 +36,7 @@ sim::RunResult play(const Bug& bug, std::uint64_t seed, Code code) {
     const std::unique_ptr<sim::Tamper> tamper = planted && bug.liar ? bug.liar() : nullptr;
     sim::RunOptions options = bug.options;
     options.seed = seed;
+    if (!options.faults) options.without.set(static_cast<std::size_t>(sim::Fault::keys));  // faster
     options.tamper = tamper.get();
     return bug.script ? play_script(bug.script, tamper.get()) : sim::simulate(options);
 }

@@ -228,3 +228,26 @@ mutate(last_file_not_collected storage/values/collection.cpp
 mutate(sideloaded_not_in_log storage/values/files.cpp
     REPLACE [[file.in_log.exchange(in_log) == in_log]]
     BY [[true]])
+
+# ---- keys
+
+mutate(gate_forgets_log messages/access/gate.cpp
+    REPLACE [[needs.inspect();]])
+mutate(range_checked_at_start messages/access/gate.cpp
+    REPLACE [[needs.read_range(range->start, range->end);]] BY [[needs.read(range->start);]])
+mutate(lagging_node_reads actors/access/access.cpp
+    REPLACE [[return keys.recent();]] BY [[return true;]])
+mutate(lagging_node_refuses actors/access/access.cpp
+    REPLACE [[arrival.released || revoked || crowded]] BY true)
+mutate(lagging_node_writes storage/commands/permission.cpp
+    REPLACE [[!add_needs(command, needs).met()]] BY false)
+mutate(revoked_session_goes_on storage/commands/permission.cpp
+    REPLACE [[!command.author.name.empty()]] BY [[caller && !command.seq]])
+mutate(session_of_another storage/commands/permission.cpp
+    REPLACE [[sessions.owner(command.session).value_or(caller.holder) != caller.holder]] BY false)
+mutate(snapshot_without_roles storage/kv/layers.cpp
+    REPLACE [[table_.note(std::string(1, auth::Keyring::kSpace), parts_.keyring.encode());]])
+mutate(read_outlives_role actors/gateway/gateway_access.cpp
+    REPLACE [[!caller || !reads]] BY true)
+mutate(watch_outlives_role actors/gateway/gateway_access.cpp
+    REPLACE [[needs.met()]] BY true)

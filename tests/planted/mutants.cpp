@@ -36,6 +36,8 @@ void won_too_late(Script& script) {
 }  // namespace
 
 std::vector<Bug> mutants() {
+    const sim::RunOptions with_keys =
+        only({Fault::keys, Fault::partition, Fault::cut, Fault::clog, Fault::crash, Fault::hang});
     constexpr std::string_view kElection = "election.cpp", kTally = "vote_tally.hpp",
                                kReplicator = "replicator.cpp",
                                kReplicatorByScript = "replicator.cpp, by script",
@@ -284,6 +286,26 @@ std::vector<Bug> mutants() {
          "collection.cpp",
          1000,
          {}},
+        {"gate_forgets_log", "the gate lets everybody read the log", "gate.cpp", 200, with_keys},
+        {"range_checked_at_start",
+         "the gate looks at the start of a range, not at the keys that it covers", "gate.cpp", 200,
+         with_keys},
+        {"lagging_node_reads", "a node that is cut off serves local reads by its old keyring",
+         "access.cpp", 200, with_keys},
+        {"lagging_node_refuses", "a node that lags refuses a key that was just added", "access.cpp",
+         200, with_keys},
+        {"lagging_node_writes", "prefixes are not checked again where a write is applied",
+         "permission.cpp", 200, with_keys},
+        {"revoked_session_goes_on", "the writes of an open session are not checked again",
+         "permission.cpp", 200, with_keys},
+        {"session_of_another", "a name may use the session of another", "permission.cpp", 200,
+         with_keys},
+        {"snapshot_without_roles", "flushes and snapshots leave the keyring out", "layers.cpp", 200,
+         with_keys},
+        {"read_outlives_role", "a read under way is answered after its name was revoked",
+         "gateway_access.cpp", 200, with_keys},
+        {"watch_outlives_role", "a watch goes on after its prefix was taken away",
+         "gateway_access.cpp", 200, with_keys},
     };
 }
 

@@ -27,16 +27,24 @@ def unpack(body):
     return msgpack.unpackb(body, raw=False, strict_map_key=False)
 
 
+def use_key(socket, key):
+    """`key`: the lines of a key file, by their first words."""
+    socket.curve_serverkey, socket.curve_publickey, socket.curve_secretkey = (
+        key[word].encode() for word in ("server", "public", "secret"))
+
+
 class Client:
     """One DEALER to one node. Not for several threads at once."""
 
-    def __init__(self, address, socket_type=zmq.DEALER):
+    def __init__(self, address, socket_type=zmq.DEALER, key=None):
         self.address = address
         self._numbers = itertools.count(1)
         self.socket = zmq.Context.instance().socket(socket_type)
         self.socket.linger = 0
         self.socket.sndhwm = 0
         self.socket.rcvhwm = 0
+        if key:
+            use_key(self.socket, key)
         self.socket.connect(address)
 
     def __enter__(self):

@@ -90,6 +90,7 @@ class Node:
         self.paused = False
         self.environment = {}  # in addition to the test's own
         self.hooks = {}  # variables that only TEST_PROGRAM reads: it runs while there are any
+        self.options = []  # besides those of the cluster
         self.prefix = []  # a program that starts it
         self.join = None  # the endpoint for clients of a node whose cluster it is to join
 
@@ -97,7 +98,7 @@ class Node:
         members = ["--join", self.join, "--peer", self.peer] if self.join else ["--peers", peers]
         program = TEST_PROGRAM if self.hooks else PROGRAM
         return [*self.prefix, program, "node", "--id", str(self.number), "--data", str(self.data),
-                *members, "--client", self.client, "--trace", self.trace, *options]
+                *members, "--client", self.client, "--trace", self.trace, *options, *self.options]
 
     def start(self, peers, options=()):
         if self.runs():

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The programs of docs/clients/recipes.md and README.md, as they are there, against a real cluster.
+"""The programs of docs/clients/recipes.md and README.md against a real cluster, with the lines of
+docs/clients/keys.md put in.
 
 A language that is not installed is skipped, and so is JavaScript where npm's registry cannot be
 reached; the reason says what is missing.
 """
 
+import contextlib
 import glob
 import os
 import pathlib
@@ -16,7 +18,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-from cluster import Cluster
+from secure import SecureCluster
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 WRITTEN = "00ff726564"
@@ -67,9 +69,13 @@ def works(*command):
 class Recipes(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster()
+        cls.cluster = SecureCluster()
+        cls.plain = {i: f"ipc://{cls.cluster.directory}/{i}.sock" for i in cls.cluster.nodes}
+        for i, node in cls.cluster.nodes.items():
+            node.options += ["--plain-client", cls.plain[i]]
         cls.cluster.start()
         cls.cluster.wait_until_ready()
+        cls.cluster.add("recipes", "--write", "recipe/")
         cls.endpoint = cls.cluster.node(1).client
         cls.temporary = tempfile.TemporaryDirectory()
         cls.folder = pathlib.Path(cls.temporary.name)
@@ -83,24 +89,55 @@ class Recipes(unittest.TestCase):
         if not met:
             self.skipTest(f"not installed: {what}")
 
-    def write(self, language, file):
+    def write(self, language, file, with_key=True):
         path = self.folder / file
-        path.write_text(program("docs/clients/recipes.md", language))
+        key = program("docs/clients/keys.md", language) if with_key else ""
+        path.write_text(re.sub(r".*connect\(", lambda line: key + line[0],
+                               program("docs/clients/recipes.md", language)))
         return str(path)
 
     def build(self, *command, folder=None):
         done = run(*command, folder=folder)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def check(self, language, *command):
-        done = run(*command, self.endpoint)
+    def check(self, language, *command, at=None):
+        done = run("env", f"RAFTBUS_KEY={self.cluster.file('recipes')}", *command, at or self.endpoint)
         self.assertEqual(done.stdout.strip(), WRITTEN, done.stderr)
         self.assertEqual(done.returncode, 0, done.stderr)
         found = self.cluster.ask(1, "GET", key=f"recipe/{language}")
         self.assertEqual(found["value"].hex(), WRITTEN)
 
+    def check_with_all_keys(self, language, make):
+        """`make(with_key)` returns the command. Only the right key gets anything done."""
+        stranger = self.cluster.unknown_key()
+        lost = {**self.cluster.key, "server": stranger["public"]}
+        command = make(True)
+        tries = [subprocess.Popen([*one, self.endpoint], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
+                                  text=True, env={**os.environ, "RAFTBUS_KEY": self.cluster.save(name, key)})
+                 for one, name, key in ((command, "stranger", stranger), (command, "lost", lost),
+                                        (make(False), "none", {}))]
+        self.addCleanup(lambda: [one.kill() for one in tries])
+        self.assertIsNotNone(tries[0].wait(LIMIT))
+        for one in tries:
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                one.wait(0.5)
+            one.kill()
+            self.assertNotIn(WRITTEN, one.communicate()[0])
+        self.assertFalse(self.cluster.ask(1, "GET", key=f"recipe/{language}")["found"])
+        self.check(language, *command)
+
     def test_python(self):
-        self.check("python", sys.executable, self.write("python", "recipe.py"))
+        self.check_with_all_keys(
+            "python", lambda key: [sys.executable, self.write("python", f"recipe{key}.py", key)])
+
+    def test_c(self):
+        self.needs(works("pkg-config", "libczmq", "msgpack"), "libczmq-dev, libmsgpack-dev")
+
+        def built(key):
+            source = self.write("c", f"recipe{key}.c", key)
+            self.build("gcc", source, "-lczmq", "-lmsgpackc", "-o", source[:-2])
+            return [source[:-2]]
+        self.check_with_all_keys("c", built)
 
     def test_javascript(self):
         self.needs(shutil.which("node") and shutil.which("npm"), "nodejs, npm")
@@ -111,7 +148,7 @@ class Recipes(unittest.TestCase):
         if unreachable:
             self.skipTest(f"npm's registry cannot be reached: {unreachable[1]}")
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.check("js", "node", self.write("js", "recipe.mjs"))
+        self.check_with_all_keys("js", lambda key: ["node", self.write("js", f"recipe{key}.mjs", key)])
 
     def test_perl(self):
         self.needs(works("perl", "-MZMQ::FFI", "-MData::MessagePack", "-e", "1"),
@@ -159,9 +196,9 @@ class Recipes(unittest.TestCase):
     def test_readme_goes_on_at_the_second_node_when_the_first_is_dead(self):
         code = program("README.md", "python")
         for number, port in ((1, 7238), (2, 7248)):
-            code = code.replace(f"tcp://127.0.0.1:{port}", self.cluster.node(number).client)
+            code = code.replace(f"tcp://127.0.0.1:{port}", self.plain[number])
         # As good as dead: an endpoint that nobody answers at, without waiting for six seconds.
-        code = code.replace(self.cluster.node(1).client, "tcp://127.0.0.1:1").replace("6000", "500")
+        code = code.replace(self.plain[1], "tcp://127.0.0.1:1").replace("6000", "500")
         done = run(sys.executable, "-c", code)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("'value': b'red'", done.stdout)

@@ -23,6 +23,7 @@ import unittest
 
 import cluster
 
+os.environ["RAFTBUS_KEY"] = "none"  # whatever key the user has for another cluster
 HERE = pathlib.Path(__file__).resolve().parent
 # These keep all processors busy on purpose, and judge what the system makes of it.
 ALONE = {"threads_test"}

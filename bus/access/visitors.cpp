@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "bus/access/visitors.hpp"
+
+#include <fcntl.h>
+#include <netdb.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+
+namespace raftbus {
+namespace {
+
+constexpr Duration kToBeTold = 10s;  // that a connection with a bad key stays open
+constexpr Duration kNearAStranger = 3s;
+
+struct SocketName {
+    std::string host, port;  // empty: the socket is gone, or is not TCP
+};
+
+SocketName name_by(int (*ask)(int, sockaddr*, socklen_t*), int fd) {
+    sockaddr_storage storage{};
+    auto* const address = reinterpret_cast<sockaddr*>(&storage);
+    socklen_t size = sizeof storage;
+    std::array<char, NI_MAXHOST> host{};
+    std::array<char, NI_MAXSERV> port{};
+    if (ask(fd, address, &size) != 0 || storage.ss_family == AF_UNIX) return {};
+    ::getnameinfo(address, size, host.data(), host.size(), port.data(), port.size(),
+                  NI_NUMERICHOST | NI_NUMERICSERV);
+    return {host.data(), port.data()};
+}
+
+std::uint64_t cookie_of(int fd) {
+    std::uint64_t cookie = 0;
+    socklen_t size = sizeof cookie;
+    ::getsockopt(fd, SOL_SOCKET, SO_COOKIE, &cookie, &size);
+    return cookie;
+}
+
+// libzmq's thread may close the descriptor at any time, and its number may be used again. A
+// duplicate stays what it is.
+void hang_up(int fd, std::uint64_t cookie) {
+    const int held = ::fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    if (held < 0) return;
+    if (cookie && cookie_of(held) == cookie) ::shutdown(held, SHUT_RDWR);
+    ::close(held);
+}
+
+// `value` of ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL.
+std::string protocol_failure(int value, bool has_keys) {
+    if (value == ZMQ_PROTOCOL_ERROR_ZMTP_CRYPTOGRAPHIC)
+        return "it has the wrong server key: that of another cluster, or of another port";
+    if (value != ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH) return {};
+    return has_keys ? "it has no key at an encrypted port, or a key at a plain one"
+                    : "it has a key, and this node runs without keys";
+}
+
+}  // namespace
+
+void Visitors::on_event(int kind, int value, Moment now) {
+    if (kind == ZMQ_EVENT_LISTENING) ports_.insert(name_by(::getsockname, value).port);
+    if (kind == ZMQ_EVENT_ACCEPTED) accepted(value, now);
+    if (kind == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL)
+        failure_ = protocol_failure(value, bool(keys_));
+    if (kind == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL && keys_ && failure_.empty())
+        failure_ = "it did not finish the handshake: it has no key, or is not a ZeroMQ program";
+    if (kind != ZMQ_EVENT_DISCONNECTED) return;
+    if (const std::string why = std::exchange(failure_, {}); !why.empty()) {
+        const auto found = open_.find(value);
+        refuse(found == open_.end() ? "an address that has left already" : found->second.address,
+               why);
+    }
+    closed(value);
+}
+
+void Visitors::accepted(int fd, Moment now) {
+    closed(fd);  // its end was missed
+    const std::uint64_t cookie = cookie_of(fd);
+    const std::string address = name_by(::getpeername, fd).host;
+    if (address.empty() || !ports_.contains(name_by(::getsockname, fd).port))
+        return handshakes_.spend(1, 2 * limits_.handshakes_per_second, now);
+    open_[fd] = {address, cookie, now};
+    Address& from = addresses_[address];
+    const bool too_many = ++from.connections > limits_.connections && limits_.connections;
+    if (too_many || !from.handshakes.left(now, kBurst)) {
+        hang_up(fd, cookie);
+        return refuse(address, too_many
+                                   ? "it has too many connections (--connections-per-address-max)"
+                                   : "it connects too often (--handshakes-per-second)");
+    }
+    from.handshakes.spend(1, limits_.handshakes_per_second, now);
+    handshakes_.spend(1, 2 * limits_.handshakes_per_second, now);
+}
+
+void Visitors::closed(int fd) {
+    if (const auto gone = open_.extract(fd)) --addresses_.at(gone.mapped().address).connections;
+}
+
+void Visitors::refuse(const std::string& address, const std::string& why) {
+    ++refused_;
+    keys_.complain(whom_, address, why);
+}
+
+void Visitors::stranger_at(const std::string& address, Moment now) {
+    addresses_[address].stranger = now;
+}
+
+void Visitors::heard(int fd, std::string_view key) {
+    const auto found = open_.find(fd);
+    if (found != open_.end()) found->second.key = key.empty() ? "plain" : key;
+}
+
+// A silent connection may be a stranger's neighbour. It loses nothing, and ZeroMQ connects again.
+bool Visitors::unwelcome(const Visitor& visitor) const {
+    if (!visitor.key.empty()) return visitor.key != "plain" && !keys_.refusal(visitor.key).empty();
+    const auto stranger = addresses_.at(visitor.address).stranger;
+    return visitor.unwelcome ||
+           (stranger && std::chrono::abs(*stranger - visitor.since) < kNearAStranger);
+}
+
+void Visitors::look(Moment now) {
+    if (now < next_look_) return;
+    next_look_ = now + 1s;
+    for (auto& [fd, visitor] : open_) {
+        if (!keys_ || !unwelcome(visitor))
+            visitor.unwelcome.reset();
+        else if (!visitor.unwelcome)
+            visitor.unwelcome = now;
+        else if (now - *visitor.unwelcome >= kToBeTold)
+            hang_up(fd, visitor.cookie);
+    }
+    std::erase_if(addresses_, [&](const auto& one) {
+        const Address& address = one.second;
+        return address.connections == 0 && address.handshakes.left(now, 0s) &&
+               (!address.stranger || now - *address.stranger > kNearAStranger);
+    });
+}
+
+}  // namespace raftbus

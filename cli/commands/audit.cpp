@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MPL-2.0
+// audit: who wrote what, and who changed keys and members.
+#include <spdlog/fmt/fmt.h>
+
+#include "cli/json.hpp"
+#include "cli/verb.hpp"
+#include "client/display.hpp"
+#include "client/interrupt.hpp"
+#include "storage/audit/files.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+AuditRead page_from_node(Client& client, const ReadAudit& query) {
+    const Reply reply = client.call({{"op", "AUDIT"},
+                                     {"from", query.from.value},
+                                     {"key", Blob{std::string(query.key.view())}},
+                                     {"by", Blob{std::string(query.by.view())}}},
+                                    Effect::reads);
+    const Value& body = succeeded(reply).body;
+    AuditRead page{.next = LogIndex(body["next"].number()),
+                   .applied = LogIndex(body["applied"].number())};
+    for (const Value& one : body["records"].list())
+        page.records.push_back({LogIndex(one["revision"].number()),
+                                WallTime(static_cast<std::int64_t>(one["time_ms"].number()) * 1000),
+                                std::string(one["by"].text()), std::string(one["what"].text()),
+                                SharedBytes::copy(one["subject"].text())});
+    return page;
+}
+
+AuditRead page_from_files(const std::string& directory, const ReadAudit& query) {
+    auto page = read_audit_files(directory, query);
+    if (!page)
+        throw Failure(Exit::refused, page.error().message, "name a node's --audit directory");
+    if (page->next == LogIndex(1))
+        refuse("--audit", directory, "holds no audit", "name a node's --audit directory");
+    page->applied = page->next == query.from ? LogIndex() : LogIndex(kIndexEnd);
+    return std::move(*page);
+}
+
+void print_audit(const Output& output, const AuditRecord& record) {
+    if (output.format == Format::json)
+        output.out << to_json(Value::Map{{"revision", record.revision.value},
+                                         {"time_ms", record.time.value / 1000},
+                                         {"by", record.by},
+                                         {"what", record.what},
+                                         {"subject", Blob{std::string(record.subject.view())}}});
+    else
+        output.out << fmt::format("{:>8}  {:<23}  {:<12}  {:<7}  {}", record.revision.value,
+                                  record.time ? auth::date_text(record.time) : "-",
+                                  record.by.empty() ? "-" : escaped(record.by),
+                                  escaped(record.what), escaped(record.subject.view()));
+    output.out << '\n';
+}
+
+// Ends where the audit ended when the command began.
+Exit run_audit(Session& session) {
+    const Options& options = session.options;
+    ReadAudit query{
+        .from = LogIndex(std::max<std::uint64_t>(options.number("since").value_or(1), 1)),
+        .key = SharedBytes::own(options.words.empty() ? "" : options.words[0]),
+        .by = SharedBytes::own(options.text("by"))};
+    bool found = false;
+    for (LogIndex end(kIndexEnd); query.from <= end && session.output.out;) {
+        const AuditRead page = options.given("audit")
+                                   ? page_from_files(options.text("audit"), query)
+                                   : page_from_node(*session.client, query);
+        for (const AuditRecord& record : page.records) print_audit(session.output, record);
+        found = found || !page.records.empty();
+        query.from = page.next;
+        end = std::min(end, page.applied);
+        throw_if_interrupted();
+    }
+    if (!found) session.output.note("the audit has no such record");
+    return found ? Exit::done : Exit::answered_no;
+}
+
+}  // namespace
+
+Verb audit_verb() {
+    return {
+        .name = "audit",
+        .group = "Watching",
+        .synopsis = "[KEY]",
+        .summary = "show who wrote which key, and who changed keys and members",
+        .details =
+            "Prints one line for each change that took effect, oldest first: revision, time, name, "
+            "what, and the key; never a value. A node tells it from its log and, if it runs with "
+            "--audit, from files that outlive the log. A line `gap` names revisions of which it "
+            "knows nothing: ask another node.",
+        .options = {{"by", "NAME", "only what this name did"},
+                    {"since", "REVISION", "begin with this revision (default: the oldest)"},
+                    {"audit", "DIR", "read these files of a node, instead of asking the cluster"}},
+        .examples =
+            {{{"raftbus audit config/limit", "who changed this key"},
+              {"raftbus audit --by shop --since 5000 -o json", "one JSON object on each line"},
+              {"raftbus audit --audit /var/log/raftbus", "also while the cluster is down"}}},
+        .words_max = 1,
+        .words = Words::keys,
+        .offline = [](const Options& options) { return options.given("audit"); },
+        .run = run_audit};
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/keys/files.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "cli/files.hpp"
+#include "client/endpoints.hpp"
+#include "client/failure.hpp"
+#include "process/curve.hpp"
+#include "storage/disk/posix_calls.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+void sync_directory_of(const std::string& path) {
+    const posix::Fd directory(
+        ::open(std::filesystem::absolute(path).parent_path().c_str(), O_RDONLY | O_CLOEXEC));
+    if (directory && ::fsync(directory.get()) != 0)
+        throw Failure(Exit::refused, with_reason("cannot write " + path));
+}
+
+}  // namespace
+
+std::string config_path(const Environment& environment, const std::string& name) {
+    if (const auto config = environment("XDG_CONFIG_HOME")) return *config + "/raftbus/" + name;
+    if (const auto home = environment("HOME")) return *home + "/.config/raftbus/" + name;
+    return {};
+}
+
+auth::ClientKey find_client_key(const std::string& given, const Environment& environment,
+                                const std::string& endpoint) {
+    std::string path = given.empty() ? environment("RAFTBUS_KEY").value_or("") : given;
+    if (path.find('\n') != std::string::npos)
+        throw Failure(Exit::refused,
+                      "RAFTBUS_KEY and --key-file take the path of a key file, not its content");
+    for (const std::string& name : {"keys/" + short_form(endpoint), std::string("key")})
+        if (path.empty() && ::access(config_path(environment, name).c_str(), F_OK) == 0)
+            path = config_path(environment, name);
+    if (path.empty() || path == "none") return {};
+    const auto key = read_client_key(path);
+    if (!key) throw Failure(Exit::refused, key.error().message);
+    return *key;
+}
+
+auth::NodeKeyFile node_keys_in(const std::string& path) {
+    const auto file = read_node_keys(path);
+    if (!file) throw Failure(Exit::refused, file.error().message);
+    return *file;
+}
+
+SecretFile::SecretFile(std::string path, std::string_view text, Existing existing)
+    : path_(std::move(path)) {
+    struct stat old = {};
+    const bool exists = ::stat(path_.c_str(), &old) == 0;
+    if (exists && (existing == Existing::refused || !S_ISREG(old.st_mode)))
+        throw Failure(Exit::refused, path_ + " already exists",
+                      "name another file: a key that is overwritten is lost");
+    if (exists) path_ = std::filesystem::canonical(path_);
+    const posix::Fd fd(
+        ::open(draft().c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
+    if (!fd) {
+        const char* const next = errno == EEXIST
+                                     ? "an earlier attempt left it: if raftbus keys show names its "
+                                       "public key, rename it; otherwise remove it"
+                                     : "";
+        throw Failure(Exit::refused, with_reason("cannot write " + draft()), next);
+    }
+    errno = posix::write_all(fd.get(), 0, {posix::to_iovec(text)});
+    // Root may rewrite the file of a node that runs as another user.
+    if (errno != 0 || (exists && ::fchown(fd.get(), old.st_uid, -1) != 0) ||
+        ::fsync(fd.get()) != 0) {
+        const std::string why = with_reason("cannot write " + draft());
+        discard();
+        throw Failure(Exit::refused, why);
+    }
+    sync_directory_of(path_);
+}
+
+void SecretFile::keep() const {
+    if (::rename(draft().c_str(), path_.c_str()) != 0)
+        throw Failure(Exit::refused, with_reason("cannot write " + path_),
+                      "the key is in " + draft());
+    sync_directory_of(path_);
+}
+
+void SecretFile::discard() const {
+    ::unlink(draft().c_str());
+}
+
+void protect_stdout() {
+    struct stat status = {};
+    if (::fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode))
+        ::fchmod(STDOUT_FILENO, S_IRUSR | S_IWUSR);
+}
+
+}  // namespace raftbus::cli

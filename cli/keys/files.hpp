@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: MPL-2.0
+// files: where the command line finds its key, and how it writes secrets.
+//
+// Errors throw Failure. Must not know: what a key may do.
+#pragma once
+
+#include "client/options.hpp"
+#include "messages/access/key_files.hpp"
+
+namespace raftbus::cli {
+
+// ~/.config/raftbus/NAME; empty if there is no home.
+std::string config_path(const Environment& environment, const std::string& name);
+
+// The first of: `given`, RAFTBUS_KEY, ~/.config/raftbus/keys/HOST:PORT of the endpoint, and
+// ~/.config/raftbus/key. The path `none`, or no file, means no key.
+auth::ClientKey find_client_key(const std::string& given, const Environment& environment,
+                                const std::string& endpoint);
+
+auth::NodeKeyFile node_keys_in(const std::string& path);
+
+// A file that only its owner can read. It is durable as PATH.new before the cluster hears of its
+// key, so that no crash loses a key that is in force.
+class SecretFile {
+public:
+    enum class Existing { refused, replaced };
+    SecretFile(std::string path, std::string_view text, Existing existing);
+
+    std::string draft() const { return path_ + ".new"; }
+    void keep() const;
+    void discard() const;
+
+private:
+    std::string path_;
+};
+
+// If stdout is a file, makes it its owner's alone.
+void protect_stdout();
+
+}  // namespace raftbus::cli

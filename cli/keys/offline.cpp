@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: MPL-2.0
+// offline: the subcommands of `raftbus keys` that work on files alone.
+#include <spdlog/fmt/fmt.h>
+#include <sys/stat.h>
+
+#include <filesystem>
+
+#include "cli/files.hpp"
+#include "cli/ids.hpp"
+#include "cli/keys/actions.hpp"
+#include "cli/keys/files.hpp"
+#include "messages/raft/membership.hpp"
+#include "process/curve.hpp"
+
+namespace raftbus::cli::keys {
+namespace {
+
+// "3", or the ids: "2,4,5".
+std::map<NodeId, auth::KeyPair> pairs_for_nodes(const std::string& text) {
+    constexpr std::uint64_t kCountMax = 100;
+    const bool counts = text.find(',') == std::string::npos;
+    std::map<NodeId, auth::KeyPair> pairs;
+    for (const std::string& item : split(text, ',')) {
+        const std::uint64_t last = number_from(item).value_or(0);
+        if (last == 0 || last > (counts ? kCountMax : UINT32_MAX)) return {};
+        for (std::uint64_t id = counts ? 1 : last; id <= last; ++id)
+            pairs[NodeId(static_cast<NodeId::rep>(id))] = make_key_pair();
+    }
+    return pairs;
+}
+
+void make_empty_directory(const std::string& directory) {
+    if (::mkdir(directory.c_str(), S_IRWXU) == 0) return;
+    if (errno != EEXIST) throw Failure(Exit::refused, with_reason("cannot create " + directory));
+    std::error_code error;
+    if (!std::filesystem::is_empty(directory, error))
+        throw Failure(Exit::refused, directory + " is not empty",
+                      "name a new directory: keys that are overwritten are lost");
+}
+
+}  // namespace
+
+void init(Session& session) {
+    const std::string nodes = session.options.text("nodes", "3");
+    const auto pairs = pairs_for_nodes(nodes);
+    if (pairs.empty())
+        refuse("--nodes", nodes, "is neither a count up to 100 nor ids", "write 5, or 2,4,5");
+    const std::filesystem::path directory = session.options.words[1];
+    make_empty_directory(directory);
+
+    const auth::KeyPair server = make_key_pair(), admin = make_key_pair();
+    auth::NodeKeyFile file{.cluster = id_text(draw_id()),
+                           .server_secret = server.secret,
+                           .founding = {admin.public_key, {.serial = 1}}};
+    for (const auto& [node, pair] : pairs)
+        file.founding.nodes.nodes.push_back({node, {pair.public_key}});
+    Records written{{"file", "copy to", "use"}, {}};
+    const auto write = [&](const std::string& name, const auto& keys, std::string to,
+                           const char* use) {
+        const std::string path = directory / name;
+        SecretFile(path, file_text(keys), SecretFile::Existing::refused).keep();
+        written.rows.push_back({path, std::move(to), use});
+    };
+    for (const auto& [node, pair] : pairs) {
+        file.node = node;
+        file.own = pair;
+        write(fmt::format("n{}.key", node.value), file, fmt::format("node {} only", node.value),
+              "raftbus node --keys FILE");
+    }
+    write("admin.key", auth::ClientKey{server.public_key, admin}, "the admin",
+          "RAFTBUS_KEY=FILE, or ~/.config/raftbus/key");
+    print_list(session.output, written);
+    session.output.note(
+        fmt::format("made the keys of cluster {}. Copy each with scp -p, and keep it secret.\nOnce "
+                    "the nodes run, give each program a key: raftbus keys add NAME --write PREFIX",
+                    file.cluster));
+}
+
+void recover(Session& session) {
+    const Options& options = session.options;
+    if (options.given("out") == options.given("public"))
+        throw Failure(Exit::refused, "keys recover takes either --out or --public",
+                      "--out FILE makes the new admin's key, at the first node; --public KEY names "
+                      "it at the others");
+    auth::NodeKeyFile file = node_keys_in(options.text("node-file"));
+    std::string& endorsed = file.founding.endorsed = options.text("public");
+    if (options.given("out")) {
+        const auth::ClientKey key{public_key_of(file.server_secret), make_key_pair()};
+        SecretFile(options.text("out"), file_text(key), SecretFile::Existing::refused).keep();
+        endorsed = key.own.public_key;
+    }
+    if (!auth::is_key(endorsed)) refuse("--public", endorsed, "is not 40 characters of Z85");
+    SecretFile(options.text("node-file"), file_text(file), SecretFile::Existing::replaced).keep();
+    print_record(session.output,
+                 {{"node", std::uint64_t{file.node.value}}, {"public_key", endorsed}},
+                 fmt::format("n{} endorses the key once you restart it. It becomes an admin's when "
+                             "a majority of the voters has; at the others run\n  raftbus keys "
+                             "recover --node-file FILE --public='{}'",
+                             file.node.value, endorsed));
+}
+
+}  // namespace raftbus::cli::keys

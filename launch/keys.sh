@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: MPL-2.0
+# shellcheck shell=bash disable=SC2154
+# keys.sh: the keys of the cluster that cluster.sh runs, whose variables and functions it uses.
+#
+# The command line looks for a key under the address that it is to ask. So the admin's key is
+# linked there while the cluster is up, and no other cluster's key is touched.
+
+is_secure() { [[ -f $home/keys/admin.key ]]; }
+
+make_keys() {
+    local said
+    is_secure || said=$("$bin" keys init "$home/keys" --nodes "$size" 2>&1) ||
+        fail "could not make the keys" "$said"
+}
+
+# For the commands that cluster.sh runs itself.
+use_keys() {
+    export RAFTBUS_KEY=none
+    if is_secure; then RAFTBUS_KEY=$home/keys/admin.key; fi
+}
+
+key_link() { echo "${XDG_CONFIG_HOME:-${HOME:-$home}/.config}/raftbus/keys/127.0.0.1:$(client_port "$1")"; }
+
+# link_key I
+link_key() {
+    local link
+    link=$(key_link "$1")
+    [[ -L $link && ! -e $link ]] && rm -f "$link"
+    [[ $(readlink "$link") == "$home/keys/admin.key" ]] ||
+        { mkdir -p "${link%/*}" && ln -s "$home/keys/admin.key" "$link"; } 2>/dev/null ||
+        echo "cannot create $link; instead: export RAFTBUS_KEY=$home/keys/admin.key" >&2
+}
+
+unlink_keys() {
+    local i
+    for ((i = 1; i <= size; i++)); do
+        [[ $(readlink "$(key_link "$i")") != "$home/keys/admin.key" ]] || rm "$(key_link "$i")"
+    done
+}
+
+wipe_keys() {
+    unlink_keys
+    rm -f "$home"/keys/{admin,n[1-9]}.key
+    rmdir "$home/keys" 2>/dev/null || true
+}

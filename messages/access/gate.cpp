@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "messages/access/gate.hpp"
+
+namespace raftbus::auth {
+namespace {
+
+struct Gate {
+    using enum Certainty;
+
+    const client::Limits& limits;
+    Needs& needs;
+
+    Certainty operator()(const client::Status&) { return none; }
+    Certainty operator()(const client::Members&) { return none; }
+    Certainty operator()(const client::Heartbeat&) { return none; }
+    Certainty operator()(const client::Cancel&) { return none; }
+    Certainty operator()(const client::KeepAlive&) { return none; }
+
+    Certainty operator()(const client::Get& get) {
+        needs.read(get.key);
+        return of(get.consistency);
+    }
+    Certainty operator()(const client::Scan& scan) {
+        if (const auto* range = std::get_if<client::Range>(&scan.keys))
+            needs.read_range(range->start, range->end);
+        else
+            needs.read_prefix(std::get<client::Prefix>(scan.keys).prefix);
+        return of(scan.consistency);
+    }
+    Certainty operator()(const client::Watch& watch) {
+        watch.prefix ? needs.read_prefix(watch.key) : needs.read(watch.key);
+        return recent;
+    }
+
+    Certainty operator()(const client::Set& set) { return write(set.key); }
+    Certainty operator()(const client::Delete& erase) { return write(erase.key); }
+    Certainty operator()(const client::NoOp&) { return role(Role::app, at_apply); }
+    Certainty operator()(const client::OpenSession&) { return role(Role::app, at_apply); }
+    // Both branches count: a refusal must not tell which one would have been taken.
+    Certainty operator()(const client::Txn& txn) {
+        needs.role(Role::app);
+        const client::TxnParts parts = client::read_txn(txn, limits);
+        for (const client::TxnCondition& condition : parts.conditions) needs.read(condition.key);
+        for (const auto* steps : {&parts.then, &parts.otherwise})
+            for (const client::TxnStep& step : *steps) std::visit(*this, step);
+        return at_apply;
+    }
+
+    Certainty operator()(const client::Snapshot&) { return role(Role::operator_, none); }
+    Certainty operator()(const client::Elect&) { return role(Role::operator_, confirmed); }
+    Certainty operator()(const client::Add&) { return role(Role::operator_, confirmed); }
+    Certainty operator()(const client::Remove&) { return role(Role::operator_, confirmed); }
+    Certainty operator()(const client::Promote&) { return role(Role::operator_, confirmed); }
+    Certainty operator()(const client::Demote&) { return role(Role::operator_, confirmed); }
+    Certainty operator()(const client::Update&) { return role(Role::operator_, confirmed); }
+
+    Certainty operator()(const client::Log&) { return inspect(confirmed); }
+    Certainty operator()(const client::Audit&) { return inspect(confirmed); }
+    Certainty operator()(const client::Backup&) { return inspect(recent); }
+
+    Certainty operator()(const client::Incarnate&) { return role(Role::admin, confirmed); }
+    Certainty operator()(const client::Keys&) { return role(Role::admin, confirmed); }
+    Certainty operator()(const client::ChangeKey&) { return role(Role::admin, at_apply); }
+
+    static Certainty of(client::Consistency consistency) {
+        return consistency == client::Consistency::local ? recent : at_apply;
+    }
+    Certainty write(std::string_view key) {
+        needs.write(key);
+        return at_apply;
+    }
+    Certainty role(Role least, Certainty certainty) {
+        needs.role(least);
+        return certainty;
+    }
+    Certainty inspect(Certainty certainty) {
+        needs.inspect();
+        return certainty;
+    }
+};
+
+}  // namespace
+
+Certainty gate(const client::Operation& operation, const client::Limits& limits, Needs& needs) {
+    return std::visit(Gate{limits, needs}, operation);
+}
+
+}  // namespace raftbus::auth

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "messages/access/roles.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "messages/client/protocol.hpp"
+
+namespace raftbus::auth {
+namespace {
+
+constexpr std::array<std::string_view, 4> kRoleNames = {"watcher", "app", "operator", "admin"};
+
+const std::string* prefix_of(std::string_view key, const std::vector<std::string>& prefixes) {
+    for (const std::string& prefix : prefixes)
+        if (key.starts_with(prefix)) return &prefix;
+    return nullptr;
+}
+
+}  // namespace
+
+std::string_view to_string(Role role) {
+    return kRoleNames.at(static_cast<std::size_t>(role));
+}
+
+std::optional<Role> role_from(std::string_view name) {
+    const auto* const found = std::ranges::find(kRoleNames, name);
+    if (found == kRoleNames.end()) return std::nullopt;
+    return static_cast<Role>(found - kRoleNames.begin());
+}
+
+Needs& Needs::role(Role least) {
+    if (!decided() && grant_.role < least) missing_ = "role " + std::string(to_string(least));
+    return *this;
+}
+
+Needs& Needs::write(std::string_view key) {
+    role(Role::app);
+    if (!decided() && !prefix_of(key, grant_.write)) missing_ = "write " + client::printable(key);
+    return *this;
+}
+
+Needs& Needs::read(std::string_view key) {
+    if (!decided() && !readable_prefix_of(key)) missing_ = "read " + client::printable(key);
+    return *this;
+}
+
+Needs& Needs::read_prefix(std::string_view prefix) {
+    if (!decided() && !readable(prefix, client::end_of_prefix(prefix)))
+        missing_ = "read " + client::printable(prefix) + "*";
+    return *this;
+}
+
+Needs& Needs::read_range(std::string_view start, std::optional<std::string_view> end) {
+    if (!decided() && !readable(start, end))
+        missing_ = "read " + client::printable(start) + ".." + client::printable(end.value_or(""));
+    return *this;
+}
+
+const std::string* Needs::readable_prefix_of(std::string_view key) const {
+    const std::string* const prefix = prefix_of(key, grant_.read);
+    return prefix ? prefix : prefix_of(key, grant_.write);
+}
+
+// Hops from the end of one prefix to the end of the next.
+bool Needs::readable(std::string_view start, std::optional<std::string_view> end) const {
+    for (std::optional<std::string> at(start); at && (!end || *at < *end);) {
+        const std::string* const prefix = readable_prefix_of(*at);
+        if (prefix == nullptr) return false;
+        at = client::end_of_prefix(*prefix);
+    }
+    return true;
+}
+
+bool shows_as_much(const Grant& now, const Grant& before) {
+    Needs needs(now);
+    for (const auto* prefixes : {&before.read, &before.write})
+        for (const std::string& prefix : *prefixes) needs.read_prefix(prefix);
+    return needs.role(before.role).met();
+}
+
+}  // namespace raftbus::auth

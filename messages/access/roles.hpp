@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: MPL-2.0
+// roles: what a name may do (docs/security.md).
+//
+// Owns: the roles, the permissions of each, and whether prefixes cover a range of keys. Pure.
+// Must not know: requests, commands, which names there are.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "messages/fields.hpp"
+
+namespace raftbus::auth {
+
+// Each may do all that the one before it may.
+enum class Role : std::uint8_t { watcher, app, operator_, admin };
+
+std::string_view to_string(Role role);
+std::optional<Role> role_from(std::string_view name);
+
+struct Grant {
+    Role role = Role::watcher;
+    // Prefixes; the empty one covers every key. What a name may write it may also read, since the
+    // outcome of a write tells about the key. An admin needs no prefixes.
+    std::vector<std::string> read, write;
+    std::uint64_t rate = 0;              // requests a second at each node; 0: no limit
+    std::uint64_t bytes_per_second = 0;  // of requests and their replies; 0: no limit
+    RAFTBUS_FIELDS(Grant, role, read, write, rate, bytes_per_second);
+};
+
+// Is told all that a request needs, and keeps the first thing that the grant lacks.
+class Needs {
+public:
+    explicit Needs(const Grant& grant) : grant_(grant) {}
+
+    Needs& role(Role least);
+    Needs& write(std::string_view key);
+    Needs& read(std::string_view key);
+    Needs& read_prefix(std::string_view prefix);
+    // `end` is exclusive; nullopt: to the last key. Adjacent prefixes may cover a range together.
+    Needs& read_range(std::string_view start, std::optional<std::string_view> end);
+    // For what shows all keys at once: the log, backups, the audit, traces, digests.
+    Needs& inspect() { return role(Role::operator_).read_prefix({}); }
+
+    // "role operator", "write app/x", "read app/*", "read a..b"; empty: nothing is missing.
+    const std::string& missing() const { return missing_; }
+    bool met() const { return missing_.empty(); }
+
+private:
+    const std::string* readable_prefix_of(std::string_view key) const;
+    bool readable(std::string_view start, std::optional<std::string_view> end) const;
+    bool decided() const { return !met() || grant_.role == Role::admin; }
+
+    const Grant& grant_;
+    std::string missing_;
+};
+
+// True if `now` lets a name see all that `before` did.
+bool shows_as_much(const Grant& now, const Grant& before);
+
+}  // namespace raftbus::auth

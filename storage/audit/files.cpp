@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/audit/files.hpp"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <charconv>
+#include <fstream>
+#include <map>
+#include <sstream>
+
+#include "messages/client/protocol.hpp"
+#include "storage/audit/records.hpp"
+
+namespace raftbus {
+namespace {
+namespace audit {
+
+using Path = std::filesystem::path;
+
+constexpr std::string_view kMark = "# through ";
+constexpr std::string_view kPrefix = "audit-";
+constexpr std::size_t kDigits = 16;
+constexpr std::uint64_t kFileBytes = 2 << 20;
+constexpr std::uint64_t kFilesMin = 8;  // so that the removal of one leaves most of the audit
+constexpr std::size_t kPageBytes = 256 << 10;
+
+Error failed(const Path& path, int error = errno) {
+    return {"cannot use " + path.string() + " for the audit: " + posix::error_text(error)};
+}
+
+std::uint64_t number_at(std::string_view text, int base = 10) {
+    std::uint64_t number = 0;
+    std::from_chars(text.data(), text.data() + text.size(), number, base);
+    return number;
+}
+
+std::string_view take_until(char end, std::string_view& text) {
+    const std::string_view taken = text.substr(0, text.find(end));
+    text.remove_prefix(std::min(taken.size() + 1, text.size()));
+    return taken;
+}
+
+AuditRecord record_in(std::string_view line) {
+    AuditRecord record;
+    record.revision = LogIndex(number_at(take_until('\t', line)));
+    record.time = WallTime(static_cast<std::int64_t>(number_at(take_until('\t', line)) * 1000));
+    record.by = client::printable(take_until('\t', line));
+    record.what = client::printable(take_until('\t', line));
+    std::string subject(take_until('\\', line));
+    while (line.size() >= 3) {  // "xNN"
+        subject += static_cast<char>(number_at(line.substr(1, 2), 16));
+        line.remove_prefix(3);
+        subject += take_until('\\', line);
+    }
+    record.subject = SharedBytes::own(std::move(subject));
+    return record;
+}
+
+// By the first revision of each.
+Result<std::map<LogIndex, Path>> files_in(const Path& directory) {
+    std::map<LogIndex, Path> files;
+    std::error_code error;
+    for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
+         at.increment(error)) {
+        const std::string name = at->path().filename();
+        if (!name.starts_with(kPrefix) || !name.ends_with(".tsv")) continue;
+        if (const LogIndex first{number_at(name.substr(kPrefix.size()))}) files[first] = at->path();
+    }
+    if (error) return failed(directory, error.value());
+    return files;
+}
+
+struct Finished {
+    std::string lines;
+    LogIndex through;
+};
+
+// The finished writes in the file that begins at `first`.
+Result<Finished> finished_in(const Path& path, LogIndex first) {
+    const std::ifstream file(path);
+    if (!file) return failed(path);
+    std::string text = (std::ostringstream() << file.rdbuf()).str();
+    text.resize(std::min(text.size(), text.find('\0')));  // a hole that a power cut has left
+    text.resize(text.rfind('\n') + 1);
+    const std::size_t mark = text.rfind("\n" + std::string(kMark)) + 1;
+    if (text.compare(mark, kMark.size(), kMark) != 0) return Finished{{}, first.previous()};
+    text.resize(text.find('\n', mark) + 1);
+    const LogIndex through(number_at(text.substr(mark + kMark.size())));
+    return Finished{std::move(text), through};
+}
+
+// A page ends between two revisions.
+void fill(AuditRead& page, const Finished& file, const ReadAudit& query) {
+    page.next = file.through.next();
+    std::size_t bytes = 0;
+    for (std::string_view rest = file.lines; !rest.empty();) {
+        const std::string_view line = take_until('\n', rest);
+        const LogIndex revision(number_at(line));
+        if (revision < query.from) continue;
+        if (bytes >= kPageBytes && revision > page.records.back().revision) {
+            page.next = revision;
+            return;
+        }
+        AuditRecord record = record_in(line);
+        if (!matches(record, query)) continue;
+        page.records.push_back(std::move(record));
+        bytes += line.size();
+    }
+}
+
+}  // namespace audit
+}  // namespace
+
+void append_line(std::string& lines, const AuditRecord& record) {
+    lines.append(std::to_string(record.revision.value)) += '\t';
+    lines.append(std::to_string(record.time.value / 1000)) += '\t';
+    lines.append(client::printable(record.by)) += '\t';
+    lines.append(record.what) += '\t';
+    lines.append(client::printable(record.subject.view(), SIZE_MAX)) += '\n';
+}
+
+Result<AuditRead> read_audit_files(const std::string& directory, const ReadAudit& query) {
+    CHECK(bool(query.from), "revisions begin at 1");
+    const auto files = audit::files_in(directory);
+    if (!files) return files.error();
+    AuditRead page{.ask = query.ask, .next = query.from};
+    const auto later = files->upper_bound(query.from);
+    if (later != files->begin()) {
+        const auto file = audit::finished_in(std::prev(later)->second, std::prev(later)->first);
+        if (!file) return file.error();
+        if (file->through >= query.from) audit::fill(page, *file, query);
+    }
+    if (page.next == query.from && later != files->end()) {
+        page.next = later->first;
+        page.records = {audit_gap(query.from, page.next.previous())};
+    }
+    return page;
+}
+
+Result<AuditFiles> AuditFiles::open(const AuditOptions& options, const std::string& owner) {
+    AuditFiles opened(options);
+    if (const Status claimed = opened.claim(owner); !claimed) return claimed.error();
+    const auto files = audit::files_in(options.directory);
+    if (!files) return files.error();
+    if (files->empty()) return opened;
+    const auto newest = audit::finished_in(files->rbegin()->second, files->rbegin()->first);
+    if (!newest) return newest.error();
+    opened.through_ = newest->through;
+    std::error_code error;
+    std::filesystem::resize_file(files->rbegin()->second, newest->lines.size(), error);
+    for (auto at = files->begin(); at != files->end() && !error; ++at) {
+        opened.files_.push_back({at->second, std::filesystem::file_size(at->second, error)});
+        opened.bytes_ += opened.files_.back().bytes;
+    }
+    if (error) return audit::failed(options.directory, error.value());
+    return opened;
+}
+
+Status AuditFiles::claim(const std::string& owner) {
+    if (::mkdir(directory().c_str(), S_IRWXU) != 0 && errno != EEXIST)
+        return audit::failed(directory());
+    directory_ = posix::Fd(::open(directory().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!directory_) return audit::failed(directory());
+    std::string known;
+    std::getline(std::ifstream(directory() + "/owner"), known);
+    if (::flock(directory_.get(), LOCK_EX | LOCK_NB) != 0 || (!known.empty() && known != owner))
+        return Error{directory() + " is in use by " + (known.empty() ? "a node" : known) +
+                     ": give each node a directory of its own for --audit"};
+    if (known.empty() && !(std::ofstream(directory() + "/owner") << owner << '\n' << std::flush))
+        return audit::failed(directory());
+    return Done{};
+}
+
+Status AuditFiles::append(LogIndex first, LogIndex last, std::string_view lines, WallTime now) {
+    CHECK(first > through_, "no revision is recorded twice");
+    const std::uint64_t full = std::min(audit::kFileBytes, options_.bytes_max / audit::kFilesMin);
+    if (files_.empty() || files_.back().bytes > full) {
+        std::string name = std::to_string(through_.next().value);
+        name.insert(0, audit::kDigits - std::min(audit::kDigits, name.size()), '0');
+        files_.push_back({directory() + "/" + std::string(audit::kPrefix) + name + ".tsv"});
+    }
+    remove_old(now);
+    std::string text;
+    if (first > through_.next()) append_line(text, audit_gap(through_.next(), first.previous()));
+    text.append(lines).append(audit::kMark).append(std::to_string(last.value)) += '\n';
+
+    File& file = files_.back();
+    const posix::Fd fd(
+        ::open(file.path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR));
+    if (!fd) return audit::failed(file.path);
+    if (::lseek(fd.get(), 0, SEEK_END) == 0) bytes_ -= std::exchange(file.bytes, 0);  // moved away
+    if (::ftruncate(fd.get(), static_cast<off_t>(file.bytes)) != 0) return audit::failed(file.path);
+    if (const int error = posix::write_all(fd.get(), file.bytes, {posix::to_iovec(text)}))
+        return audit::failed(file.path, error);
+    if (::fdatasync(fd.get()) != 0 || (file.bytes == 0 && ::fsync(directory_.get()) != 0))
+        return audit::failed(file.path);
+    file.bytes += text.size();
+    bytes_ += text.size();
+    through_ = last;
+    return Done{};
+}
+
+void AuditFiles::remove_old(WallTime now) {
+    const auto too_old = [&](const File& file) {
+        struct stat status = {};
+        return options_.keep > Duration(0) && ::stat(file.path.c_str(), &status) == 0 &&
+               Duration(now.value) - std::chrono::seconds(status.st_mtime) > options_.keep;
+    };
+    for (; files_.size() > 1 && (bytes_ > options_.bytes_max || too_old(files_.front()));
+         files_.pop_front()) {
+        ::unlink(files_.front().path.c_str());
+        bytes_ -= files_.front().bytes;
+    }
+}
+
+}  // namespace raftbus

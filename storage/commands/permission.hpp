@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: MPL-2.0
+// permission: whether a command's author may do what it says, at its place in the log.
+//
+// The gate has asked the same of the request (messages/access/gate.hpp), but with the keyring of a
+// node that may have lagged. Must not know: what the command would find.
+#pragma once
+
+#include "messages/access/keyring.hpp"
+#include "storage/commands/command.hpp"
+#include "storage/commands/sessions.hpp"
+
+namespace raftbus {
+
+// Nullopt: it may. `caller` is the command's author, as the keyring knows it.
+std::optional<Denied> denial(const Command& command, auth::Caller caller,
+                             const auth::Keyring& keyring, const Sessions& sessions);
+
+}  // namespace raftbus
