@@ -17,6 +17,7 @@ machine idle otherwise.
 
   --only LIST       only these contestants, separated by commas
                     (raftbus,floor,three-logs,etcd,redis,redis-replicated)
+  --secure          raftbus with keys beside raftbus without, instead of those
   --rounds N        default 3
   --seconds N       how long each load is measured, after a second of warm-up (default 3)
   --connections N   connections over which requests in flight are spread, at most (default 4)
@@ -55,6 +56,8 @@ many_keys=1000000    # of the figures about memory, disk and restart
 large_keys=16384     # of 64 KiB each, which are overwritten
 overwrites=20        # times, on average
 with_loads=true
+secure=false
+export RAFTBUS_KEY=none
 with_figures=true
 idle_seconds=20
 out=compare-results
@@ -86,6 +89,8 @@ source "$here/install.sh"
 source "$here/figures.sh"
 # shellcheck source=bench/contestants/raftbus.sh
 source "$here/contestants/raftbus.sh"
+# shellcheck source=bench/contestants/raftbus-keys.sh
+source "$here/contestants/raftbus-keys.sh"
 # shellcheck source=bench/contestants/floor.sh
 source "$here/contestants/floor.sh"
 # shellcheck source=bench/contestants/three-logs.sh
@@ -129,6 +134,7 @@ read_options() {
             exit 0
             ;;
         --quick) quick ;;
+        --secure) secure=true contestants=(raftbus raftbus-keys) ;;
         --no-figures) with_figures=false ;;
         --no-loads) with_loads=false ;;
         --only | --rounds | --seconds | --connections | --trials | --out)

@@ -20,6 +20,7 @@ Load = collections.namedtuple("Load", "contestant work concurrency value_bytes")
 # Column of the table: the contestant in the results, and the suffix of its loads' names.
 COLUMNS = {
     "raftbus": ("raftbus", ""),
+    "with keys": ("raftbus-keys", ""),
     "floor": ("floor", ""),
     "three logs": ("three-logs", ""),
     "etcd": ("etcd", ""),
@@ -211,6 +212,10 @@ def work_rows(results):
         tail_of_half(results, "SET at half of the top throughput: p99", "set"),
         tail_of_half(results, "GET at half of the top throughput: p99", "get"),
         compared(results, "failover after kill -9 of the leader", milliseconds, "failover", "ms"),
+        compared(results, "the same, until 1,000 clients have connected anew and written",
+                 milliseconds, "reconnect", "ms"),
+        compared(results, "memory for a crowd of half-open connections, at its peak", megabytes,
+                 "connections", "half_open_MB"),
         *sizes(results),
         compared(results, "idle cluster: of one core a node", percent, "idle", "percent"),
         *connections(results),

@@ -139,6 +139,7 @@ figures_all() {
     round=1
     for contestant in "${contestants[@]}"; do
         for figures in quiet full crowded overwritten; do
+            ! $secure || [[ $figures == quiet || $contestant == raftbus-keys ]] || continue
             "figures_$figures" "$contestant"
         done
     done
@@ -150,6 +151,7 @@ figures_quiet() {
     call "$1" fill "$keys"
     figure_idle "$1"
     ! knows "$1" failover || trials_of "$1" failover
+    ! $secure || ! knows "$1" reconnect || trials_of "$1" reconnect
     call "$1" stop
 }
 

@@ -105,6 +105,8 @@ build_programs() {
     bin=${RAFTBUS_BIN:-$build/raftbus}
     [[ -n ${RAFTBUS_BIN:-} ]] || targets+=(raftbus)
     [[ $bin == /* ]] || bin=$PWD/$bin
+    ! $secure || targets=("${targets[@]:3}")
+    ((${#targets[@]})) || return 0
     say "building ${targets[*]}"
     words=$(mktemp)
     if ! {

@@ -4,11 +4,14 @@
 Owns: the connections. Must not know: how nodes are started. Prints what was measured, or fails.
 
     probe.py failover PID ENDPOINT...      kills PID; ms until one of ENDPOINTs acknowledges a write
+    probe.py reconnect PID ENDPOINT...     the same until 1,000 new clients have each written
+    probe.py half-open ENDPOINT PID N      memory for N connections that never finish a handshake
     probe.py serving ENDPOINT              "ready", then when a linearizable read was answered
     probe.py redis-serving PORT            the same of a Redis
     probe.py connections ENDPOINT PID N WATCHES
 """
 
+import contextlib
 import itertools
 import os
 import select
@@ -38,6 +41,10 @@ class Node:
         self.socket = zmq.Context.instance().socket(zmq.DEALER)
         self.socket.linger = 0
         self.socket.reconnect_ivl = 1
+        if os.environ.get("RAFTBUS_KEY", "none") != "none":
+            with open(os.environ["RAFTBUS_KEY"], "rb") as file:
+                keys = file.read().split()[1::2]
+            self.socket.curve_serverkey, self.socket.curve_publickey, self.socket.curve_secretkey = keys
         self.socket.connect(endpoint)
 
     def send(self, op, **fields):
@@ -72,6 +79,17 @@ def failover(pid, *endpoints):
     os.kill(int(pid), signal.SIGKILL)
     select.select([process], [], [])  # so that the dead leader cannot acknowledge it
     print(f"{1000 * (first_write(nodes) - killed):.1f}")
+
+
+def reconnect(pid, *endpoints):
+    killed = time.monotonic()
+    os.kill(int(pid), signal.SIGKILL)
+    nodes = [Node(endpoints[i % len(endpoints)]) for i in range(1000)]
+    for node in nodes:
+        node.send("SET", key="failover", value="after")
+    if not all((node.receive(PATIENCE) or {}).get("ok") for node in nodes):
+        raise SystemExit("a write was not acknowledged after the kill")
+    print(f"{1000 * (time.monotonic() - killed):.1f}")
 
 
 def first_write(nodes):
@@ -224,9 +242,24 @@ def told(links, watches):
     return elapsed
 
 
+def half_open(endpoint, pid, count):
+    """From ten addresses. Each sends a greeting, and then nothing."""
+    greeting = (b"\xff" + bytes(8) + b"\x7f\x03\x01CURVE").ljust(64, b"\0")
+    before = most = resident_kib(pid)
+    with contextlib.ExitStack() as crowd:
+        for i in range(int(count)):
+            link = crowd.enter_context(socket.create_connection(
+                ("127.0.0.1", int(endpoint.rpartition(":")[2])), PATIENCE, (f"127.0.0.{2 + i % 10}", 0)))
+            link.sendall(greeting)
+            most = max(most, resident_kib(pid))
+        if not Node(endpoint).ask("STATUS")["ok"]:
+            raise SystemExit("a client with a key was not served beside them")
+    print(f"half_open_MB {(most - before) * 1024 / 1e6:.1f}")
+
+
 def main():
     works = {"failover": failover, "serving": serving, "redis-serving": redis_serving,
-             "connections": connections}
+             "connections": connections, "reconnect": reconnect, "half-open": half_open}
     if len(sys.argv) < 3 or sys.argv[1] not in works:
         raise SystemExit(__doc__)
     works[sys.argv[1]](*sys.argv[2:])

@@ -30,6 +30,7 @@ raftbus_stop() {
 }
 
 raftbus_works() {
+    if $secure; then raftbus_keys_works && return; fi
     usual_works set get
     printf '%s\n' {set,get}-half\ 1024\ 64 {set,get}-{followers,all}\ {256,1024}\ 64
     # Last, because they leave large values at some of the keys.
@@ -92,14 +93,19 @@ raftbus_settle() {
 }
 
 # raftbus_failover: kills the leader; prints milliseconds to the next acknowledged write.
-raftbus_failover() {
+raftbus_failover() { raftbus_kill_leader failover; }
+
+# raftbus_reconnect: the same until 1,000 clients have connected to the other nodes, and written.
+raftbus_reconnect() { raftbus_kill_leader reconnect; }
+
+raftbus_kill_leader() {
     local leader i survivors=()
     raftbus_settle
     leader=$(raftbus_node leader)
     for i in 1 2 3; do
         ((i == leader)) || survivors+=("$(raftbus_client_of "$i")")
     done
-    need "$python" "$here/probe.py" failover "$(raftbus_pid "$leader")" "${survivors[@]}"
+    need "$python" "$here/probe.py" "$1" "$(raftbus_pid "$leader")" "${survivors[@]}"
     raftbus_cluster start "$leader" || fail "raftbus' node $leader does not come back"
     figure=$(<"$work/answer")
 }

@@ -3,6 +3,7 @@ raftbus_test(actors_test
         backup_test.cpp
         deadlines_test.cpp
         digest_test.cpp
+        gateway_keys_test.cpp
         gateway_members_test.cpp
         gateway_random_test.cpp
         gateway_bounds_test.cpp

@@ -294,3 +294,21 @@ s.bind(("127.0.0.1", int(sys.argv[1]))); s.listen(); time.sleep(60)' "$((RAFTBUS
     [ -d "$BATS_TEST_TMPDIR/here/n1" ]
     RAFTBUS_HOME=here run -0 cluster down
 }
+
+@test "up --secure encrypts everything and leaves the command line working, until down" {
+    cluster down
+    run -1 cluster up --secure
+    says "made without keys"
+    cluster wipe
+    run -0 cluster up --secure
+    run -0 raftbus set greeting hello
+    run -6 raftbus get greeting --key-file none
+    cluster kill 2
+    run -0 cluster start 2
+    run -0 raftbus audit greeting -e "127.0.0.1:$((RAFTBUS_PORT + 10))"
+    says admin
+    cluster down
+    [ -z "$(ls "$HOME/.config/raftbus/keys")" ]
+    cluster wipe
+    [ ! -e "$RAFTBUS_HOME/keys" ]
+}

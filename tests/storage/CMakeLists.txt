@@ -1,6 +1,7 @@
 raftbus_test(storage_test
     SOURCES
         ../testing/tsan_suppressions.cpp
+        audit_files_test.cpp
         changes_test.cpp
         command_test.cpp
         disk_posix_test.cpp

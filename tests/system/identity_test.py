@@ -36,7 +36,7 @@ def count(cluster, at, prefix):
 
 def bound(cluster):
     """All members' directories are known: each has acknowledged what was written last."""
-    eventually(lambda: cluster.status(1) and {s["cluster_version"] for s in map(cluster.status, cluster.numbers()) if s} == {5},
+    eventually(lambda: cluster.status(1) and {s["cluster_version"] for s in map(cluster.status, cluster.numbers()) if s} == {6},
                "the cluster speaks 5, so all have been heard")
     cluster.wait_until_equal()
 

@@ -54,9 +54,12 @@ class Rotation(unittest.TestCase):
             cluster.done(3, "KEYS")
             cluster.node(3).kill()
             rotate_node(cluster, 1)
-            cluster.done(1, "ELECT")
             cluster.cli("keys", "revoke", "leaver")
             compact(cluster, 1, 2)
+            for i in (2, 1):  # they forget the entries that they have in memory
+                cluster.restart(i)
+            cluster.done(1, "NO-OP")
+            cluster.done(1, "ELECT")
             cluster.start(3)  # node 2 tells it the leader's key
             with cluster.client(3, leaver) as client:
                 reply = client.ask("GET", key="k", consistency="local", timeout_ms=19_000)

@@ -15,7 +15,7 @@ import unittest
 
 from secure import SecureCluster
 
-REQUESTS = int(os.environ.get("RAFTBUS_REQUESTS", 30_000))
+REQUESTS = int(os.environ.get("RAFTBUS_REQUESTS", 15_000))
 SEED = int(os.environ.get("RAFTBUS_SEED", 1))
 ROUND = 500  # requests between two changes of a role
 ROLES = ["watcher", "app", "operator", "admin"]

@@ -171,7 +171,7 @@ class Recipes(unittest.TestCase):
                    "default-jdk-headless, libzmq-java, libzmq-jni, libmsgpack-java")
         self.check("java", "java", "-XX:TieredStopAtLevel=1", "-cp", ":".join(JARS),
                    "-Djava.library.path=" + os.path.dirname(native[0]),
-                   self.write("java", "Recipe.java"))
+                   self.write("java", "Recipe.java", with_key=False), at=self.plain[1])  # it has no CURVE
 
     def test_rust(self):
         crates = ("zmq", "rmp-serde", "serde_bytes", "serde_derive")
