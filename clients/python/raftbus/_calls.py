@@ -1,0 +1,115 @@
+# SPDX-License-Identifier: MPL-2.0
+"""A request from its call to its outcome, over as many attempts as it takes.
+
+Owns: the session, deadlines, what may be sent again, and `executed`. Must not know: sockets.
+"""
+
+import asyncio
+from dataclasses import dataclass
+from time import monotonic
+
+from ._link import pack, wait
+from ._nodes import PASSING, Nodes
+from ._values import Error, Fields, failure, to_ms
+from ._window import Window
+
+WRITES = {"SET", "DELETE", "NO-OP", "NOOP", "TXN"}
+READS = {"GET", "SCAN", "STATUS", "HEARTBEAT", "LOG", "MEMBERS"}
+QUICK = WRITES | READS | {"SESSION"}  # a node that is slow with these is not waited for
+REPEATABLE = QUICK | {"SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"}
+SETTLING = {"CONDITION_FAILED", "TOO_LARGE"}  # these hold for earlier attempts, too
+
+REQUEST_BYTES_MAX = (16 << 20) - 100  # leaves room for id, timeout_ms, session and seq
+SLACK = 0.25  # seconds for the reply that a node sends at the deadline
+FIRST_PAUSE, LONGEST_PAUSE = 0.002, 0.2
+
+
+@dataclass(slots=True)
+class _Call:
+    request: Fields
+    deadline: float
+    at: str | None
+    in_session: bool = False
+    doubtful: bool = False  # an attempt may have been executed
+    patience: float = 1.0  # seconds for one attempt
+
+
+class Calls:
+    """All requests of one client, except watches."""
+
+    def __init__(self, nodes: Nodes) -> None:
+        self._nodes = nodes
+        self._writes, self._reads = Window(), Window()
+        self._session: int | None = None
+        self._opening = False
+
+    async def call(self, request: Fields, timeout: float, at: str | None) -> Fields:
+        """The reply if it is `ok`; raises Error otherwise."""
+        call = _Call(request, monotonic() + timeout, at)
+        op, size = request["op"], len(pack(request))
+        if size > REQUEST_BYTES_MAX:
+            raise Error(failure("TOO_LARGE", f"the request has {size} bytes; the limit is 16 MiB"))
+        if op not in QUICK:  # it would hold up a window
+            call.patience = min(timeout, 600)
+            return await self._persist(call)
+        window = self._writes if op in WRITES else self._reads
+        number, turn = window.enter(size)
+        try:
+            if number > window.admitted:
+                await wait(turn, timeout)
+            if number > window.admitted:
+                raise Error(failure("BUSY", "too many earlier requests of this client are waiting"))
+            if op in WRITES and request.get("session") is None and request.get("seq") is None:
+                call.in_session, request["seq"] = True, number
+            return await self._persist(call)
+        finally:
+            window.leave(number)
+
+    async def _persist(self, call: _Call) -> Fields:
+        pause = FIRST_PAUSE
+        while not (reply := await self._attempt(call))["ok"]:
+            if not self._may_repeat(call, reply["error"]) or monotonic() + pause >= call.deadline:
+                unknown = call.doubtful and reply["error"] not in SETTLING
+                raise Error({**reply, "executed": "unknown" if unknown else "no"})
+            await asyncio.sleep(pause)
+            pause = min(2 * pause, LONGEST_PAUSE)
+        return reply
+
+    def _may_repeat(self, call: _Call, code: str) -> bool:
+        if code == "SESSION_EXPIRED" and call.in_session:
+            if self._session == call.request.pop("session"):
+                self._session = None
+            return not call.doubtful  # the next session would not know of the earlier attempt
+        return code in PASSING and (call.request["op"] in REPEATABLE or not call.doubtful)
+
+    async def _attempt(self, call: _Call) -> Fields:
+        if call.in_session and call.request.get("session") is None:
+            if self._session is None and not (reply := await self._open_session(call))["ok"]:
+                return reply
+            call.request["session"] = self._session
+        reply = await self._ask(call, call.request)
+        if reply.get("executed") == "unknown" and call.request["op"] not in READS:
+            call.doubtful = True
+        return reply
+
+    async def _open_session(self, call: _Call) -> Fields:
+        if self._opening:
+            return failure("TIMEOUT", "no session was opened in time")
+        self._opening = True
+        try:
+            reply = await self._ask(call, {"op": "SESSION"})
+        finally:
+            self._opening = False
+        self._session = reply.get("session")
+        return reply
+
+    async def _ask(self, call: _Call, request: Fields) -> Fields:
+        if not (link := self._nodes.pick(call.at)):
+            return self._nodes.why_none(call.at)
+        began = monotonic()
+        seconds = max(min(call.deadline - began, call.patience), 0.001)
+        reply = await link.ask({"timeout_ms": to_ms(seconds), **request}, seconds + SLACK)
+        if reply.get("error") in PASSING:
+            self._nodes.put_last(link)
+            call.patience += (monotonic() - began) / 2  # all nodes may be slow
+        return reply

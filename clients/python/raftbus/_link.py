@@ -1,0 +1,186 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The connection to one node.
+
+Owns: its socket, and which reply belongs to which request. Must not know: other nodes, retries.
+"""
+
+import asyncio
+import contextlib
+import itertools
+from collections import deque
+from collections.abc import Callable, Iterator
+
+import msgpack
+import zmq
+from zmq.utils.monitor import parse_monitor_message
+
+from ._settings import Key
+from ._values import Fields, failure
+
+STATUS_EVERY = 1.0  # seconds; it also keeps this connection's watches alive
+SILENCE = 5.0  # a node that owes a reply for this long counts as gone
+RECONNECT_AFTER = 0.1
+UNREAD_BYTES_MAX = 8 << 20  # of one exchange
+REPLY_OVERHEAD = 512  # about what a decoded reply takes beyond its bytes
+
+_ids = itertools.count(1)
+
+
+def pack(request: Fields) -> bytes:
+    """The body of a request, without the fields that are None."""
+    return bytes(msgpack.packb({k: v for k, v in request.items() if v is not None}))
+
+
+def wake(waiter: asyncio.Future[None] | None) -> None:
+    if waiter and not waiter.done():
+        waiter.set_result(None)
+
+
+async def wait(waiter: asyncio.Future[None], seconds: float) -> None:
+    """Returns when `waiter` is woken or the time is over."""
+    timer = waiter.get_loop().call_later(seconds, wake, waiter)
+    try:
+        await waiter
+    finally:
+        timer.cancel()
+
+
+class Exchange:
+    """One request that was sent, and its unread replies. It closes itself if they are too many."""
+
+    def __init__(self, link: "Link", request: Fields) -> None:
+        self._link, self._id, self._is_watch = link, next(_ids), request["op"] == "WATCH"
+        self._unread: deque[tuple[Fields, int]] = deque()
+        self._bytes = 0
+        self._waiter: asyncio.Future[None] | None = None
+        link.send({**request, "id": self._id})
+        link.exchanges[self._id] = self
+
+    def put(self, reply: Fields, size: int) -> None:
+        self._unread.append((reply, size))
+        self._bytes += size
+        wake(self._waiter)
+        if self._bytes > UNREAD_BYTES_MAX:
+            self.close()
+
+    async def take(self, seconds: float) -> Fields:
+        """The next reply; a TIMEOUT if it does not come in time, or cannot come."""
+        if not self._unread and self._id in self._link.exchanges:
+            self._waiter = self._link.loop.create_future()
+            await wait(self._waiter, seconds)
+        if not self._unread:
+            return failure("TIMEOUT", f"no answer from {self._link.endpoint}", "unknown")
+        reply, size = self._unread.popleft()
+        self._bytes -= size
+        return reply
+
+    def close(self) -> None:
+        if self._link.exchanges.pop(self._id, None) and self._is_watch:
+            self._link.send({"op": "CANCEL", "id": self._id})
+        wake(self._waiter)
+
+
+class Link:
+    """Keeps connecting until it is closed. Each connection has a new socket, so that nothing which
+    was queued for an earlier one is sent late."""
+
+    def __init__(self, endpoint: str, key: Key | None, on_status: Callable[["Link"], None]) -> None:
+        self.endpoint, self._key, self._on_status = endpoint, key, on_status
+        self.loop = asyncio.get_running_loop()
+        self.up = False
+        self.trouble = "no connection"
+        self.status: Fields = {}
+        self.exchanges: dict[int, Exchange] = {}
+        self._next: asyncio.Task[None] | asyncio.TimerHandle | None = None
+        self._will_read = False
+        self._connect()
+
+    async def ask(self, request: Fields, seconds: float) -> Fields:
+        """Sends the request once, and returns its reply or a TIMEOUT."""
+        with contextlib.closing(Exchange(self, request)) as exchange:
+            return await exchange.take(seconds)
+
+    def send(self, request: Fields) -> None:
+        if not self.up:
+            return
+        body = pack(request)
+        with contextlib.suppress(zmq.Again):  # it has just broken, as the monitor will tell
+            self._socket.send(b"", zmq.SNDMORE)
+            self._socket.send(body)
+        if not self._will_read:  # sending may use up the signal that replies have come
+            self._will_read = True
+            self.loop.call_soon(self._read_replies)
+
+    def close(self) -> None:
+        self.up, self.status = False, {}
+        if self._next:
+            self._next.cancel()
+        for exchange in list(self.exchanges.values()):
+            exchange.close()
+        if not self._socket.closed:
+            self._socket.disable_monitor()
+            for socket in self._socket, self._monitor:
+                self.loop.remove_reader(socket.fileno())
+                socket.close(linger=0)
+
+    def _connect(self) -> None:
+        socket: zmq.Socket[bytes] = zmq.Context.instance().socket(zmq.DEALER)
+        # A full queue would hold up heartbeats. Windows and exchanges set the limits instead.
+        socket.sndhwm = socket.rcvhwm = socket.sndtimeo = socket.linger = 0
+        socket.heartbeat_ivl, socket.heartbeat_timeout, socket.connect_timeout = 500, 2000, 2000
+        socket.ipv6 = "[" in self.endpoint
+        if self._key and self.endpoint.startswith("tcp://"):
+            socket.curve_serverkey = self._key.server
+            socket.curve_publickey, socket.curve_secretkey = self._key.public, self._key.secret
+        self._socket: zmq.Socket[bytes] = socket
+        self._monitor: zmq.Socket[bytes] = socket.get_monitor_socket(
+            zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED,
+            f"inproc://raftbus-monitor-{next(_ids)}")
+        self.loop.add_reader(socket.fileno(), self._read_replies)
+        self.loop.add_reader(self._monitor.fileno(), self._read_events)
+        self._read_events()  # a socket signals only after it was found empty
+        try:
+            socket.connect(self.endpoint)
+        except zmq.ZMQError as error:
+            self.trouble = str(error)
+
+    def _reconnect(self, trouble: str) -> None:
+        self.close()
+        self.trouble = trouble
+        self._next = self.loop.call_later(RECONNECT_AFTER, self._connect)
+
+    def _read_events(self) -> None:
+        for frames in _arrived(self._monitor):
+            if parse_monitor_message(frames)["event"] == zmq.EVENT_HANDSHAKE_SUCCEEDED:
+                self.up = True
+                self._next = self.loop.create_task(self._keep_asking())
+            elif self.up:
+                self._read_replies()
+                self._reconnect("the connection broke")
+            else:
+                self._reconnect("the handshake failed: the key may be missing or wrong")
+
+    def _read_replies(self) -> None:
+        self._will_read = False
+        for *_, body in _arrived(self._socket):
+            try:
+                reply = msgpack.unpackb(body)
+                exchange = self.exchanges.get(reply["id"])
+            except (ValueError, TypeError, KeyError):
+                return self._reconnect("this is not a node's port for clients")
+            if exchange:
+                exchange.put(reply, len(body) + REPLY_OVERHEAD)
+
+    async def _keep_asking(self) -> None:
+        while "id" in (reply := await self.ask({"op": "STATUS", "timeout_ms": 1000}, SILENCE)):
+            if reply["ok"]:
+                self.status = reply
+                self._on_status(self)
+            await asyncio.sleep(STATUS_EVERY)
+        self._reconnect("it does not answer")
+
+
+def _arrived(socket: "zmq.Socket[bytes]") -> Iterator[list[bytes]]:
+    with contextlib.suppress(zmq.Again):
+        while not socket.closed:
+            yield socket.recv_multipart(zmq.DONTWAIT)

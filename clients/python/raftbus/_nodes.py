@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The links to all members.
+
+Owns: which nodes there are, and which one is asked next. Must not know: what is asked.
+"""
+
+from collections.abc import Container
+
+from ._link import Link
+from ._settings import Key
+from ._values import Fields, failure
+
+# After these failures another node, or a later attempt, may succeed.
+PASSING = {"BUSY", "DAMAGED", "NO_LEADER", "TIMEOUT", "UNREACHABLE"}
+
+
+class Nodes:
+    """Connects at its first use. Prefers the leader, and then the nodes that have not failed."""
+
+    def __init__(self, seeds: list[str], key: Key | None, discover: bool) -> None:
+        self._seeds, self._key, self._discover = seeds, key, discover
+        self._links: list[Link] = []  # the best one first
+        self._cluster = ""
+        self._closed = False
+
+    def pick(self, at: str | None = None, avoid: Container[Link] = ()) -> Link | None:
+        """The best link that works, or the one to the endpoint `at` if that works."""
+        if not self._links and not self._closed:
+            self._connect_to(self._seeds)
+        for link in self._links:
+            if self._works(link) and at in (None, link.endpoint) and link not in avoid:
+                return link
+        return None
+
+    def put_last(self, link: Link) -> None:
+        self._links.sort(key=lambda other: other is link)
+
+    def why_none(self, at: str | None = None) -> Fields:
+        """The failure that says why `pick` has found nothing."""
+        if self._closed:
+            return failure("CLOSED", "the client is closed")
+        why = ", ".join(f"{link.endpoint} ({'another cluster' if link.up else link.trouble})"
+                        for link in self._links if at in (None, link.endpoint))
+        return failure("UNREACHABLE", f"cannot reach {why or at}")
+
+    def close(self) -> None:
+        self._closed = True
+        self._connect_to([])
+
+    def _works(self, link: Link) -> bool:
+        # From here, as through a tunnel, a member's address may lead to another cluster.
+        return link.up and (link.endpoint in self._seeds
+                            or link.status.get("cluster") == self._cluster)
+
+    def _on_status(self, link: Link) -> None:
+        if link.endpoint in self._seeds:
+            self._cluster = link.status["cluster"]
+        if link.status["role"] == "leader":
+            self._links.sort(key=lambda other: other is not link)
+        if self._discover and link is self.pick():
+            named = [member["client"] for member in link.status["members"]]
+            kept = [] if named and all(named) else [other.endpoint for other in self._links]
+            self._connect_to([*self._seeds, *filter(None, named), *kept])
+
+    def _connect_to(self, endpoints: list[str]) -> None:
+        for link in [link for link in self._links if link.endpoint not in endpoints]:
+            self._links.remove(link)
+            link.close()
+        for endpoint in endpoints:
+            if all(link.endpoint != endpoint for link in self._links):
+                self._links.append(Link(endpoint, self._key, self._on_status))

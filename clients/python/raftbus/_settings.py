@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Where the nodes are, and the key that they ask for.
+
+Owns: the defaults, and the forms of endpoints and key files. Must not know: sockets.
+"""
+
+import os
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+Endpoints = str | Sequence[str] | None
+KeyPath = str | os.PathLike[str] | None
+
+_ADDRESS = re.compile(r"(\[.+\]|[\w.-]+)(?::(\d+))?")
+_KEY_LINE = re.compile(rb"^(\w+) +([0-9a-zA-Z.:+=^!/*?&<>()\[\]{}@%$#-]{40})\s*$", re.MULTILINE)
+
+
+@dataclass(frozen=True, repr=False)
+class Key:
+    """The nodes' public CURVE key and this client's pair, in Z85."""
+    server: bytes
+    public: bytes
+    secret: bytes
+
+
+def read_endpoints(given: Endpoints) -> list[str]:
+    """ZeroMQ's form of each endpoint. A port alone belongs to the host before it."""
+    given = given or os.environ.get("RAFTBUS_ENDPOINTS") or "127.0.0.1:7238,7248,7258"
+    endpoints, host = [], "127.0.0.1"
+    for item in given.split(",") if isinstance(given, str) else given:
+        item = item.strip().removeprefix("tcp://")
+        if item.startswith("ipc://"):
+            endpoints.append(item)
+        elif address := _ADDRESS.fullmatch(f"{host}:{item}" if item.isdigit() else item):
+            host = address[1]
+            endpoints.append(f"tcp://{host}:{address[2] or 7238}")
+        else:
+            raise ValueError(f"'{item}' is not host:port")
+    return endpoints
+
+
+def read_key(path: KeyPath) -> Key | None:
+    """The key in the file that is named, or in the user's file if that exists."""
+    path = path or os.environ.get("RAFTBUS_KEY")
+    if not path:
+        config = os.environ.get("XDG_CONFIG_HOME") or os.path.expanduser("~/.config")
+        path = Path(config, "raftbus", "key")
+        if not os.path.exists(path):
+            return None
+    lines = dict(_KEY_LINE.findall(Path(path).read_bytes()))
+    if not lines.keys() >= {b"server", b"public", b"secret"}:
+        raise ValueError(f"{path} needs the lines server, public and secret, each with a Z85 key")
+    return Key(lines[b"server"], lines[b"public"], lines[b"secret"])

@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: MPL-2.0
+"""What calls return and raise.
+
+Owns: these types, and how they are read from replies. Must not know: how a reply arrives.
+"""
+
+import math
+from dataclasses import dataclass
+from typing import Any, Literal
+
+Data = bytes | str  # text is sent as UTF-8
+Fields = dict[str, Any]
+Consistency = Literal["linearizable", "lease", "local"]
+
+
+class Error(Exception):
+    """A call has failed. `code` says why, `executed` whether it may have changed something all the
+    same, and `reply` has all fields of the failure."""
+
+    def __init__(self, reply: Fields) -> None:
+        super().__init__(reply)
+        self.reply = reply
+        self.code: str = reply["error"]
+        self.executed: Literal["no", "unknown"] = reply["executed"]
+
+    def __str__(self) -> str:
+        return f"{self.code}: {self.reply['message']} (executed: {self.executed})"
+
+
+@dataclass(frozen=True, slots=True)
+class Item:
+    """A key, its value, and the revision of its last write."""
+    key: bytes
+    value: bytes
+    revision: int
+
+
+@dataclass(frozen=True, slots=True)
+class Deleted:
+    """The revision of a delete, and whether the key existed."""
+    revision: int
+    found: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Page:
+    """Items of one moment, and whether the range has more."""
+    items: list[Item]
+    more: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Change:
+    """What a watch reports. `part` is its place in its revision; `more`: another part follows."""
+    event: Literal["set", "delete", "expire"]
+    key: bytes
+    value: bytes | None
+    revision: int
+    part: int
+    more: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Member:
+    """A node of the cluster, with its endpoints for other nodes and for clients."""
+    node: int
+    kind: Literal["voter", "learner"]
+    peer: str
+    client: str
+
+
+def failure(code: str, message: str, executed: str = "no") -> Fields:
+    """A failure that the client has found, in the form of a node's."""
+    return {"ok": False, "error": code, "message": message, "executed": executed}
+
+
+def to_bytes(data: Data) -> bytes:
+    return data.encode() if isinstance(data, str) else data
+
+
+def to_ms(seconds: float | None) -> int | None:
+    return None if seconds is None else math.ceil(seconds * 1000)
+
+
+def read_item(key: Data, reply: Fields) -> Item | None:
+    return Item(to_bytes(key), reply["value"], reply["revision"]) if reply["found"] else None
+
+
+def read_page(reply: Fields) -> Page:
+    return Page([Item(*item[:3]) for item in reply["items"]], reply["more"])
+
+
+def read_change(reply: Fields) -> Change:
+    return Change(reply["event"], reply["key"], reply["value"], reply["revision"], reply["part"],
+                  reply.get("more", False))
+
+
+def read_members(reply: Fields) -> list[Member]:
+    return [Member(m["node"], m["kind"], m["peer"], m["client"]) for m in reply["members"]]
