@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: MPL-2.0
+// calls: a request from its call to its outcome, over as many attempts as it takes.
+// Owns: the session, deadlines, what may be sent again, and `executed`. Must not know: sockets.
+
+import { pack } from "./link.js";
+import { PASSING, type Nodes } from "./nodes.js";
+import { ABORTED, failure, RaftbusError, type Fields } from "./values.js";
+import { now, sleep } from "./waiter.js";
+import { Window } from "./window.js";
+
+const WRITES = new Set(["SET", "DELETE", "NO-OP", "NOOP", "TXN"]);
+const READS = new Set(["GET", "SCAN", "STATUS", "HEARTBEAT", "LOG", "MEMBERS"]);
+// A node that is slow with these is not waited for.
+const QUICK = new Set([...WRITES, ...READS, "SESSION"]);
+const REPEATABLE = new Set([...QUICK, "SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"]);
+const SETTLING = new Set(["CONDITION_FAILED", "TOO_LARGE"]); // these hold for earlier attempts, too
+
+const REQUEST_BYTES_MAX = (16 << 20) - 100; // leaves room for id, timeout_ms, session and seq
+const SLACK_MS = 250; // for the reply that a node sends at the deadline
+const FIRST_PAUSE_MS = 2;
+const LONGEST_PAUSE_MS = 200;
+const CROWDED = failure("BUSY", "too many earlier requests of this client are waiting");
+
+interface Call {
+  request: Fields;
+  deadline: number;
+  patience: number; // milliseconds for one attempt
+  at?: string;
+  signal?: AbortSignal;
+  inSession?: boolean;
+  doubtful?: boolean; // an attempt may have been executed
+}
+
+/** All requests of one client, except watches. */
+export class Calls {
+  #writes = new Window();
+  #reads = new Window();
+  #session?: number;
+  #opening = false;
+
+  constructor(private nodes: Nodes) {}
+
+  /** The reply if it is `ok`; throws a RaftbusError otherwise. */
+  async call(request: Fields, ms: number, at?: string, signal?: AbortSignal): Promise<Fields> {
+    const call: Call = { request, deadline: now() + ms, patience: 1000, at, signal };
+    const size = pack(request).length;
+    if (size > REQUEST_BYTES_MAX) {
+      const message = `the request has ${size} bytes; the limit is 16 MiB`;
+      throw new RaftbusError(failure("TOO_LARGE", message));
+    }
+    // A slow op would hold up a window.
+    if (!QUICK.has(request.op)) return this.#persist({ ...call, patience: Math.min(ms, 600_000) });
+    const window = WRITES.has(request.op) ? this.#writes : this.#reads;
+    const [number, turn] = window.enter(size);
+    try {
+      if (number > window.admitted) await turn.wait(ms, signal);
+      if (number > window.admitted) throw new RaftbusError(signal?.aborted ? ABORTED : CROWDED);
+      call.inSession = WRITES.has(request.op) && request.session == null && request.seq == null;
+      if (call.inSession) request.seq = number;
+      return await this.#persist(call);
+    } finally {
+      window.leave(number);
+    }
+  }
+
+  async #persist(call: Call): Promise<Fields> {
+    for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MS)) {
+      const reply = call.signal?.aborted ? ABORTED : await this.#attempt(call);
+      if (reply.ok) return reply;
+      if (!this.#mayRepeat(call, reply.error) || now() + pause >= call.deadline) {
+        const unknown = call.doubtful && !SETTLING.has(reply.error);
+        throw new RaftbusError({ ...reply, executed: unknown ? "unknown" : "no" });
+      }
+      await sleep(pause, call.signal);
+    }
+  }
+
+  #mayRepeat(call: Call, code: string): boolean {
+    if (code === "SESSION_EXPIRED" && call.inSession) {
+      if (this.#session === call.request.session) this.#session = undefined;
+      call.request.session = undefined;
+      return !call.doubtful; // the next session would not know of the earlier attempt
+    }
+    return PASSING.has(code) && (REPEATABLE.has(call.request.op) || !call.doubtful);
+  }
+
+  async #attempt(call: Call): Promise<Fields> {
+    if (call.inSession && !(call.request.session ??= this.#session)) {
+      const opened = await this.#openSession(call);
+      if (!opened.ok) return opened;
+      call.request.session = opened.session;
+    }
+    const reply = await this.#ask(call, call.request);
+    if (reply.executed === "unknown" && !READS.has(call.request.op)) call.doubtful = true;
+    return reply;
+  }
+
+  async #openSession(call: Call): Promise<Fields> {
+    if (!this.nodes.pick(call)) return this.nodes.whyNone(call.at);
+    if (this.#opening) return failure("TIMEOUT", "no session was opened in time");
+    this.#opening = true;
+    const reply = await this.#ask(call, { op: "SESSION" });
+    this.#opening = false;
+    this.#session = reply.session;
+    return reply;
+  }
+
+  async #ask(call: Call, request: Fields): Promise<Fields> {
+    const link = this.nodes.pick(call);
+    if (!link) return this.nodes.whyNone(call.at);
+    const began = now();
+    const ms = Math.max(Math.ceil(Math.min(call.deadline - began, call.patience)), 1);
+    const reply = await link.ask({ timeout_ms: ms, ...request }, ms + SLACK_MS, call.signal);
+    if (!PASSING.has(reply.error)) return reply;
+    if (call.signal?.aborted) return { ...ABORTED, executed: reply.executed };
+    this.nodes.putLast(link);
+    call.patience += (now() - began) / 2; // all nodes may be slow
+    return reply;
+  }
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: MPL-2.0
+// link: the connection to one node.
+// Owns: its socket, and which reply belongs to which request. Must not know: other nodes, retries.
+
+import { Decoder, Encoder } from "@msgpack/msgpack";
+import { Dealer } from "zeromq";
+import type { Key } from "./settings.js";
+import { failure, type Fields } from "./values.js";
+import { Waiter } from "./waiter.js";
+
+export const SILENCE_MS = 5000; // a node that owes a reply for this long counts as gone
+const STATUS_EVERY_MS = 1000; // it also keeps this connection's watches alive
+const RECONNECT_AFTER_MS = 100;
+const UNREAD_BYTES_MAX = 8 << 20; // of one exchange
+const REPLY_OVERHEAD = 1024; // about what a decoded reply takes beyond its bytes
+const SOCKET = {
+  // A full queue would hold up heartbeats. Windows and exchanges set the limits instead.
+  sendHighWaterMark: 0, receiveHighWaterMark: 0, sendTimeout: 0, linger: 0,
+  heartbeatInterval: 500, heartbeatTimeout: 2000, connectTimeout: 2000,
+};
+
+const encoder = new Encoder({ ignoreUndefined: true });
+const decoder = new Decoder();
+let lastId = 0;
+
+/** The body of a request, in a new buffer: zeromq.js sends from it later. */
+export const pack = (request: Fields) => Buffer.from(encoder.encodeSharedRef(request));
+
+/** One request that was sent, and its unread replies. It closes itself if they are too many. */
+export class Exchange {
+  #id = ++lastId;
+  #unread: [Fields, number][] = [];
+  #bytes = 0;
+  #waiter = new Waiter();
+
+  constructor(private link: Link, private request: Fields) {
+    link.send({ ...request, id: this.#id });
+    link.exchanges.set(this.#id, this);
+  }
+
+  put(reply: Fields, size: number): void {
+    this.#unread.push([reply, size]);
+    this.#bytes += size;
+    this.#waiter.wake();
+    if (this.#bytes > UNREAD_BYTES_MAX) this.close();
+  }
+
+  /** The next reply; a TIMEOUT if it does not come in time, or cannot come. */
+  async take(ms: number, signal?: AbortSignal): Promise<Fields> {
+    const { exchanges, endpoint } = this.link;
+    if (!this.#unread.length && exchanges.has(this.#id)) await this.#waiter.wait(ms, signal);
+    if (!this.#unread.length) return failure("TIMEOUT", `no answer from ${endpoint}`, "unknown");
+    const [reply, size] = this.#unread.shift()!;
+    this.#bytes -= size;
+    return reply;
+  }
+
+  close(): void {
+    if (this.link.exchanges.delete(this.#id) && this.request.op === "WATCH") {
+      this.link.send({ op: "CANCEL", id: this.#id });
+    }
+    this.#waiter.wake();
+  }
+}
+
+/**
+ * Keeps connecting until it is closed. Each connection has a new socket, so that nothing which was
+ * queued for an earlier one is sent late.
+ */
+export class Link {
+  up = false;
+  trouble = "no connection";
+  status: Fields = {};
+  readonly exchanges = new Map<number, Exchange>();
+  #socket!: Dealer;
+  #next?: NodeJS.Timeout;
+
+  constructor(
+    readonly endpoint: string, private key: Key | undefined, private onStatus: (link: Link) => void,
+  ) {
+    this.#connect();
+  }
+
+  /** Sends the request once, and returns its reply or a TIMEOUT. */
+  async ask(request: Fields, ms: number, signal?: AbortSignal): Promise<Fields> {
+    const exchange = new Exchange(this, request);
+    const reply = await exchange.take(ms, signal);
+    exchange.close();
+    return reply;
+  }
+
+  send(request: Fields): void {
+    // It fails only if the connection has just broken, as the monitor will tell.
+    if (this.up) this.#socket.send([null, pack(request)]).catch(() => {});
+  }
+
+  close(): void {
+    this.up = false;
+    this.status = {};
+    clearTimeout(this.#next);
+    for (const exchange of this.exchanges.values()) exchange.close();
+    this.#socket.close();
+  }
+
+  #connect(): void {
+    const key = this.endpoint.startsWith("tcp://") ? this.key : undefined;
+    const socket = new Dealer({ ...SOCKET, ...key, ipv6: this.endpoint.includes("[") });
+    this.#socket = socket;
+    socket.events.on("handshake", () => {
+      if (socket.closed) return;
+      this.up = true;
+      void this.#keepAsking(socket);
+    });
+    socket.events.on("disconnect", () => this.#reconnect(socket,
+      this.up ? "the connection broke" : "the handshake failed: the key may be missing or wrong"));
+    try {
+      socket.connect(this.endpoint);
+    } catch (error) {
+      this.trouble = String(error);
+    }
+    this.#readReplies(socket).catch((error) => this.#reconnect(socket, error.message));
+  }
+
+  #reconnect(socket: Dealer, trouble: string): void {
+    if (socket.closed) return;
+    this.close();
+    this.trouble = trouble;
+    this.#next = setTimeout(() => this.#connect(), RECONNECT_AFTER_MS);
+  }
+
+  async #readReplies(socket: Dealer): Promise<void> {
+    for await (const [, body] of socket) {
+      const reply = decoder.decode(body) as Fields;
+      if (!reply?.id) throw new Error("this is not a node's port for clients");
+      this.exchanges.get(reply.id)?.put(reply, body.length + REPLY_OVERHEAD);
+    }
+  }
+
+  // Its reply waits behind all others, so this also drops a backlog that only grows.
+  async #keepAsking(socket: Dealer): Promise<void> {
+    const reply = await this.ask({ op: "STATUS", timeout_ms: 1000 }, SILENCE_MS);
+    if (socket.closed || !reply.id) return this.#reconnect(socket, "it does not answer");
+    this.#next = setTimeout(() => this.#keepAsking(socket), STATUS_EVERY_MS);
+    if (!reply.ok) return;
+    this.status = reply;
+    this.onStatus(this);
+  }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: MPL-2.0
+// nodes: the links to all members.
+// Owns: which nodes there are, and which one is asked next. Must not know: what is asked.
+
+import { Link } from "./link.js";
+import type { Key } from "./settings.js";
+import { failure, type Fields, type Member } from "./values.js";
+
+/** After these failures another node, or a later attempt, may succeed. */
+export const PASSING = new Set(["BUSY", "DAMAGED", "NO_LEADER", "TIMEOUT", "UNREACHABLE"]);
+
+/** Connects at its first use. Prefers the leader, and then the nodes that have not failed. */
+export class Nodes {
+  #links: Link[] = []; // the best one first
+  #cluster = "";
+  #closed = false;
+
+  constructor(private seeds: string[], private key: Key | undefined, private discover: boolean) {}
+
+  /** The best link that works, or the one to the endpoint `at` if that works. */
+  pick({ at, avoid }: { at?: string; avoid?: Set<Link> } = {}): Link | undefined {
+    if (!this.#links.length && !this.#closed) this.#connectTo(this.seeds);
+    return this.#linksTo(at).find((link) => this.#works(link) && !avoid?.has(link));
+  }
+
+  putLast(link: Link): void {
+    this.#links.sort((a, b) => Number(a === link) - Number(b === link));
+  }
+
+  /** The failure that says why `pick` has found nothing. */
+  whyNone(at?: string): Fields {
+    if (this.#closed) return failure("CLOSED", "the client is closed");
+    const why = this.#linksTo(at).map(
+      (link) => `${link.endpoint} (${link.up ? "another cluster" : link.trouble})`);
+    return failure("UNREACHABLE", `cannot reach ${why.join(", ") || at}`);
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#connectTo([]);
+  }
+
+  #linksTo(at?: string): Link[] {
+    return at ? this.#links.filter((link) => link.endpoint === at) : this.#links;
+  }
+
+  // From here, as through a tunnel, a member's address may lead to another cluster.
+  #works(link: Link): boolean {
+    return link.up && (this.seeds.includes(link.endpoint) || link.status.cluster === this.#cluster);
+  }
+
+  #onStatus(link: Link): void {
+    const { cluster, role, members } = link.status;
+    if (this.seeds.includes(link.endpoint)) this.#cluster = cluster;
+    if (role === "leader") this.#links.sort((a, b) => Number(b === link) - Number(a === link));
+    if (!this.discover || link !== this.pick()) return;
+    const named: string[] = members.map((member: Member) => member.client);
+    const kept = named.length && named.every(Boolean) ? [] : this.#links;
+    this.#connectTo([...this.seeds, ...named.filter(Boolean), ...kept.map((one) => one.endpoint)]);
+  }
+
+  #connectTo(endpoints: string[]): void {
+    for (const link of this.#links) if (!endpoints.includes(link.endpoint)) link.close();
+    this.#links = this.#links.filter((link) => endpoints.includes(link.endpoint));
+    for (const endpoint of endpoints) {
+      if (this.#linksTo(endpoint).length) continue;
+      this.#links.push(new Link(endpoint, this.key, (link) => this.#onStatus(link)));
+    }
+  }
+}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: MPL-2.0
+// settings: where the nodes are, and the key that they ask for.
+// Owns: the defaults, and the forms of endpoints and key files. Must not know: sockets.
+
+import { existsSync, readFileSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
+
+const ADDRESS = /^(\[.+\]|[\w.-]+)(?::(\d+))?$/;
+const KEY_LINE = /^(\w+) +([0-9a-zA-Z.:+=^!/*?&<>()[\]{}@%$#-]{40})\s*$/gm;
+
+/** The nodes' public CURVE key and this client's pair, as options of a socket. */
+export interface Key { curveServerKey: string; curvePublicKey: string; curveSecretKey: string }
+
+/** ZeroMQ's form of each endpoint. A port alone belongs to the host before it. */
+export function readEndpoints(given: string | string[] = ""): string[] {
+  const list = String(given) || process.env.RAFTBUS_ENDPOINTS || "127.0.0.1:7238,7248,7258";
+  let host = "127.0.0.1";
+  return list.split(",").map((text) => {
+    const item = text.trim().replace(/^tcp:\/\//, "");
+    if (item.startsWith("ipc://")) return item;
+    const address = ADDRESS.exec(/^\d+$/.test(item) ? `${host}:${item}` : item);
+    if (!address) throw new TypeError(`'${item}' is not host:port`);
+    host = address[1];
+    return `tcp://${host}:${address[2] ?? 7238}`;
+  });
+}
+
+/** The key in the file that is named, or in the user's file if that exists. */
+export function readKey(path?: string): Key | undefined {
+  path ||= process.env.RAFTBUS_KEY;
+  if (!path) {
+    path = join(process.env.XDG_CONFIG_HOME || join(homedir(), ".config"), "raftbus", "key");
+    if (!existsSync(path)) return undefined;
+  }
+  const lines = [...readFileSync(path, "utf8").matchAll(KEY_LINE)];
+  const key = Object.fromEntries(lines.map(([, name, z85]) => [name, z85]));
+  if (!key.server || !key.public || !key.secret) {
+    throw new TypeError(`${path} needs the lines server, public and secret, each with a Z85 key`);
+  }
+  return { curveServerKey: key.server, curvePublicKey: key.public, curveSecretKey: key.secret };
+}

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: MPL-2.0
+// waiter: waiting that ends by a call, a time or a signal.
+// Owns: its timer and its listener. Must not know: what is waited for.
+
+const TIMER_MS_MAX = 2 ** 31 - 1; // a longer timer would fire at once
+
+/** Milliseconds of a clock that never jumps. */
+export const now = () => performance.now();
+
+/** For one wait at a time. */
+export class Waiter {
+  wake = () => {};
+
+  /** Resolves at `wake`, after `ms`, or when the signal is aborted. */
+  wait(ms: number, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      if (signal?.aborted) return resolve();
+      const wake = () => {
+        clearTimeout(timer);
+        signal?.removeEventListener("abort", wake);
+        resolve();
+      };
+      const timer = setTimeout(wake, Math.min(Math.max(Math.ceil(ms), 0), TIMER_MS_MAX));
+      signal?.addEventListener("abort", wake);
+      this.wake = wake;
+    });
+  }
+}
+
+export const sleep = (ms: number, signal?: AbortSignal) => new Waiter().wait(ms, signal);

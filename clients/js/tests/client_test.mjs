@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: MPL-2.0
+// client_test: the package against the cluster and the lossy proxy of tests/system/clients_test.py.
+// Owns: what the package promises, except across failing nodes, which is the torture's part.
+
+import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
+import { once } from "node:events";
+import nodeTest from "node:test";
+import { Client, Op, Txn, When } from "raftbus";
+
+const NODES = process.env.RAFTBUS_ENDPOINTS.split(",");
+const PROXY = process.env.LOSSY_PROXY;
+
+const bytes = (text) => Buffer.from(text, "latin1");
+const times = (length, make) => Array.from({ length }, (_, i) => make(i));
+const fails = (call, code, executed = "no") => rejects(call, { code, executed });
+
+function test(name, body) {
+  nodeTest(name, { timeout: 60_000 }, (t) => {
+    const open = (options) => {
+      const client = new Client({ timeoutMs: 30_000, ...options });
+      t.after(() => client.close());
+      return client;
+    };
+    const lossy = open({ endpoints: PROXY, key: "proxy.key", discover: false });
+    return body({ client: open(), lossy, open });
+  });
+}
+
+/** One field of the first `count` items. */
+async function collect(items, field, count = Infinity) {
+  const found = [];
+  for await (const item of items) if (found.push(item[field]) === count) break;
+  return found;
+}
+
+test("keys and conditions", async ({ client }) => {
+  const key = bytes("k\xff");
+  const revision = await client.set(key, "\0", { ifRevision: 0 });
+  for (const condition of [{ ifRevision: 0 }, { ifValue: "" }]) {
+    await fails(client.set(key, "", condition), "CONDITION_FAILED");
+    await fails(client.delete(key, condition), "CONDITION_FAILED");
+  }
+  deepEqual(await client.get(key), { key, value: bytes("\0"), revision });
+  ok((await client.delete(key)).found);
+  equal(await client.get(key), null);
+  await fails(client.set(key, Buffer.alloc(17 << 20)), "TOO_LARGE");
+});
+
+test("each step of a transaction has its result", async ({ client }) => {
+  const { revision, results } = await client.txn(new Txn(When.present("x"), When.revision("x", 0))
+    .otherwise(Op.set("x", "1"), Op.get("x"), Op.scan({ prefix: "x" }), Op.delete("x")));
+  const item = { key: bytes("x"), value: bytes("1"), revision };
+  deepEqual(results, [revision, item, { items: [item], more: false }, { revision, found: true }]);
+});
+
+test("a scan ends with its prefix", async ({ client }) => {
+  const keys = ["s\xff", "s\xff\0", "s\xff\xff", "t", "\xff", "\xff".repeat(4096)].map(bytes);
+  await Promise.all(keys.map((key) => client.set(key, "")));
+  for (const found of [keys.slice(0, 3), keys.slice(4)]) {
+    deepEqual(await collect(client.scan({ prefix: found[0] }, { pageSize: 1 }), "key"), found);
+  }
+});
+
+test("a write is executed once, though thousands want to pass it", async ({ client, lossy }) => {
+  await lossy.noop();
+  const [revision] = await Promise.all(
+    [lossy.set("a/lost-once", "", { ifRevision: 0 }), ...times(2000, () => lossy.noop())]);
+  equal((await client.get("a/lost-once")).revision, revision);
+});
+
+test("a deadline, a signal and close say whether a write was sent", async ({ lossy }) => {
+  await lossy.noop();
+  await fails(lossy.set("b/lost", "", { timeoutMs: 10 }), "TIMEOUT", "unknown");
+  const signal = AbortSignal.timeout(10);
+  await Promise.all([fails(lossy.set("b/lost", "", { signal }), "ABORTED", "unknown"),
+    fails(lossy.watch({ key: "quiet" }, { signal }).next(), "ABORTED")]);
+  await fails(lossy.noop({ signal }), "ABORTED");
+  await Promise.all([fails(lossy.set("b/lost", ""), "CLOSED", "unknown"),
+    fails(lossy.watch({ key: "quiet" }).next(), "CLOSED"), lossy.close()]);
+});
+
+test("only a write without doubt moves to a new session", async ({ client, lossy }) => {
+  const changes = client.watch({ key: "c/lost" }, { after: await client.noop() });
+  const doubtful = fails(lossy.set("c/lost", ""), "SESSION_EXPIRED", "unknown");
+  await changes.next();
+  await client.incarnate();
+  ok(await client.noop() > 2 ** 40);
+  await doubtful;
+  await fails(changes.next(), /BAD_REVISION|COMPACTED/);
+});
+
+test("a missing key is named", async ({ open }) => {
+  const client = open({ endpoints: PROXY, timeoutMs: 50 });
+  let said = "";
+  while (!said.includes("the key may be missing or wrong")) { // until a handshake has failed
+    said = await client.noop().catch((error) => error.message);
+    match(said, /^UNREACHABLE.*executed: no/);
+  }
+  throws(() => open({ key: "package.json" }), /server, public and secret/);
+});
+
+test("a watch fills gaps within a revision", async ({ client, lossy }) => {
+  const keys = times(8, (i) => bytes(`g/${i}`));
+  const { revision } = await client.txn(new Txn().andThen(...keys.map((key) => Op.set(key, ""))));
+  deepEqual(await collect(lossy.watch({ prefix: "g/" }, { after: revision - 1 }), "key", 8), keys);
+});
+
+test("an unread watch is cancelled, and continues later", async ({ open }) => {
+  const client = open({ endpoints: NODES[0], discover: false });
+  const changes = client.watch({ key: "big" }, { after: await client.set("big", "") - 1 });
+  await changes.next();
+  const revisions = await Promise.all(times(10, () => client.set("big", Buffer.alloc(1 << 20))));
+  while ((await client.request("KEEPALIVE")).watches);
+  deepEqual(await collect(changes, "revision", 10), revisions.sort((a, b) => a - b));
+  deepEqual(await collect(client.backup(NODES[0]), "offset"), [0, 1 << 20]);
+});
+
+test("a lock is renewed until it is lost", async ({ client }) => {
+  await fails(client.lock("l", async (lock) => {
+    await fails(client.lock("l", () => {}, { waitMs: 10 }), "LOCK_HELD");
+    const changes = client.watch({ key: "lock/l" }, { after: lock.token });
+    deepEqual(await collect(changes, "event", 1), ["set"]);
+    await Promise.all([lock.held && once(lock.signal, "abort"), client.delete("lock/l")]);
+    ok(!lock.held && !(await client.txn(new Txn(lock.guard))).succeeded);
+  }, { ttlMs: 3000 }), "LOCK_LOST", "unknown");
+});
+
+test("holders take turns at a lock", async ({ client }) => {
+  let newest = 0;
+  await Promise.all(times(8, () => client.lock("turns", async ({ token }) => {
+    ok(token > newest);
+    newest = token;
+    await client.noop();
+    equal(newest, token);
+  })));
+});
+
+test("the ops of the cluster", async ({ open }) => {
+  const client = open({ endpoints: NODES[0] });
+  for (const [i, at] of NODES.entries()) equal((await client.status({ at })).node, i + 1);
+  ok(await client.elect((await client.heartbeat()).leader) > 0);
+  equal((await client.log({ limit: 1 })).entries.length, 1);
+  ok(await client.snapshot(NODES[0]) > 0);
+  equal((await client.demoteMember(3, { learner: true }))[2].kind, "learner");
+  equal((await client.promoteMember(3))[2].kind, "voter");
+  await client.addMember(9, { peer: "tcp://127.0.0.1:1", client: "tcp://127.0.0.1:2" });
+  match((await client.updateMember(9, { peer: "tcp://127.0.0.1:3" }))[3].peer, /:3$/);
+  equal((await client.removeMember(9)).length, 3);
+  equal((await client.members())[0].client, NODES[0]);
+});
