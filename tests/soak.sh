@@ -12,6 +12,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh power-cuts [ROUNDS]
        tests/soak.sh pauses [N]
        tests/soak.sh permissions [N]
+       tests/soak.sh clients [KILLS]
        tests/soak.sh upgrade [REVISION]
        tests/soak.sh fuzz [MINUTES]
        tests/soak.sh clang-tidy
@@ -19,6 +20,8 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   power-cuts  cuts the power of real nodes' disks, ROUNDS times for each file system (default 20)
   pauses      pauses and resumes real followers, N times (default 500)
   permissions sends N drawn requests under drawn roles to real nodes (default 10000000)
+  clients     kills the leader under the Python and the JavaScript client, KILLS times for each
+              (default 1000)
   upgrade     builds an earlier revision (default af685d7, which speaks version 1), and replaces the
               nodes of its cluster by those of build/raftbus, one by one, under load
   fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5); does nothing if
@@ -58,6 +61,12 @@ if [[ ${1:-} == permissions ]]; then
     cd "$(dirname "${BASH_SOURCE[0]}")/.."
     RAFTBUS_REQUESTS=${2:-10000000} RAFTBUS_SEED=${RAFTBUS_SEED:-$RANDOM} \
         exec "$python" tests/system/run.py permissions_test
+fi
+
+if [[ ${1:-} == clients ]]; then
+    cd "$(dirname "${BASH_SOURCE[0]}")/.."
+    RAFTBUS_CLIENT_KILLS=${2:-1000} exec "$python" tests/system/run.py \
+        clients_test.{Python,JavaScript}.test_torture
 fi
 
 if [[ ${1:-} == upgrade ]]; then

@@ -90,7 +90,7 @@ floors=(messages process storage client load actors bus sim cli)
 }
 
 @test "no file is longer than 500 lines" {
-    files '*.?pp' '*.c' '*.py' '*.go' '*.mjs' '*.sh' '*.bash' '*.bats' '*.cmake' '*CMakeLists.txt' |
+    files '*.?pp' '*.c' '*.py' '*.go' '*.mjs' '*.ts' '*.sh' '*.bash' '*.bats' '*.cmake' '*CMakeLists.txt' |
         xargs wc -l | awk '$2 != "total" && $1 > 500' | none
 }
 
@@ -113,7 +113,8 @@ END
 }
 
 @test "so does every script" {
-    files '*.py' '*.sh' '*.bash' '*.bats' '*.c' '*.go' ':!findings' | xargs grep -L 'SPDX-License-Identifier' | none
+    files '*.py' '*.sh' '*.bash' '*.bats' '*.c' '*.go' '*.mjs' '*.ts' ':!findings' |
+        xargs grep -L 'SPDX-License-Identifier' | none
 }
 
 @test "every header says next what it is, after its name" {
@@ -131,7 +132,7 @@ END
 
 # Idioms of the authors' first language. A line that quotes one of them has to say it otherwise.
 @test "words we gave up" {
-    xargs -a <(files '*.?pp' '*.md' '*.py' '*.sh' '*.bats' '*.cmake') python3 - <<'END' | none
+    xargs -a <(files '*.?pp' '*.md' '*.py' '*.mjs' '*.ts' '*.sh' '*.bats' '*.cmake') python3 - <<'END' | none
 import re, sys
 WORDS = [r"the own\b", r"any more\b", r"can not\b", r"whoever\b", r"befall", r"(?<!there )is none\b",
          r"is well\b(?!-)", r"goes by itself\b", r"bears?\b", r"footnote", r"halves\b",

@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The packages of clients/, installed in an empty folder as a stranger would: their types, their
+own tests, the programs of their pages, and the torture.
+
+Owns: the installation and the clusters. JavaScript is skipped where npm's registry cannot be
+reached, as its recipe is. RAFTBUS_CLIENT_KILLS: how many leaders the torture kills (20).
+"""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from cluster import ROOT, Cluster
+from lossy_proxy import lossy_proxy
+from recipes_test import LIMIT, NO_REGISTRY
+from torture import torture
+
+BUILT = shutil.ignore_patterns("node_modules", "dist", "build", "*.tgz", "*.egg-info", ".*_cache")
+
+
+class Package:
+    """What is asked of each package. It is copied to `source`, and installed in `app`."""
+
+    @classmethod
+    def setUpClass(cls):
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.source = shutil.copytree(ROOT / "clients" / cls.NAME, folder / "source", ignore=BUILT)
+        cls.app = shutil.copytree(cls.source / "tests", folder / "app")
+        shutil.copy(ROOT / "docs/protocol-vectors.json", cls.app)
+        cls.environment = {**os.environ, "RAFTBUS_KEY": "", "XDG_CONFIG_HOME": str(folder)}
+        page = (ROOT / "docs/clients" / cls.PAGE).read_text()
+        cls.examples = {}  # file: what it prints
+        blocks = re.findall(rf"```{cls.NAME}\n(.*?)```\s*(?:```text\n(.*?)```)?", page, re.DOTALL)
+        for number, (code, output) in enumerate(blocks):
+            (cls.app / f"example{number}.{cls.SUFFIX}").write_text(code)
+            cls.examples[f"example{number}.{cls.SUFFIX}"] = output
+        cls.install()
+
+    @classmethod
+    def call(cls, *command, folder=None, **variables):
+        done = subprocess.run(command, cwd=folder or cls.app, env={**cls.environment, **variables},
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                              timeout=LIMIT, check=False)
+        if done.returncode and command[0] == "npm" and (why := NO_REGISTRY.search(done.stderr)):
+            raise unittest.SkipTest(f"npm's registry cannot be reached: {why[1]}")
+        assert done.returncode == 0, f"{command}: {done.returncode}\n{done.stdout}{done.stderr}"
+        return done
+
+    def start_cluster(self):
+        cluster = self.enterContext(Cluster())
+        cluster.wait_until_ready()
+        return [node.client for node in cluster.nodes.values()]
+
+    def test_its_own_tests(self):
+        endpoints = self.start_cluster()
+        with lossy_proxy(endpoints[0], self.app / "proxy.key") as proxy:
+            self.call(self.RUNNER, f"client_test.{self.SUFFIX}", LOSSY_PROXY=proxy,
+                      RAFTBUS_ENDPOINTS=",".join(endpoints))
+
+    def test_vectors(self):
+        self.call(self.RUNNER, f"vectors_test.{self.SUFFIX}",
+                  RAFTBUS_ENDPOINTS=",".join(self.start_cluster()))
+
+    def test_the_programs_of_its_page_print_what_it_shows(self):
+        endpoints = ",".join(self.start_cluster())
+        self.assertTrue(self.examples)
+        for file, output in self.examples.items():
+            done = self.call(self.RUNNER, file, RAFTBUS_ENDPOINTS=endpoints)
+            self.assertEqual((done.stdout, done.stderr), (output, ""))
+
+    def test_torture(self):
+        print(torture([self.RUNNER, f"torture.{self.SUFFIX}"], cwd=self.app, env=self.environment))
+
+
+class Python(Package, unittest.TestCase):
+    NAME, PAGE, SUFFIX, RUNNER = "python", "python.md", "py", sys.executable
+
+    @classmethod
+    def install(cls):
+        cls.call("/usr/bin/python3", "-m", "pip", "install", "--no-index", "--no-build-isolation",
+                 "--no-deps", "--target", cls.app, cls.source)
+
+    def test_types(self):
+        self.assertTrue((self.app / "raftbus/py.typed").exists())
+        self.call("/usr/bin/mypy", "--strict", "--config-file", self.source / "pyproject.toml",
+                  "--cache-dir", os.devnull, "raftbus", *self.examples)
+
+
+class JavaScript(Package, unittest.TestCase):
+    NAME, PAGE, SUFFIX, RUNNER = "js", "javascript.md", "mjs", "node"
+
+    @classmethod
+    def install(cls):
+        # zeromq brings its binaries; its install script would only compile what is missing.
+        install = ("npm", "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "--no-fund",
+                   "--prefer-offline", "--fetch-retries=1")
+        cls.call(*install, folder=cls.source)
+        cls.call("npm", "pack", folder=cls.source)
+        cls.call(*install, *cls.source.glob("*.tgz"))
+        # V8 would let its young heap grow for a while, which the torture could take for a leak.
+        cls.environment["NODE_OPTIONS"] = "--max-semi-space-size=4"
+
+    def test_types(self):
+        modules = self.source / "node_modules"
+        self.call(modules / ".bin/tsc", "--strict", "--noEmit", "--allowJs", "--checkJs",
+                  "--skipLibCheck", "--module", "node16", "--lib", "es2022",
+                  "--typeRoots", modules / "@types", *self.examples)
+
+
+if __name__ == "__main__":
+    unittest.main()
