@@ -44,7 +44,7 @@ Bus::Bus(NodeShared& shared, Worker& worker, Context& context, std::function<voi
       finished_(std::move(finished)),
       complaints_(shared.log),
       keys_(shared.config, shared.log),
-      zap_(shared.zmq),
+      zap_(shared.zmq, shared.config.keys.has_value()),
       scheduling_(shared.config.threads.scheduling),
       trace_port_(shared.zmq, shared.tracing),
       trace_inbox_(shared.zmq, trace_port_),
@@ -93,7 +93,7 @@ Status Bus::open() {
     worker_.add(peer_port_, Rank::peers);
     worker_.add(peer_limit_.source(), Rank::control);
     worker_.add(client_port_, Rank::clients);
-    worker_.add(zap_.source(), Rank::clients);
+    for (EventSource* source : zap_.sources()) worker_.add(*source, Rank::clients);
     worker_.add(client_port_.gate().source(), Rank::clients);
     worker_.add(peer_inbox_, Rank::rest);
     return Done{};

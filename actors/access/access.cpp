@@ -71,8 +71,9 @@ bool GatewayAccess::sure_enough(auth::Certainty certainty) const {
 
 void GatewayAccess::turn_away(const Arrival& arrival, auth::Caller caller) {
     const bool revoked = caller && holder(caller).standing == auth::Standing::revoked;
-    const bool crowded = account(caller).held >= kStrangersHeldMax ||
-                         held_bytes_ + arrival.frame.body->size() > kStrangerBytesMax;
+    const bool crowded =
+        account(caller).held >= kStrangersHeldMax ||
+        account(caller).held_bytes + arrival.frame.body->size() > kStrangerBytesMax;
     if (arrival.released || revoked || crowded) return refuse(arrival, unauthorized(caller, {}));
     hold(arrival, caller, std::min(arrival.deadline, context_.now() + kStrangerPatience));
 }
@@ -84,6 +85,7 @@ std::optional<std::string> GatewayAccess::over_limit(auth::Caller caller,
     const auth::Holder& who = holder(caller);
     Account& its = account(caller);
     const Moment now = context_.now();
+    if (std::exchange(its.granted, who.changed) != who.changed) its.requests = its.bytes = {};
     const auto too_fast = [&](std::uint64_t limit, const char* of) {
         return who.name + " is limited to " + std::to_string(limit) + of +
                " a second at each node: slow down, or ask an admin for more (raftbus keys grant)";
@@ -113,7 +115,8 @@ void GatewayAccess::hold(const Arrival& arrival, auth::Caller caller, Moment dea
     ClientFrame frame = arrival.frame;
     const std::uint64_t bytes = frame.body->size() + frame.route.size() + arrival.decoded.id.size();
     if (!auth::within_fair_share(account(caller).held, held_.size(), kHeldMax) ||
-        held_bytes_ > kHeldBytesMax || in_flight_.full(frame.route.view(), bytes))
+        !auth::within_fair_share(account(caller).held_bytes, held_bytes_, kHeldBytesMax) ||
+        in_flight_.full(frame.route.view(), bytes))
         return refuse(arrival, {ErrorCode::busy,
                                 "too many requests wait until a majority has confirmed their "
                                 "keys: try again, or at another node"});
@@ -126,6 +129,7 @@ void GatewayAccess::hold(const Arrival& arrival, auth::Caller caller, Moment dea
                                            .caller = caller,
                                            .held = true});
     ++account(caller).held;
+    account(caller).held_bytes += frame.body->size();
     held_bytes_ += frame.body->size();
     held_.push_back({key, caller, keys.want_confirmation(), std::move(frame)});
 }
@@ -136,6 +140,7 @@ std::optional<GatewayAccess::Released> GatewayAccess::release() {
         Held first = std::move(held_.front());
         held_.pop_front();
         --account(first.caller).held;
+        account(first.caller).held_bytes -= first.frame.body->size();
         held_bytes_ -= first.frame.body->size();
         if (const auto request = in_flight_.take(first.key))
             return Released{std::move(first.frame), request->deadline};

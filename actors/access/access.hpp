@@ -48,7 +48,8 @@ public:
 private:
     struct Account {
         auth::Budget requests, bytes, lines;
-        std::uint64_t held = 0;
+        LogIndex granted;  // the budgets belong to the grant of that entry
+        std::uint64_t held = 0, held_bytes = 0;
         std::uint64_t unlogged = 0;  // refusals
     };
     struct Held {

@@ -9,7 +9,10 @@
 namespace raftbus {
 
 KnownKeys::KnownKeys(const NodeConfig& config, const NodeLog& log)
-    : options_(config.keys), log_(log), complaints_(log, 1min) {}
+    : options_(config.keys),
+      guard_all_ports_(config.security() == "keys"),
+      log_(log),
+      complaints_(log, 1min) {}
 
 void KnownKeys::follow(const KeysInForce& keys) {
     CHECK(options_.has_value(), "the gateway has keys only if the bus has");

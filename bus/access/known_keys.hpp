@@ -20,6 +20,7 @@ public:
 
     // False: this node has no keys, and every port is plain.
     explicit operator bool() const { return options_.has_value(); }
+    bool guard_all_ports() const { return guard_all_ports_; }  // of TCP
     void follow(const KeysInForce& keys);
 
     // The secret keys of the ports; empty: plain.
@@ -47,6 +48,7 @@ private:
     std::string tracer_refusal(const std::string& key) const;
 
     std::optional<KeyOptions> options_;  // kept up to date
+    const bool guard_all_ports_;
     const NodeLog& log_;
     Complaints complaints_;
     std::set<std::string> tracers_;  // keys that were let in

@@ -2,6 +2,7 @@
 #include "bus/access/visitors.hpp"
 
 #include <fcntl.h>
+#include <linux/tcp.h>
 #include <netdb.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -13,6 +14,12 @@ namespace {
 
 constexpr Duration kToBeTold = 10s;  // that a connection with a bad key stays open
 constexpr Duration kNearAStranger = 3s;
+// libzmq keeps a message until it is whole. Suspects may each send a little, and together some
+// more.
+constexpr std::uint64_t kSuspectBytes = 8 << 10;
+constexpr std::uint64_t kAllSuspectsBytes = 32 << 20;
+// The greeting, WELCOME and ERROR: only READY takes a server beyond that (rfc.zeromq.org/spec/26).
+constexpr std::uint64_t kSentBeforeReady = 64 + 170 + 16;
 
 struct SocketName {
     std::string host, port;  // empty: the socket is gone, or is not TCP
@@ -35,6 +42,13 @@ std::uint64_t cookie_of(int fd) {
     socklen_t size = sizeof cookie;
     ::getsockopt(fd, SOL_SOCKET, SO_COOKIE, &cookie, &size);
     return cookie;
+}
+
+tcp_info traffic_of(int fd) {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    ::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
+    return info;
 }
 
 // libzmq's thread may close the descriptor at any time, and its number may be used again. A
@@ -80,6 +94,7 @@ void Visitors::accepted(int fd, Moment now) {
     if (address.empty() || !ports_.contains(name_by(::getsockname, fd).port))
         return handshakes_.spend(1, 2 * limits_.handshakes_per_second, now);
     open_[fd] = {address, cookie, now};
+    if (keys_.guard_all_ports()) suspects_.insert(fd);
     Address& from = addresses_[address];
     const bool too_many = ++from.connections > limits_.connections && limits_.connections;
     if (too_many || !from.handshakes.left(now, kBurst)) {
@@ -93,6 +108,7 @@ void Visitors::accepted(int fd, Moment now) {
 }
 
 void Visitors::closed(int fd) {
+    suspects_.erase(fd);
     if (const auto gone = open_.extract(fd)) --addresses_.at(gone.mapped().address).connections;
 }
 
@@ -118,7 +134,28 @@ bool Visitors::unwelcome(const Visitor& visitor) const {
            (stranger && std::chrono::abs(*stranger - visitor.since) < kNearAStranger);
 }
 
+void Visitors::look_at_suspects() {
+    std::vector<int> heavy;
+    std::uint64_t bytes = 0;
+    std::erase_if(suspects_, [&](int fd) {
+        const Visitor& visitor = open_.at(fd);
+        const tcp_info traffic = traffic_of(fd);
+        if (traffic.tcpi_bytes_acked > kSentBeforeReady && !unwelcome(visitor)) return true;
+        if (traffic.tcpi_bytes_received > visitor.bytes_excused + kSuspectBytes) {
+            bytes += traffic.tcpi_bytes_received - visitor.bytes_excused;
+            heavy.push_back(fd);
+        }
+        return false;
+    });
+    if (bytes <= kAllSuspectsBytes) return;
+    for (const int fd : heavy) {
+        hang_up(fd, open_.at(fd).cookie);
+        refuse(open_.at(fd).address, "it has sent too much without a key that is honoured");
+    }
+}
+
 void Visitors::look(Moment now) {
+    look_at_suspects();
     if (now < next_look_) return;
     next_look_ = now + 1s;
     for (auto& [fd, visitor] : open_) {
@@ -128,6 +165,8 @@ void Visitors::look(Moment now) {
             visitor.unwelcome = now;
         else if (now - *visitor.unwelcome >= kToBeTold)
             hang_up(fd, visitor.cookie);
+        if (visitor.unwelcome && keys_.guard_all_ports() && suspects_.insert(fd).second)
+            visitor.bytes_excused = traffic_of(fd).tcpi_bytes_received;
     }
     std::erase_if(addresses_, [&](const auto& one) {
         const Address& address = one.second;

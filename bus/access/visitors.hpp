@@ -46,6 +46,7 @@ private:
         Moment since;
         std::string key = {};                  // empty: it has not sent anything
         std::optional<Moment> unwelcome = {};  // since then
+        std::uint64_t bytes_excused = 0;       // it sent them while it was welcome
     };
     struct Address {
         std::uint64_t connections = 0;
@@ -56,6 +57,7 @@ private:
     void accepted(int fd, Moment now);
     void closed(int fd);
     bool unwelcome(const Visitor& visitor) const;
+    void look_at_suspects();
     void refuse(const std::string& address, const std::string& why);
 
     const std::string whom_;
@@ -63,6 +65,7 @@ private:
     KnownKeys& keys_;
     std::set<std::string> ports_;  // that are listened on
     std::map<int, Visitor> open_;  // by descriptor
+    std::set<int> suspects_;       // those in their handshakes, and the unwelcome
     std::map<std::string, Address> addresses_;
     auth::Budget handshakes_;
     std::string failure_;  // of a handshake, whose connection is reported as closed next

@@ -2,10 +2,12 @@
 // zap: answers libzmq's question whether a connection may be made (rfc.zeromq.org/spec/27).
 //
 // Owns: the one socket on which libzmq asks, and that every message names the key which its
-// connection has proved. Must not know: which keys are good; each port has a judge for that.
+// connection has proved, and a routing id that no other connection ever gets (docs/decisions.md,
+// 103). Must not know: which keys are good; each port has a judge for that.
 #pragma once
 
 #include <map>
+#include <optional>
 
 #include "bus/inlet.hpp"
 
@@ -18,11 +20,14 @@ public:
     // `key`: in Z85; empty if the port is plain.
     using Judge = std::function<Verdict(const std::string& address, const std::string& key)>;
 
-    explicit Zap(zmq::context_t& context);
+    Zap(zmq::context_t& context, bool has_keys);
     // For a socket that is not bound yet.
     void guard(zmq::socket_t& socket, const std::string& domain, Judge judge);
-    EventSource& source() { return questions_; }
-    void close() { questions_.socket().close(); }
+    std::vector<EventSource*> sources();
+    void close();
+
+    // True if the routing id was given out here, to a connection with a key.
+    bool gave(std::string_view routing_id) const { return routing_id.starts_with(id_prefix_); }
 
     // The key of the connection that the frame came by; empty if its port is plain. For guarded
     // sockets: any other frame has a key that nobody holds.
@@ -30,8 +35,15 @@ public:
 
 private:
     void answer(const Frames& question);
+    std::string next_routing_id_property();
+    void open_detour(zmq::context_t& context);
+    void hand_in(const Frames& answer);
 
     Inlet questions_;
+    zmq::socket_t detour_;
+    std::optional<Inlet> detour_end_;
+    const std::string id_prefix_;
+    std::uint64_t ids_given_ = 0;
     std::map<std::string, Judge> judges_;
 };
 

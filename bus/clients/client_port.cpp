@@ -24,10 +24,6 @@ int backlog(const ClientPortOptions& options) {
     return static_cast<int>(std::clamp<std::size_t>(room / 2, 1, kBacklogMax));
 }
 
-bool drawn_by_libzmq(std::string_view routing_id) {
-    return routing_id.size() == 1 + sizeof(std::uint32_t) && routing_id.front() == '\0';
-}
-
 }  // namespace
 
 SharedBytes RouteCache::shared(std::string_view packed) {
@@ -40,6 +36,7 @@ SharedBytes RouteCache::shared(std::string_view packed) {
 ClientPort::ClientPort(NodeShared& shared, Zap& zap, KnownKeys& keys, Complaints& complaints,
                        Deliver deliver)
     : shared_(shared),
+      zap_(zap),
       complaints_(complaints),
       deliver_(std::move(deliver)),
       gate_(shared.zmq, shared.config.client_port, keys, complaints),
@@ -98,7 +95,7 @@ void ClientPort::add_request(std::vector<ClientFrame>& requests, bool whole) {
     request.fault = fault(whole, delimited, next);
     if (const std::string_view key = gate_.heard(incoming_[0]); !key.empty()) {
         request.public_key = keys_.shared(key);
-        if (!drawn_by_libzmq(view_of(incoming_[0]))) request.fault = ClientFault::routing_id;
+        if (!zap_.gave(view_of(incoming_[0]))) request.fault = ClientFault::routing_id;
     }
     if (request.fault != ClientFault::none) return shared_.counters.client_malformed.add();
     if (incoming_[next].size() < kInlineBytesMax) {

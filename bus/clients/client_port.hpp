@@ -73,6 +73,7 @@ private:
     static UnreadReplies& unread_of(ByConnection& all, const SharedBytes& route);
 
     NodeShared& shared_;
+    const Zap& zap_;
     Complaints& complaints_;
     Deliver deliver_;
     ClientGate gate_;

@@ -22,11 +22,11 @@ constexpr KeysAction kKeysActions[] = {
     {"add", "NODE", "node-file out", keys::add_node},
     {"add", "NAME", "read write role expires rate bytes-per-second public out", keys::add},
     {"grant", "NAME", "read write role expires rate bytes-per-second", keys::grant},
-    {"rotate", "NODE", "node-file grace out", keys::rotate_node},
+    {"rotate", "NODE", "node-file grace out force", keys::rotate_node},
     {"rotate", "NAME", "grace expires public out", keys::rotate},
     {"revoke", "NAME", "", keys::revoke},
     {"resume", "NAME…", "", keys::resume},
-    {"refresh", "", "node-file", keys::refresh},
+    {"refresh", "", "node-file from", keys::refresh},
     {"recover", "", "node-file public out", keys::recover},
 };
 
@@ -67,7 +67,7 @@ Exit run_keys(Session& session) {
 
 bool keys_offline(const Options& options) {
     const auto run = action_named(options.words).run;
-    return run == keys::init || run == keys::recover;
+    return run == keys::init || run == keys::recover || options.given("from");
 }
 
 }  // namespace
@@ -83,8 +83,8 @@ Verb keys_verb() {
             "list, show NAME: the names, and what they may do.\n"
             "add NAME: print the three-line key file of a new client. For a new node NAME is n4, "
             "and --node-file is any node's file.\n"
-            "grant NAME: change what a name may do, or when it expires. --read and --write "
-            "together replace all its prefixes.\n"
+            "grant NAME: change what a name may do, or when it expires. If --read or --write is "
+            "given, all its earlier prefixes of both kinds are dropped.\n"
             "rotate NAME: make a new key; the old one is honoured for the grace time. For a node "
             "NAME is n2, and its --node-file is rewritten.\n"
             "revoke NAME: refuse the name for good, on all nodes, within a second.\n"
@@ -93,28 +93,33 @@ Verb keys_verb() {
             "away.\n"
             "recover: make a new admin if the last one's key is lost, at a majority of the nodes.\n"
             "All but init and recover need an admin's key. docs/security.md has the runbooks.",
-        .options = {{.name = "read",
-                     .value = "PREFIX…",
-                     .help = "keys that the name may read; '' for all",
-                     .repeats = true},
-                    {.name = "write",
-                     .value = "PREFIX…",
-                     .help = "keys that it may read and write",
-                     .repeats = true},
-                    {.name = "role",
-                     .value = "ROLE",
-                     .help = "watcher, app, operator or admin (default app)",
-                     .choices = "watcher|app|operator|admin"},
-                    {"expires", "TIME",
-                     "how long the key is honoured from now: 90d, or never (the default)"},
-                    {"rate", "N", "requests a second at each node (default 0: no limit)"},
-                    {"bytes-per-second", "SIZE", "the same for the bytes of requests and replies"},
-                    {"grace", "TIME",
-                     "rotate: how long the old key is still honoured (default 24h)"},
-                    {"out", "FILE", "write the new key file there, instead of printing it"},
-                    {"public", "KEY", "use this public key, whose owner keeps its secret key"},
-                    {"node-file", "FILE", "the key file of a node"},
-                    {"nodes", "N", "init: how many nodes, or their ids: 2,4,5 (default 3)"}},
+        .options =
+            {{.name = "read",
+              .value = "PREFIX…",
+              .help = "keys that the name may read; '' for all",
+              .repeats = true},
+             {.name = "write",
+              .value = "PREFIX…",
+              .help = "keys that it may read and write",
+              .repeats = true},
+             {.name = "role",
+              .value = "ROLE",
+              .help = "watcher, app, operator or admin (default app)",
+              .choices = "watcher|app|operator|admin"},
+             {"expires", "TIME",
+              "how long the key is honoured from now: 90d, or never (the default)"},
+             {"rate", "N", "requests a second at each node (default 0: no limit)"},
+             {"bytes-per-second", "SIZE", "the same for the bytes of requests and replies"},
+             {"grace", "TIME", "rotate: how long the old key is still honoured (default 24h)"},
+             {"out", "FILE", "write the new key file there, instead of printing it"},
+             {"public", "KEY", "use this public key, whose owner keeps its secret key"},
+             {"node-file", "FILE", "the key file of a node"},
+             {"from", "FILE",
+              "refresh: ask no node, but take the lines serial and peer of another node's file"},
+             {.name = "force",
+              .value = "",
+              .help = "rotate a node's key although another node is away"},
+             {"nodes", "N", "init: how many nodes, or their ids: 2,4,5 (default 3)"}},
         .examples = {{{"raftbus keys init keys", "for three nodes and an admin"},
                       {"raftbus keys add shop --read config/ --write shop/ > shop.key",
                        "a key for a program"},

@@ -262,6 +262,10 @@ private:
                      fmt::format("repaired: {}. Start node {} now: its peers send it everything, "
                                  "and it votes again once it has caught up",
                                  moved, node_.value));
+        if (session_.client->key())
+            session_.output.note(
+                "before that, bring its key file up to date: raftbus keys refresh --node-file "
+                "FILE");
     }
 
     using Duration = std::chrono::microseconds;

@@ -11,6 +11,7 @@ namespace raftbus::cli::keys {
 // offline.cpp
 void init(Session& session);
 void recover(Session& session);
+void refresh_from_file(Session& session);
 
 // listing.cpp
 void list(Session& session);

@@ -5,8 +5,11 @@
 
 #include <span>
 
+#include "cli/files.hpp"
 #include "cli/keys/actions.hpp"
 #include "cli/keys/files.hpp"
+#include "client/survey.hpp"
+#include "process/clock.hpp"
 #include "process/curve.hpp"
 
 namespace raftbus::cli::keys {
@@ -32,6 +35,8 @@ Value::Map request_from(const Options& options) {
     if (!options.given("expires")) return request;
     const bool never = options.text("expires") == "never";
     const std::uint64_t life_ms = never ? 0 : milliseconds_in(options, "expires");
+    if (number_from(options.text("expires")))
+        refuse("--expires", options.text("expires"), "has no unit", "write 90d, 12h, or never");
     if (!never && life_ms == 0)
         refuse("--expires", options.text("expires"), "is no time at all", "write 90d, or never");
     request.emplace_back("expires_ms", life_ms);
@@ -79,16 +84,17 @@ void send(Session& session, const Value::Map& request) {
 }
 
 // Sends a change that brings a new pair into force, and keeps the file that holds it: at `path`, or
-// else on stdout.
+// else on stdout. The file is written first: a key that is in force must not be lost.
 template <class Keys>
 void send_with(Session& session, Value::Map request, const Keys& keys, const std::string& path,
                Existing existing) {
     request.emplace_back("public_key", keys.own.public_key);
     if (path.empty()) {
-        send(session, request);
         protect_stdout();
-        session.output.out << file_text(keys);
-        return;
+        if (!(session.output.out << file_text(keys) << std::flush))
+            throw Failure(Exit::refused, with_reason("cannot print the key"),
+                          "nothing was changed");
+        return send(session, request);
     }
     const SecretFile file(path, file_text(keys), existing);
     try {
@@ -135,6 +141,17 @@ auth::NodeKeyFile fresh_node_file(Session& session) {
     return file;
 }
 
+// A node that misses a rotation hears of it only from a third one.
+void require_all_nodes(Session& session, NodeId except) {
+    for (const NodeView& view : survey(*session.client, session.client->timeout()))
+        if (!view.status && view.node != except.value)
+            throw Failure(
+                Exit::refused,
+                fmt::format("node {} would not hear of the new key: {}", view.node, view.reason),
+                "start it first; or add --force, and run raftbus keys refresh on its file before "
+                "it starts");
+}
+
 }  // namespace
 
 // ---- names
@@ -151,6 +168,8 @@ void add(Session& session) {
 void grant(Session& session) {
     send(session,
          grant_from(session.options, entry_of(ask_keyring(session), session.options.words[1])));
+    if (!session.options.lists.empty())
+        session.output.note("these prefixes replace all that it had, for reading and for writing");
 }
 
 // Only the name's own file may be replaced.
@@ -200,7 +219,14 @@ void rotate_node(Session& session) {
     if (milliseconds_in(options, "grace") < 5'000)
         refuse("--grace", options.text("grace"), "is too short for a node to take up its key",
                "write at least 5s");
+    if (!options.on("force")) require_all_nodes(session, node);
     file.own = make_key_pair();
+    // The file must still fit if the log forgets the rotation, by a restore.
+    ++file.founding.nodes.serial;
+    const auto grace_us = static_cast<std::int64_t>(milliseconds_in(options, "grace")) * 1000;
+    for (auto& [other, keys] : file.founding.nodes.nodes)
+        if (other == node)
+            keys = {file.own.public_key, keys.current, WallTime(wall_now().value + grace_us)};
     send_with(session, request_from(options), file, options.text("out", options.text("node-file")),
               options.given("out") ? Existing::refused : Existing::replaced);
     session.output.note(
@@ -208,6 +234,7 @@ void rotate_node(Session& session) {
 }
 
 void refresh(Session& session) {
+    if (session.options.given("from")) return refresh_from_file(session);
     const std::string path = session.options.text("node-file");
     SecretFile(path, file_text(fresh_node_file(session)), Existing::replaced).keep();
     session.output.note(path + " has the keys of all nodes as they are now: restart its node");
@@ -223,10 +250,7 @@ void revoke_as_in(const auth::Keyring& backup, Session& session) {
     if (!session.client->key()) return;
     const Value keyring = ask_keyring(session);
     for (const Value& name : keyring["names"].list()) {
-        const auth::Caller then = backup.by_key(name["public_key"].text());
-        if (!then || name["standing"].text() == "revoked") continue;
-        const auth::Holder& holder = backup.holder(then);
-        if (holder.standing != auth::Standing::revoked && then.rotations == holder.keys.rotations)
+        if (name["standing"].text() == "revoked" || !backup.ended(name["public_key"].text()))
             continue;
         if (name["public_key"].text() == session.client->key().own.public_key)
             throw Failure(Exit::unauthorized,
@@ -240,8 +264,8 @@ void suspend_others(Session& session) {
     if (!session.client->key()) return;
     send(session, request_for("suspend", ""));
     session.output.note(
-        "the copies may be older than a revocation: let the names that are still good in again "
-        "with raftbus keys resume NAME…");
+        "the copies may be older than a revocation: repeat each rotation and grant that was made "
+        "since, then let the names that are still good in again with raftbus keys resume NAME…");
 }
 
 }  // namespace raftbus::cli::keys

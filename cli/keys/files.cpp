@@ -37,7 +37,10 @@ auth::ClientKey find_client_key(const std::string& given, const Environment& env
     if (path.find('\n') != std::string::npos)
         throw Failure(Exit::refused,
                       "RAFTBUS_KEY and --key-file take the path of a key file, not its content");
-    for (const std::string& name : {"keys/" + short_form(endpoint), std::string("key")})
+    const std::string at = short_form(endpoint);
+    const std::string alias =
+        at.starts_with("localhost:") ? "127.0.0.1" + at.substr(at.find(':')) : at;
+    for (const std::string& name : {"keys/" + at, "keys/" + alias, std::string("key")})
         if (path.empty() && ::access(config_path(environment, name).c_str(), F_OK) == 0)
             path = config_path(environment, name);
     if (path.empty() || path == "none") return {};

@@ -99,4 +99,19 @@ void recover(Session& session) {
                              file.node.value, endorsed));
 }
 
+void refresh_from_file(Session& session) {
+    const std::string path = session.options.text("node-file"), from = session.options.text("from");
+    auth::NodeKeyFile file = node_keys_in(path);
+    const auto nodes =
+        auth::parse_peer_keys(read_file(from, "the keys of nodes", auth::Keyring::kBytesMax));
+    if (!nodes) refuse("--from", from, nodes.error().message);
+    const PublicKeys* own = nodes->of(file.node);
+    if (nodes->serial < file.founding.nodes.serial || !own || own->current != file.own.public_key)
+        refuse("--from", from, "is older than " + path + ", or of another cluster",
+               "take the file with the highest serial");
+    file.founding.nodes = *nodes;
+    SecretFile(path, file_text(file), SecretFile::Existing::replaced).keep();
+    session.output.note(path + " has the keys of all nodes as in " + from + ": restart its node");
+}
+
 }  // namespace raftbus::cli::keys

@@ -296,6 +296,12 @@ void open_security(Parts& parts, const NodeSettings& settings, spdlog::logger& l
     parts.audit = opened(AuditFiles::open(
         settings.audit,
         fmt::format("node {} of cluster {}", settings.id.value, parts.identity.cluster)));
+    const LogIndex end = std::max(parts.log->recovered().last.index, parts.identity.rejoin_at);
+    if (const std::string aside = opened(parts.audit->set_aside_beyond(end)); !aside.empty())
+        log.warn(
+            "the audit went beyond revision {}, where this node's data ends: moved those files to "
+            "{}",
+            end.value, aside);
 }
 
 Parts open_parts(const NodeSettings& settings, spdlog::logger& log) {

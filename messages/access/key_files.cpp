@@ -115,4 +115,9 @@ Result<NodeKeyFile> parse_node_keys(std::string_view text) {
                                  .endorsed = lines.has("endorse") ? lines.key("endorse") : ""}});
 }
 
+Result<NodeKeys> parse_peer_keys(std::string_view text) {
+    KeyLines lines(text);
+    return lines.checked(NodeKeys{lines.value<std::uint64_t>("serial"), lines.peers()});
+}
+
 }  // namespace raftbus::auth

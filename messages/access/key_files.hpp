@@ -49,5 +49,7 @@ std::string file_text(const NodeKeyFile& file);
 // Errors never repeat a key.
 Result<ClientKey> parse_client_key(std::string_view text);
 Result<NodeKeyFile> parse_node_keys(std::string_view text);
+// Only the lines "serial" and "peer" of a node's file, which are no secrets.
+Result<NodeKeys> parse_peer_keys(std::string_view text);
 
 }  // namespace raftbus::auth

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::size_t kNameBytesMax = 64;
 constexpr std::size_t kPrefixesMax = 256;
+constexpr std::size_t kRetiredMax = 1'024;  // the first one, and the newest
 constexpr std::uint64_t kLifeMsMax = std::uint64_t{100} * 366 * 24 * 3600 * 1000;
 
 template <class T>
@@ -35,7 +36,7 @@ WallTime later(WallTime now, std::uint64_t ms) {
 }
 
 bool is_lasting_admin(const Holder& holder) {
-    return holder.grant.role == Role::admin && holder.standing != Standing::revoked &&
+    return holder.grant.role == Role::admin && holder.standing == Standing::active &&
            !holder.expires;
 }
 
@@ -208,6 +209,12 @@ std::string Keyring::refusal(Caller caller, WallTime now) const {
     return {};
 }
 
+bool Keyring::ended(std::string_view key) const {
+    if (const Caller caller = by_key(key))
+        return holder(caller).standing == Standing::revoked || holder(caller).keys.current != key;
+    return std::ranges::count(content_.retired, key) > 0;
+}
+
 bool Keyring::endorsed(NodeId node, std::string_view key) const {
     return by_key(key) || std::ranges::count(content_.recovered, key) > 0 ||
            std::ranges::count(content_.endorsements, NodeKey{node, {std::string(key)}}) > 0;
@@ -219,8 +226,8 @@ Result<bool> Keyring::apply(const KeyChange& wanted, const Occasion& occasion) {
     Content next = content_;
     if (const Status done = change(next, wanted, occasion); !done) return done.error();
     if (next == content_) return false;
-    if (std::ranges::none_of(next.holders, is_lasting_admin))
-        return Error{"no admin whose key never expires would be left: add another one first"};
+    if (wanted.action != Action::suspend && std::ranges::none_of(next.holders, is_lasting_admin))
+        return Error{"no admin whose key never expires would be active: add or resume one first"};
     if (wanted.action <= Action::grant &&
         packed(next).size() > std::max(kBytesMax, encode().size()))
         return Error{"the keyring is full, at 1 MiB: use fewer names, or shorter prefixes"};
@@ -245,7 +252,7 @@ Status Keyring::change(Content& next, const KeyChange& change, const Occasion& o
         for (Holder& other : next.holders)
             if (other.name != holder(occasion.by).name) suspend(other);
     } else {
-        return node_named(change.name) ? change_node(next.nodes, change, occasion.time)
+        return node_named(change.name) ? change_node(next.nodes, change, occasion)
                                        : change_name(next, change, occasion);
     }
     return Done{};
@@ -272,12 +279,18 @@ Status Keyring::change_name(Content& next, const KeyChange& change,
     if (change.life_ms) who.expires = later(occasion.time, *change.life_ms);
     if (change.action == Action::resume) who.standing = Standing::active;
     if (change.action <= Action::grant) who.grant = change.grant;
+    if (change.action == Action::rotate && who.keys.current != change.key &&
+        (who.grant.role == Role::admin || known.holder == 1)) {
+        if (next.retired.size() == kRetiredMax) next.retired.erase(next.retired.begin() + 1);
+        next.retired.push_back(who.keys.current);
+    }
     if (change.action == Action::add || change.action == Action::rotate)
         return give_key(who.keys, change, occasion.time);
     return Done{};
 }
 
-Status Keyring::change_node(NodeKeys& next, const KeyChange& change, WallTime now) const {
+Status Keyring::change_node(NodeKeys& next, const KeyChange& change,
+                            const Occasion& occasion) const {
     const NodeId node = node_named(change.name);
     auto known = std::ranges::find(next.nodes, node, &NodeKey::node);
     if (known == next.nodes.end()) {
@@ -287,17 +300,23 @@ Status Keyring::change_node(NodeKeys& next, const KeyChange& change, WallTime no
     } else if (change.action == Action::add && known->keys.current != change.key) {
         return Error{change.name + " has a key: raftbus keys rotate gives it another"};
     }
-    if (change.action != Action::revoke) return give_key(known->keys, change, now);
+    if (change.action != Action::revoke) return give_key(known->keys, change, occasion.time);
+    if (std::ranges::count(occasion.voters, node) > 0)
+        return Error{change.name + " is a voter, and would be cut off: remove it first"};
     next.nodes.erase(known);
     return Done{};
 }
 
 Status Keyring::give_key(PublicKeys& keys, const KeyChange& change, WallTime now) const {
-    if (keys.current == change.key) return Done{};
+    if (keys.current == change.key) {
+        if (change.action == Action::rotate)
+            keys.previous_until = std::min(keys.previous_until, later(now, change.grace_ms));
+        return Done{};
+    }
     const auto has_it = [&](const NodeKey& node) {
         return node.keys.current == change.key || node.keys.previous == change.key;
     };
-    if (by_key(change.key) || std::ranges::any_of(nodes().nodes, has_it))
+    if (by_key(change.key) || ended(change.key) || std::ranges::any_of(nodes().nodes, has_it))
         return Error{"that public key is in use, or was: make a new pair"};
     if (keys.current.empty())
         keys.current = change.key;

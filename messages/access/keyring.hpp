@@ -94,6 +94,8 @@ public:
     const Holder& holder(Caller caller) const { return holders().at(caller.holder - 1); }
     // Why the caller may do nothing at that time, and the next step; empty: it is honoured.
     std::string refusal(Caller caller, WallTime now) const;
+    // True if the key is known to be revoked, or replaced by another.
+    bool ended(std::string_view key) const;
     // True if the node need not endorse the key, or not again.
     bool endorsed(NodeId node, std::string_view key) const;
 
@@ -115,12 +117,13 @@ private:
         NodeKeys nodes;
         std::vector<NodeKey> endorsements;   // at most one of each node
         std::vector<std::string> recovered;  // endorsed keys that have become admins'
-        RAFTBUS_FIELDS(Content, changed, holders, nodes, endorsements, recovered);
+        std::vector<std::string> retired;    // earlier keys of admins, which key files may name
+        RAFTBUS_FIELDS(Content, changed, holders, nodes, endorsements, recovered, retired);
     };
 
     Status change(Content& next, const KeyChange& change, const Occasion& occasion) const;
     Status change_name(Content& next, const KeyChange& change, const Occasion& occasion) const;
-    Status change_node(NodeKeys& next, const KeyChange& change, WallTime now) const;
+    Status change_node(NodeKeys& next, const KeyChange& change, const Occasion& occasion) const;
     void endorse(Content& next, const KeyChange& change, const Occasion& occasion) const;
     Status give_key(PublicKeys& keys, const KeyChange& change, WallTime now) const;
     void take(Content content);

@@ -349,8 +349,8 @@ auth::KeyChange read_change(const ChangeKey& change, const Limits& limits) {
 Failure not_whole(ClientFault fault) {
     if (fault == ClientFault::routing_id)
         return {ErrorCode::bad_request,
-                "a client with a key must not set a routing id (ZMQ_ROUTING_ID, identity): replies "
-                "go to that id, and no key protects it",
+                "this node's libzmq ignores the routing ids that the node gives out, so replies "
+                "could reach another client: run the node with libzmq 4.3",
                 {}};
     if (fault == ClientFault::frames)
         return {ErrorCode::bad_request,

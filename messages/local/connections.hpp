@@ -47,7 +47,7 @@ enum class ClientFault : std::uint8_t {
     frames,       // more than kClientFramesMax frames
     bytes,        // more than twice the limit of one frame
     route_bytes,  // more than kRouteBytesMax before the body
-    routing_id,   // a client with a key has chosen its routing id
+    routing_id,   // it has a key, but not a routing id that the node gave it
 };
 // One message from or to a client. `route` is every frame up to and including the first empty one,
 // packed; the reply carries it unchanged.

@@ -175,6 +175,22 @@ Status AuditFiles::claim(const std::string& owner) {
     return Done{};
 }
 
+Result<std::string> AuditFiles::set_aside_beyond(LogIndex end) {
+    if (through_ <= end) return std::string();
+    std::string aside = directory() + "/undone-XXXXXX";
+    if (::mkdtemp(aside.data()) == nullptr) return audit::failed(directory());
+    for (; !files_.empty() && through_ > end; files_.pop_back()) {
+        const File& file = files_.back();
+        const std::string name = file.path.filename();
+        if (::rename(file.path.c_str(), (audit::Path(aside) / name).c_str()) != 0)
+            return audit::failed(file.path);
+        through_ = LogIndex(audit::number_at(name.substr(audit::kPrefix.size()))).previous();
+        bytes_ -= file.bytes;
+    }
+    through_ = std::min(through_, end);
+    return aside;
+}
+
 Status AuditFiles::append(LogIndex first, LogIndex last, std::string_view lines, WallTime now) {
     CHECK(first > through_, "no revision is recorded twice");
     const std::uint64_t full = std::min(audit::kFileBytes, options_.bytes_max / audit::kFilesMin);

@@ -40,6 +40,9 @@ public:
     const std::string& directory() const { return options_.directory; }
     // The last revision that the files cover.
     LogIndex through() const { return through_; }
+    // The node's history ends at `end`, for example after a restore: moves the files that go beyond
+    // it into a new subdirectory, and returns that; empty if there were none.
+    Result<std::string> set_aside_beyond(LogIndex end);
     // Adds the lines of the revisions from `first`, which is above through(), to `last`, durably.
     // Revisions that were skipped, or lost to an error, are recorded as a gap.
     Status append(LogIndex first, LogIndex last, std::string_view lines, WallTime now);

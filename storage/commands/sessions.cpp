@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <functional>
 
 #include "messages/msgpack_reader.hpp"
 #include "storage/commands/packer.hpp"
@@ -91,23 +92,31 @@ std::uint64_t Sessions::fresh_id(std::uint64_t incarnation, std::uint64_t index)
     return id;
 }
 
+template <class Measure>
+Sessions::Place Sessions::oldest_of_largest_share(Measure measure) {
+    const auto size = [&](const auto& share) { return std::invoke(measure, share.second); };
+    return std::ranges::max_element(shares_, {}, size)->second.by_use.begin();
+}
+
 std::vector<std::uint64_t> Sessions::open(std::uint64_t id, std::uint64_t index, Duration life,
                                           WallTime clock, std::uint32_t owner) {
     CHECK(id != 0, "0 is no session's id");
     CHECK(!by_id_.contains(id), "the id is a fresh one");
     std::vector<std::uint64_t> gone;
     if (by_id_.size() >= limits_.sessions_max) {
-        gone.push_back(by_use_.front().id);
-        erase(by_use_.begin());
+        const auto oldest = oldest_of_largest_share(&Share::size);
+        gone.push_back(oldest->id);
+        erase(oldest);
     }
     changing(id);
-    Session& session = by_use_.emplace_back();
+    std::list<Session>& by_use = shares_[owner].by_use;
+    Session& session = by_use.emplace_back();
     session.id = id;
     session.owner = owner;
     session.life = life;
     session.used = clock;
     session.used_at = index;
-    by_id_.emplace(id, std::prev(by_use_.end()));
+    by_id_.emplace(id, std::prev(by_use.end()));
     due_.insert({session.due(), id});
     count(session);
     const std::vector<std::uint64_t> more = forget_beyond_all(id);
@@ -138,7 +147,7 @@ bool Sessions::expire(WallTime clock, std::size_t most, Work& work,
 }
 
 void Sessions::clear() {
-    while (!by_use_.empty()) erase(by_use_.begin());
+    while (!by_id_.empty()) erase(by_id_.begin()->second);
     CHECK(bytes_ == 0, "only what sessions hold is counted");
     due_.clear();
 }
@@ -150,7 +159,10 @@ void Sessions::erase(Place session) {
     bytes_ -= session->counted;
     const std::size_t erased = by_id_.erase(session->id);
     CHECK(erased == 1, "every session is found by its id");
-    by_use_.erase(session);
+    const auto share = shares_.find(session->owner);
+    share->second.bytes -= session->counted;
+    share->second.by_use.erase(session);
+    if (share->second.by_use.empty()) shares_.erase(share);
 }
 
 void Sessions::touch(Place session, std::uint64_t index, WallTime clock) {
@@ -158,7 +170,8 @@ void Sessions::touch(Place session, std::uint64_t index, WallTime clock) {
     session->used = clock;
     if (heavy_.erase({session->used_at, session->id})) heavy_.insert({index, session->id});
     session->used_at = index;
-    by_use_.splice(by_use_.end(), by_use_, session);
+    std::list<Session>& by_use = shares_.at(session->owner).by_use;
+    by_use.splice(by_use.end(), by_use, session);
 }
 
 // ---- numbers
@@ -195,8 +208,11 @@ std::vector<std::uint64_t> Sessions::remember(std::uint64_t id, std::uint64_t se
 void Sessions::count(Session& session) {
     CHECK(bytes_ >= session.counted, "what it held before is counted");
     bytes_ -= session.counted;
+    Share& share = shares_.at(session.owner);
+    share.bytes -= session.counted;
     session.counted = kSessionCost + session.outcomes.size() * kOutcomeCost + session.bytes;
     bytes_ += session.counted;
+    share.bytes += session.counted;
     if (session.bytes > kHeavyBytes)
         heavy_.insert({session.used_at, session.id});
     else
@@ -207,16 +223,16 @@ void Sessions::count(Session& session) {
 std::vector<std::uint64_t> Sessions::forget_beyond_all(std::uint64_t kept) {
     std::vector<std::uint64_t> gone;
     while (bounded_ && bytes_ > limits_.bytes_max) {
-        CHECK(!by_use_.empty(), "only what sessions hold is counted");
+        CHECK(!shares_.empty(), "only what sessions hold is counted");
         if (!heavy_.empty() && heavy_.begin()->second != kept) {
             Session& session = *by_id_.at(heavy_.begin()->second);
             changing(session.id);
             for (auto& [seq, outcome] : session.outcomes) std::string().swap(outcome);
             session.bytes = 0;
             count(session);
-        } else if (by_use_.front().id != kept) {
-            gone.push_back(by_use_.front().id);
-            erase(by_use_.begin());
+        } else if (const auto oldest = oldest_of_largest_share(&Share::bytes); oldest->id != kept) {
+            gone.push_back(oldest->id);
+            erase(oldest);
         } else {
             break;
         }
@@ -320,16 +336,19 @@ bool Sessions::load(std::string_view name, std::string_view content) {
     }
     if (array.number == 6 && !in.read(owner)) return false;
     session.owner = static_cast<std::uint32_t>(owner.number);
-    by_use_.push_back(std::move(session));
+    Share& share = shares_[session.owner];
+    share.by_use.push_back(std::move(session));
     return true;
 }
 
 void Sessions::loaded() {
-    by_use_.sort([](const Session& a, const Session& b) { return a.used_at < b.used_at; });
-    for (auto session = by_use_.begin(); session != by_use_.end(); ++session) {
-        by_id_.emplace(session->id, session);
-        due_.insert({session->due(), session->id});
-        count(*session);
+    for (auto& [owner, share] : shares_) {
+        share.by_use.sort([](const Session& a, const Session& b) { return a.used_at < b.used_at; });
+        for (auto session = share.by_use.begin(); session != share.by_use.end(); ++session) {
+            by_id_.emplace(session->id, session);
+            due_.insert({session->due(), session->id});
+            count(*session);
+        }
     }
 }
 

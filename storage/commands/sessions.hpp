@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <list>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -111,6 +112,14 @@ private:
         WallTime due() const { return WallTime(used.value + life.count()); }
     };
     using Place = std::list<Session>::iterator;
+    // The sessions of one name. The name that has most makes room.
+    struct Share {
+        std::list<Session> by_use;  // the least recently used first
+        std::uint64_t bytes = 0;
+        std::size_t size() const { return by_use.size(); }
+    };
+    template <class Measure>
+    Place oldest_of_largest_share(Measure measure);
 
     void changing(std::uint64_t id);
     void note(std::uint64_t id);
@@ -122,7 +131,7 @@ private:
     static std::string content_of(const Session& session);
 
     SessionLimits limits_;
-    std::list<Session> by_use_;  // the least recently used first
+    std::map<std::uint32_t, Share> shares_;  // by owner; none is empty
     absl::btree_map<std::uint64_t, Place> by_id_;
     // One for each session, perhaps too early; and some of sessions that were dropped.
     absl::btree_set<std::pair<WallTime, std::uint64_t>> due_;

@@ -5,7 +5,7 @@ raftbus_test(messages_test
         client_txn_test.cpp
         codec_test.cpp
         endpoint_test.cpp
-        membership_test.cpp
+        keyring_test.cpp membership_test.cpp
         protocol_page_test.cpp
     LIBRARIES raftbus_messages nlohmann_json::nlohmann_json
 )

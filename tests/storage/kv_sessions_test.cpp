@@ -195,6 +195,15 @@ protected:
     std::uint64_t index = 1'000;
 };
 
+TEST_F(SessionsTest, TheNameWithMostSessionsMakesRoom) {
+    constexpr std::uint32_t kModest = 1, kGreedy = 2;
+    for (const std::uint64_t id : {1, 2, 3})
+        sessions.open(id, id, 1s, WallTime(1), id == 1 ? kModest : kGreedy);
+    EXPECT_EQ(sessions.open(4, 4, 1s, WallTime(1), kGreedy), Ids{2});
+    restart();
+    EXPECT_EQ(sessions.open(5, 5, 1s, WallTime(1), kModest), Ids{3});
+}
+
 TEST_F(SessionsTest, TheLeastRecentlyUsedIsDroppedForANewOne) {
     for (const std::uint64_t id : {1, 2, 3})
         EXPECT_EQ(sessions.open(id, id, 1s, WallTime(1)), Ids());

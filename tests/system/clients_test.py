@@ -18,6 +18,7 @@ import unittest
 from cluster import ROOT, Cluster
 from lossy_proxy import lossy_proxy
 from recipes_test import LIMIT, NO_REGISTRY
+from secure import SecureCluster
 from torture import torture
 
 BUILT = shutil.ignore_patterns("node_modules", "dist", "build", "*.tgz", "*.egg-info", ".*_cache")
@@ -70,8 +71,20 @@ class Package:
         endpoints = ",".join(self.start_cluster())
         self.assertTrue(self.examples)
         for file, output in self.examples.items():
-            done = self.call(self.RUNNER, file, RAFTBUS_ENDPOINTS=endpoints)
+            done = self.call(self.RUNNER, file, RAFTBUS_ENDPOINTS=endpoints, RAFTBUS_KEY="none")
             self.assertEqual((done.stdout, done.stderr), (output, ""))
+
+    def test_it_finds_its_key_and_tells_of_a_revocation(self):
+        with SecureCluster(1) as cluster:
+            endpoint, first = cluster.node(1).client, f"example0.{self.SUFFIX}"
+            cluster.add("app", "--write", "")
+            usual = cluster.directory / "raftbus/keys" / endpoint.removeprefix("tcp://")
+            usual.parent.mkdir(parents=True)
+            usual.symlink_to(cluster.file("app"))
+            self.call(self.RUNNER, first, RAFTBUS_ENDPOINTS=endpoint, XDG_CONFIG_HOME=cluster.directory)
+            cluster.cli("keys", "revoke", "app")
+            with self.assertRaisesRegex(AssertionError, "the key of app was revoked"):
+                self.call(self.RUNNER, first, RAFTBUS_ENDPOINTS=endpoint, RAFTBUS_KEY=usual)
 
     def test_torture(self):
         print(torture([self.RUNNER, f"torture.{self.SUFFIX}"], cwd=self.app, env=self.environment))

@@ -2,6 +2,7 @@
 """The runbooks of docs/security.md, on real nodes."""
 
 import json
+import re
 import shutil
 import subprocess
 import unittest
@@ -13,8 +14,8 @@ from secure import Flawless, SecureCluster, read_key
 SMALL_LOG = ["--segment-bytes", "64KiB", "--log-keep-bytes", "1", "--log-keep-entries", "1"]
 
 
-def rotate_node(cluster, number):
-    cluster.cli("keys", "rotate", f"n{number}", "--node-file", cluster.file(f"n{number}"))
+def rotate_node(cluster, number, *options):
+    cluster.cli("keys", "rotate", f"n{number}", "--node-file", cluster.file(f"n{number}"), *options)
     cluster.wait_for_line(number, "uses its new key")
 
 
@@ -53,7 +54,9 @@ class Rotation(unittest.TestCase):
             leaver = cluster.add("leaver", "--read", "")
             cluster.done(3, "KEYS")
             cluster.node(3).kill()
-            rotate_node(cluster, 1)
+            self.assertIn("node 3 would not hear",
+                          cluster.cli("keys", "rotate", "n1", "--node-file", cluster.file("n1"), exits=2))
+            rotate_node(cluster, 1, "--force")
             cluster.cli("keys", "revoke", "leaver")
             compact(cluster, 1, 2)
             for i in (2, 1):  # they forget the entries that they have in memory
@@ -70,12 +73,40 @@ class Rotation(unittest.TestCase):
         with SecureCluster() as cluster:
             cluster.node(3).kill()
             for i in (1, 2):
-                rotate_node(cluster, i)
+                rotate_node(cluster, i, "--force")
             cluster.start(3)
             cluster.wait_for_line(3, "raftbus keys refresh")
             cluster.cli("keys", "refresh", "--node-file", cluster.file("n3"))
             cluster.restart(3)
             cluster.done(3, "NO-OP")
+
+    def test_volumes_from_before_a_rotation_come_back_with_their_audit(self):
+        cluster = SecureCluster(2, ["--disk-reserve", "0", *SMALL_LOG])
+        audit, public = cluster.directory / "audit", cluster.directory / "public"
+        cluster.node(1).options += ["--audit", audit]
+        with cluster:
+            cluster.kill_all()
+            for node in cluster.nodes.values():
+                shutil.copytree(node.data, f"{node.data}.copy")
+            cluster.start()
+            for i in cluster.nodes:
+                cluster.done(i, "KEYS")
+            for i in cluster.nodes:
+                rotate_node(cluster, i)
+            eventually(lambda: "rotate n2" in cluster.cli("audit", "--audit", audit), "it is recorded")
+            cluster.kill_all()
+            for node in cluster.nodes.values():
+                shutil.rmtree(node.data)
+                shutil.move(f"{node.data}.copy", node.data)
+            self.assertIn("is older", cluster.cli("keys", "refresh", "--node-file", cluster.file("n2"),
+                                                  "--from", cluster.file("n1"), exits=2))
+            public.write_text("".join(re.findall(r"(?m)^(?:serial|peer) .*\n", cluster.file("n2").read_text())))
+            cluster.cli("keys", "refresh", "--node-file", cluster.file("n1"), "--from", public, key="none")
+            cluster.start()
+            cluster.done(1, "SET", key="afterwards", value="v")
+            eventually(lambda: "afterwards" in cluster.cli("audit", "--audit", audit), "it is recorded")
+            self.assertNotIn("rotate n2", cluster.cli("audit", "--audit", audit))
+            self.assertIn("rotate n2", cluster.cli("audit", "--audit", *audit.glob("undone-*")))
 
     def test_a_node_joins_and_leaves(self):
         with SecureCluster(spares=1) as cluster:

@@ -187,15 +187,29 @@ class Keys(unittest.TestCase):
             replies = client.ask_all([("GET", {"key": "k"})] * 500)
             self.assertTrue(replies[0]["ok"])
             self.assertTrue(any(f"{name} is limited" in reply.get("message", "") for reply in replies))
+        eventually(lambda: client.ask("GET", key="k" * 4_000)["ok"], "it runs into debt")
+        self.cluster.done(1, "CHANGE-KEY", action="grant", name="much", role="app", read=[""],
+                          bytes_per_second=2**30)
+        self.cluster.done(1, "KEYS")
+        client.done("GET", key="k")  # its old debt is gone
         self.assertTrue(all(r["ok"] for r in self.client(1, None).ask_all([("GET", {"key": "k"})] * 500)))
 
-    def test_a_chosen_routing_id_is_refused(self):
-        with zmq.Context.instance().socket(zmq.REQ) as named:
-            named.routing_id, named.rcvtimeo = b"shop", 20_000
+    def test_clients_with_the_same_routing_id_each_get_their_own_replies(self):
+        for number in range(100):
+            named = self.enterContext(zmq.Context.instance().socket(zmq.REQ))
+            named.routing_id, named.rcvtimeo, named.linger = b"shop", 20_000, 0
             use_key(named, self.cluster.key)
             named.connect(self.cluster.node(1).client)
-            named.send(pack({"op": "STATUS"}))
-            self.assertIn("routing id", unpack(named.recv())["message"])
+            named.send(pack({"op": "STATUS", "id": number}))
+            self.assertEqual(unpack(named.recv()).get("id"), number)
+
+    def test_a_key_that_cannot_be_printed_does_not_come_into_force(self):
+        cluster = self.cluster
+        key = cluster.add("unprinted", "--read", "")
+        with open("/dev/full", "w") as full:
+            subprocess.run([PROGRAM, "-e", cluster.node(1).client, "--key-file", cluster.key_file, "keys",
+                            "rotate", "unprinted", "--grace", "0"], stdout=full, stderr=full, check=False)
+        self.client(1, key).done("GET", key="k")
 
     def test_a_peer_needs_the_key_of_the_node_that_it_claims_to_be(self):
         cluster = self.cluster
@@ -237,6 +251,18 @@ class Limits(unittest.TestCase):
                 cluster.wait_for_line(1, f"from 127.0.0.2: it {says}")
                 cluster.done(1, "NO-OP")
                 eventually(lambda: all(map(hung_up, crowd)), "half-open connections are closed")
+
+    def test_a_stranger_who_sends_much_is_hung_up_on_and_a_name_is_not(self):
+        with SecureCluster(1) as cluster:
+            large = {"key": "k", "padding": bytes(1 << 20)}
+            with cluster.client(1) as welcome:
+                for _ in range(40):
+                    welcome.done("GET", **large)
+            self.assertNotIn("sent too much", cluster.node(1).log.read_text())
+            with cluster.client(1, cluster.unknown_key()) as stranger:
+                for _ in range(40):
+                    stranger.send("GET", **large)
+                cluster.wait_for_line(1, "sent too much")
 
     def test_a_stranger_is_told_so_and_then_hung_up_on(self):
         with SecureCluster(1) as cluster:

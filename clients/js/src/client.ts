@@ -41,7 +41,8 @@ export class Client {
   #timeoutMs: number;
 
   constructor({ endpoints, key, timeoutMs = 10_000, discover = true }: ClientOptions = {}) {
-    this.#nodes = new Nodes(readEndpoints(endpoints), readKey(key), discover);
+    const given = readEndpoints(endpoints);
+    this.#nodes = new Nodes(given, readKey(key, given[0]), discover);
     this.#calls = new Calls(this.#nodes);
     this.#timeoutMs = timeoutMs;
   }

@@ -26,13 +26,12 @@ export function readEndpoints(given: string | string[] = ""): string[] {
   });
 }
 
-/** The key in the file that is named, or in the user's file if that exists. */
-export function readKey(path?: string): Key | undefined {
-  path ||= process.env.RAFTBUS_KEY;
-  if (!path) {
-    path = join(process.env.XDG_CONFIG_HOME || join(homedir(), ".config"), "raftbus", "key");
-    if (!existsSync(path)) return undefined;
-  }
+/** The key in the file that is named, or in the user's file for that endpoint or for all. */
+export function readKey(path: string | undefined, endpoint: string): Key | undefined {
+  const config = join(process.env.XDG_CONFIG_HOME || join(homedir(), ".config"), "raftbus");
+  const usual = [join(config, "keys", endpoint.replace("tcp://", "")), join(config, "key")];
+  path ||= process.env.RAFTBUS_KEY || usual.find(existsSync);
+  if (!path || path === "none") return undefined;
   const lines = [...readFileSync(path, "utf8").matchAll(KEY_LINE)];
   const key = Object.fromEntries(lines.map(([, name, z85]) => [name, z85]));
   if (!key.server || !key.public || !key.secret) {

@@ -30,7 +30,8 @@ class Client:
 
     def __init__(self, endpoints: Endpoints = None, *, key: KeyPath = None, timeout: float = 10,
                  discover: bool = True) -> None:
-        self._nodes = Nodes(read_endpoints(endpoints), read_key(key), discover)
+        given = read_endpoints(endpoints)
+        self._nodes = Nodes(given, read_key(key, given[0]), discover)
         self._calls = Calls(self._nodes)
         self._timeout = timeout
 

@@ -41,14 +41,15 @@ def read_endpoints(given: Endpoints) -> list[str]:
     return endpoints
 
 
-def read_key(path: KeyPath) -> Key | None:
-    """The key in the file that is named, or in the user's file if that exists."""
+def read_key(path: KeyPath, endpoint: str) -> Key | None:
+    """The key in the file that is named, or in the user's file for that endpoint or for all."""
     path = path or os.environ.get("RAFTBUS_KEY")
     if not path:
         config = os.environ.get("XDG_CONFIG_HOME") or os.path.expanduser("~/.config")
-        path = Path(config, "raftbus", "key")
-        if not os.path.exists(path):
-            return None
+        names = "keys/" + endpoint.removeprefix("tcp://"), "key"
+        path = next(filter(os.path.exists, (f"{config}/raftbus/{name}" for name in names)), "none")
+    if path == "none":
+        return None
     lines = dict(_KEY_LINE.findall(Path(path).read_bytes()))
     if not lines.keys() >= {b"server", b"public", b"secret"}:
         raise ValueError(f"{path} needs the lines server, public and secret, each with a Z85 key")
