@@ -18,6 +18,7 @@ add_library(raftbus_bus STATIC
     peers/port.cpp
     peers/reachability.cpp
     peers/refusal_text.cpp
+    vitals/vitals.cpp
     workers/job_runner.cpp
     workers/mailbox.cpp
     workers/poller.cpp

@@ -315,7 +315,17 @@ void Bus::change_links() {
                   worker_.sources());
 }
 
+void Bus::take_vitals() {
+    if (const std::uint64_t question = shared_.vitals.take_question())
+        tell({ActorName::gateway}, AskReport{question});
+}
+
+void Bus::on(const GatewayReport& report, const Envelope&) {
+    shared_.vitals.answer({report, links_.traffic()});
+}
+
 void Bus::on_peer_up(NodeId peer) {
+    links_.count_connection(peer);
     context_.log(LogLevel::info,
                  fmt::format("connected to peer {} at {}", peer.value, links_.member(peer).peer));
     tell({ActorName::election, ActorName::replicator, ActorName::gateway}, PeerUp{peer});

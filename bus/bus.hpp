@@ -3,9 +3,9 @@
 // Address{self, bus}.
 //
 // Owns: all network sockets, and the orderly stop.
-// Takes: ClientReplies, StreamReplies, Stopped, Reconfigured, KeysInForce.
+// Takes: ClientReplies, StreamReplies, Stopped, Reconfigured, KeysInForce, GatewayReport.
 // Sends: PeerUp, PeerLost, PeerSpeaks, RemovalTold, KeptOut, ClientRequests, RepliesTaken,
-//   StreamsTaken, ClientsConnected, PeersUnreachable, LongestTurn, Stop.
+//   StreamsTaken, ClientsConnected, PeersUnreachable, LongestTurn, AskReport, Stop.
 // Must not know: what any other message means.
 #pragma once
 
@@ -25,10 +25,9 @@
 
 namespace raftbus {
 
-class Bus final
-    : public ActorOf<Bus,
-                     Messages<ClientReplies, Stopped, Reconfigured, StreamReplies, KeysInForce>>,
-      public LinkEvents {
+class Bus final : public ActorOf<Bus, Messages<ClientReplies, Stopped, Reconfigured, StreamReplies,
+                                               KeysInForce, GatewayReport>>,
+                  public LinkEvents {
 public:
     // `worker` serves the bus. `finished` is called in its thread when the node has stopped.
     Bus(NodeShared& shared, Worker& worker, Context& context, std::function<void()> finished);
@@ -41,6 +40,8 @@ public:
     // Begins the orderly stop: election hands leadership over, then the gateway answers what it
     // can.
     void stop();
+    // Asks the gateway for its report, if another thread waits for the vitals.
+    void take_vitals();
 
     const std::string& peer_endpoint() const { return peers_at_.endpoint(); }
     const std::string& client_endpoint() const { return clients_at_.endpoint(); }
@@ -54,6 +55,7 @@ public:
     void on(const Stopped& stopped, const Envelope& envelope);
     void on(const Reconfigured& reconfigured, const Envelope& envelope);
     void on(const KeysInForce& keys, const Envelope& envelope);
+    void on(const GatewayReport& report, const Envelope& envelope);
     std::string describe() const override { return "bus"; }
 
     // ---- LinkEvents

@@ -122,6 +122,7 @@ void Node::dump_recent() noexcept {
 }
 
 void Node::on_woken() {
+    bus_->take_vitals();
     if (dump_asked_.exchange(false, std::memory_order_acq_rel)) log_recent(SIZE_MAX);
     if (stop_asked_.exchange(false, std::memory_order_acq_rel)) bus_->stop();
 }

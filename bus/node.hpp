@@ -39,6 +39,11 @@ public:
     void dump_recent() noexcept;
 
     BusCounts counts() const { return shared_.counters.read(); }
+    const NodeMeters& meters() const { return shared_.meters; }
+    // Blocks until the actors have reported; null if they do not in time. From any other thread.
+    std::shared_ptr<const Vitals> vitals(Duration patience) {
+        return shared_.vitals.ask(patience, [this] { network_worker().wake(); });
+    }
     // The endpoints as bound. trace_endpoint() is empty if the node publishes no trace.
     const std::string& peer_endpoint() const { return bus_->peer_endpoint(); }
     const std::string& client_endpoint() const { return bus_->client_endpoint(); }

@@ -12,6 +12,8 @@
 #include "bus/config.hpp"
 #include "bus/node_log.hpp"
 #include "bus/trace_outlet.hpp"
+#include "bus/vitals/meters.hpp"
+#include "bus/vitals/vitals.hpp"
 #include "bus/workers/job_runner.hpp"
 
 namespace raftbus {
@@ -95,6 +97,8 @@ struct NodeShared {
     const NodeLog log;
     TraceSwitch tracing;
     BusCounters counters;
+    NodeMeters meters;
+    VitalsExchange vitals;
     std::atomic<bool> failed{false};  // once set, no message of any actor leaves the process
     const Fail fail;
     zmq::context_t zmq;

@@ -35,6 +35,9 @@ add_library(raftbus_cli STATIC
     commands/txn.cpp
     commands/watch.cpp
     commands/write.cpp
+    http/metrics.cpp
+    http/paths.cpp
+    http/server.cpp
     keys/changes.cpp
     keys/files.cpp
     keys/listing.cpp
@@ -67,7 +70,7 @@ target_compile_options(raftbus_cli PRIVATE $<$<CONFIG:Release>:-O1>)
 target_compile_definitions(raftbus_cli PRIVATE RAFTBUS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(raftbus_cli
     PUBLIC raftbus_client raftbus_load raftbus_bus raftbus_actors raftbus_storage
-    PRIVATE PkgConfig::LIBEDIT Boost::program_options nlohmann_json::nlohmann_json)
+    PRIVATE PkgConfig::LIBEDIT ${CIVETWEB} Boost::program_options nlohmann_json::nlohmann_json)
 if(RAFTBUS_SIM)
     target_sources(raftbus_cli PRIVATE
         commands/sim.cpp

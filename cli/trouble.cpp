@@ -36,6 +36,17 @@ std::string full_disk(const Value& status) {
     return status["storage_full"].is_true() ? "no room on its disk" : "";
 }
 
+std::string leaderless(const Value& status) {
+    return status["leader"].number() == 0 ? "it knows no leader" : "";
+}
+
+// A busy node is always some thousands of entries behind.
+std::string behind(const Value& status) {
+    constexpr std::uint64_t kBehindMax = 20'000;
+    const std::uint64_t entries = status["behind"].number();
+    return entries > kBehindMax ? fmt::format("{} entries behind", entries) : "";
+}
+
 std::string unreachable(const Value& status) {
     std::string text;
     for (const Value& peer : status["unreachable"].list())
@@ -52,8 +63,8 @@ std::string unprotected(const Value& status) {
 
 // One function for each kind of trouble, the gravest first.
 using Kind = std::string (*)(const Value& status);
-constexpr Kind kKinds[] = {removed,   diverged,    damaged,    silent_disk,
-                           full_disk, unreachable, unprotected};
+constexpr Kind kKinds[] = {removed,   diverged, damaged,     silent_disk,
+                           full_disk, behind,   unreachable, unprotected};
 
 }  // namespace
 
@@ -62,6 +73,13 @@ std::vector<std::string> troubles_of(const Value& status) {
     for (const Kind kind : kKinds)
         if (std::string text = kind(status); !text.empty()) troubles.push_back(std::move(text));
     return troubles;
+}
+
+std::vector<HealthCheck> readiness_of(const Value& status) {
+    return {{"member", removed(status)}, {"leader", leaderless(status)},
+            {"applied", behind(status)}, {"disk", silent_disk(status)},
+            {"room", full_disk(status)}, {"state", damaged(status)},
+            {"digest", diverged(status)}};
 }
 
 }  // namespace raftbus::cli

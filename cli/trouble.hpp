@@ -13,4 +13,11 @@ namespace raftbus::cli {
 // not send are ignored.
 std::vector<std::string> troubles_of(const Value& status);
 
+struct HealthCheck {
+    std::string_view name;
+    std::string fault;  // empty: it passes
+};
+// A node is ready for clients if all of them pass.
+std::vector<HealthCheck> readiness_of(const Value& status);
+
 }  // namespace raftbus::cli

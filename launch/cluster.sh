@@ -26,8 +26,8 @@ usage: launch/cluster.sh COMMAND
 Any of them can safely be repeated. Exit code 0: done; 1: it failed, and the last lines say why and
 what to do; 2: wrong usage.
 
-Node I listens on 127.0.0.1: for clients on port 7238+10(I-1), for peers on the next one, for traces
-on the third after it.
+Node I listens on 127.0.0.1: for clients on port 7238+10(I-1), for peers on the next one, for HTTP
+on the second after it, for traces on the third.
   RAFTBUS_HOME          directory for data, logs and pids (default: .cluster in the checkout)
   RAFTBUS_PORT          the first port (default: 7238)
   RAFTBUS_BIN           program to run, instead of installing packages and building build/raftbus
@@ -85,9 +85,10 @@ need_cluster() {
     ((size)) || fail "there is no cluster in $home" "$self up"
 }
 
-# client_port I, peer_port I, trace_port I
+# client_port I, peer_port I, http_port I, trace_port I
 client_port() { echo $((port + 10 * ($1 - 1))); }
 peer_port() { echo $((port + 10 * ($1 - 1) + 1)); }
+http_port() { echo $((port + 10 * ($1 - 1) + 2)); }
 trace_port() { echo $((port + 10 * ($1 - 1) + 3)); }
 
 peers() {
@@ -161,7 +162,7 @@ spawn() {
     is_secure && link_key "$i" && options+=(--keys "$home/keys/n$i.key")
     mkdir -p "$home/n$i"
     setsid "$bin" node --id "$i" --data "$home/n$i" --peers "$(peers)" \
-        --client "tcp://127.0.0.1:$(client_port "$i")" \
+        --client "tcp://127.0.0.1:$(client_port "$i")" --http "127.0.0.1:$(http_port "$i")" \
         --trace "tcp://127.0.0.1:$(trace_port "$i")" "${options[@]}" \
         </dev/null >>"$home/n$i.log" 2>&1 9>&- &
     echo $! >"$home/n$i.pid"
@@ -297,6 +298,7 @@ greet() {
             "$(client_port "$i")" "$(peer_port "$i")" "$(trace_port "$i")" \
             "$( ((i == $1)) && echo '  leads')"
     done
+    printf '\nMetrics and health of n1: http://127.0.0.1:%d/\n' "$(http_port 1)"
     is_secure && printf '\nAll ports are encrypted. The command line uses %s.\n' "$RAFTBUS_KEY"
     printf '\nThe cluster is ready. Try:\n'
     [[ $(endpoints) == 127.0.0.1:7238,127.0.0.1:7248,127.0.0.1:7258 ]] ||

@@ -63,7 +63,7 @@ using LocalMessages =
              WatchEnded, LogCompacted, StreamReplies, StreamsTaken, ReadBackup, BackupRead,
              StateJudged, RepliesTaken, ClientsConnected, PeerSpeaks, LongestTurn, PeersUnreachable,
              KeptOut, ClusterChanged, Sideload, Sideloaded, KeyringChanged, KeysInForce, ReadAudit,
-             AuditRead>;
+             AuditRead, GatewayReport>;
 
 using AllMessages = decltype(PeerMessages() + LocalMessages());
 inline constexpr MessageType kPeerMessageCount = PeerMessages::kCount;

@@ -127,7 +127,8 @@ void GatewayAccess::hold(const Arrival& arrival, auth::Caller caller, Moment dea
                                            .bytes = bytes,
                                            .deadline = deadline,
                                            .caller = caller,
-                                           .held = true});
+                                           .held = true,
+                                           .taken = context_.now()});
     ++account(caller).held;
     account(caller).held_bytes += frame.body->size();
     held_bytes_ += frame.body->size();

@@ -48,6 +48,7 @@ struct InFlightRequest {
     auth::Caller caller = {};
     bool held = false;      // it waits at the gate, and no other part knows it
     bool internal = false;  // the gateway itself has made it: there is no client to answer
+    Moment taken = {};      // in flight since then
 };
 
 struct InFlightLimits {

@@ -21,6 +21,7 @@ client::Failure state_damaged(const std::string& what) {
 
 void Replies::refuse(const SharedBytes& route, std::string_view id,
                      const client::Failure& failure) {
+    tally_.add(std::nullopt, failure.code, Duration(0));
     const std::size_t begin = bytes_.size();
     client::append_reply(bytes_, {id, {}}, failure);
     const std::size_t size = bytes_.size() - begin;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "actors/clients/in_flight.hpp"
+#include "actors/clients/request_tally.hpp"
 #include "actors/clients/unread_replies.hpp"
 #include "actors/context.hpp"
 #include "messages/client/replies.hpp"
@@ -59,6 +60,10 @@ public:
         const std::size_t size = append(request->route, {request->id, name}, reply);
         unread_.given(request->route.view(), size);
         if (request->caller) charge_(request->caller, size);
+        std::optional<client::ErrorCode> error;
+        if constexpr (std::is_same_v<Reply, client::Failure>) error = reply.code;
+        tally_.add(request->held ? std::nullopt : std::optional(request->op), error,
+                   context_.now() - request->taken);
         if (context_.traced())
             context_.mark(request->request, "Reply (" + std::to_string(size) + " B)");
     }
@@ -71,6 +76,7 @@ public:
     using Charge = std::function<void(auth::Caller, std::uint64_t bytes)>;
     void charge_by(Charge charge) { charge_ = std::move(charge); }
 
+    const RequestTally& tally() const { return tally_; }
     // What clients have not read yet.
     UnreadReplies& unread() { return unread_; }
     const UnreadReplies& unread() const { return unread_; }
@@ -112,6 +118,7 @@ private:
     std::vector<Frame> frames_;
     UnreadReplies unread_;
     Charge charge_;
+    RequestTally tally_;
 };
 
 }  // namespace raftbus

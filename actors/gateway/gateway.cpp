@@ -170,6 +170,7 @@ RequestKey Gateway::admit(const ClientFrame& frame, const client::Decoded& decod
         .bytes = bytes_of(frame, decoded.id),
         .deadline = deadline,
         .caller = caller,
+        .taken = context_.now(),
     });
 }
 
@@ -273,7 +274,7 @@ void Gateway::on(const LeaderChanged& leader, const Envelope&) {
     if (leader.term < leader_.term || leader == leader_) return;  // old, or known
     leader_ = leader;
     if (leader.leader && !leader_since_) leader_since_ = context_.now();
-    if (!leader.leader) status_.on_no_leader();
+    status_.on_leader_changed(leader);
     if (!sessions_.empty()) maybe_open_sessions();
     writes_.on_leader_changed(leader);
     reads_.on_leader_changed(leader);

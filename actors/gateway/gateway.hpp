@@ -7,14 +7,16 @@
 // deadline, whichever comes first. Must not know: sockets; how Raft works; what a command does.
 //
 // Takes: ClientRequests, RepliesTaken, StreamsTaken, ClientsConnected, LongestTurn, PeerUp,
-//   PeerLost, PeerSpeaks, PeersUnreachable, Stop (bus); LeaderChanged, ElectionReport (election);
+//   PeerLost, PeerSpeaks, PeersUnreachable, AskReport, Stop (bus);
+//   LeaderChanged, ElectionReport (election);
 //   CampaignReply (elections of all nodes); ReplicatorReport, StateFlushed, ClusterChanged
 //   (replicator); ProposeRefused, BodyPieceReply, ReadIndexReply, ReadRefused, MembersChanged,
 //   ChangeRefused (the leader's replicator); StateRead, OutcomesReady, StateReport, StateJudged,
 //   BackupRead, AuditRead, KeyringChanged, Watching, WatchEvents, WatchEnded (state machine);
 //   LogRead (storage); Introduction, NodeKeys (peers' gateways).
-// Sends: ClientReplies, StreamReplies, KeysInForce, Stopped (bus); Campaign (elections of all
-//   nodes); Propose, BodyPiece, ReadIndex, ChangeMembers (the leader's replicator); AskReport
+// Sends: ClientReplies, StreamReplies, KeysInForce, GatewayReport, Stopped (bus);
+//   Campaign (elections of all nodes);
+//   Propose, BodyPiece, ReadIndex, ChangeMembers (the leader's replicator); AskReport
 //   (election, replicator, state machine); ReadState, ReadBackup, ReadAudit, FlushState, Watch,
 //   Unwatch, WatchCredit (state machine); ReadLog (storage); Introduction, NodeKeys (peers'
 //   gateways).
@@ -50,7 +52,7 @@ using GatewayInbox =
              CampaignReply, Introduction, PeerUp, PeerLost, Stop, StateFlushed, MembersChanged,
              ChangeRefused, BackupRead, StateJudged, RepliesTaken, ClientsConnected, LongestTurn,
              PeersUnreachable, ClusterChanged, PeerSpeaks, Watching, WatchEvents, WatchEnded,
-             StreamsTaken, BodyPieceReply, KeyringChanged, NodeKeys, AuditRead>;
+             StreamsTaken, BodyPieceReply, KeyringChanged, NodeKeys, AuditRead, AskReport>;
 
 class Gateway : public ActorOf<Gateway, GatewayInbox> {
 public:
@@ -92,6 +94,9 @@ public:
     void on(const KeyringChanged& changed, const Envelope& envelope);
     void on(const NodeKeys& nodes, const Envelope& envelope);
     void on(const AuditRead& page, const Envelope&) { audits_.on_read(page); }
+    void on(const AskReport& ask, const Envelope&) {
+        status_.report({.ask = ask.ask, .watches = watches_.size()});
+    }
 
     void start() override;
     void on_timer(TimerId id) override;

@@ -20,6 +20,14 @@ std::vector<RequestKey> take_some(std::vector<RequestKey>& waiting) {
     waiting.erase(waiting.begin(), end);
     return some;
 }
+
+// Two digests would let a client test its guesses about the write between them.
+client::StatusReply without_digests(client::StatusReply status) {
+    status.digest = 0;
+    if (status.diverged) status.diverged->digest = status.diverged->expected = 0;
+    if (!status.damaged.empty()) status.damaged = "the state is damaged: see this node's log";
+    return status;
+}
 }  // namespace
 
 GatewayStatus::GatewayStatus(Context& context, const GatewayOptions& options, InFlight& in_flight,
@@ -37,9 +45,10 @@ void GatewayStatus::add(RequestKey key) {
 }
 
 void GatewayStatus::send_waiting() {
-    if (waiting_.empty() || asked_.size() >= kAskedMax) return;
+    if ((waiting_.empty() && !for_bus_) || asked_.size() >= kAskedMax) return;
     const std::uint64_t ask = ++last_ask_;
     asked_[ask].keys = take_some(waiting_);
+    asked_[ask].for_bus = std::exchange(for_bus_, {});
     for (const ActorName actor :
          {ActorName::election, ActorName::replicator, ActorName::state_machine})
         context_.send({context_.self().node, actor}, AskReport{ask});
@@ -112,7 +121,11 @@ void GatewayStatus::answer(const Asked& asked) {
         .incarnation = asked.replicator->incarnation,
         .security = options_.security,
         .unauthorized = access_ ? access_->refused() : 0,
+        .behind = std::max({asked.replicator->leader_commit, asked.replicator->commit,
+                            asked.state->applied})
+                      .distance_from(asked.state->applied),
     };
+    if (asked.for_bus) tell_bus(asked, status);
     for (const RequestKey key : asked.keys) {
         const InFlightRequest* request = in_flight_.find(key);
         if (request == nullptr) continue;
@@ -123,14 +136,20 @@ void GatewayStatus::answer(const Asked& asked) {
     }
 }
 
-// Two digests would let a client test its guesses about the write between them.
 client::StatusReply GatewayStatus::shown_to(auth::Caller caller, client::StatusReply status) const {
     if (!caller || auth::Needs(access_->holder(caller).grant).inspect().met()) return status;
-    status.digest = status.keys = 0;
+    status.keys = 0;
     status.values = {};
-    if (status.diverged) status.diverged->digest = status.diverged->expected = 0;
-    if (!status.damaged.empty()) status.damaged = "the state is damaged: see this node's log";
-    return status;
+    return without_digests(std::move(status));
+}
+
+void GatewayStatus::tell_bus(const Asked& asked, const client::StatusReply& status) {
+    std::string packed;
+    client::append_reply(packed, {}, access_ ? without_digests(status) : status);
+    context_.tell(ActorName::bus,
+                  GatewayReport{asked.for_bus->ask, SharedBytes::own(std::move(packed)),
+                                replies_.tally().all(), asked.replicator->followers,
+                                asked.for_bus->watches, leader_changes_});
 }
 
 std::vector<client::MemberInfo> GatewayStatus::described(const std::vector<Member>& members) const {
@@ -176,7 +195,12 @@ void GatewayStatus::on_peer_up(NodeId peer) {
     introduce(peer);
 }
 
-void GatewayStatus::on_no_leader() {
+void GatewayStatus::on_leader_changed(const LeaderChanged& changed) {
+    if (changed.leader) {
+        if (std::exchange(led_, changed.term) != changed.term) ++leader_changes_;
+        return;
+    }
+    // This node may have been removed without hearing of it. Peers that know refuse its messages.
     for (const auto& [peer, last] : introduced_) introduce(peer);
 }
 

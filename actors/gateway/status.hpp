@@ -3,7 +3,7 @@
 //
 // Owns: the requests that wait for reports, and the endpoints where clients and tracers connect to
 // peers. Takes ElectionReport, ReplicatorReport, StateReport, Introduction, PeerUp,
-// PeersUnreachable, ClientsConnected, LongestTurn; sends AskReport, Introduction.
+// PeersUnreachable, ClientsConnected, LongestTurn; sends AskReport, Introduction, GatewayReport.
 #pragma once
 
 #include <map>
@@ -28,6 +28,8 @@ public:
 
     // Takes a STATUS or MEMBERS request that is in flight.
     void add(RequestKey key);
+    // Completes the report, and sends it to the bus. It replaces one that still waits.
+    void report(GatewayReport begun) { for_bus_ = std::move(begun); }
     // Asks for one set of reports for all requests since the last one.
     void send_waiting();
 
@@ -36,8 +38,7 @@ public:
     void on_report(const StateReport& report);
     void on_introduction(const Introduction& introduction, NodeId peer);
     void on_peer_up(NodeId peer);
-    // This node may have been removed without hearing of it. Peers that know refuse its messages.
-    void on_no_leader();
+    void on_leader_changed(const LeaderChanged& changed);
     void guarded_by(const GatewayAccess& access) { access_ = &access; }
     void on_connected(const ClientsConnected& connected) { connected_ = connected; }
     void on_turn(const LongestTurn& turn) { turn_ = turn; }
@@ -52,11 +53,13 @@ private:
         std::optional<ElectionReport> election;
         std::optional<ReplicatorReport> replicator;
         std::optional<StateReport> state;
+        std::optional<GatewayReport> for_bus;
     };
 
     template <class Report>
     void take(const Report& report, std::optional<Report> Asked::*place);
     void answer(const Asked& asked);
+    void tell_bus(const Asked& asked, const client::StatusReply& status);
     client::StatusReply shown_to(auth::Caller caller, client::StatusReply status) const;
     std::string_view role(const Asked& asked) const;
     void introduce(NodeId peer);
@@ -76,6 +79,9 @@ private:
     LongestTurn turn_;
     PeersUnreachable unreachable_;
     std::vector<RequestKey> waiting_;
+    std::optional<GatewayReport> for_bus_;
+    Term led_;  // the last term with a known leader
+    std::uint64_t leader_changes_ = 0;
     std::size_t prune_at_ = InFlight::kPruneFrom;
     std::map<std::uint64_t, Asked> asked_;  // by AskReport::ask
     std::uint64_t last_ask_ = 0;

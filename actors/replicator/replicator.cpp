@@ -173,6 +173,7 @@ void Replicator::on(const AppendEntries& append, const Envelope& envelope) {
         return;
     }
     if (reject_rival_leader(envelope)) return;
+    leader_commit_ = std::max(leader_commit_, append.commit);
     const Batch* alone = append.batches.size() == 1 ? &append.batches.front() : nullptr;
     if (!alone || alone->header.kind != BatchKind::commands || !alone->body.empty())
         return follow(append, envelope);
@@ -206,6 +207,7 @@ void Replicator::on(const Heartbeat& heartbeat, const Envelope& envelope) {
 void Replicator::on(const InstallSnapshot& piece, const Envelope& envelope) {
     if (!admit(piece.term, envelope)) return;
     if (reject_rival_leader(envelope)) return;
+    leader_commit_ = std::max(leader_commit_, piece.snapshot.last.index);
     following().on(piece, envelope.from.node);
     leader_heard(envelope.from.node);
 }
@@ -453,13 +455,16 @@ void Replicator::on(const AskReport& ask, const Envelope& envelope) {
     // `formed` is appended only after the entry with the id was committed.
     const Configuration& committed = log_.committed_configuration().configuration;
     const std::uint64_t cluster = configuration.formed ? configuration.cluster : committed.cluster;
+    std::vector<FollowerReport> followers;
+    if (const auto* leader = std::get_if<Leader>(&role_))
+        for (const auto& [node, peer] : leader->peers()) followers.push_back({node, peer.match()});
     context_.send(
         envelope.from,
         ReplicatorReport{ask.ask, log_.tail().first_on_disk(), log_.last().index, log_.commit(),
                          configuration.everybody(), log_.storage_answers(options_.storage_stall),
                          member, log_.committed_configuration().configuration.version,
                          log_.out_of_space(), cluster, committed.incarnation.id,
-                         !removed_ && has_wrong_directory()});
+                         !removed_ && has_wrong_directory(), leader_commit_, std::move(followers)});
 }
 
 LogIndex Replicator::matched() const {

@@ -152,6 +152,7 @@ private:
     std::map<NodeId, ProposalDedup> proposals_;  // by the node whose gateway made them
     std::deque<Held> held_;                      // from leaders of terms that are not saved yet
     bool removed_ = false;                       // other members have said so
+    LogIndex leader_commit_;             // the highest that a leader has named; only for reports
     bool diverged_ = false;              // the state differs from the others', or is damaged
     std::map<NodeId, Versions> speaks_;  // what peers know, as far as they were heard
     BodyReceiver bodies_{context_};

@@ -204,7 +204,7 @@ void StorageActor::on_drained() {
 
 void StorageActor::write_burst() {
     if (std::exchange(staged_, false)) {
-        log_.sync();
+        sync_(log_);
         activity_ = Activity::active;
         trim_timer_.stop();
         if (!idle_timer_.running()) idle_timer_.start(kIdleAfter);

@@ -15,6 +15,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <optional>
 #include <string>
 #include <variant>
@@ -32,6 +33,9 @@ class StorageActor : public ActorOf<StorageActor, StorageInbox> {
 public:
     // `log` outlives the actor. The process seals it after the actor has stopped.
     StorageActor(Context& context, Log& log);
+    // `sync` is called in place of Log::sync(), and must call it. For timing it: an actor's own
+    // clock does not advance within a turn.
+    void sync_by(std::function<void(Log&)> sync) { sync_ = std::move(sync); }
 
     void on(const SaveHardState& save, const Envelope& envelope);
     void on(const Append& append, const Envelope& envelope);
@@ -84,6 +88,7 @@ private:
 
     Context& context_;
     Log& log_;
+    std::function<void(Log&)> sync_ = &Log::sync;
     std::vector<Pending> burst_;
     bool staged_ = false;  // something in the burst has to be written
 

@@ -275,10 +275,25 @@ void PeerLinks::send(NodeId peer, Frames& message) {
     // It is no longer a member, or has no link at the moment.
     if (found == wanted_.end() || !found->second.link) {
         shared_.counters.peer_unsent.add();
+        if (found != wanted_.end()) ++found->second.traffic.dropped;
         return message.clear();
     }
+    const std::uint64_t frames = message.size();
+    std::uint64_t bytes = 0;
+    for (const zmq::message_t& frame : message) bytes += frame.size();
     const bool sent = found->second.link->send(message) == SendResult::sent;
     (sent ? shared_.counters.peer_sent : shared_.counters.peer_unsent).add();
+    PeerTraffic& traffic = found->second.traffic;
+    ++(sent ? traffic.messages : traffic.dropped);
+    if (!sent) return;
+    traffic.frames += frames;
+    traffic.bytes += bytes;
+}
+
+std::map<NodeId, PeerTraffic> PeerLinks::traffic() const {
+    std::map<NodeId, PeerTraffic> all;
+    for (const auto& [peer, wanted] : wanted_) all[peer] = wanted.traffic;
+    return all;
 }
 
 std::vector<UnreachablePeer> PeerLinks::unreachable() const {

@@ -48,6 +48,8 @@ public:
 
     // Peers without a working connection, and why, in the order of ids.
     std::vector<UnreachablePeer> unreachable() const;
+    std::map<NodeId, PeerTraffic> traffic() const;
+    void count_connection(NodeId peer) { ++wanted_.at(peer).traffic.connections; }
 
     // Where the peer listens; empty: this node does not connect to it.
     std::string endpoint(NodeId peer) const {
@@ -69,6 +71,7 @@ private:
         // To the peer's new address in the configuration, while the link to the old one works.
         std::unique_ptr<PeerLink> next;
         Moment next_since;
+        PeerTraffic traffic = {};
     };
 
     std::string preamble_for(NodeId peer) const;

@@ -14,6 +14,11 @@ bool Router::stays_a_value(const Envelope& envelope, const AnyMessage& message) 
            message.is<StreamReplies>();
 }
 
+void Router::mail(const Envelope& envelope, const AnyMessage& message) {
+    shared_.meters.of(envelope.to.actor).queued.fetch_add(1, std::memory_order_relaxed);
+    outboxes_.send(envelope.to.actor, encode(envelope, message));
+}
+
 void Router::send(const Envelope& envelope, const AnyMessage& message) {
     const NodeId node = envelope.to.node;
     if (node != shared_.config.id) {
@@ -23,7 +28,7 @@ void Router::send(const Envelope& envelope, const AnyMessage& message) {
     } else if (stays_a_value(envelope, message)) {
         local_.deliver(envelope, message);
     } else {
-        outboxes_.send(envelope.to.actor, encode(envelope, message));
+        mail(envelope, message);
         if (local_.serves(envelope.to.actor)) local_.expect(envelope.to.actor);
     }
 }
@@ -31,7 +36,7 @@ void Router::send(const Envelope& envelope, const AnyMessage& message) {
 bool Router::take_from_peer(const Delivery& delivery) {
     const auto& [envelope, message] = delivery;
     if (local_.serves(envelope.to.actor)) return local_.deliver(envelope, message);
-    outboxes_.send(envelope.to.actor, encode(envelope, message));
+    mail(envelope, message);
     return true;
 }
 

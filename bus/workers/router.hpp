@@ -50,6 +50,7 @@ public:
 
 private:
     bool stays_a_value(const Envelope& envelope, const AnyMessage& message) const;
+    void mail(const Envelope& envelope, const AnyMessage& message);
 
     NodeShared& shared_;
     LocalActors& local_;

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <string>
 
+#include "bus/vitals/meters.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -25,16 +26,24 @@ struct Turn {
 
 class TurnGauge {
 public:
+    // Each turn is also entered there, by the steady clock.
+    explicit TurnGauge(NodeMeters& meters) : meters_(meters) {}
+
     // A turn begins at `now`, by the steady clock; the one before has ended.
     void begin(Moment now, ActorName actor, TurnKind kind, std::uint32_t which = 0) {
         end(now);
         turn_ = {actor, kind, which};
         began_ = now;
+        meters_.of(actor).turn_since.store(now, std::memory_order_relaxed);
         if (now - looked_ >= kLook) look(now);
     }
     // The thread sleeps, or does something that belongs to no turn.
     void end(Moment now) {
-        if (began_ != Moment() && now - began_ >= kLook) measure(now);
+        if (began_ == Moment()) return;
+        ActorMeters& meters = meters_.of(turn_.actor);
+        meters.turns.add(now - began_);
+        meters.turn_since.store(Moment(), std::memory_order_relaxed);
+        if (now - began_ >= kLook) measure(now);
         began_ = Moment();
     }
     const Turn& longest() const { return longest_; }
@@ -44,6 +53,7 @@ private:
     void look(Moment now);
     void measure(Moment now);
 
+    NodeMeters& meters_;
     Turn turn_, longest_;
     Moment began_;     // 0: no turn is under way
     Moment looked_;    // when the processor time was read last

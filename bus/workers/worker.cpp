@@ -30,6 +30,7 @@ Worker::Worker(NodeShared& shared, std::size_t index, const WorkerSpec& spec)
       index_(index),
       name_(spec.name),
       recorder_(shared.config.id),
+      gauge_(shared.meters),
       wakeup_([this] {
           if (woken_) woken_();
       }),
@@ -48,8 +49,7 @@ Context& Worker::prepare(ActorName actor) {
     CHECK(!slot, "an actor lives once in a node");
     // The router is made later, when all mailboxes exist; contexts refer to it.
     slot = std::make_unique<Slot>(shared_, WorkerParts{index_, timers_, recorder_, post_, trace_},
-                                  actor,
-                                  [this](const Delivery& d) { deliver(d.envelope, d.message); });
+                                  actor, std::bind_front(&Worker::deliver_mail, this));
     sources_.add(slot->mailbox, rank_of(actor), actor);
     return slot->context;
 }
@@ -184,6 +184,14 @@ void Worker::job_done(ActorName actor, JobId id) {
     slot.touched = true;
 }
 
+void Worker::deliver_mail(const Delivery& mail) {
+    ActorMeters& meters = shared_.meters.of(mail.envelope.to.actor);
+    meters.queued.fetch_sub(1, std::memory_order_relaxed);
+    if (mail.envelope.from.node == shared_.config.id)  // a peer has another clock
+        meters.waits.add(Duration(wall_now().value - mail.envelope.sent.value));
+    deliver(mail.envelope, mail.message);
+}
+
 bool Worker::deliver(const Envelope& envelope, const AnyMessage& message) {
     Slot& slot = served(envelope.to.actor);
     CHECK(!slot.busy, "an actor handles one message at a time");
@@ -194,6 +202,7 @@ bool Worker::deliver(const Envelope& envelope, const AnyMessage& message) {
     slot.context.begin_message(envelope, message);
     gauge_.begin(slot.context.now(), slot.name, TurnKind::message,
                  static_cast<std::uint32_t>(message.type()));
+    shared_.meters.of(slot.name).handled[message.type()].add();
     const bool taken = slot.actor->receive(envelope, message);
     slot.busy = false;
     handling_ = outer;

@@ -80,6 +80,7 @@ private:
     void poll_if_busy(Moment now);
     void fire_timers(Moment now);
     void visit(Poller::Entry& entry);
+    void deliver_mail(const Delivery& mail);
     void job_done(ActorName actor, JobId id);
     void begin_bus_event();
     void sleep();

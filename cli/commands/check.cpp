@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: MPL-2.0
-// check: what is in a node's data directory, and what is wrong with it, while the node is down.
+// check: what is in a node's data directory, and what is wrong with it, while the node is down;
+// or whether running nodes are healthy.
 #include <fmt/format.h>
 
 #include "cli/node/offline.hpp"
+#include "cli/trouble.hpp"
 #include "cli/verb.hpp"
 #include "client/display.hpp"
+#include "client/endpoints.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus::cli {
@@ -61,7 +64,53 @@ Value::Map record(const std::string& directory, const Inspection& found) {
     return map;
 }
 
+bool checks_a_directory(const Options& options) {
+    return options.words[0] != "live" && options.words[0] != "ready";
+}
+
+// Why the node is not live, or not ready; empty: it is.
+std::string health_fault(const Answer& answer, bool ready) {
+    if (!answer.reply) return answer.reason;
+    if (!answer.reply->ok()) return escaped(answer.reply->body["message"].text());
+    std::vector<std::string> faults;
+    for (const HealthCheck& check : readiness_of(answer.reply->body))
+        if (ready && !check.fault.empty()) faults.push_back(check.fault);
+    return fmt::format("{}", fmt::join(faults, ", "));
+}
+
+Exit check_health(Session& session) {
+    enum Nagios { kOk, kWarning, kCritical, kUnknown };
+    constexpr std::string_view kWords[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
+    const std::string& wanted = session.options.words[0];
+    Client& client = *session.client;
+    Value::List nodes;
+    std::string faults;
+    std::size_t good = 0;
+    bool refused = false;
+    for (const Answer& answer :
+         client.ask_each(client.endpoints(), {{"op", "STATUS"}}, client.timeout())) {
+        const std::string fault = health_fault(answer, wanted == "ready");
+        refused |= answer.unauthorized || (answer.reply && answer.reply->error() == "UNAUTHORIZED");
+        nodes.push_back(Value::Map{{"client", answer.endpoint}, {"fault", text_or_null(fault)}});
+        if (fault.empty())
+            ++good;
+        else
+            faults += fmt::format("; {}: {}", short_form(answer.endpoint), fault);
+    }
+    const Nagios verdict = faults.empty() ? kOk
+                           : good > 0     ? kWarning
+                           : refused      ? kUnknown
+                                          : kCritical;
+    if (session.output.format == Format::json)
+        print_json(session.output, Value::Map{{"verdict", kWords[verdict]}, {"nodes", nodes}});
+    else
+        session.output.out << fmt::format("{}: {} of {} {}{}\n", kWords[verdict], good,
+                                          nodes.size(), wanted, faults);
+    return static_cast<Exit>(verdict);
+}
+
 Exit run_check(Session& session) {
+    if (!checks_a_directory(session.options)) return check_health(session);
     const std::string& directory = session.options.words[0];
     const Inspection found =
         inspect_directory(session, *open_existing(directory, Access::read), directory);
@@ -78,23 +127,26 @@ Verb check_verb() {
     return {
         .name = "check",
         .group = "Maintenance",
-        .synopsis = "DIR",
-        .summary = "check a node's data directory for damage",
+        .synopsis = "DIR|live|ready",
+        .summary = "check a data directory for damage, or the health of nodes",
         .details =
-            "The node must be stopped. Nothing is changed. Reads the identity, every segment of "
+            "DIR: the node must be stopped. Nothing is changed. Reads the identity, every segment "
+            "of "
             "the log and every block and record of the state, and checks that they belong "
             "together. An unfinished write at the end of the log, left by a crash, is not damage.\n"
             "Exit 0: sound. Exit 1: damaged. Exit 2: there is nothing to check, or a node is using "
-            "the directory.",
-        .options = offline_options(),
+            "the directory.\n"
+            "live, ready: asks each of --endpoints whether it answers, or whether it can serve "
+            "clients (docs/metrics.md). Exits as Nagios expects: 0 all do, 1 some, 2 none, 3 this "
+            "key is refused.",
         .examples = {{{"raftbus check ./raftbus-data/n1", "check one directory"},
-                      {"raftbus check n1 -o json | jq .log.last", "show how far its log reaches"},
+                      {"raftbus check ready -e 127.0.0.1:7238", "as a probe of one running node"},
                       {"for n in n1 n2 n3; do raftbus check $n; done",
                        "find the newest log, before raftbus recover"}}},
         .words_min = 1,
         .words_max = 1,
-        .speaks_to_cluster = false,
         .in_shell = false,
+        .offline = checks_a_directory,
         .run = run_check};
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/node/logger.hpp"
 
+#include <fcntl.h>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
@@ -8,10 +9,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <ctime>
 
+#include "cli/files.hpp"
 #include "cli/json.hpp"
 #include "client/display.hpp"
+#include "client/failure.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -59,7 +63,31 @@ public:
     std::unique_ptr<formatter> clone() const override { return std::make_unique<JsonFormatter>(); }
 };
 
+std::string g_log_file;  // signal handlers can reach only globals
+
+bool open_log_file() {
+    const int fd = ::open(g_log_file.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0640);
+    if (fd < 0 || fd == STDERR_FILENO) return fd >= 0;
+    ::dup2(fd, STDERR_FILENO);
+    ::close(fd);
+    return true;
+}
+
+extern "C" void on_reopen_signal(int) {
+    const int error = errno;
+    open_log_file();
+    errno = error;
+}
+
 }  // namespace
+
+void log_to_file(const std::string& path) {
+    g_log_file = path;
+    if (!open_log_file())
+        throw Failure(Exit::refused, with_reason("cannot write the log to " + path),
+                      "give --log-file a path in a directory that this user may write to");
+    std::signal(SIGHUP, on_reopen_signal);
+}
 
 std::shared_ptr<spdlog::logger> make_node_logger(const std::string& level,
                                                  const std::string& format) {

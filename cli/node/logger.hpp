@@ -15,6 +15,10 @@ namespace raftbus::cli {
 std::shared_ptr<spdlog::logger> make_node_logger(const std::string& level,
                                                  const std::string& format);
 
+// Makes stderr append to the file, so that the last words of libraries are there, too. After SIGHUP
+// it is opened anew; if that fails, the old one stays. Throws Failure if it cannot be opened now.
+void log_to_file(const std::string& path);
+
 // A log line and its origin: "n1.election: became leader" has node 1, actor election and the text
 // after the colon. A line without such a beginning is all text.
 struct LogLine {

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cli/http/server.hpp"
 #include "client/endpoints.hpp"
 #include "client/failure.hpp"
 
@@ -58,6 +59,21 @@ std::string checked_endpoint(const Options& options, std::string_view name, std:
                fmt::format("write --{} tcp://127.0.0.1:PORT", name));
     }
     return endpoint->text();
+}
+
+std::optional<Endpoint> http_endpoint(const Options& options) {
+    const Setting* setting = options.find("http");
+    if (setting == nullptr) return std::nullopt;
+    std::string address = setting->value;
+    for (const std::string_view scheme : {"http://", "tcp://"})
+        if (address.starts_with(scheme)) address.erase(0, scheme.size());
+    const auto endpoint = parse_endpoint("tcp://" + address);
+    if (!endpoint)
+        refuse(setting->where, setting->value, "is not HOST:PORT", "write 127.0.0.1:7240");
+    if (!http::is_local_host(endpoint->host))
+        refuse(setting->where, setting->value, "is not on loopback, and HTTP has no keys",
+               "write 127.0.0.1:7240, and put a proxy before it (docs/metrics.md)");
+    return *endpoint;
 }
 
 NodeId node_id(const Options& options) {
@@ -310,6 +326,8 @@ NodeSettings node_settings(const Options& options) {
     read_threads(options, settings.threads);
     settings.log_level = options.text("log-level", settings.log_level);
     settings.log_format = options.text("log-format", settings.log_format);
+    settings.log_file = options.text("log-file");
+    settings.http = http_endpoint(options);
     return settings;
 }
 

@@ -12,6 +12,7 @@
 #include "actors/options.hpp"
 #include "bus/config.hpp"
 #include "client/options.hpp"
+#include "messages/endpoint.hpp"
 #include "process/thread_options.hpp"
 #include "storage/audit/files.hpp"
 #include "storage/disk/posix_disk.hpp"
@@ -53,6 +54,8 @@ struct NodeSettings {
     ThreadOptions threads;
     std::string log_level = "info";
     std::string log_format = "auto";
+    std::string log_file;  // empty: stderr
+    std::optional<Endpoint> http;
 };
 
 // Their help texts name the defaults.

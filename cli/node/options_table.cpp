@@ -74,6 +74,8 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
              "address to listen on for peers, if they reach this node at another one"),
         spec("client-bind", "ENDPOINT", "address to listen on for clients (default: --client)"),
         spec("trace-bind", "ENDPOINT", "address to listen on for traces (default: --trace)"),
+        spec("http", "HOST:PORT",
+             "loopback address for /metrics, /livez, /readyz and /status (default: none)"),
         spec("cluster", "NAME", "the cluster's name, one word (default: derived from --peers)"),
         spec("keys", "FILE",
              "this node's file from raftbus keys init: encrypts all ports, and lets only known "
@@ -208,6 +210,8 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
         spec("log-format", "FORMAT",
              "text, logfmt or json (default: text on a terminal, logfmt elsewhere)",
              "auto|text|logfmt|json"),
+        spec("log-file", "FILE",
+             "append the log to this file instead of stderr; SIGHUP opens it anew"),
         spec("config", "FILE", "INI file with any of these options, as name = value"),
         {.name = "print-config",
          .value = "",

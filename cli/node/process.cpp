@@ -16,6 +16,7 @@
 #include "actors/storage/storage_actor.hpp"
 #include "bus/node.hpp"
 #include "bus/open_files.hpp"
+#include "cli/http/paths.hpp"
 #include "cli/ids.hpp"
 #include "cli/keys/files.hpp"
 #include "cli/node/join.hpp"
@@ -24,6 +25,7 @@
 #include "cli/node/test_hooks.hpp"
 #include "client/display.hpp"
 #include "client/endpoints.hpp"
+#include "process/clock.hpp"
 #include "process/scheduling.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/log/identity.hpp"
@@ -81,8 +83,9 @@ ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
     constexpr std::uint64_t kOfMember = 6;  // its link, and its connections
     constexpr std::uint64_t kReserve = 32;  // segments, snapshots, backups, new links
     const std::uint64_t limit = open_files_limit();
-    const std::uint64_t used =
-        open_files() + kSockets + kOfMember * members + 2 * other_connections_max();
+    const std::uint64_t used = open_files() + kSockets + kOfMember * members +
+                               2 * other_connections_max() +
+                               (settings.http ? http::Server::kFilesMax : 0);
     const ClientFiles files =
         share_files(limit, used, tables_open_max(limit) + kReserve, settings.connections_max);
     if (files.connections < settings.connections_max)
@@ -186,6 +189,7 @@ struct Parts {
     GatewayOptions gateway;
     std::optional<KeyOptions> keys;
     std::optional<AuditFiles> audit;
+    std::unique_ptr<TimeMeter> syncs = std::make_unique<TimeMeter>();
 };
 
 std::string first_peer_endpoint(const Identity& identity) {
@@ -397,8 +401,15 @@ std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts
             return std::make_unique<Replicator>(context, parts.raft, recovered,
                                                 parts.state->applied().index, parts.state->clock(),
                                                 parts.state->configuration());
-        case ActorName::storage:
-            return std::make_unique<StorageActor>(context, *parts.log);
+        case ActorName::storage: {
+            auto storage = std::make_unique<StorageActor>(context, *parts.log);
+            storage->sync_by([&syncs = *parts.syncs](Log& log) {
+                const Moment began = steady_now();
+                log.sync();
+                syncs.add(steady_now() - began);
+            });
+            return storage;
+        }
         case ActorName::state_machine: {
             auto machine = std::make_unique<StateMachine>(context, *parts.state, recovered.last);
             if (parts.audit) machine->keep_audit_in(*parts.audit);
@@ -431,6 +442,7 @@ Exit run_node_process(const NodeSettings& settings) {
     // None of these may ever end a node: a terminal that closes, a reload.
     for (const int signal : {SIGPIPE, SIGHUP, SIGUSR2}) handle(signal, SIG_IGN);
     handle(SIGUSR1, on_dump_signal);
+    if (!settings.log_file.empty()) log_to_file(settings.log_file);
     const std::shared_ptr<spdlog::logger> log =
         make_node_logger(settings.log_level, settings.log_format);
     raise_open_files();
@@ -443,6 +455,11 @@ Exit run_node_process(const NodeSettings& settings) {
     auto node = opened(Node::open(config, [&](ActorName name, Context& context) {
         return make_actor(name, context, parts);
     }));
+    std::optional<http::Server> port;
+    if (settings.http)
+        port.emplace(
+            *settings.http,
+            std::bind_front(http::answer_path, http::Observed{*node, *parts.syncs, settings.data}));
     remember(parts, settings);
     g_node = node.get();
     handle(SIGINT, on_stop_signal);
@@ -455,6 +472,7 @@ Exit run_node_process(const NodeSettings& settings) {
     sd_notify("STOPPING=1");
     handle(SIGUSR1, SIG_IGN);
     g_node = nullptr;
+    port.reset();
     node.reset();
     if (!clean) return Exit::fatal;
     parts.log->seal();

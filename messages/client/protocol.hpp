@@ -190,6 +190,13 @@ enum class Op : std::uint8_t {
     change_key,
     audit
 };
+// As on the wire, in the order of Op.
+inline constexpr std::string_view kOpNames[] = {
+    "SET",       "GET",    "DELETE",  "NO-OP",      "SCAN",   "STATUS", "HEARTBEAT",
+    "LOG",       "ELECT",  "MEMBERS", "SNAPSHOT",   "ADD",    "REMOVE", "PROMOTE",
+    "SESSION",   "TXN",    "WATCH",   "CANCEL",     "DEMOTE", "BACKUP", "KEEPALIVE",
+    "INCARNATE", "UPDATE", "KEYS",    "CHANGE-KEY", "AUDIT"};
+static_assert(std::size(kOpNames) == std::variant_size_v<Operation>);
 inline Op op_of(const Operation& operation) {
     return static_cast<Op>(operation.index());
 }
@@ -333,6 +340,7 @@ struct StatusReply {
     std::uint64_t incarnation = 0;             // of the cluster; 0: it has none
     std::string_view security = {};            // "keys", "transition", "loopback" or "insecure"
     std::uint64_t unauthorized = 0;  // requests that were refused as such, since the start
+    std::uint64_t behind = 0;        // entries that are known to be committed, and not applied here
 };
 
 // A watch has begun: every change after the revision will be reported.

@@ -297,6 +297,7 @@ void each_field(const StatusReply& reply, Field field) {
     field("incarnation", reply.incarnation);
     field("security", reply.security);
     field("unauthorized", reply.unauthorized);
+    field("behind", reply.behind);
     if (reply.diverged) field("diverged", *reply.diverged);
     if (!reply.damaged.empty()) field("damaged", reply.damaged);
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "messages/fields.hpp"
+#include "messages/histogram.hpp"
 #include "messages/local/state.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/types.hpp"
@@ -34,7 +35,7 @@ struct ClusterChanged {
     RAFTBUS_FIELDS(ClusterChanged, version, incarnation, expelled);
 };
 
-// gateway -> election, replicator, state machine: send a report.
+// gateway -> election, replicator, state machine; bus -> gateway: send a report.
 struct AskReport {
     std::uint64_t ask = 0;
     RAFTBUS_FIELDS(AskReport, ask);
@@ -46,6 +47,11 @@ struct ElectionReport {
     Term term;
     NodeId leader;
     RAFTBUS_FIELDS(ElectionReport, ask, role, term, leader);
+};
+struct FollowerReport {
+    NodeId node;
+    LogIndex match;
+    RAFTBUS_FIELDS(FollowerReport, node, match);
 };
 // replicator -> gateway: the report.
 struct ReplicatorReport {
@@ -59,8 +65,10 @@ struct ReplicatorReport {
     std::uint64_t cluster = 0;      // its id; 0: not formed yet, as far as this node knows
     std::uint64_t incarnation = 0;  // of the cluster
     bool kept_out = false;          // the cluster knows this node by another data directory
+    LogIndex leader_commit = {};    // the highest that a leader has named; may be beyond this log
+    std::vector<FollowerReport> followers = {};  // only at a leader
     RAFTBUS_FIELDS(ReplicatorReport, ask, first, last, commit, members, storage_answers, member,
-                   version, storage_full, cluster, incarnation, kept_out);
+                   version, storage_full, cluster, incarnation, kept_out, leader_commit, followers);
 };
 // state machine -> gateway: the report.
 struct StateReport {
@@ -73,6 +81,24 @@ struct StateReport {
     std::optional<StateDamage> damaged;
     ValueUsage values = {};
     RAFTBUS_FIELDS(StateReport, ask, applied, digest, keys, diverged, most_work, damaged, values);
+};
+
+// The requests of one op that were answered alike, since the start.
+struct RequestTimes {
+    std::string op;    // "SET"; "none": refused on arrival
+    std::string code;  // "OK", or the error's
+    Histogram times;
+    RAFTBUS_FIELDS(RequestTimes, op, code, times);
+};
+// gateway -> bus: the report, for those who watch the node from outside (docs/metrics.md).
+struct GatewayReport {
+    std::uint64_t ask = 0;
+    SharedBytes status;  // a reply to STATUS
+    std::vector<RequestTimes> requests;
+    std::vector<FollowerReport> followers;
+    std::uint64_t watches = 0;
+    std::uint64_t leader_changes = 0;  // terms whose leader this node came to know
+    RAFTBUS_FIELDS(GatewayReport, ask, status, requests, followers, watches, leader_changes);
 };
 
 }  // namespace raftbus

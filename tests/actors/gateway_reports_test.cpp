@@ -45,7 +45,7 @@ TEST(GatewayStatus, StatusIsPutTogetherFromAllActors) {
                            {"client", "tcp://a:2"},
                            {"trace", ""},
                            {"promote", false},
-                           {"speaks", {1, 5}},
+                           {"speaks", {1, 6}},
                            {"bound", false}},
                           {{"node", 2},
                            {"kind", "learner"},
@@ -83,7 +83,7 @@ TEST(GatewayStatus, StatusIsPutTogetherFromAllActors) {
                             {"clients", 0},
                             {"clients_refused", 0},
                             {"cluster_version", 1},
-                            {"speaks", {1, 5}},
+                            {"speaks", {1, 6}},
                             {"longest_turn_us", 0},
                             {"longest_turn", ""},
                             {"most_work", 0},
@@ -92,8 +92,32 @@ TEST(GatewayStatus, StatusIsPutTogetherFromAllActors) {
                             {"value_pinned_bytes", 0},
                             {"log_bytes", 0},
                             {"cluster_name", "c1"},
+                            {"security", "loopback"},
+                            {"unauthorized", 0},
+                            {"behind", 1},
                             {"incarnation", 0}}));
     EXPECT_EQ(replies[1].second, (Json{{"ok", true}, {"id", 2}, {"members", members}}));
+}
+
+TEST(GatewayStatus, TheBusIsToldHowRequestsEndedAndHowFarThisNodeIsBehind) {
+    GatewayScene node;
+    node.ask_all({{{"op", "NO-OP"}, {"timeout_ms", 100}}, {{"op", "GET"}}});
+    node.pass(100ms);
+    node.deliver(AskReport{42});
+    const std::uint64_t ask = node.context.take<AskReport>().at(0).ask;
+    node.deliver(StateReport{ask, LogIndex(7)});
+    node.deliver(
+        ReplicatorReport{.ask = ask, .commit = LogIndex(8), .leader_commit = LogIndex(57)});
+    node.deliver(ElectionReport{ask});
+
+    const GatewayReport report = node.context.take<GatewayReport>().at(0);
+    EXPECT_EQ(report.ask, 42u);
+    EXPECT_EQ(Json::from_msgpack(report.status.view())["behind"], 50);
+    Histogram at_once, late;
+    at_once.add(0ms);
+    late.add(100ms);
+    EXPECT_EQ(report.requests, (std::vector<RequestTimes>{{"none", "BAD_REQUEST", at_once},
+                                                          {"NO-OP", "NO_LEADER", late}}));
 }
 
 TEST(GatewayStatus, APeerThatComesUpIsToldWhereClientsConnect) {

@@ -76,10 +76,10 @@ floors=(messages process storage client load actors bus sim cli)
         grep -vE '^storage/(disk/(posix_disk.cpp|gentle_pace.hpp):|values/files.hpp:.*std::(atomic|mutex))' | none
 }
 
-@test "six places start threads or lock" {
+@test "eight places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable)' "${floors[@]}" |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} process/resolver.cpp \
-            storage/values/files.hpp \
+            storage/values/files.hpp bus/vitals/vitals.hpp cli/http/server.cpp \
             storage/disk/posix_disk.cpp cli/sim/seeds.cpp
 }
 

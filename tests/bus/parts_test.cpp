@@ -156,7 +156,8 @@ void work(Duration time) {
 }
 
 TEST(TurnGauge, KeepsTheTurnThatTookMostProcessorTime) {
-    TurnGauge gauge;
+    NodeMeters meters;
+    TurnGauge gauge(meters);
     EXPECT_EQ(to_text(gauge.longest()), "");
     gauge.begin(at(1s), ActorName::gateway, TurnKind::drained);
     gauge.begin(at(2s), ActorName::replicator, TurnKind::timer, 3);
@@ -169,7 +170,8 @@ TEST(TurnGauge, KeepsTheTurnThatTookMostProcessorTime) {
 }
 
 TEST(TurnGauge, ATurnTakesNoMoreThanPassed) {
-    TurnGauge gauge;
+    NodeMeters meters;
+    TurnGauge gauge(meters);
     gauge.begin(at(1s), ActorName::election, TurnKind::drained);
     work(3ms);
     gauge.end(at(1s + 999us));

@@ -32,7 +32,8 @@ TEST_F(KeyringChanges, AVoterKeepsItsKey) {
 }
 
 TEST_F(KeyringChanges, AnAdminsOldKeysStayEnded) {
-    for (const char next : {'b', 'c', 'd'}) ASSERT_TRUE(takes({Action::rotate, "admin", key(next)}));
+    for (const char next : {'b', 'c', 'd'})
+        ASSERT_TRUE(takes({Action::rotate, "admin", key(next)}));
     EXPECT_TRUE(keyring.ended(key('a')));
     EXPECT_FALSE(keyring.ended(key('d')));
     EXPECT_FALSE(takes({Action::rotate, "admin", key('b')}));

@@ -85,6 +85,7 @@ class Node:
         self.log = directory / f"n{number}.log"
         self.client = f"tcp://127.0.0.1:{port}"
         self.peer = f"tcp://127.0.0.1:{port + 1}"
+        self.http = f"127.0.0.1:{port + 2}"  # for --http, which a test has to give
         self.trace = f"tcp://127.0.0.1:{port + 3}"
         self.process = None
         self.paused = False

@@ -19,6 +19,10 @@ def rotate_node(cluster, number, *options):
     cluster.wait_for_line(number, "uses its new key")
 
 
+def wait_for_record(directory, words):
+    eventually(lambda: any(words in file.read_text() for file in directory.glob("*.tsv")), f"{words} is recorded")
+
+
 def compact(cluster, *numbers):
     """Takes all that was written so far out of the logs of these nodes."""
     last = cluster.done(numbers[0], "NO-OP")["revision"]
@@ -93,7 +97,7 @@ class Rotation(unittest.TestCase):
                 cluster.done(i, "KEYS")
             for i in cluster.nodes:
                 rotate_node(cluster, i)
-            eventually(lambda: "rotate n2" in cluster.cli("audit", "--audit", audit), "it is recorded")
+            wait_for_record(audit, "rotate n2")
             cluster.kill_all()
             for node in cluster.nodes.values():
                 shutil.rmtree(node.data)
@@ -104,7 +108,7 @@ class Rotation(unittest.TestCase):
             cluster.cli("keys", "refresh", "--node-file", cluster.file("n1"), "--from", public, key="none")
             cluster.start()
             cluster.done(1, "SET", key="afterwards", value="v")
-            eventually(lambda: "afterwards" in cluster.cli("audit", "--audit", audit), "it is recorded")
+            wait_for_record(audit, "afterwards")
             self.assertNotIn("rotate n2", cluster.cli("audit", "--audit", audit))
             self.assertIn("rotate n2", cluster.cli("audit", "--audit", *audit.glob("undone-*")))
 

@@ -46,8 +46,8 @@ def read_key(path: KeyPath, endpoint: str) -> Key | None:
     path = path or os.environ.get("RAFTBUS_KEY")
     if not path:
         config = os.environ.get("XDG_CONFIG_HOME") or os.path.expanduser("~/.config")
-        names = "keys/" + endpoint.removeprefix("tcp://"), "key"
-        path = next(filter(os.path.exists, (f"{config}/raftbus/{name}" for name in names)), "none")
+        usual = f"{config}/raftbus/keys/{endpoint.removeprefix('tcp://')}", f"{config}/raftbus/key"
+        path = next((file for file in usual if os.path.exists(file)), "none")
     if path == "none":
         return None
     lines = dict(_KEY_LINE.findall(Path(path).read_bytes()))

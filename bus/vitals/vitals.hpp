@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: MPL-2.0
+// vitals: what only a node's main thread knows about it, and how other threads get to see that.
+//
+// Owns: that any number of readers cost the main thread at most twenty reports a second, and that
+// it never waits for one. Must not know: who reads.
+#pragma once
+
+#include <condition_variable>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+
+#include "messages/local/reports.hpp"
+
+namespace raftbus {
+
+// Towards one peer, since this node has known of it.
+struct PeerTraffic {
+    std::uint64_t messages = 0, frames = 0, bytes = 0;  // that were sent
+    std::uint64_t dropped = 0;                          // messages
+    std::uint64_t connections = 0;
+};
+
+struct Vitals {
+    GatewayReport gateway;
+    std::map<NodeId, PeerTraffic> peers;
+};
+
+// Thread-safe.
+class VitalsExchange {
+public:
+    // Waits for vitals that were taken after the call began; null if they do not come in time.
+    // `wake` makes the main thread call take_question().
+    std::shared_ptr<const Vitals> ask(Duration patience, const std::function<void()>& wake);
+
+    // The number for GatewayReport::ask; 0: there is no new question.
+    std::uint64_t take_question();
+    void answer(Vitals vitals);
+
+private:
+    std::mutex mutex_;
+    std::condition_variable answered_;
+    std::uint64_t asked_ = 0, taken_ = 0;
+    std::chrono::steady_clock::time_point next_question_;
+    std::shared_ptr<const Vitals> newest_;
+};
+
+}  // namespace raftbus

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/http/paths.hpp"
+
+#include <fmt/format.h>
+
+#include "cli/json.hpp"
+#include "cli/trouble.hpp"
+#include "messages/client/value_codec.hpp"
+
+namespace raftbus::cli::http {
+namespace {
+
+constexpr const char* kIndex =
+    "/metrics         for Prometheus\n"
+    "/livez           200 if this node's actors answer\n"
+    "/readyz?verbose  200 if it can serve clients; and why not\n"
+    "/status          its STATUS, as JSON\n";
+
+// In the form of Kubernetes's own probes.
+Response verdict_of(const std::vector<HealthCheck>& checks, bool verbose) {
+    Response response;
+    for (const auto& [name, fault] : checks) {
+        if (!fault.empty()) {
+            response.status = 503;
+            response.body += fmt::format("[-]{} failed: {}\n", name, fault);
+        } else if (verbose) {
+            response.body += fmt::format("[+]{} ok\n", name);
+        }
+    }
+    if (response.status == 200) response.body += "ok\n";
+    return response;
+}
+
+}  // namespace
+
+Response answer_path(const Observed& observed, std::string_view path, std::string_view query) {
+    if (path != "/metrics" && path != "/livez" && path != "/readyz" && path != "/status")
+        return {path == "/" ? 200 : 404, kIndex};
+    const auto vitals = observed.node.vitals(std::chrono::seconds(1));
+    const Value status = vitals ? Value(unpack(vitals->gateway.status.view()).value()) : Value();
+    if (path == "/metrics")
+        return {200, metrics_text(observed, vitals.get(), status),
+                "text/plain; version=0.0.4; charset=utf-8"};
+    if (vitals && path == "/status") return {200, to_json(status) + "\n", "application/json"};
+    std::vector<HealthCheck> checks;
+    if (vitals && path == "/readyz") checks = readiness_of(status);
+    checks.insert(checks.begin(), {"actors", vitals ? "" : "no answer within a second"});
+    return verdict_of(checks, query.starts_with("verbose"));
+}
+
+}  // namespace raftbus::cli::http

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: MPL-2.0
+// paths: what a node's HTTP port answers (docs/metrics.md). Called by the port's threads.
+//
+// Must not know: any key or value of the store.
+#pragma once
+
+#include "bus/node.hpp"
+#include "cli/http/server.hpp"
+#include "messages/client/value.hpp"
+
+namespace raftbus::cli::http {
+
+struct Observed {
+    Node& node;
+    const TimeMeter& syncs;  // of its log
+    std::string data;        // its directory
+};
+
+// Waits up to a second for the node's main thread.
+Response answer_path(const Observed& observed, std::string_view path, std::string_view query);
+
+// `vitals` is null, and `status` empty, if the main thread does not answer.
+std::string metrics_text(const Observed& observed, const Vitals* vitals, const Value& status);
+
+}  // namespace raftbus::cli::http

@@ -1,0 +1,211 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The HTTP port of real nodes, as Prometheus and a probe see it; `raftbus check live|ready`."""
+
+import functools
+import http.client
+import json
+import os
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import unittest
+import urllib.parse
+
+from cluster import PROGRAM, ROOT, Cluster, eventually, free_ports
+from secure import SecureCluster
+
+
+def with_http(cluster):
+    for node in cluster.nodes.values():
+        node.options += ["--http", node.http]
+    return cluster
+
+
+def get(address, path, method="GET", **headers):
+    """(status, body); status 0 if nothing listens there."""
+    connection = http.client.HTTPConnection(address, timeout=30)
+    try:
+        connection.request(method, path, headers=headers)
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+    except ConnectionRefusedError:
+        return 0, ""
+    finally:
+        connection.close()
+
+
+def metrics(node):
+    def whole():
+        text = get(node.http, "/metrics")[1]
+        return "raftbus_live 1\n" in text and text
+    return eventually(whole, "the node is live")
+
+
+def figure(node, series):
+    found = re.search(rf"^raftbus_{re.escape(series)} (.*)", metrics(node), re.M)
+    return float(found[1]) if found else 0
+
+
+def run(*command, **more):
+    done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False, **more)
+    return done.returncode, done.stdout + done.stderr
+
+
+@functools.cache
+def of_prometheus(program):
+    """Debian's package is only unpacked: installing it would start a service on this machine."""
+    folder = ROOT / "build/prometheus"
+    if not (found := shutil.which(program, path=f"{folder}/usr/bin:{os.environ['PATH']}")):
+        folder.mkdir(parents=True, exist_ok=True)
+        code, said = run("sh", "-ec", "apt-get download prometheus; dpkg -x *.deb .; rm *.deb", cwd=folder)
+        if code:
+            raise unittest.SkipTest(f"Debian's prometheus cannot be fetched: {said}")
+    return found or folder / "usr/bin" / program
+
+
+class Metrics(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(with_http(Cluster()))
+        cls.cluster.wait_until_ready()
+        cls.node = cls.cluster.node(1)
+        cls.client = cls.enterClassContext(cls.cluster.client(1))
+
+    def test_requests_are_counted_by_op_and_code_and_name_no_key(self):
+        for _ in range(7):
+            self.client.done("SET", key="private", value="private")
+        self.client.ask("DELETE", key="private", if_revision=1)
+        self.client.ask("private")
+        self.client.done("WATCH", key="private")
+        for op, code, count in (("SET", "OK", 7), ("DELETE", "CONDITION_FAILED", 1), ("none", "BAD_REQUEST", 1)):
+            self.assertEqual(figure(self.node, f'request_duration_seconds_count{{op="{op}",code="{code}"}}'), count)
+        self.assertEqual(figure(self.node, "watches"), 1)
+        for series in ("log_sync_duration_seconds_sum", 'actor_queue_duration_seconds_count{actor="storage"}',
+                       'actor_handle_duration_seconds_sum{actor="gateway"}', 'peer_sent_bytes_total{peer="2"}',
+                       'actor_messages_total{actor="storage",type="Append"}', 'peer_connections_total{peer="3"}'):
+            eventually(lambda: figure(self.node, series) > 0, series)
+        eventually(lambda: figure(self.node, 'actor_queue_depth{actor="storage"}') == 0, "its mailbox is empty")
+        self.assertNotIn("private", metrics(self.node) + get(self.node.http, "/status")[1])
+
+    def test_the_page_has_each_metric(self):
+        rows = re.findall(r"^\| `(\w+_\w+)\S*` \| (.*) \|$", (ROOT / "docs/metrics.md").read_text(), re.M)
+        served = re.findall(r"^# HELP (\w+) (.*)", metrics(self.node), re.M)
+        self.assertEqual(rows, served)
+        used = re.findall(r"(raftbus_\w+?)(?:_bucket)?\b", (ROOT / "launch/alerts.yml").read_text())
+        self.assertLessEqual(set(used), set(dict(served)))
+
+    def test_promtool_takes_the_metrics_and_each_alert_fires(self):
+        promtool, tests = of_prometheus("promtool"), ROOT / "tests/system/alerts_test.yml"
+        for node in self.cluster.nodes.values():
+            self.assertEqual(run(promtool, "check", "metrics", input=metrics(node)), (0, ""))
+        code, said = run(promtool, "test", "rules", tests)
+        self.assertEqual(code, 0, said)
+        self.assertEqual(re.findall(r"- alert: (\w+)", (ROOT / "launch/alerts.yml").read_text()),
+                         re.findall(r"- alertname: (\w+)", tests.read_text()))
+
+    def test_prometheus_scrapes_three_nodes_and_each_panel_has_data(self):
+        folder, address = self.cluster.directory, f"127.0.0.1:{free_ports(1)}"
+        targets = [node.http for node in self.cluster.nodes.values()]
+        (folder / "prometheus.yml").write_text(json.dumps({"scrape_configs": [
+            {"job_name": "raftbus", "scrape_interval": "1s", "static_configs": [{"targets": targets}]}]}))
+        server = self.enterContext(subprocess.Popen(
+            [of_prometheus("prometheus"), "--config.file=prometheus.yml", "--storage.tsdb.path=series",
+             f"--web.listen-address={address}", "--log.level=error"], cwd=folder))
+        self.addCleanup(server.kill)
+
+        def query(text):
+            text = text.replace("$job", "raftbus").replace("$__rate_interval", "1m")
+            status, body = get(address, "/api/v1/query?" + urllib.parse.urlencode({"query": text}))
+            return status == 200 and json.loads(body)["data"]["result"]
+        eventually(lambda: query("sum(raftbus_live) == 3"), "all are scraped", 90)
+        for panel in json.loads((ROOT / "launch/grafana.json").read_text())["panels"]:
+            eventually(lambda: query(panel["targets"][0]["expr"]), panel["title"])
+
+    def test_the_port_is_read_only_and_for_this_machine(self):
+        at = self.node.http
+        self.assertEqual(get(at, "/status", "POST")[0], 405)
+        self.assertEqual(get(at, "/status", Host="example.org")[0], 403)
+        self.assertEqual(get(at, "/status", Origin="http://example.org")[0], 403)
+        self.assertEqual(get(at, "/", "HEAD", Host="localhost:1"), (200, ""))
+        self.assertEqual(get(at, "/metricz"), (404, get(at, "/")[1]))
+        for address, says in (("0.0.0.0:7240", "not on loopback"), ("7240", "HOST:PORT"), (at, "cannot bind")):
+            other = Cluster(1, ["--disk-reserve", "0", "--http", address])
+            self.addCleanup(other.close)
+            code, said = run(*other.node(1).command(other.peers, other.options))
+            self.assertEqual(code, 2)
+            self.assertIn(says, said)
+
+    def test_silent_readers_hold_up_no_client_and_are_dropped(self):
+        for _ in range(10):
+            self.enterContext(socket.create_connection(tuple(self.node.http.split(":"))))
+        self.cluster.ask(1, "NO-OP")
+        self.assertEqual(get(self.node.http, "/")[0], 200)
+
+
+class Health(unittest.TestCase):
+    def test_a_cluster_falls_apart_and_says_so(self):
+        with with_http(Cluster()) as cluster:
+            def check(what):
+                return run(PROGRAM, "check", what, "-e", ",".join(node.client for node in cluster.nodes.values()))
+            eventually(lambda: check("ready") == (0, "OK: 3 of 3 ready\n"), "all are ready")
+            dead = cluster.wait_until_ready()
+            left, other = map(cluster.node, cluster.others(dead))
+            eventually(lambda: "[+]leader ok\n" in get(left.http, "/readyz?verbose")[1], "it is ready")
+            changes = figure(left, "raft_leader_changes_total")
+
+            cluster.node(dead).kill()
+            eventually(lambda: figure(left, "raft_leader_changes_total") > changes, "another node leads")
+            eventually(lambda: figure(left, "raft_voters_reachable") == 2, "it misses the dead one")
+            eventually(lambda: any(figure(node, f'raft_peer_lag_entries{{peer="{dead}"}}') for node in (left, other)),
+                       "the dead one lags")
+            eventually(lambda: check("ready")[1].startswith("WARNING: 2 of 3"), "two are ready")
+
+            other.kill()
+            eventually(lambda: get(left.http, "/readyz") == (503, "[-]leader failed: it knows no leader\n"),
+                       "it is not ready")
+            eventually(lambda: get(left.http, "/livez") == (200, "ok\n"), "it is still live")
+            self.assertEqual((check("live")[0], check("ready")[0]), (1, 2))
+            left.terminate()
+            self.assertEqual(left.process.wait(), 0)
+
+    def test_a_node_whose_main_thread_hangs_is_not_live(self):
+        cluster = with_http(Cluster(1))
+        node, pipe = cluster.node(1), cluster.directory / "pipe"
+        os.mkfifo(pipe)
+        self.enterContext(open(pipe, "r+b", buffering=0))  # nobody reads its log
+        node.options += ["--log-file", pipe]
+
+        def hangs():
+            node.process.send_signal(signal.SIGUSR1)
+            return get(node.http, "/livez") == (503, "[-]actors failed: no answer within a second\n")
+        with cluster:
+            cluster.wait_until_ready()
+            eventually(hangs, "the pipe is full")
+            self.assertRegex(get(node.http, "/metrics")[1],
+                             r"(?s)raftbus_live 0\n.*raftbus_actor_turn_age_seconds\S+ [1-9]")
+
+    def test_with_keys_the_port_hides_the_digest(self):
+        with with_http(SecureCluster(1)) as cluster:
+            node = cluster.node(1)
+            eventually(lambda: '"digest":"0000000000000000"' in get(node.http, "/status")[1], "it answers")
+            self.assertEqual(cluster.cli("check", "ready"), "OK: 1 of 1 ready\n")
+            cluster.cli("check", "ready", key="none", exits=3)
+
+    def test_sighup_opens_the_log_file_anew(self):
+        cluster = Cluster(1)
+        node, log = cluster.node(1), cluster.directory / "log"
+        node.options += ["--log-file", log]
+        with cluster:
+            cluster.wait_until_ready()
+            old = log.rename(cluster.directory / "log.1")
+            node.process.send_signal(signal.SIGHUP)
+            eventually(log.exists, "there is a new file")
+            node.terminate()
+            self.assertEqual(node.process.wait(), 0)
+            self.assertEqual(["msg=stopped" in file.read_text() for file in (old, log)], [False, True])
+
+
+if __name__ == "__main__":
+    unittest.main()
