@@ -46,7 +46,7 @@ Bus::Bus(NodeShared& shared, Worker& worker, Context& context, std::function<voi
       keys_(shared.config, shared.log),
       zap_(shared.zmq, shared.config.keys.has_value()),
       scheduling_(shared.config.threads.scheduling),
-      trace_port_(shared.zmq, shared.tracing),
+      trace_port_(shared),
       trace_inbox_(shared.zmq, trace_port_),
       resolver_([this] { context_.set_timer(kLookAtNames, Duration(0)); }),
       links_(shared, keys_, complaints_, resolver_, *this),
@@ -200,6 +200,7 @@ void Bus::on_timer(TimerId id) {
         client_port_.gate().look(context_.now());
         peer_limit_.look(context_.now());
         trace_limit_.look(context_.now());
+        trace_port_.look(context_.now());
         tell_longest_turn();
         tell_unreachable();
         scheduling_.look(context_.now());

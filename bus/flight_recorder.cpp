@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "messages/text.hpp"
 
 namespace raftbus {
@@ -12,6 +14,9 @@ namespace {
 constexpr int kAddressBits = 40;
 constexpr std::uint64_t kAddressMask = (std::uint64_t(1) << kAddressBits) - 1;
 constexpr int kKindShift = kAddressBits + 8;
+// The numbers of a cause and of a request take 48 bits; the request's node takes the rest of both.
+constexpr int kNumberBits = 48;
+constexpr std::uint64_t kNumberMask = (std::uint64_t(1) << kNumberBits) - 1;
 
 std::uint64_t pack(const Address& a) {
     return std::uint64_t(a.node.value) << 8 | std::uint8_t(a.actor);
@@ -33,8 +38,8 @@ void FlightRecorder::record(const FlightEvent& e) {
         pack(e.cause.sender) | std::uint64_t(e.type) << kAddressBits,
         e.term.value,
         e.number,
-        e.cause.number,
-        e.request};
+        (e.cause.number & kNumberMask) | std::uint64_t(e.request.node.value >> 16) << kNumberBits,
+        (e.request.number & kNumberMask) | std::uint64_t(e.request.node.value) << kNumberBits};
     slot.stamp.store(2 * n + 1, std::memory_order_relaxed);
     // Release: a reader that sees a new word sees the odd stamp, too.
     for (std::size_t i = 0; i < kWords; ++i)
@@ -59,17 +64,36 @@ std::optional<FlightEvent> FlightRecorder::read(std::uint64_t n) const {
     e.type = static_cast<std::uint32_t>(words[2] >> kAddressBits);
     e.term = Term(words[3]);
     e.number = words[4];
-    e.cause = {unpack(words[2]), words[5]};
-    e.request = words[6];
+    e.cause = {unpack(words[2]), words[5] & kNumberMask};
+    e.request = {
+        NodeId(static_cast<std::uint32_t>(words[5] >> kNumberBits << 16 | words[6] >> kNumberBits)),
+        words[6] & kNumberMask};
     return e;
 }
 
 std::vector<FlightEvent> FlightRecorder::recent() const {
     const std::uint64_t end = count_.load(std::memory_order_acquire);
     std::vector<FlightEvent> events;
+    events.reserve(std::min<std::uint64_t>(end, kEvents));
     for (std::uint64_t n = end > kEvents ? end - kEvents : 0; n < end; ++n)
         if (auto event = read(n)) events.push_back(*event);
     return events;
+}
+
+Recorded recorded_by(const std::vector<const FlightRecorder*>& recorders) {
+    std::vector<FlightEvent> all;
+    Moment covered;
+    for (const FlightRecorder* recorder : recorders) {
+        const std::vector<FlightEvent> more = recorder->recent();
+        if (recorder->has_wrapped() && !more.empty()) covered = std::max(covered, more[0].when);
+        const auto middle = all.insert(all.end(), more.begin(), more.end());
+        // A turn keeps its time, also after another actor has had a turn within it.
+        for (auto at = middle; at != all.end(); ++at)
+            if (at != middle) at->when = std::max(at->when, std::prev(at)->when);
+        std::ranges::inplace_merge(all, middle, {}, &FlightEvent::when);
+    }
+    std::erase_if(all, [&](const FlightEvent& event) { return event.when < covered; });
+    return {std::move(all), covered != Moment()};
 }
 
 std::string to_text(NodeId node, const FlightEvent& e) {
@@ -84,7 +108,7 @@ std::string to_text(NodeId node, const FlightEvent& e) {
     text += fmt::format(" #{}", e.number);
     if (e.kind == FlightKind::sent && e.cause)
         text += fmt::format(" because of {} #{}", to_text(e.cause.sender), e.cause.number);
-    if (e.request != 0) text += fmt::format(" request={:x}", e.request);
+    if (e.request) text += " request=" + to_text(e.request);
     return text;
 }
 

@@ -29,7 +29,7 @@ struct FlightEvent {
     Term term;                         // of the message
     std::uint64_t number = 0;          // of the message
     MessageId cause;                   // of a sent message
-    std::uint64_t request = 0;         // the client request's number
+    RequestId request;
 };
 
 // "12.345678 n1.replicator -> n2.replicator AppendEntries term=7 #1042"
@@ -37,7 +37,7 @@ std::string to_text(NodeId node, const FlightEvent& event);
 
 class FlightRecorder {
 public:
-    static constexpr std::size_t kEvents = 4096;
+    static constexpr std::size_t kEvents = 65'536;
     static_assert((kEvents & (kEvents - 1)) == 0);
 
     explicit FlightRecorder(NodeId node)
@@ -45,6 +45,7 @@ public:
 
     void record(const FlightEvent& event);
     NodeId node() const { return node_; }
+    bool has_wrapped() const { return count_ > kEvents; }
     // Oldest first.
     std::vector<FlightEvent> recent() const;
 
@@ -61,5 +62,12 @@ private:
     std::unique_ptr<std::array<Slot, kEvents>> slots_;
     std::atomic<std::uint64_t> count_{0};
 };
+
+struct Recorded {
+    std::vector<FlightEvent> events;  // oldest first
+    bool cut = false;                 // there were earlier ones
+};
+// What all of a node's recorders have: from the time on that each of them still covers.
+Recorded recorded_by(const std::vector<const FlightRecorder*>& recorders);
 
 }  // namespace raftbus

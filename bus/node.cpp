@@ -59,6 +59,7 @@ Status Node::assemble(const ActorFactory& make) {
     std::vector<std::pair<ActorName, Context*>> contexts;
     for (std::size_t i = 0; i < layout.size(); ++i) {
         workers_.push_back(std::make_unique<Worker>(shared_, i, layout[i]));
+        shared_.recorders.push_back(&workers_[i]->recorder());
         for (const ActorName actor : layout[i].actors)
             contexts.emplace_back(actor, &workers_[i]->prepare(actor));
     }
@@ -132,12 +133,9 @@ void Node::end_workers() noexcept {
 }
 
 std::vector<std::string> Node::recent() const {
-    std::vector<FlightEvent> events;
-    for (const auto& worker : workers_) {
-        const auto more = worker->recorder().recent();
-        events.insert(events.end(), more.begin(), more.end());
-    }
-    std::ranges::stable_sort(events, {}, &FlightEvent::when);
+    constexpr std::ptrdiff_t kLinesMax = 8'192;
+    std::vector<FlightEvent> events = recorded_by(shared_.recorders).events;
+    events.erase(events.begin(), events.end() - std::min(kLinesMax, std::ssize(events)));
     std::vector<std::string> lines;
     lines.reserve(events.size());
     for (const FlightEvent& event : events) lines.push_back(to_text(shared_.config.id, event));

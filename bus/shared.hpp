@@ -10,6 +10,7 @@
 #include <zmq.hpp>
 
 #include "bus/config.hpp"
+#include "bus/flight_recorder.hpp"
 #include "bus/node_log.hpp"
 #include "bus/trace_outlet.hpp"
 #include "bus/vitals/meters.hpp"
@@ -93,7 +94,8 @@ struct NodeShared {
     const NodeConfig config;
     const std::uint64_t seed;
     const std::uint64_t life;
-    std::vector<ActorName> actors;  // all of this node's, the bus included
+    std::vector<ActorName> actors;                 // all of this node's, the bus included
+    std::vector<const FlightRecorder*> recorders;  // of all workers
     const NodeLog log;
     TraceSwitch tracing;
     BusCounters counters;

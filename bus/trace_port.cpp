@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "bus/trace_port.hpp"
 
+#include <fmt/format.h>
+
+#include "process/clock.hpp"
+
 namespace raftbus {
 namespace {
 
@@ -9,23 +13,61 @@ constexpr std::int64_t kTopicBytesMax = 4096;
 constexpr int kTracerHandshakeMs = 2'000;
 constexpr const char* kInbox = "inproc://trace";
 
-void append_event(Frames& frames, const TraceEvent& event) {
-    frames.push_back(copied_frame(topic_of(event)));
+void append_event(Frames& frames, std::uint64_t query, const TraceEvent& event) {
+    frames.push_back(copied_frame(query ? answer_topic(query) : topic_of(event)));
     frames.push_back(copied_frame(encode_trace(event)));
+}
+
+std::string_view traced_name(MessageType type) {
+    return type == kMarkType ? "Mark" : name_of(type);
+}
+
+// Calls use(actor, type) for all that the query names.
+template <class Use>
+void each_topic(const TraceQuery& query, Use use) {
+    const auto among = [](const std::vector<std::string>& names, std::string_view name) {
+        return names.empty() || std::ranges::count(names, name) > 0;
+    };
+    for (MessageType type = 0; type <= kMarkType; ++type)
+        for (std::size_t actor = 0; actor < kActorCount; ++actor)
+            if (among(query.actors, to_string(ActorName(actor))) &&
+                among(query.types, traced_name(type)))
+                use(ActorName(actor), type);
+}
+
+// The recorder keeps no fields of a message but its term.
+TraceEvent recalled(NodeId node, std::uint64_t sequence, const FlightEvent& event,
+                    Duration wall_ahead) {
+    const bool sent = event.kind == FlightKind::sent;
+    const std::string type(name_of(event.type));
+    return {.node = node,
+            .sequence = sequence,
+            .wall = WallTime((event.when + wall_ahead).time_since_epoch().count()),
+            .steady_us = event.when.time_since_epoch().count(),
+            .kind = sent ? TraceKind::sent : TraceKind::handled,
+            .actor = event.actor,
+            .other = event.other,
+            .type = type,
+            .term = event.term,
+            .message = {sent ? Address{node, event.actor} : event.other, event.number},
+            .cause = event.cause,
+            .request = event.request,
+            .took_us = sent ? 0 : kTookUnknown,
+            .text = event.term ? fmt::format("{} term={}", type, event.term.value) : type};
 }
 
 }  // namespace
 
-TracePort::TracePort(zmq::context_t& context, TraceSwitch& tracing)
-    : tracing_(tracing), socket_(context, zmq::socket_type::xpub) {
+TracePort::TracePort(NodeShared& shared)
+    : shared_(shared), tracing_(shared.tracing), socket_(shared.zmq, zmq::socket_type::xpub) {
     socket_.set(zmq::sockopt::linger, 0);
     socket_.set(zmq::sockopt::sndhwm, kEventsWaitingMax);
     socket_.set(zmq::sockopt::maxmsgsize, kTopicBytesMax);
     socket_.set(zmq::sockopt::handshake_ivl, kTracerHandshakeMs);
 }
 
-void TracePort::publish(const TraceEvent& event) {
-    append_event(frames_, event);
+void TracePort::publish(std::uint64_t query, const TraceEvent& event) {
+    append_event(frames_, query, event);
     publish(frames_);
 }
 
@@ -38,15 +80,119 @@ bool TracePort::take(std::size_t bound) {
     Frames incoming;
     for (std::size_t i = 0; i < bound; ++i) {
         const Receipt receipt = receive_frames(socket_, incoming, {1, kTopicBytesMax});
-        if (receipt == Receipt::nothing) return false;
+        if (receipt == Receipt::nothing) return send_past(bound);
         if (receipt == Receipt::oversized || incoming[0].empty()) continue;
         // ZeroMQ reports the first subscription to a topic, and the end of the last one.
         const std::string_view news = view_of(incoming[0]);
-        if (news[0] == 1) ++subscriptions_;
-        if (news[0] == 0 && subscriptions_ > 0) --subscriptions_;
-        tracing_.set(subscriptions_ > 0);
+        const bool begins = news[0] == 1;
+        if (!begins && news[0] != 0) continue;
+        if (const auto query = query_in(news.substr(1)))
+            begins ? begin(*query) : end(*query);
+        else
+            count_prefix(news.substr(1), begins ? 1 : -1);
     }
     return true;
+}
+
+void TracePort::count_prefix(std::string_view prefix, int change) {
+    each_topic({}, [&](ActorName actor, MessageType type) {
+        const std::string topic =
+            topic_of({.actor = actor, .type = std::string(traced_name(type))});
+        if (!topic.starts_with(prefix)) return;
+        int& count = prefixes_of_[topic];
+        count = std::max(count + change, 0);
+        std::atomic<std::uint32_t>& taps = tracing_.taps_of(actor, type);
+        taps = count > 0 ? taps | 1U : taps & ~1U;
+    });
+}
+
+// ---- queries
+
+void TracePort::begin(const TraceQuery& query) {
+    std::size_t free = 1;
+    while (served_.contains(free)) ++free;
+    if (free == tracing_.taps.size())
+        return publish(query.id, progress(1, "it has too many listeners: try again later"));
+    TraceSwitch::Tap& tap = tracing_.taps[free];
+    tap.query = query.id;
+    tap.term = query.term.value;
+    tap.request = query.request.number;
+    tap.sequence = 0;
+    tap.allowed = UINT64_MAX;
+    served_[free] = {.query = query, .recalled = query.past_us == 0};
+    if (query.past_us) return;
+    each_topic(query, [&](ActorName actor, MessageType type) {
+        tracing_.taps_of(actor, type) |= 1U << free;
+    });
+    look(steady_now());
+}
+
+void TracePort::end(const TraceQuery& query) {
+    std::erase_if(served_, [&](const auto& one) {
+        if (one.second.query != query) return false;
+        each_topic({}, [&](ActorName actor, MessageType type) {
+            tracing_.taps_of(actor, type) &= ~(1U << one.first);
+        });
+        return true;
+    });
+}
+
+// A second's events are allowed at once, so that what is shown are whole chains of causes.
+void TracePort::look(Moment now) {
+    for (auto& [place, served] : served_) {
+        if (!served.recalled || !served.past.empty() || now < served.next_second) continue;
+        served.next_second = now + std::chrono::seconds(1);
+        TraceSwitch::Tap& tap = tracing_.taps[place];
+        const std::uint64_t sequence = ++tap.sequence;
+        if (served.query.rate) tap.allowed = sequence + std::min(served.query.rate, kIndexEnd);
+        publish(served.query.id, progress(sequence, served.shortfall));
+    }
+}
+
+void TracePort::recall(Served& served, const TraceSwitch::Tap& tap) const {
+    const Recorded recorded = recorded_by(shared_.recorders);
+    const Moment now = steady_now();
+    const Moment from = now - Duration(std::min(served.query.past_us, kIndexEnd));
+    if (recorded.cut && recorded.events.front().when > from)
+        served.shortfall =
+            fmt::format("its recorder reaches back only {:.1f} s",
+                        std::chrono::duration<double>(now - recorded.events.front().when).count());
+    std::array<std::array<bool, kMarkType + 1>, kActorCount> wanted{};
+    each_topic(served.query,
+               [&](ActorName actor, MessageType type) { wanted[std::size_t(actor)][type] = true; });
+    std::copy_if(recorded.events.rbegin(), recorded.events.rend(), std::back_inserter(served.past),
+                 [&](const FlightEvent& event) {
+                     return event.when >= from && event.kind <= FlightKind::handled &&
+                            wanted[std::size_t(event.actor)][event.type] &&
+                            tap.wants(event.term, event.request);
+                 });
+    served.wall_ahead = Duration(wall_now().value) - steady_now().time_since_epoch();
+    served.recalled = true;
+}
+
+// One query after the other, since each holds a copy of the recorders. True: there may be more.
+bool TracePort::send_past(std::size_t bound) {
+    for (auto& [place, served] : served_) {
+        if (served.recalled && served.past.empty()) continue;
+        TraceSwitch::Tap& tap = tracing_.taps[place];
+        if (!served.recalled) recall(served, tap);
+        for (; bound > 0 && !served.past.empty(); --bound, served.past.pop_back())
+            publish(served.query.id, recalled(shared_.config.id, ++tap.sequence, served.past.back(),
+                                              served.wall_ahead));
+        if (served.past.empty()) served.past.shrink_to_fit();
+        look(steady_now());
+        return true;
+    }
+    return false;
+}
+
+TraceEvent TracePort::progress(std::uint64_t sequence, std::string text) const {
+    return {.node = shared_.config.id,
+            .sequence = sequence,
+            .wall = wall_now(),
+            .steady_us = steady_now().time_since_epoch().count(),
+            .type = std::string(kTraceProgress),
+            .text = std::move(text)};
 }
 
 TraceInbox::TraceInbox(zmq::context_t& context, TracePort& port)
@@ -70,8 +216,8 @@ TracePush::TracePush(zmq::context_t& context) : socket_(context, zmq::socket_typ
     socket_.connect(kInbox);
 }
 
-void TracePush::publish(const TraceEvent& event) {
-    append_event(frames_, event);
+void TracePush::publish(std::uint64_t query, const TraceEvent& event) {
+    append_event(frames_, query, event);
     send_frames(socket_, frames_);
 }
 

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MPL-2.0
-// trace_port: publishes the node's trace on an XPUB socket, whose subscriptions switch tracing on
-// and off. Events of other workers reach it through an inproc socket.
+// trace_port: publishes the node's trace on an XPUB socket, whose subscriptions say what is
+// traced. Events of other workers reach it through an inproc socket.
 #pragma once
 
+#include <map>
 #include <string>
 #include <zmq.hpp>
 
 #include "bus/frames.hpp"
-#include "bus/trace_outlet.hpp"
+#include "bus/shared.hpp"
 #include "process/event_source.hpp"
 
 namespace raftbus {
@@ -15,20 +16,40 @@ namespace raftbus {
 // The socket. Served by the worker that owns the network.
 class TracePort final : public EventSource, public TraceOutlet {
 public:
-    TracePort(zmq::context_t& context, TraceSwitch& tracing);
+    explicit TracePort(NodeShared& shared);
 
     zmq::socket_t& socket() { return socket_; }
-    void publish(const TraceEvent& event) override;
+    void publish(std::uint64_t query, const TraceEvent& event) override;
     void publish(Frames& frames);
+    // To be called regularly.
+    void look(Moment now);
 
-    // Source: subscriptions.
+    // Source: subscriptions, and recorded events that wait to be sent.
     int fd() const override { return socket_.get(zmq::sockopt::fd); }
     bool take(std::size_t bound) override;
 
 private:
+    struct Served {
+        TraceQuery query;
+        Moment next_second = {};
+        bool recalled = false;               // the recorders were read, or need not be
+        Duration wall_ahead = {};            // of the steady clock, at that time
+        std::vector<FlightEvent> past = {};  // still to be sent, the newest first
+        std::string shortfall = {};          // for kTraceProgress
+    };
+
+    void count_prefix(std::string_view prefix, int change);
+    void begin(const TraceQuery& query);
+    void end(const TraceQuery& query);
+    void recall(Served& served, const TraceSwitch::Tap& tap) const;
+    bool send_past(std::size_t bound);
+    TraceEvent progress(std::uint64_t sequence, std::string text) const;
+
+    NodeShared& shared_;
     TraceSwitch& tracing_;
     zmq::socket_t socket_;
-    std::size_t subscriptions_ = 0;
+    std::map<std::size_t, Served> served_;    // by tap
+    std::map<std::string, int> prefixes_of_;  // how many plain subscriptions cover each topic
     Frames frames_;
 };
 
@@ -49,7 +70,7 @@ private:
 class TracePush final : public TraceOutlet {
 public:
     explicit TracePush(zmq::context_t& context);
-    void publish(const TraceEvent& event) override;
+    void publish(std::uint64_t query, const TraceEvent& event) override;
 
 private:
     zmq::socket_t socket_;

@@ -58,10 +58,12 @@ add_library(raftbus_cli STATIC
     trace/clock.cpp
     trace/diagram.cpp
     trace/draw.cpp
+    trace/file.cpp
     trace/filter.cpp
     trace/merge.cpp
     trace/path.cpp
     trace/path_draw.cpp
+    trace/sink.cpp
     trace/source.cpp
     trace/traced_request.cpp
 )

@@ -29,6 +29,25 @@ std::uint64_t bytes_in(const std::vector<T>& v) {
 
 }  // namespace
 
+std::string query_topic(const TraceQuery& query) {
+    EncodedMessage out;
+    wire::Packer(out).put(query);
+    return "?" + out.head;
+}
+
+// A SUB socket sends its topics in the order of their bytes, so this one is in force first.
+std::string answer_topic(std::uint64_t query) {
+    return "!" + std::to_string(query) + ".";
+}
+
+std::optional<TraceQuery> query_in(std::string_view topic) {
+    TraceQuery query;
+    if (!topic.starts_with('?') ||
+        wire::unpack(topic.substr(1), {}, {}, [&](auto& in) { in.get(query); }) || !query.id)
+        return std::nullopt;
+    return query;
+}
+
 std::string topic_of(const TraceEvent& event) {
     return std::string(to_string(event.actor)) + "." + event.type;
 }

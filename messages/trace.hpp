@@ -2,8 +2,8 @@
 // trace: what a node publishes about each message that its actors send and handle.
 //
 // Owns: the event and its msgpack form. On the wire an event is two frames: the topic, and a
-// msgpack array of the fields below in their order. Subscribing to a prefix of the topic filters at
-// the source.
+// msgpack array of the fields below in their order. A listener subscribes to a prefix of the topic,
+// or sends a query (docs/trace-format.md).
 #pragma once
 
 #include <string>
@@ -21,7 +21,7 @@ enum class TraceKind : std::uint8_t {
 
 struct TraceEvent {
     NodeId node;
-    std::uint64_t sequence = 0;  // 1, 2, 3, ... per node and process; a gap means lost events
+    std::uint64_t sequence = 0;  // 1, 2, 3, ... per node and query; gaps were left out, or lost
     WallTime wall;               // when, by the node's wall clock
     std::int64_t steady_us = 0;  // when, by a clock that never jumps; comparable within a node only
     TraceKind kind = TraceKind::mark;
@@ -39,6 +39,29 @@ struct TraceEvent {
     RAFTBUS_FIELDS(TraceEvent, node, sequence, wall, steady_us, kind, actor, other, type, term,
                    message, cause, request, bytes, took_us, text);
 };
+
+// TraceEvent::took_us of an event from the flight recorder.
+inline constexpr std::int64_t kTookUnknown = INT64_MIN;
+
+// What a listener wants of a node. It subscribes to answer_topic(), and then to query_topic().
+struct TraceQuery {
+    std::uint64_t id = 0;                    // drawn by the listener; not 0
+    std::vector<std::string> actors, types;  // empty: all
+    Term term;                               // 0: all
+    RequestId request;                       // 0: all
+    std::uint64_t rate = 0;                  // events a second; 0: no limit
+    std::uint64_t past_us =
+        0;  // 0: events as they happen; else only the recorded ones of that time
+    RAFTBUS_FIELDS(TraceQuery, id, actors, types, term, request, rate, past_us);
+};
+// The type of the event that a query gets when it has all events so far, and then once a second.
+// Its text is empty, or says why the query gets less than it asked for.
+inline constexpr std::string_view kTraceProgress = "Progress";
+
+std::string query_topic(const TraceQuery& query);
+std::string answer_topic(std::uint64_t query);
+// Nullopt for any other topic.
+std::optional<TraceQuery> query_in(std::string_view topic);
 
 // "replicator.AppendEntries"
 std::string topic_of(const TraceEvent& event);

@@ -24,8 +24,8 @@ void SystemContext::begin_message(const Envelope& envelope, const AnyMessage& me
                             .term = term_of(message),
                             .number = envelope.number,
                             .cause = envelope.cause,
-                            .request = envelope.request.number});
-    if (traced()) trace_message(TraceKind::handled, envelope, message);
+                            .request = envelope.request});
+    trace_message(TraceKind::handled, envelope, message);
 }
 
 void SystemContext::begin_timer(TimerId id) {
@@ -66,8 +66,8 @@ void SystemContext::post(Address to, AnyMessage&& message, const Cause& cause) {
                             .term = term_of(message),
                             .number = envelope.number,
                             .cause = cause.message,
-                            .request = cause.request.number});
-    if (traced()) trace_message(TraceKind::sent, envelope, message);
+                            .request = cause.request});
+    trace_message(TraceKind::sent, envelope, message);
     parts_.post->send(envelope, message);
 }
 
@@ -97,10 +97,10 @@ void SystemContext::log(LogLevel level, std::string_view text) {
     shared_.log.write(level, self_.actor, text);
 }
 
-TraceEvent SystemContext::new_event(TraceKind kind) const {
+TraceEvent SystemContext::new_event(TraceKind kind, std::uint64_t sequence) const {
     TraceEvent event;
     event.node = self_.node;
-    event.sequence = shared_.tracing.next_sequence();
+    event.sequence = sequence;
     event.wall = wall_now();
     event.steady_us = steady_now().time_since_epoch().count();
     event.kind = kind;
@@ -110,30 +110,36 @@ TraceEvent SystemContext::new_event(TraceKind kind) const {
 
 void SystemContext::trace_message(TraceKind kind, const Envelope& envelope,
                                   const AnyMessage& message) {
-    if (parts_.trace == nullptr) return;
-    TraceEvent event = new_event(kind);
-    event.other = kind == TraceKind::sent ? envelope.to : envelope.from;
-    event.type = name_of(message.type());
-    event.term = term_of(message);
-    event.message = envelope.id();
-    event.cause = envelope.cause;
-    event.request = envelope.request;
-    event.bytes = body_bytes(message);
-    if (kind == TraceKind::handled) event.took_us = event.wall.value - envelope.sent.value;
-    event.text = to_text(message);
-    parts_.trace->publish(event);
+    if (!shared_.tracing.taps_of(self_.actor, message.type()) || parts_.trace == nullptr) return;
+    const auto publish = [&](std::uint64_t query, std::uint64_t sequence) {
+        TraceEvent event = new_event(kind, sequence);
+        event.other = kind == TraceKind::sent ? envelope.to : envelope.from;
+        event.type = name_of(message.type());
+        event.term = term_of(message);
+        event.message = envelope.id();
+        event.cause = envelope.cause;
+        event.request = envelope.request;
+        event.bytes = body_bytes(message);
+        if (kind == TraceKind::handled) event.took_us = event.wall.value - envelope.sent.value;
+        event.text = to_text(message);
+        parts_.trace->publish(query, event);
+    };
+    shared_.tracing.offer(self_.actor, message.type(), term_of(message), envelope.request, publish);
 }
 
 void SystemContext::mark(RequestId request, std::string_view text) {
-    if (!traced() || parts_.trace == nullptr) return;
-    TraceEvent event = new_event(TraceKind::mark);
-    event.other = self_;
-    event.type = "Mark";
-    event.message = cause_.message;
-    event.cause = cause_.message;
-    event.request = request;
-    event.text = text;
-    parts_.trace->publish(event);
+    if (parts_.trace == nullptr) return;
+    const auto publish = [&](std::uint64_t query, std::uint64_t sequence) {
+        TraceEvent event = new_event(TraceKind::mark, sequence);
+        event.other = self_;
+        event.type = "Mark";
+        event.message = cause_.message;
+        event.cause = cause_.message;
+        event.request = request;
+        event.text = text;
+        parts_.trace->publish(query, event);
+    };
+    shared_.tracing.offer(self_.actor, kMarkType, Term(), request, publish);
 }
 
 }  // namespace raftbus

@@ -49,14 +49,14 @@ public:
     void run_in_background(JobId id, std::function<void()> work) override;
     void read_in_background(JobId id, std::function<void()> work) override;
     void log(LogLevel level, std::string_view text) override;
-    bool traced() const override { return shared_.tracing.on(); }
+    bool traced() const override { return shared_.tracing.taps_of(self_.actor, kMarkType) != 0; }
     void mark(RequestId request, std::string_view text) override;
 
 protected:
     void post(Address to, AnyMessage&& message, const Cause& cause) override;
 
 private:
-    TraceEvent new_event(TraceKind kind) const;
+    TraceEvent new_event(TraceKind kind, std::uint64_t sequence) const;
     void trace_message(TraceKind kind, const Envelope& envelope, const AnyMessage& message);
 
     NodeShared& shared_;

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: MPL-2.0
-// trace: the messages of all nodes, live and in one order.
+// trace: the messages of all nodes in one order: live, from their recorders, or from a file.
 #include <fmt/format.h>
 
-#include "cli/json.hpp"
-#include "cli/trace/draw.hpp"
-#include "cli/trace/filter.hpp"
-#include "cli/trace/merge.hpp"
+#include "cli/trace/sink.hpp"
 #include "cli/trace/source.hpp"
-#include "cli/verb.hpp"
-#include "client/display.hpp"
 #include "client/interrupt.hpp"
+#include "client/suggest.hpp"
 #include "client/survey.hpp"
+#include "messages/text.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -18,107 +15,217 @@ namespace {
 using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
-constexpr std::uint64_t kDefaultCount = 1000;
+constexpr std::uint64_t kDefaultCount = 1'000;
+constexpr std::uint64_t kDefaultRate = 2'000;
 constexpr auto kReorderWindow = 100ms;
 constexpr auto kTraceSurveyPatience = 300ms;
 constexpr auto kSurveyEvery = 2s;  // while some member's trace endpoint is unknown
+constexpr Duration kAround = 50ms;
 
-class LiveTrace {
+// Connects a source to the nodes that the options name.
+class TracedNodes {
 public:
-    explicit LiveTrace(Session& session)
-        : session_(session), filter_(TraceFilter::from(session.options)), merge_(kReorderWindow) {
-        const auto count = session.options.number("count");
-        const auto span = session.options.duration("for", 1s);
-        most_ = count ? *count : span ? UINT64_MAX : kDefaultCount;
-        if (span) deadline_ = Clock::now() + *span;
-        say_limits(count.has_value() || span.has_value());
-    }
-
-    Exit run() {
-        look_for_nodes();
-        if (!source_.connected_anywhere()) {
-            throw Failure(Exit::refused, "no node publishes a trace",
+    TracedNodes(Session& session, TraceSource& source) : session_(session), source_(source) {
+        // The mark that names a key may be on any node.
+        if (!session.options.given("key")) wanted_ = TraceFilter::from(session.options).nodes();
+        const std::vector<NodeView> views =
+            survey(*session.client, std::min<Duration>(session.client->timeout(), 2s));
+        for (const NodeId node : wanted_)
+            if (std::ranges::count(views, node.value, &NodeView::node) == 0)
+                refuse("--node", to_text(node), "is not a member", "raftbus members lists them");
+        connect(views);
+        for (const auto& [node, why] : missing_)
+            session.output.note(fmt::format("n{} is not traced: {}", node.value, why));
+        if (connected.empty())
+            throw Failure(Exit::unreachable, "no node publishes a trace",
                           "start nodes with --trace tcp://HOST:PORT");
-        }
-        while (shown_ < most_ && Clock::now() < deadline_) {
-            for (TraceEvent& event : source_.receive(50ms))
-                merge_.add(std::move(event), Clock::now());
-            show(merge_.take_ready(Clock::now()));
-            if (interrupt_pending() != 0) break;
-            if (nodes_missing_ && Clock::now() >= next_survey_) look_for_nodes();
-        }
-        if (shown_ < most_) show(merge_.take_all());
-        throw_if_interrupted();
-        return Exit::done;
     }
 
-private:
-    void say_limits(bool limited) const {
-        std::string words;
-        if (!limited)
-            words = fmt::format("stops after {} events or with Ctrl-C; -n and --for change that",
-                                most_);
-        if (filter_.hides_heartbeats()) {
-            words += words.empty() ? "" : "; ";
-            words += "heartbeats are left out; --heartbeats shows them";
-        }
-        if (!words.empty()) session_.output.note(words);
-    }
-
-    void look_for_nodes() {
-        nodes_missing_ = false;
+    void look_for_the_missing() {
+        if (missing_.empty() || Clock::now() < next_survey_) return;
         next_survey_ = Clock::now() + kSurveyEvery;
         try {
-            for (const NodeView& view : survey(*session_.client, kTraceSurveyPatience)) {
-                const std::string endpoint = view.trace();
-                nodes_missing_ = nodes_missing_ || endpoint.empty();
-                source_.connect(endpoint);
-            }
-        } catch (const Failure& nobody) {
-            if (!source_.connected_anywhere() || nobody.exit != Exit::unreachable) throw;
-            nodes_missing_ = true;  // the cluster may be down for a moment only
+            connect(survey(*session_.client, kTraceSurveyPatience));
+        } catch (const Failure& nobody) {  // the cluster may be down for a moment only
+            if (nobody.exit != Exit::unreachable) throw;
         }
     }
 
-    void show(std::vector<OrderedEvent> events) {
-        for (const OrderedEvent& ordered : events) {
-            if (ordered.lost_before > 0) {
-                session_.output.note(fmt::format("n{}: {} events lost", ordered.event.node.value,
-                                                 ordered.lost_before));
-            }
-            if (!filter_.wants(ordered.event)) continue;
-            if (shown_++ == most_) return;
-            const bool json = session_.output.format == Format::json;
-            session_.output.out << (json ? to_json(event_record(ordered.event))
-                                         : event_line(session_.output, ordered.event))
-                                << '\n';
+    std::set<NodeId> connected;
+
+private:
+    void connect(const std::vector<NodeView>& views) {
+        missing_.clear();
+        for (const NodeView& view : views) {
+            const NodeId node(static_cast<NodeId::rep>(view.node));
+            if (!wanted_.empty() && !wanted_.contains(node)) continue;
+            source_.connect(view.trace());
+            if (view.trace().empty())
+                missing_[node] = view.status ? "it runs without --trace" : view.reason;
+            else
+                connected.insert(node);
         }
-        session_.output.out.flush();
     }
 
     Session& session_;
-    TraceFilter filter_;
-    TraceMerge merge_;
-    TraceSource source_{session_.client->key()};
-    std::uint64_t most_ = kDefaultCount;
-    std::uint64_t shown_ = 0;
-    Clock::time_point deadline_ = Clock::time_point::max();
-    Clock::time_point next_survey_{};
-    bool nodes_missing_ = false;
+    TraceSource& source_;
+    std::set<NodeId> wanted_;  // empty: all
+    std::map<NodeId, std::string> missing_;
+    Clock::time_point next_survey_ = Clock::now() + kSurveyEvery;
 };
 
+void trace_live(Session& session) {
+    const Options& options = session.options;
+    TraceQuery query = TraceFilter::from(options).query();
+    query.rate = options.number("rate").value_or(options.given("key") ? 0 : kDefaultRate);
+    const auto span = options.duration("for", 1s);
+    TraceSource source(session.client->key(), query);
+    TracedNodes nodes(session, source);
+    const bool endless = span || options.given("write");
+    TraceSink sink(session, endless ? UINT64_MAX : kDefaultCount);
+    if (!span && !options.given("count"))
+        session.output.note(
+            fmt::format("stops {}with Ctrl-C; -n and --for change that",
+                        endless ? "" : fmt::format("after {} events or ", kDefaultCount)));
+
+    TraceMerge merge(kReorderWindow);
+    const auto deadline = span ? Clock::now() + *span : Clock::time_point::max();
+    while (!sink.full() && Clock::now() < deadline && interrupt_pending() == 0) {
+        nodes.look_for_the_missing();
+        for (TraceEvent& event : source.receive(50ms)) merge.add(std::move(event), Clock::now());
+        for (const OrderedEvent& ordered : merge.take_ready(Clock::now())) sink.add(ordered);
+        sink.flush();
+    }
+    for (const OrderedEvent& ordered : merge.take_all()) sink.add(ordered);
+    sink.finish();
+    throw_if_interrupted();
+}
+
+std::vector<OrderedEvent> recall_events(Session& session, const TraceQuery& query) {
+    TraceSource source(session.client->key(), query);
+    std::set<NodeId> awaited = TracedNodes(session, source).connected;
+    TraceMerge merge(0ms);
+    for (auto heard = Clock::now();
+         !awaited.empty() && Clock::now() < heard + session.client->timeout();) {
+        for (TraceEvent& event : source.receive(50ms)) {
+            if (!awaited.contains(event.node)) continue;
+            if (event.type == kTraceProgress) awaited.erase(event.node);
+            heard = Clock::now();
+            merge.add(std::move(event), heard);
+        }
+        throw_if_interrupted();
+    }
+    for (const NodeId node : awaited)
+        session.output.note(fmt::format("n{} has not sent all that it recorded", node.value));
+    return merge.take_all();
+}
+
+void trace_last(Session& session) {
+    Options span;
+    if (session.options.words.size() > 1)
+        span.add("time", {.value = session.options.words[1], .where = "trace last"});
+    TraceQuery query = TraceFilter::from(session.options).query();
+    query.past_us = std::max<std::uint64_t>(span.duration("time", 1s).value_or(5s).count(), 1);
+    const std::vector<OrderedEvent> events = recall_events(session, query);
+    TraceSink sink(session);
+    for (const OrderedEvent& ordered : events) sink.add(ordered);
+    sink.finish();
+}
+
+void trace_around(Session& session) {
+    const std::string& name = session.options.words[1];
+    const auto request = request_from_text(name);
+    if (!request) refuse("trace around", name, "is not a request", "it looks like n1-7f3a-42");
+    const std::vector<OrderedEvent> events = recall_events(session, {.past_us = UINT64_MAX});
+    std::set<std::int64_t> times;
+    for (const OrderedEvent& ordered : events)
+        if (ordered.event.request == *request) times.insert(ordered.event.wall.value);
+    if (times.empty())
+        throw Failure(Exit::answered_no, "no recorder has " + name,
+                      "it is too long ago, or it travelled in a batch under another's name");
+    TraceSink sink(session);
+    for (const OrderedEvent& ordered : events)
+        if (const std::int64_t at = ordered.event.wall.value;
+            at >= *times.begin() - kAround.count() && at <= *times.rbegin() + kAround.count())
+            sink.add(ordered);
+    sink.finish();
+}
+
+void trace_read(Session& session) {
+    const std::string& path = session.options.words[1];
+    TraceReader file(path);
+    TraceSink sink(session);
+    for (auto event = file.next(); event && !sink.full(); event = file.next())
+        sink.add({std::move(*event)});
+    if (!sink.full() && file.broke_off())
+        session.output.note(path + " breaks off here: the rest cannot be read");
+    sink.finish();
+}
+
+struct TraceAction {
+    std::string_view name, takes;
+    std::string_view without;  // options that make no sense
+    void (*run)(Session&);
+};
+constexpr TraceAction kTraceActions[] = {{"live", "", "", trace_live},
+                                         {"record", "", "", trace_live},
+                                         {"last", "[TIME]", "for rate key", trace_last},
+                                         {"around", "REQUEST", "for rate key", trace_around},
+                                         {"read", "FILE", "for rate", trace_read}};
+
+const TraceAction& trace_action(const Options& options) {
+    const std::string name = options.words.empty() ? "live" : options.words[0];
+    std::vector<std::string> names;
+    for (const TraceAction& action : kTraceActions)
+        if (names.emplace_back(action.name) == name) return action;
+    const std::string meant = nearest(name, names);
+    refuse("trace", name, "is not a subcommand",
+           meant.empty() ? "see raftbus trace --help" : "did you mean " + meant + "?");
+}
+
 Exit run_trace(Session& session) {
-    return LiveTrace(session).run();
+    const Options& options = session.options;
+    const TraceAction& action = trace_action(options);
+    const auto wrong = [&](const std::string& what) {
+        return Failure(Exit::refused, fmt::format("trace {} {}", action.name, what),
+                       "see raftbus trace --help");
+    };
+    if (!action.takes.starts_with('[') && action.takes.empty() == (options.words.size() == 2))
+        throw wrong(fmt::format("takes {}", action.takes.empty() ? "no arguments" : action.takes));
+    for (const std::string& name : split(action.without, ' '))
+        if (options.given(name)) throw wrong("takes no --" + name);
+    if (action.name == "record" && !options.given("write")) throw wrong("needs -w FILE");
+    const std::string view = options.text("view", "text");
+    if (view != "text" && (options.given("write") || session.output.format == Format::json))
+        refuse("--view", view, "goes with neither -w nor -o json");
+    if (view == "path" && (action.name != "read" || !options.given("request")))
+        refuse("--view", view, "is for one request in a file",
+               "write raftbus trace read FILE --request ID --view path");
+    action.run(session);
+    return Exit::done;
 }
 
 std::vector<OptionSpec> trace_options() {
     std::vector<OptionSpec> options = trace_filter_specs();
-    options.push_back({.name = "count",
-                       .value = "N",
-                       .help = "stop after this many events (default 1000)",
-                       .letter = 'n'});
-    options.push_back(
-        {.name = "for", .value = "TIME", .help = "stop after this time, for example 10s"});
+    options.insert(
+        options.end(),
+        {{.name = "count",
+          .value = "N",
+          .help = "stop after this many events (live: default 1000)",
+          .letter = 'n'},
+         {.name = "for", .value = "TIME", .help = "stop after this time, for example 10s"},
+         {.name = "rate",
+          .value = "N",
+          .help = "events a second from each node; it counts the rest (default 2000; 0, and with "
+                  "--key: no limit)"},
+         {.name = "view",
+          .value = "VIEW",
+          .help = "text; ladder: a column for each node; path: where one --request spent its time",
+          .choices = "text|ladder|path"},
+         {.name = "write",
+          .value = "FILE",
+          .help = "write the events to a new file",
+          .letter = 'w'}});
     return options;
 }
 
@@ -127,19 +234,28 @@ std::vector<OptionSpec> trace_options() {
 Verb trace_verb() {
     return {.name = "trace",
             .group = "Watching",
-            .synopsis = "",
-            .summary = "show the messages between all actors of all nodes, live and in one order",
+            .synopsis = "[SUBCOMMAND]",
+            .summary = "show the messages between all actors of all nodes, in one order",
             .details =
                 "Prints one line per event: time, node, actor, -> sent or <- handled (* for an "
                 "actor's remark), the other side, the message, and the request that it serves. "
                 "Causes come before effects; only unrelated events are ordered by the clocks. Keys "
-                "and values appear as their sizes, except in the gateway's remarks.",
+                "and values appear as their sizes, except in the gateway's remarks.\n"
+                "live (the default): events as they happen. The nodes make only those that the "
+                "filters let through, except for --key.\n"
+                "last [TIME]: what running nodes have recorded of the last 5s, or that time. They "
+                "keep names, terms and causes, and no other fields.\n"
+                "around REQUEST: the same, from 50 ms before a request to 50 ms after it.\n"
+                "record -w FILE, read FILE: keep a live trace, and look at it later "
+                "(docs/trace-format.md).",
             .options = trace_options(),
             .examples = {{{"raftbus trace --for 10s", "everything except heartbeats"},
-                          {"raftbus trace --type '*Vote*' --actor election",
-                           "an election, message by message"},
+                          {"raftbus trace last 1m --type '*Vote*' --view ladder",
+                           "the election that has just happened"},
                           {"raftbus trace --key colour -o json",
                            "what requests for one key cause, in a script"}}},
+            .words_max = 2,
+            .offline = [](const Options& options) { return trace_action(options).name == "read"; },
             .run = run_trace};
 }
 

@@ -14,14 +14,6 @@ namespace {
 constexpr std::size_t kActorColumns = 13;
 constexpr std::size_t kOtherColumns = 16;
 
-std::string time_of_day(WallTime wall) {
-    const std::time_t seconds = wall.value / 1'000'000;
-    std::tm local{};
-    localtime_r(&seconds, &local);
-    return fmt::format("{:02}:{:02}:{:02}.{:06}", local.tm_hour, local.tm_min, local.tm_sec,
-                       wall.value % 1'000'000);
-}
-
 std::string_view arrow(const Output& output, TraceKind kind) {
     switch (kind) {
         case TraceKind::sent:
@@ -58,6 +50,14 @@ std::string other_name(const TraceEvent& event) {
 }
 
 }  // namespace
+
+std::string time_of_day(WallTime wall) {
+    const std::time_t seconds = wall.value / 1'000'000;
+    std::tm local{};
+    localtime_r(&seconds, &local);
+    return fmt::format("{:02}:{:02}:{:02}.{:06}", local.tm_hour, local.tm_min, local.tm_sec,
+                       wall.value % 1'000'000);
+}
 
 Colour colour_of(ActorName actor) {
     switch (actor) {
@@ -98,7 +98,7 @@ std::string event_line(const Output& output, const TraceEvent& event, std::strin
     } else {
         line += fmt::format(" {} {}", output.painted(event.type, Colour::bold), details_of(event));
     }
-    if (event.kind == TraceKind::handled) {
+    if (event.kind == TraceKind::handled && event.took_us != kTookUnknown) {
         line += output.painted(
             fmt::format("  +{} ms", milliseconds_text(std::chrono::microseconds(event.took_us))),
             Colour::dim);
@@ -122,7 +122,7 @@ Value event_record(const TraceEvent& event) {
         {"cause", message_name(event.cause)},
         {"request", event.request ? Value(to_text(event.request)) : Value()},
         {"bytes", event.bytes},
-        {"took_us", event.took_us},
+        {"took_us", event.took_us == kTookUnknown ? Value() : Value(event.took_us)},
         {"text", event.text}};
 }
 

@@ -9,6 +9,8 @@
 
 namespace raftbus::cli {
 
+std::string time_of_day(WallTime wall);
+
 // "14:02:11.048123 n1 replicator    → n2.replicator    AppendEntries term=7 …"
 std::string event_line(const Output& output, const TraceEvent& event);
 // The same, with `time` at its front instead of the time of day.

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 
 #include "client/suggest.hpp"
 #include "messages/client/protocol.hpp"
@@ -129,16 +130,27 @@ TraceFilter TraceFilter::from(const Options& options) {
 }
 
 bool TraceFilter::wants(const TraceEvent& event) {
-    if (!heartbeats_ && is_heartbeat(event.type)) return false;
     if (by_request_ && !of_wanted_request(event)) return false;
     if (!nodes_.empty() && !nodes_.contains(event.node)) return false;
     if (term_ && event.term != term_) return false;
     const std::string_view actor = to_string(event.actor);
     if (!actors_.empty() && std::find(actors_.begin(), actors_.end(), actor) == actors_.end())
         return false;
-    return types_.empty() ||
-           std::any_of(types_.begin(), types_.end(),
-                       [&](const std::string& type) { return matches_glob(event.type, type); });
+    return wants_type(event.type);
+}
+
+bool TraceFilter::wants_type(std::string_view type) const {
+    if (!heartbeats_ && is_heartbeat(type)) return false;
+    return types_.empty() || std::ranges::any_of(types_, std::bind_front(matches_glob, type));
+}
+
+// Only the gateway that took a request knows its key.
+TraceQuery TraceFilter::query() const {
+    if (!key_.empty()) return {};
+    TraceQuery query{.actors = actors_, .types = type_names(), .term = term_};
+    std::erase_if(query.types, [&](const std::string& type) { return !wants_type(type); });
+    if (!requests_.empty()) query.request = *requests_.begin();
+    return query;
 }
 
 bool TraceFilter::of_wanted_request(const TraceEvent& event) {

@@ -25,10 +25,14 @@ public:
 
     // Events must come in order: the mark that names a key comes before what it causes.
     bool wants(const TraceEvent& event);
+    // As much of it as a node can decide by itself.
+    TraceQuery query() const;
+    const std::set<NodeId>& nodes() const { return nodes_; }
     // True if heartbeats are left out, which is the default.
     bool hides_heartbeats() const { return !heartbeats_; }
 
 private:
+    bool wants_type(std::string_view type) const;
     bool of_wanted_request(const TraceEvent& event);
 
     std::set<NodeId> nodes_;           // empty: all

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/trace/source.hpp"
 
+#include "cli/ids.hpp"
 #include "client/failure.hpp"
 #include "messages/endpoint.hpp"
 #include "process/curve.hpp"
@@ -16,7 +17,7 @@ constexpr std::size_t kBurstMax = 10'000;  // returned by one call
 
 }  // namespace
 
-TraceSource::TraceSource(const auth::ClientKey& key)
+TraceSource::TraceSource(const auth::ClientKey& key, TraceQuery query)
     : subscriber_(context_, zmq::socket_type::sub), refusals_(context_, zmq::socket_type::pair) {
     connect_with(subscriber_, key);
     zmq_socket_monitor(subscriber_.handle(), "inproc://refusals", ZMQ_EVENT_HANDSHAKE_FAILED_AUTH);
@@ -29,7 +30,9 @@ TraceSource::TraceSource(const auth::ClientKey& key)
     subscriber_.set(zmq::sockopt::tcp_keepalive_idle, kKeepaliveIdleSeconds);
     subscriber_.set(zmq::sockopt::tcp_keepalive_intvl, kKeepaliveIntervalSeconds);
     subscriber_.set(zmq::sockopt::reconnect_ivl, kReconnectMs);
-    subscriber_.set(zmq::sockopt::subscribe, "");
+    query.id = draw_id();
+    subscriber_.set(zmq::sockopt::subscribe, answer_topic(query.id));
+    subscriber_.set(zmq::sockopt::subscribe, query_topic(query));
 }
 
 void TraceSource::connect(const std::string& endpoint) {

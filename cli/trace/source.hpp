@@ -15,14 +15,12 @@ namespace raftbus::cli {
 
 class TraceSource {
 public:
-    explicit TraceSource(const auth::ClientKey& key);
+    explicit TraceSource(const auth::ClientKey& key, TraceQuery query = {});
     ~TraceSource() { zmq_socket_monitor(subscriber_.handle(), nullptr, 0); }
 
-    // Subscribes to everything at the endpoint, and again whenever the node comes back. Does
-    // nothing if it is already subscribed. The subscription has surely taken effect only when an
-    // event arrives.
+    // Sends the query to the endpoint, and again whenever the node comes back. Does nothing if it
+    // was sent there already. It is in force when the first event arrives, which is at once.
     void connect(const std::string& endpoint);
-    bool connected_anywhere() const { return !endpoints_.empty(); }
 
     // Waits at most `patience` for an event, then returns all that have arrived. Skips frames that
     // are not events. Returns early, perhaps with nothing, on a signal. Throws Failure if a node

@@ -36,19 +36,13 @@ std::vector<NodeView> connect_to_traces(Client& client, TraceSource& source) {
     return views;
 }
 
-// Subscriptions are not acknowledged, so every node gets small requests until one of its events
-// arrives.
 void wait_until_heard(Session& session, TraceSource& source, const std::vector<NodeView>& views) {
     std::set<std::uint64_t> silent;
     for (const NodeView& view : views) silent.insert(view.node);
     const auto deadline = Clock::now() + kSubscribePatience;
     while (!silent.empty() && Clock::now() < deadline) {
-        std::vector<std::string> endpoints;
-        for (const NodeView& view : views) {
-            if (silent.contains(view.node)) endpoints.push_back(view.client);
-        }
-        session.client->ask_each(endpoints, {{"op", "STATUS"}}, 100ms);
-        for (const TraceEvent& event : source.receive(20ms)) silent.erase(event.node.value);
+        for (const TraceEvent& event : source.receive(20ms))
+            if (event.type == kTraceProgress && event.text.empty()) silent.erase(event.node.value);
     }
     for (const std::uint64_t node : silent) {
         session.output.note(

@@ -396,7 +396,7 @@ TEST(FlightRecorder, KeepsTheLastEventsWhole) {
                            .term = Term(n),
                            .number = n,
                            .cause = {{NodeId(2), ActorName::storage}, n << 30},
-                           .request = n};
+                           .request = {NodeId(0xfedc'ba98), n << 30}};
     };
     for (std::uint64_t n = 1; n <= FlightRecorder::kEvents + 10; ++n) recorder.record(event(n));
     const auto recent = recorder.recent();

@@ -90,7 +90,30 @@ TEST_F(Trace, ATopicFiltersAtTheSource) {
     node.start();
     Wire listener(zmq::socket_type::sub, node.config.trace_bind);
     listener.socket().set(zmq::sockopt::subscribe, "storage.Hard");
-    for (int i = 0; i < 20; ++i) EXPECT_EQ(hear(listener).type, "HardStateSaved");
+    for (std::uint64_t i = 1; i < 20; ++i) {
+        const TraceEvent event = hear(listener);
+        EXPECT_EQ(event.type, "HardStateSaved");
+        EXPECT_EQ(event.sequence, i) << "no other event was made";
+    }
+}
+
+TEST_F(Trace, TheRecordersOfBothWorkersAreReadWhileTheyAreWritten) {
+    node.start();
+    node.received<HardStateSaved>(A);
+    Wire listener(zmq::socket_type::sub, node.config.trace_bind);
+    listener.socket().set(zmq::sockopt::subscribe, answer_topic(7));
+    listener.socket().set(
+        zmq::sockopt::subscribe,
+        query_topic({.id = 7, .types = {"SaveHardState"}, .past_us = UINT64_MAX}));
+    std::set<ActorName> actors;
+    for (std::uint64_t sequence = 1;; ++sequence) {
+        const TraceEvent event = decode_trace(listener.receive().value().at(1)).value();
+        ASSERT_EQ(event.sequence, sequence);
+        if (event.type == kTraceProgress) break;
+        EXPECT_EQ(event.request, (RequestId{NodeId(1), 5}));
+        actors.insert(event.actor);
+    }
+    EXPECT_EQ(actors, (std::set{A, C}));
 }
 
 }  // namespace trace_port_test

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/trace/file.hpp"
+
+#include <fcntl.h>
+
+#include "cli/files.hpp"
+#include "client/failure.hpp"
+#include "messages/client/value_codec.hpp"
+#include "messages/msgpack_reader.hpp"
+#include "storage/disk/posix_calls.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+constexpr std::string_view kTraceFormat = "raftbus-trace";
+constexpr std::uint64_t kTraceVersion = 1;
+
+}  // namespace
+
+TraceWriter::TraceWriter(std::string path) : path_(std::move(path)) {
+    if (!posix::Fd(::open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)))
+        throw Failure(Exit::refused, with_reason("cannot write " + path_), "name a new file");
+    Value::List actors;
+    for (std::size_t i = 0; i < kActorCount; ++i) actors.emplace_back(to_string(ActorName(i)));
+    file_.open(path_, std::ios::binary);
+    file_ << pack(Value::Map{{"format", kTraceFormat},
+                             {"version", kTraceVersion},
+                             {"release", RAFTBUS_VERSION},
+                             {"actors", actors}});
+    flush();
+}
+
+void TraceWriter::flush() {
+    if (!file_.flush())
+        throw Failure(Exit::refused, with_reason("cannot write " + path_),
+                      "what was written so far can be read");
+}
+
+TraceReader::TraceReader(const std::string& path) : file_(path, std::ios::binary) {
+    if (!file_) throw Failure(Exit::refused, with_reason("cannot read " + path));
+    const std::string_view bytes = next_value();
+    const Result<Value> head = unpack(bytes);
+    if (!head || (*head)["format"].text() != kTraceFormat)
+        throw Failure(Exit::refused, path + " is not a trace",
+                      "raftbus trace record -w FILE makes one");
+    if ((*head)["version"].number() != kTraceVersion)
+        throw Failure(Exit::refused, path + " was written by a newer release", "read it with that");
+    taken_ += bytes.size();
+}
+
+// Empty if there is no whole one.
+std::string_view TraceReader::next_value() {
+    constexpr std::size_t kEventBytesMax = 1 << 20;
+    if (file_ && buffer_.size() - taken_ < kEventBytesMax)
+        buffer_.erase(0, std::exchange(taken_, 0)) += read_all(file_, 4 * kEventBytesMax);
+    MsgpackValue value;
+    return MsgpackReader(std::string_view(buffer_).substr(taken_)).read(value) ? value.raw : "";
+}
+
+std::optional<TraceEvent> TraceReader::next() {
+    const std::string_view bytes = next_value();
+    Result<TraceEvent> event = decode_trace(bytes);
+    if (!event) return std::nullopt;
+    taken_ += bytes.size();
+    return std::move(*event);
+}
+
+}  // namespace raftbus::cli

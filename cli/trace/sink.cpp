@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/trace/sink.hpp"
+
+#include <fmt/format.h>
+
+#include "cli/json.hpp"
+#include "cli/trace/diagram.hpp"
+#include "cli/trace/draw.hpp"
+#include "cli/trace/path.hpp"
+#include "client/display.hpp"
+#include "messages/text.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+constexpr std::string_view kGapType =
+    "Gap";  // of an event in a file; its text says what is missing
+
+}  // namespace
+
+TraceSink::TraceSink(Session& session, std::uint64_t most)
+    : output_(session.output),
+      filter_(TraceFilter::from(session.options)),
+      view_(session.options.text("view", "text")),
+      request_(request_from_text(session.options.text("request")).value_or(RequestId())),
+      left_(session.options.number("count").value_or(most)) {
+    if (session.options.given("write")) file_.emplace(session.options.text("write"));
+    if (filter_.hides_heartbeats() && !session.options.given("type"))
+        output_.note("heartbeats are left out; --heartbeats shows them");
+}
+
+void TraceSink::add(const OrderedEvent& ordered) {
+    const TraceEvent& event = ordered.event;
+    if (full()) return;
+    if (ordered.lost_before > 0)
+        note_gap(event, fmt::format("{} events were left out", ordered.lost_before));
+    if (event.type == kGapType) return note_gap(event, event.text);
+    if (event.type == kTraceProgress) {
+        if (!event.text.empty() && fell_short_.insert(event.node).second)
+            note_gap(event, event.text);
+        return;
+    }
+    // A path needs the causes, too, which may serve other requests.
+    if (view_ != "path" && !filter_.wants(event)) return;
+    --left_;
+    if (file_)
+        file_->add(event);
+    else if (view_ != "text")
+        to_draw_.push_back(event);
+    else if (output_.format == Format::json)
+        output_.out << to_json(event_record(event)) << '\n';
+    else
+        output_.out << event_line(output_, event) << '\n';
+}
+
+void TraceSink::note_gap(const TraceEvent& at, const std::string& text) {
+    output_.note(fmt::format("n{}: {}", at.node.value, escaped(text)));
+    if (file_)
+        file_->add({.node = at.node, .wall = at.wall, .type = std::string(kGapType), .text = text});
+}
+
+void TraceSink::flush() {
+    if (file_) file_->flush();
+    output_.out.flush();
+}
+
+void TraceSink::finish() {
+    if (view_ == "ladder")
+        output_.out << draw_diagram(
+            output_, to_draw_, [](const TraceEvent& event) { return time_of_day(event.wall); });
+    if (view_ == "path") {
+        if (std::ranges::none_of(to_draw_, [&](const TraceEvent& event) {
+                return event.request == request_ && event.kind == TraceKind::mark;
+            }))
+            throw Failure(Exit::answered_no,
+                          "the file does not show how " + to_text(request_) + " began",
+                          "a path needs a file of raftbus trace record, without filters");
+        output_.out << draw_path(output_, trace_path(to_draw_, request_));
+    }
+    flush();
+}
+
+}  // namespace raftbus::cli

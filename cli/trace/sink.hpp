@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: MPL-2.0
+// sink: what becomes of ordered events: they are filtered, counted, and then shown or written.
+//
+// Owns: the options --view, --write and --count. Must not know: whether the events are live,
+// recorded, or from a file.
+#pragma once
+
+#include "cli/trace/file.hpp"
+#include "cli/trace/filter.hpp"
+#include "cli/trace/merge.hpp"
+#include "cli/verb.hpp"
+
+namespace raftbus::cli {
+
+class TraceSink {
+public:
+    // `most`: events, unless --count is given.
+    explicit TraceSink(Session& session, std::uint64_t most = UINT64_MAX);
+
+    void add(const OrderedEvent& ordered);
+    bool full() const { return left_ == 0; }
+    void flush();
+    // Draws the views that need all events.
+    void finish();
+
+private:
+    void note_gap(const TraceEvent& at, const std::string& text);
+
+    const Output& output_;
+    TraceFilter filter_;
+    const std::string view_;
+    const RequestId request_;
+    std::uint64_t left_;
+    std::optional<TraceWriter> file_;
+    std::vector<TraceEvent> to_draw_;
+    std::set<NodeId> fell_short_;
+};
+
+}  // namespace raftbus::cli

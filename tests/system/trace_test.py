@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: MPL-2.0
+"""`raftbus trace` on real nodes: what is left out at the source, the past, and files."""
+
+import json
+import re
+import signal
+import subprocess
+import sys
+import unittest
+
+import zmq
+
+from client import pack, unpack
+from cluster import PROGRAM, ROOT, Cluster, eventually
+
+SEQUENCE, TYPE, TEXT = 1, 7, 14  # places in an event
+
+
+class Trace(unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(Cluster())
+        self.leader = self.cluster.wait_until_ready()
+        self.client = self.enterContext(self.cluster.client(self.leader))
+        self.command = [PROGRAM, "-e", ",".join(node.client for node in self.cluster.nodes.values()), "trace"]
+
+    def trace(self, *words, exits=0):
+        done = subprocess.run([*self.command, *map(str, words)], capture_output=True, text=True, timeout=60, check=False)
+        self.assertEqual(done.returncode, exits, done.stderr)
+        return done
+
+    def events(self, *words):
+        return [json.loads(line) for line in self.trace(*words, "-o", "json").stdout.splitlines()]
+
+    def listen(self, number, rate):
+        """The marks of the leader's gateway."""
+        socket = self.enterContext(zmq.Context.instance().socket(zmq.SUB))
+        socket.linger, socket.rcvtimeo = 0, 20_000
+        socket.subscribe(f"!{number}.")
+        socket.subscribe(b"?" + pack([number, ["gateway"], ["Mark"], 0, [0, 0], rate, 0]))
+        socket.connect(self.cluster.node(self.leader).trace)
+        return iter(lambda: unpack(socket.recv_multipart()[1]), None)
+
+    def test_each_listener_has_its_own_rate_and_an_exact_count_of_the_rest(self):
+        listeners = {rate: self.listen(1 + rate, rate) for rate in (0, 5)}
+        for events in listeners.values():
+            self.assertEqual(next(events)[TYPE], "Progress")
+        self.client.ask_all([("GET", {"key": "k", "consistency": "local"})] * 200)
+        for rate, events in listeners.items():
+            types = ["Progress"]
+            for event in events:
+                types.append(event[TYPE])
+                if (wanted := event[SEQUENCE] - types.count("Progress")) >= 400 or len(types) > 430:
+                    break
+                self.assertLess(types.count("Progress"), 30)
+            self.assertEqual((wanted, set(types)), (400, {"Mark", "Progress"}))
+            if rate:
+                self.assertLessEqual(types.count("Mark"), rate * types.count("Progress"))
+            else:
+                self.assertEqual(types.count("Mark"), 400)
+        self.assertEqual([next(self.listen(100 + i, 0))[TEXT] for i in range(30)],
+                         [""] * 29 + ["it has too many listeners: try again later"])
+
+    def test_an_election_can_be_looked_at_afterwards(self):
+        request = self.client.done("SET", key="k", value="v", trace=True)["request"]
+        around = self.events("around", request, "--actor", "storage")
+        self.assertIn(("Append", request), [(event["type"], event["request"]) for event in around])
+        self.trace("around", "n9-1-1", exits=1)
+        self.cluster.node(self.leader).kill()
+        term = self.cluster.status(self.cluster.wait_for_leader())["term"]
+
+        events = self.events("last", "10m", "--type", "RequestVote*", "--term", term)
+        self.assertEqual({event["node"] for event in events}, set(self.cluster.others(self.leader)))
+        for place, event in enumerate(events):
+            if event["kind"] == "handled":
+                self.assertIn(event["message"], [earlier["message"] for earlier in events[:place]])
+        self.assertEqual(self.events("last", "1us", "--type", "Append"), [])
+        ladder = self.trace("last", "10m", "--view", "ladder")
+        self.assertRegex(ladder.stdout, r"[-─]RequestVote[-─]")
+        self.assertIn(f"n{self.leader} is not traced", ladder.stderr)
+        self.trace("--node", self.leader, exits=3)
+        self.assertIn("is not a member", self.trace("--node", 9, exits=2).stderr)
+
+    def test_a_file_is_read_again_also_by_others_and_when_it_breaks_off(self):
+        file = self.cluster.directory / "run.rbt"
+        recorder = self.enterContext(subprocess.Popen([*self.command, "record", "-w", file, "--rate", "0"]))
+        self.addCleanup(recorder.kill)
+
+        def wait_for(key):
+            eventually(lambda: self.client.ask("GET", key=key) and file.exists() and key in file.read_bytes(), key)
+        wait_for(b"the beginning")
+        request = self.client.done("SET", key="colour", value="private", trace=True)["request"]
+        wait_for(b"the end")
+        recorder.send_signal(signal.SIGINT)
+        self.assertEqual(recorder.wait(), 130)
+        self.cluster.kill_all()
+
+        self.assertNotIn(b"private", file.read_bytes())
+        self.assertEqual({event["request"] for event in self.events("read", file, "--key", "colour")}, {request})
+        self.assertIn("slowest step", self.trace("read", file, "--request", request, "--view", "path").stdout)
+        events = self.events("read", file)
+        reader = re.search(r"```python\n(.*?)```", (ROOT / "docs/trace-format.md").read_text(), re.S)[1]
+        lines = subprocess.check_output([sys.executable, "-c", reader, file], text=True).splitlines()
+        self.assertEqual([line for line in lines if "left out" not in line],
+                         ["{node} {actor} {kind} {text}".format(**event) for event in events])
+        self.assertIn("exists", self.trace("read", file, "-w", file, exits=2).stderr)
+        file.write_bytes(file.read_bytes()[:-3])
+        self.assertEqual(self.events("read", file), events[:-1])
+        self.assertIn("breaks off", self.trace("read", file).stderr)
+        self.assertIn("is not a trace", self.trace("read", ROOT / "README.md", exits=2).stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
