@@ -71,21 +71,28 @@ std::optional<FlightEvent> FlightRecorder::read(std::uint64_t n) const {
     return e;
 }
 
-std::vector<FlightEvent> FlightRecorder::recent() const {
+Moment FlightRecorder::covered() const {
+    while (count_ > kEvents)  // the very oldest may be half overwritten
+        if (const auto event = read(count_ - kEvents + 1)) return event->when;
+    return {};
+}
+
+std::vector<FlightEvent> FlightRecorder::recent(const Keep& keep) const {
     const std::uint64_t end = count_.load(std::memory_order_acquire);
     std::vector<FlightEvent> events;
     events.reserve(std::min<std::uint64_t>(end, kEvents));
     for (std::uint64_t n = end > kEvents ? end - kEvents : 0; n < end; ++n)
-        if (auto event = read(n)) events.push_back(*event);
+        if (auto event = read(n); event && (!keep || keep(*event))) events.push_back(*event);
     return events;
 }
 
-Recorded recorded_by(const std::vector<const FlightRecorder*>& recorders) {
+Recorded recorded_by(const std::vector<const FlightRecorder*>& recorders,
+                     const FlightRecorder::Keep& keep) {
     std::vector<FlightEvent> all;
     Moment covered;
     for (const FlightRecorder* recorder : recorders) {
-        const std::vector<FlightEvent> more = recorder->recent();
-        if (recorder->has_wrapped() && !more.empty()) covered = std::max(covered, more[0].when);
+        const std::vector<FlightEvent> more = recorder->recent(keep);
+        covered = std::max(covered, recorder->covered());
         const auto middle = all.insert(all.end(), more.begin(), more.end());
         // A turn keeps its time, also after another actor has had a turn within it.
         for (auto at = middle; at != all.end(); ++at)
@@ -93,7 +100,7 @@ Recorded recorded_by(const std::vector<const FlightRecorder*>& recorders) {
         std::ranges::inplace_merge(all, middle, {}, &FlightEvent::when);
     }
     std::erase_if(all, [&](const FlightEvent& event) { return event.when < covered; });
-    return {std::move(all), covered != Moment()};
+    return {std::move(all), covered};
 }
 
 std::string to_text(NodeId node, const FlightEvent& e) {

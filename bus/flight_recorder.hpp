@@ -9,6 +9,7 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -45,9 +46,11 @@ public:
 
     void record(const FlightEvent& event);
     NodeId node() const { return node_; }
-    bool has_wrapped() const { return count_ > kEvents; }
-    // Oldest first.
-    std::vector<FlightEvent> recent() const;
+    // The time before which events were overwritten; 0: none were.
+    Moment covered() const;
+    using Keep = std::function<bool(const FlightEvent&)>;
+    // Oldest first; all, without `keep`.
+    std::vector<FlightEvent> recent(const Keep& keep = {}) const;
 
 private:
     static constexpr std::size_t kWords = 7;
@@ -65,9 +68,10 @@ private:
 
 struct Recorded {
     std::vector<FlightEvent> events;  // oldest first
-    bool cut = false;                 // there were earlier ones
+    Moment covered;                   // by all recorders; 0: since the start
 };
 // What all of a node's recorders have: from the time on that each of them still covers.
-Recorded recorded_by(const std::vector<const FlightRecorder*>& recorders);
+Recorded recorded_by(const std::vector<const FlightRecorder*>& recorders,
+                     const FlightRecorder::Keep& keep = {});
 
 }  // namespace raftbus

@@ -8,7 +8,8 @@
 namespace raftbus {
 namespace {
 
-constexpr int kEventsWaitingMax = 50'000;  // for one listener, or between two threads
+// For one listener, or between two threads: all that two workers have recorded.
+constexpr int kEventsWaitingMax = 2 * FlightRecorder::kEvents + 1;
 constexpr std::int64_t kTopicBytesMax = 4096;
 constexpr int kTracerHandshakeMs = 2'000;
 constexpr const char* kInbox = "inproc://trace";
@@ -150,22 +151,21 @@ void TracePort::look(Moment now) {
 }
 
 void TracePort::recall(Served& served, const TraceSwitch::Tap& tap) const {
-    const Recorded recorded = recorded_by(shared_.recorders);
     const Moment now = steady_now();
     const Moment from = now - Duration(std::min(served.query.past_us, kIndexEnd));
-    if (recorded.cut && recorded.events.front().when > from)
-        served.shortfall =
-            fmt::format("its recorder reaches back only {:.1f} s",
-                        std::chrono::duration<double>(now - recorded.events.front().when).count());
     std::array<std::array<bool, kMarkType + 1>, kActorCount> wanted{};
     each_topic(served.query,
                [&](ActorName actor, MessageType type) { wanted[std::size_t(actor)][type] = true; });
-    std::copy_if(recorded.events.rbegin(), recorded.events.rend(), std::back_inserter(served.past),
-                 [&](const FlightEvent& event) {
-                     return event.when >= from && event.kind <= FlightKind::handled &&
-                            wanted[std::size_t(event.actor)][event.type] &&
-                            tap.wants(event.term, event.request);
-                 });
+    Recorded recorded = recorded_by(shared_.recorders, [&](const FlightEvent& event) {
+        return event.when >= from && event.kind <= FlightKind::handled &&
+               wanted[std::size_t(event.actor)][event.type] && tap.wants(event.term, event.request);
+    });
+    if (recorded.covered > std::max(from, Moment()))
+        served.shortfall =
+            fmt::format("its recorder reaches back only {:.1f} s",
+                        std::chrono::duration<double>(now - recorded.covered).count());
+    served.past = std::move(recorded.events);
+    std::ranges::reverse(served.past);
     served.wall_ahead = Duration(wall_now().value) - steady_now().time_since_epoch();
     served.recalled = true;
 }

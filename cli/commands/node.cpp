@@ -59,7 +59,7 @@ Verb node_verb() {
                 "after the first start only a change of this node's own address matters.\n"
                 "SIGTERM, SIGQUIT and Ctrl-C make the node hand over leadership and stop; a second "
                 "one stops it at once. SIGUSR1 writes the node's latest events to its log; SIGHUP "
-                "and SIGUSR2 do nothing.\n"
+                "opens its --log-file anew.\n"
                 "Exit 0: stopped. Exit 2: invalid configuration. Exit 70: a failed disk or a bug.",
             .options = node_option_specs(),
             .examples =

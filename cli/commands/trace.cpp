@@ -22,10 +22,11 @@ constexpr auto kTraceSurveyPatience = 300ms;
 constexpr auto kSurveyEvery = 2s;  // while some member's trace endpoint is unknown
 constexpr Duration kAround = 50ms;
 
-// Connects a source to the nodes that the options name.
+// Sends a query to the nodes that the options name.
 class TracedNodes {
 public:
-    TracedNodes(Session& session, TraceSource& source) : session_(session), source_(source) {
+    TracedNodes(Session& session, TraceQuery query) : session_(session) {
+        const auto began = Clock::now();
         // The mark that names a key may be on any node.
         if (!session.options.given("key")) wanted_ = TraceFilter::from(session.options).nodes();
         const std::vector<NodeView> views =
@@ -33,12 +34,17 @@ public:
         for (const NodeId node : wanted_)
             if (std::ranges::count(views, node.value, &NodeView::node) == 0)
                 refuse("--node", to_text(node), "is not a member", "raftbus members lists them");
+        if (query.past_us) query.past_us += (Clock::now() - began) / 1us;
+        source.emplace(session.client->key(), query);
         connect(views);
-        for (const auto& [node, why] : missing_)
-            session.output.note(fmt::format("n{} is not traced: {}", node.value, why));
+        std::string whys;
+        for (const auto& [node, why] : missing_) {
+            gaps.push_back(trace_gap(node, "not traced: " + why));
+            whys += fmt::format("; n{}: {}", node.value, why);
+        }
         if (connected.empty())
-            throw Failure(Exit::unreachable, "no node publishes a trace",
-                          "start nodes with --trace tcp://HOST:PORT");
+            throw Failure(Exit::unreachable, "no node can be traced" + whys,
+                          "raftbus status shows which nodes run");
     }
 
     void look_for_the_missing() {
@@ -52,6 +58,8 @@ public:
     }
 
     std::set<NodeId> connected;
+    std::optional<TraceSource> source;
+    std::vector<OrderedEvent> gaps;  // for the nodes that were missing at first
 
 private:
     void connect(const std::vector<NodeView>& views) {
@@ -59,7 +67,7 @@ private:
         for (const NodeView& view : views) {
             const NodeId node(static_cast<NodeId::rep>(view.node));
             if (!wanted_.empty() && !wanted_.contains(node)) continue;
-            source_.connect(view.trace());
+            source->connect(view.trace());
             if (view.trace().empty())
                 missing_[node] = view.status ? "it runs without --trace" : view.reason;
             else
@@ -68,7 +76,6 @@ private:
     }
 
     Session& session_;
-    TraceSource& source_;
     std::set<NodeId> wanted_;  // empty: all
     std::map<NodeId, std::string> missing_;
     Clock::time_point next_survey_ = Clock::now() + kSurveyEvery;
@@ -79,10 +86,10 @@ void trace_live(Session& session) {
     TraceQuery query = TraceFilter::from(options).query();
     query.rate = options.number("rate").value_or(options.given("key") ? 0 : kDefaultRate);
     const auto span = options.duration("for", 1s);
-    TraceSource source(session.client->key(), query);
-    TracedNodes nodes(session, source);
+    TracedNodes nodes(session, query);
     const bool endless = span || options.given("write");
     TraceSink sink(session, endless ? UINT64_MAX : kDefaultCount);
+    for (const OrderedEvent& gap : nodes.gaps) sink.add(gap);
     if (!span && !options.given("count"))
         session.output.note(
             fmt::format("stops {}with Ctrl-C; -n and --for change that",
@@ -92,22 +99,23 @@ void trace_live(Session& session) {
     const auto deadline = span ? Clock::now() + *span : Clock::time_point::max();
     while (!sink.full() && Clock::now() < deadline && interrupt_pending() == 0) {
         nodes.look_for_the_missing();
-        for (TraceEvent& event : source.receive(50ms)) merge.add(std::move(event), Clock::now());
+        for (TraceEvent& event : nodes.source->receive(50ms))
+            merge.add(std::move(event), Clock::now());
         for (const OrderedEvent& ordered : merge.take_ready(Clock::now())) sink.add(ordered);
         sink.flush();
     }
     for (const OrderedEvent& ordered : merge.take_all()) sink.add(ordered);
-    sink.finish();
+    sink.finish(query.rate);
     throw_if_interrupted();
 }
 
 std::vector<OrderedEvent> recall_events(Session& session, const TraceQuery& query) {
-    TraceSource source(session.client->key(), query);
-    std::set<NodeId> awaited = TracedNodes(session, source).connected;
+    TracedNodes nodes(session, query);
+    std::set<NodeId> awaited = nodes.connected;
     TraceMerge merge(0ms);
     for (auto heard = Clock::now();
          !awaited.empty() && Clock::now() < heard + session.client->timeout();) {
-        for (TraceEvent& event : source.receive(50ms)) {
+        for (TraceEvent& event : nodes.source->receive(50ms)) {
             if (!awaited.contains(event.node)) continue;
             if (event.type == kTraceProgress) awaited.erase(event.node);
             heard = Clock::now();
@@ -116,8 +124,10 @@ std::vector<OrderedEvent> recall_events(Session& session, const TraceQuery& quer
         throw_if_interrupted();
     }
     for (const NodeId node : awaited)
-        session.output.note(fmt::format("n{} has not sent all that it recorded", node.value));
-    return merge.take_all();
+        nodes.gaps.push_back(trace_gap(node, "it has not sent all that it recorded"));
+    std::vector<OrderedEvent> events = merge.take_all();
+    events.insert(events.begin(), nodes.gaps.begin(), nodes.gaps.end());
+    return events;
 }
 
 void trace_last(Session& session) {
@@ -136,19 +146,21 @@ void trace_around(Session& session) {
     const std::string& name = session.options.words[1];
     const auto request = request_from_text(name);
     if (!request) refuse("trace around", name, "is not a request", "it looks like n1-7f3a-42");
-    const std::vector<OrderedEvent> events = recall_events(session, {.past_us = UINT64_MAX});
+    const std::vector<OrderedEvent> events = recall_events(session, {.past_us = kIndexEnd});
     std::set<std::int64_t> times;
     for (const OrderedEvent& ordered : events)
         if (ordered.event.request == *request) times.insert(ordered.event.wall.value);
+    TraceSink sink(session);
+    for (const OrderedEvent& ordered : events) {
+        const TraceEvent& event = ordered.event;
+        const bool near = !times.empty() && event.wall.value >= *times.begin() - kAround.count() &&
+                          event.wall.value <= *times.rbegin() + kAround.count();
+        if (near || event.type == kGapType || event.type == kTraceProgress) sink.add(ordered);
+    }
+    sink.finish();
     if (times.empty())
         throw Failure(Exit::answered_no, "no recorder has " + name,
                       "it is too long ago, or it travelled in a batch under another's name");
-    TraceSink sink(session);
-    for (const OrderedEvent& ordered : events)
-        if (const std::int64_t at = ordered.event.wall.value;
-            at >= *times.begin() - kAround.count() && at <= *times.rbegin() + kAround.count())
-            sink.add(ordered);
-    sink.finish();
 }
 
 void trace_read(Session& session) {
@@ -198,7 +210,8 @@ Exit run_trace(Session& session) {
     const std::string view = options.text("view", "text");
     if (view != "text" && (options.given("write") || session.output.format == Format::json))
         refuse("--view", view, "goes with neither -w nor -o json");
-    if (view == "path" && (action.name != "read" || !options.given("request")))
+    if (view == "path" &&
+        (action.name != "read" || !options.given("request") || options.given("count")))
         refuse("--view", view, "is for one request in a file",
                "write raftbus trace read FILE --request ID --view path");
     action.run(session);

@@ -4,6 +4,7 @@
 #include <ctime>
 #include <filesystem>
 #include <fstream>
+#include <semaphore>
 
 #include "bus/open_files.hpp"
 #include "cli/http/exposition.hpp"
@@ -140,10 +141,14 @@ std::uint64_t bytes_in_directory(const std::string& directory) {
 void add_disk(Exposition& out, const Observed& observed) {
     out.family("log_sync_duration_seconds", "Of writing a burst to the log, and syncing it.")
         .sample(observed.syncs.read());
+    // A file system that hangs must leave threads for the probes.
+    static std::counting_semaphore<> at_the_disk(4);
+    if (!at_the_disk.try_acquire()) return;
     out.family("state_bytes", "Of the state's files.")
         .sample(bytes_in_directory(observed.data + "/state"));
     std::error_code error;
     const std::filesystem::space_info space = std::filesystem::space(observed.data, error);
+    at_the_disk.release();
     if (error) return;
     out.family("disk_free_bytes", "On the file system of the data.").sample(space.available);
     out.family("disk_size_bytes", "Of the file system of the data.").sample(space.capacity);

@@ -83,6 +83,7 @@ extern "C" void on_reopen_signal(int) {
 
 void log_to_file(const std::string& path) {
     g_log_file = path;
+    if (isatty(STDERR_FILENO)) fmt::print(stderr, "the log goes to {}, with all errors\n", path);
     if (!open_log_file())
         throw Failure(Exit::refused, with_reason("cannot write the log to " + path),
                       "give --log-file a path in a directory that this user may write to");

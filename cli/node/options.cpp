@@ -70,6 +70,9 @@ std::optional<Endpoint> http_endpoint(const Options& options) {
     const auto endpoint = parse_endpoint("tcp://" + address);
     if (!endpoint)
         refuse(setting->where, setting->value, "is not HOST:PORT", "write 127.0.0.1:7240");
+    if (endpoint->kind == HostKind::ipv6)
+        refuse(setting->where, setting->value, "is IPv6, which the HTTP library is built without",
+               "write 127.0.0.1:7240");
     if (!http::is_local_host(endpoint->host))
         refuse(setting->where, setting->value, "is not on loopback, and HTTP has no keys",
                "write 127.0.0.1:7240, and put a proxy before it (docs/metrics.md)");

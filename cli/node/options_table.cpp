@@ -135,11 +135,11 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
         spec("connections-max", "N",
              "maximum number of connected clients" + default_number(defaults.connections_max)),
         spec("connections-per-address-max", "N",
-             fmt::format("the same, from one address; 0: no limit (default with --keys {})",
+             fmt::format("the same, from one address; 0: no limit (default {}, without --keys 0)",
                          defaults.connections_per_address_max)),
         spec("handshakes-per-second", "N",
              fmt::format("new connections of clients from one address, and half of those from all; "
-                         "0: no limit (default with --keys {})",
+                         "0: no limit (default {}, without --keys 0)",
                          defaults.handshakes_per_second)),
         spec("watches-max", "N",
              "maximum number of watches, of all clients" + default_number(gateway.watches_max)),

@@ -3,7 +3,10 @@
 
 #include <fcntl.h>
 
+#include <algorithm>
+
 #include "cli/files.hpp"
+#include "client/display.hpp"
 #include "client/failure.hpp"
 #include "messages/client/value_codec.hpp"
 #include "messages/msgpack_reader.hpp"
@@ -62,6 +65,10 @@ std::optional<TraceEvent> TraceReader::next() {
     Result<TraceEvent> event = decode_trace(bytes);
     if (!event) return std::nullopt;
     taken_ += bytes.size();
+    // A node writes printable ASCII, but the file may be anybody's.
+    for (std::string* text : {&event->type, &event->text})
+        if (std::ranges::any_of(*text, [](unsigned char c) { return c < ' ' || c > '~'; }))
+            *text = escaped(*text);
     return std::move(*event);
 }
 

@@ -4,6 +4,10 @@
 #include <algorithm>
 
 namespace raftbus::cli {
+namespace {
+// A number far below the others comes from a new process, and is not a late event.
+constexpr std::uint64_t kLate = 1000;
+}  // namespace
 
 TraceMerge::MessageKey TraceMerge::key_of(const MessageId& id) {
     return {id.sender.node.value, id.sender.actor, id.number};
@@ -13,8 +17,6 @@ void TraceMerge::add(TraceEvent event, Clock::time_point arrived) {
     if (event.kind == TraceKind::sent) sent_held_.insert(key_of(event.message));
     auto& held = streams_[event.node].held;
     auto at = held.end();
-    // A number far below the others comes from a new process, and is not a late event.
-    constexpr std::uint64_t kLate = 1000;
     while (at != held.begin()) {
         const std::uint64_t before = std::prev(at)->event.sequence;
         if (before <= event.sequence || before - event.sequence > kLate) break;
@@ -69,7 +71,9 @@ OrderedEvent TraceMerge::take_from(Stream& stream) {
     if (event.kind == TraceKind::sent) sent_held_.erase(sent_held_.find(key_of(event.message)));
     const bool known = stream.last_taken != 0 && event.sequence > stream.last_taken;
     if (known) ordered.lost_before = event.sequence - stream.last_taken - 1;
-    stream.last_taken = event.sequence;
+    const bool late = event.sequence > 1 && event.sequence < stream.last_taken &&
+                      stream.last_taken - event.sequence <= kLate;
+    if (!late) stream.last_taken = event.sequence;
     return ordered;
 }
 

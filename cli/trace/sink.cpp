@@ -11,13 +11,6 @@
 #include "messages/text.hpp"
 
 namespace raftbus::cli {
-namespace {
-
-constexpr std::string_view kGapType =
-    "Gap";  // of an event in a file; its text says what is missing
-
-}  // namespace
-
 TraceSink::TraceSink(Session& session, std::uint64_t most)
     : output_(session.output),
       filter_(TraceFilter::from(session.options)),
@@ -35,7 +28,9 @@ void TraceSink::add(const OrderedEvent& ordered) {
     if (ordered.lost_before > 0)
         note_gap(event, fmt::format("{} events were left out", ordered.lost_before));
     if (event.type == kGapType) return note_gap(event, event.text);
+    ++since_progress_[event.node];
     if (event.type == kTraceProgress) {
+        since_progress_[event.node] = 0;
         if (!event.text.empty() && fell_short_.insert(event.node).second)
             note_gap(event, event.text);
         return;
@@ -64,7 +59,11 @@ void TraceSink::flush() {
     output_.out.flush();
 }
 
-void TraceSink::finish() {
+void TraceSink::finish(std::uint64_t rate) {
+    for (const auto& [node, events] : since_progress_)
+        if (rate > 0 && events >= rate && !full())
+            note_gap({.node = node},
+                     "it reached --rate in the last second, whose rest is not counted");
     if (view_ == "ladder")
         output_.out << draw_diagram(
             output_, to_draw_, [](const TraceEvent& event) { return time_of_day(event.wall); });

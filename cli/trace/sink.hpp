@@ -12,6 +12,12 @@
 
 namespace raftbus::cli {
 
+// The type of an event whose text says what is missing of its node. No filter removes it.
+inline constexpr std::string_view kGapType = "Gap";
+inline OrderedEvent trace_gap(NodeId node, std::string text) {
+    return {{.node = node, .type = std::string(kGapType), .text = std::move(text)}};
+}
+
 class TraceSink {
 public:
     // `most`: events, unless --count is given.
@@ -20,8 +26,8 @@ public:
     void add(const OrderedEvent& ordered);
     bool full() const { return left_ == 0; }
     void flush();
-    // Draws the views that need all events.
-    void finish();
+    // Draws the views that need all events. `rate`: that the nodes were held to.
+    void finish(std::uint64_t rate = 0);
 
 private:
     void note_gap(const TraceEvent& at, const std::string& text);
@@ -34,6 +40,7 @@ private:
     std::optional<TraceWriter> file_;
     std::vector<TraceEvent> to_draw_;
     std::set<NodeId> fell_short_;
+    std::map<NodeId, std::uint64_t> since_progress_;  // events
 };
 
 }  // namespace raftbus::cli

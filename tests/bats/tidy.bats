@@ -77,9 +77,9 @@ floors=(messages process storage client load actors bus sim cli)
 }
 
 @test "eight places start threads or lock" {
-    grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable)' "${floors[@]}" |
+    grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${floors[@]}" |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} process/resolver.cpp \
-            storage/values/files.hpp bus/vitals/vitals.hpp cli/http/server.cpp \
+            storage/values/files.hpp bus/vitals/vitals.hpp cli/http/{metrics,server}.cpp \
             storage/disk/posix_disk.cpp cli/sim/seeds.cpp
 }
 

@@ -74,6 +74,16 @@ TEST(TraceMerge, ARestartedNodeCountsFromOneAndLosesNothing) {
     for (const OrderedEvent& event : events) EXPECT_EQ(event.lost_before, 0U);
 }
 
+TEST(TraceMerge, AnEventThatComesTooLateMakesNoSecondGap) {
+    TraceMerge merge(0s);
+    std::uint64_t lost = 0;
+    for (const std::uint64_t sequence : {1, 3, 4, 2, 5}) {
+        merge.add(event_at(sequence, 100, NodeId(1), "Any"), {});
+        lost += merge.take_all().at(0).lost_before;
+    }
+    EXPECT_EQ(lost, 1U);
+}
+
 TEST(TraceMerge, ASendingThatNeverCameHoldsNothingUp) {
     TraceMerge merge(0s);
     merge.add(handled(1, 1000, kR1, kR2, 7, "Append"), {});

@@ -87,7 +87,8 @@ TEST(Plan, EveryFaultIsDrawnAndSomeRunsLackIt) {
     }
     EXPECT_TRUE(seen.all()) << to_text(~seen);
     EXPECT_TRUE(lacked.all()) << to_text(~lacked);
-    EXPECT_EQ(struck.size(), kFaults - 5) << "all strike except the weather";
+    EXPECT_EQ(struck.size(), kFaults - 6)
+        << "all strike except the weather and keys, which last a whole run";
 }
 
 TEST(Plan, FaultsHaveNames) {

@@ -87,7 +87,7 @@ TEST(Command, ThatIsWrongIsRefusedWithTheReason) {
     EXPECT_EQ(refusal("\xc0"), "malformed command: not an array");
     EXPECT_EQ(refusal("\x90"), "malformed command: empty");
     EXPECT_EQ(refusal("\x91\xa1s"), "malformed command: its kind is not a number");
-    EXPECT_EQ(refusal("\x91\x06"), "malformed command: of a kind that this version does not know");
+    EXPECT_EQ(refusal("\x91\x07"), "malformed command: of a kind that this version does not know");
     EXPECT_EQ(refusal("\x91\xcd\x01\x01"),
               "malformed command: of a kind that this version does not know");
     EXPECT_EQ(refusal("\x91\x04"), "malformed command: a session without a life");
@@ -114,7 +114,7 @@ TEST(Command, ThatIsWrongIsRefusedWithTheReason) {
 }
 
 TEST(Command, WithAFieldOfALaterVersionIsNotTakenForAnOlderOne) {
-    EXPECT_EQ(refusal("\x9a\x01\xc4\x01k\xc4\x01v\xc0\xc0\x05\x01\x01\xc0\x01"),
+    EXPECT_EQ(refusal("\x9d\x01\xc4\x01k\xc4\x01v\xc0\xc0\x05\x01\x01\xc0\xc4\x01n\x01\x01\x01"),
               "malformed command: fields that this version does not know");
 }
 

@@ -68,7 +68,7 @@ def of_prometheus(program):
 class Metrics(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(with_http(Cluster()))
+        cls.cluster = cls.enterClassContext(with_http(Cluster(options=["--election-timeout", "1s-2s"])))
         cls.cluster.wait_until_ready()
         cls.node = cls.cluster.node(1)
         cls.client = cls.enterClassContext(cls.cluster.client(1))
@@ -130,7 +130,8 @@ class Metrics(unittest.TestCase):
         self.assertEqual(get(at, "/status", Origin="http://example.org")[0], 403)
         self.assertEqual(get(at, "/", "HEAD", Host="localhost:1"), (200, ""))
         self.assertEqual(get(at, "/metricz"), (404, get(at, "/")[1]))
-        for address, says in (("0.0.0.0:7240", "not on loopback"), ("7240", "HOST:PORT"), (at, "cannot bind")):
+        for address, says in (("0.0.0.0:7240", "not on loopback"), ("7240", "HOST:PORT"), (at, "cannot bind"),
+                              ("[::1]:7240", "IPv6")):
             other = Cluster(1, ["--disk-reserve", "0", "--http", address])
             self.addCleanup(other.close)
             code, said = run(*other.node(1).command(other.peers, other.options))

@@ -18,7 +18,7 @@ SEQUENCE, TYPE, TEXT = 1, 7, 14  # places in an event
 
 class Trace(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster())
+        self.cluster = self.enterContext(Cluster(options=["--election-timeout", "1s-2s"]))
         self.leader = self.cluster.wait_until_ready()
         self.client = self.enterContext(self.cluster.client(self.leader))
         self.command = [PROGRAM, "-e", ",".join(node.client for node in self.cluster.nodes.values()), "trace"]
@@ -60,6 +60,10 @@ class Trace(unittest.TestCase):
         self.assertEqual([next(self.listen(100 + i, 0))[TEXT] for i in range(30)],
                          [""] * 29 + ["it has too many listeners: try again later"])
 
+    def test_the_command_says_that_the_rate_was_reached(self):
+        eventually(lambda: "reached --rate" in self.trace("--heartbeats", "--rate", 1, "--for", "500ms").stderr,
+                   "a heartbeat falls into that time")
+
     def test_an_election_can_be_looked_at_afterwards(self):
         request = self.client.done("SET", key="k", value="v", trace=True)["request"]
         around = self.events("around", request, "--actor", "storage")
@@ -73,10 +77,10 @@ class Trace(unittest.TestCase):
         for place, event in enumerate(events):
             if event["kind"] == "handled":
                 self.assertIn(event["message"], [earlier["message"] for earlier in events[:place]])
-        self.assertEqual(self.events("last", "1us", "--type", "Append"), [])
+        self.assertEqual(self.events("last", "1us", "--type", "RequestVote", "--term", term), [])
         ladder = self.trace("last", "10m", "--view", "ladder")
         self.assertRegex(ladder.stdout, r"[-─]RequestVote[-─]")
-        self.assertIn(f"n{self.leader} is not traced", ladder.stderr)
+        self.assertIn(f"n{self.leader}: not traced", ladder.stderr)
         self.trace("--node", self.leader, exits=3)
         self.assertIn("is not a member", self.trace("--node", 9, exits=2).stderr)
 
@@ -85,11 +89,13 @@ class Trace(unittest.TestCase):
         recorder = self.enterContext(subprocess.Popen([*self.command, "record", "-w", file, "--rate", "0"]))
         self.addCleanup(recorder.kill)
 
-        def wait_for(key):
-            eventually(lambda: self.client.ask("GET", key=key) and file.exists() and key in file.read_bytes(), key)
-        wait_for(b"the beginning")
+        def wait_for(at, key):
+            eventually(lambda: self.cluster.ask(at, "GET", key=key) and file.exists() and key in file.read_bytes(),
+                       key)
+        for i in self.cluster.nodes:
+            wait_for(i, b"beginning %d" % i)
         request = self.client.done("SET", key="colour", value="private", trace=True)["request"]
-        wait_for(b"the end")
+        wait_for(self.leader, b"the end")
         recorder.send_signal(signal.SIGINT)
         self.assertEqual(recorder.wait(), 130)
         self.cluster.kill_all()
@@ -103,8 +109,10 @@ class Trace(unittest.TestCase):
         self.assertEqual([line for line in lines if "left out" not in line],
                          ["{node} {actor} {kind} {text}".format(**event) for event in events])
         self.assertIn("exists", self.trace("read", file, "-w", file, exits=2).stderr)
-        file.write_bytes(file.read_bytes()[:-3])
-        self.assertEqual(self.events("read", file), events[:-1])
+        file.write_bytes(file.read_bytes().partition(b"the end")[0].replace(b"colour", b"col\aur"))
+        before = next(place for place, event in enumerate(events) if "the end" in event["text"])
+        self.assertEqual(len(self.events("read", file)), before)
+        self.assertIn("col\\x07ur", self.trace("read", file).stdout)
         self.assertIn("breaks off", self.trace("read", file).stderr)
         self.assertIn("is not a trace", self.trace("read", ROOT / "README.md", exits=2).stderr)
 
