@@ -29,7 +29,7 @@ struct FlightEvent {
     std::uint32_t type = 0;            // a MessageType; of timers and jobs the id's low 24 bits
     Term term;                         // of the message
     std::uint64_t number = 0;          // of the message
-    MessageId cause;                   // of a sent message
+    MessageId cause;                   // of the message
     RequestId request;
 };
 

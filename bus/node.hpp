@@ -38,6 +38,21 @@ public:
     // Writes that to the log. Safe in threads and in signal handlers.
     void dump_recent() noexcept;
 
+    // The same as events, as far as `keep` wants them.
+    Recorded recorded(const FlightRecorder::Keep& keep) const {
+        return recorded_by(shared_.recorders, keep);
+    }
+
+    // Has the main thread hand the questions at the trace port to `take`, which must not wait, and
+    // returns false if it has no room. To be called before start(). One other thread may publish
+    // answers through the result, which must not outlive the node.
+    std::unique_ptr<TraceOutlet> take_questions(std::function<bool(const TraceQuery&)> take) {
+        shared_.on_question = std::move(take);
+        return std::make_unique<TracePush>(shared_.zmq);
+    }
+    // A fault, for demonstrations: bit N drops what node N sends. From any thread.
+    void drop_messages_of(std::uint64_t peers) { shared_.deaf_to = peers; }
+
     BusCounts counts() const { return shared_.counters.read(); }
     const NodeMeters& meters() const { return shared_.meters; }
     // Blocks until the actors have reported; null if they do not in time. From any other thread.

@@ -101,6 +101,8 @@ struct NodeShared {
     BusCounters counters;
     NodeMeters meters;
     VitalsExchange vitals;
+    std::function<bool(const TraceQuery&)> on_question;  // see Node::take_questions()
+    std::atomic<std::uint64_t> deaf_to{0};               // see Node::drop_messages_of()
     std::atomic<bool> failed{false};  // once set, no message of any actor leaves the process
     const Fail fail;
     zmq::context_t zmq;

@@ -110,6 +110,11 @@ void TracePort::count_prefix(std::string_view prefix, int change) {
 // ---- queries
 
 void TracePort::begin(const TraceQuery& query) {
+    if (!query.question.empty()) {
+        if (!shared_.on_question || !shared_.on_question(query))
+            publish(query.id, progress(1, "it has too many questions: try again later"));
+        return;
+    }
     std::size_t free = 1;
     while (served_.contains(free)) ++free;
     if (free == tracing_.taps.size())

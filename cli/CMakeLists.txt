@@ -35,13 +35,24 @@ add_library(raftbus_cli STATIC
     commands/txn.cpp
     commands/watch.cpp
     commands/write.cpp
+    commands/watching/debug.cpp
+    commands/watching/demo.cpp
+    commands/watching/log_level.cpp
+    commands/watching/page.cpp
+    commands/watching/top.cpp
     http/metrics.cpp
     http/paths.cpp
     http/server.cpp
+    inspect/child.cpp
+    inspect/diagnosis.cpp
+    inspect/figures.cpp
+    inspect/look.cpp
+    inspect/questions.cpp
     keys/changes.cpp
     keys/files.cpp
     keys/listing.cpp
     keys/offline.cpp
+    node/inspector.cpp
     node/join.cpp
     node/logger.cpp
     node/offline.cpp
@@ -50,7 +61,13 @@ add_library(raftbus_cli STATIC
     node/owner.cpp
     node/process.cpp
     node/sd_notify.cpp
+    node/signals.cpp
     node/test_hooks.cpp
+    page/client_page.cpp
+    page/faults.cpp
+    page/feed.cpp
+    page/gatherer.cpp
+    page/site.cpp
     shell/completion.cpp
     shell/line_editor.cpp
     shell/shell.cpp
@@ -67,6 +84,12 @@ add_library(raftbus_cli STATIC
     trace/source.cpp
     trace/traced_request.cpp
 )
+file(GLOB web page/web/*)
+add_custom_command(OUTPUT html.cpp DEPENDS ${web}
+    COMMAND ${CMAKE_COMMAND} -P ${CMAKE_CURRENT_SOURCE_DIR}/page/web/embed.cmake VERBATIM)
+target_sources(raftbus_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/html.cpp)
+set_property(SOURCE ${CMAKE_CURRENT_BINARY_DIR}/html.cpp PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
+set_property(TARGET raftbus_cli PROPERTY UNITY_BUILD_BATCH_SIZE 25)
 # The largest floor, and no request passes through it.
 target_compile_options(raftbus_cli PRIVATE $<$<CONFIG:Release>:-O1>)
 target_compile_definitions(raftbus_cli PRIVATE RAFTBUS_VERSION="${PROJECT_VERSION}")
@@ -81,6 +104,7 @@ if(RAFTBUS_SIM)
         sim/failure.cpp
         sim/listener.cpp
         sim/members.cpp
+        sim/page.cpp
         sim/picture.cpp
         sim/progress.cpp
         sim/replay.cpp

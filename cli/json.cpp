@@ -57,7 +57,8 @@ std::optional<std::string> from_base64(std::string_view text) {
     return bytes;
 }
 
-Value value_of(const Json& json) {
+Value value_of(const Json& json, int depth = 0) {
+    if (depth > 64) throw std::length_error("JSON that is nested more than 64 deep");
     if (json.is_string()) return json.get<std::string>();
     if (json.is_boolean()) return json.get<bool>();
     if (json.is_number_unsigned()) return json.get<std::uint64_t>();
@@ -65,7 +66,7 @@ Value value_of(const Json& json) {
     if (json.is_number()) return json.get<double>();
     if (json.is_array()) {
         Value::List items;
-        for (const Json& item : json) items.push_back(value_of(item));
+        for (const Json& item : json) items.push_back(value_of(item, depth + 1));
         return items;
     }
     if (!json.is_object()) return {};
@@ -73,7 +74,8 @@ Value value_of(const Json& json) {
         if (auto bytes = from_base64(json["base64"].get_ref<const std::string&>()))
             return Blob{std::move(*bytes)};
     Value::Map fields;
-    for (const auto& [name, field] : json.items()) fields.emplace_back(name, value_of(field));
+    for (const auto& [name, field] : json.items())
+        fields.emplace_back(name, value_of(field, depth + 1));
     return fields;
 }
 
@@ -84,6 +86,10 @@ Result<Value> from_json(std::string_view text) {
         return value_of(Json::parse(text));
     } catch (const Json::parse_error& wrong) {
         return Error{"not JSON, at byte " + std::to_string(wrong.byte)};
+    } catch (const Json::out_of_range&) {
+        return Error{"JSON with a number that is too large"};
+    } catch (const std::length_error& deep) {
+        return Error{deep.what()};
     }
 }
 

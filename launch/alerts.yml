@@ -15,7 +15,7 @@ groups:
         annotations:
           summary: The node knows no leader. raftbus status says which nodes cannot reach each other.
       - alert: RaftbusElectionLoop
-        expr: increase(raftbus_raft_leader_changes_total[10m]) > 5
+        expr: sum without (reason) (increase(raftbus_raft_leader_changes_total[10m])) > 5
         for: 1m
         labels: {severity: warning}
         annotations:

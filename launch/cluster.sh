@@ -19,6 +19,7 @@ usage: launch/cluster.sh COMMAND
   start I     start node I again
   pause I     freeze node I, as if it hung
   resume I    let a paused node continue
+  page        show the cluster in a browser, with buttons that write, kill, pause and cut
   logs I      show the end of node I's log; `logs I -f` follows it
   wipe        delete the data and logs of a stopped cluster
   help        show this help
@@ -163,7 +164,7 @@ spawn() {
     mkdir -p "$home/n$i"
     setsid "$bin" node --id "$i" --data "$home/n$i" --peers "$(peers)" \
         --client "tcp://127.0.0.1:$(client_port "$i")" --http "127.0.0.1:$(http_port "$i")" \
-        --trace "tcp://127.0.0.1:$(trace_port "$i")" "${options[@]}" \
+        --trace "tcp://127.0.0.1:$(trace_port "$i")" --allow-faults "${options[@]}" \
         </dev/null >>"$home/n$i.log" 2>&1 9>&- &
     echo $! >"$home/n$i.pid"
     disown
@@ -298,7 +299,7 @@ greet() {
             "$(client_port "$i")" "$(peer_port "$i")" "$(trace_port "$i")" \
             "$( ((i == $1)) && echo '  leads')"
     done
-    printf '\nMetrics and health of n1: http://127.0.0.1:%d/\n' "$(http_port 1)"
+    printf '\nThe page, with /metrics and /readyz: http://127.0.0.1:%d/\n' "$(http_port 1)"
     is_secure && printf '\nAll ports are encrypted. The command line uses %s.\n' "$RAFTBUS_KEY"
     printf '\nThe cluster is ready. Try:\n'
     [[ $(endpoints) == 127.0.0.1:7238,127.0.0.1:7248,127.0.0.1:7258 ]] ||
@@ -403,6 +404,11 @@ cmd_resume() {
     echo "node $1 is resumed"
 }
 
+cmd_page() {
+    need_cluster
+    exec "$bin" page -e "$(endpoints)" --write --control "$(realpath "$self")"
+}
+
 cmd_logs() {
     local i=$1 follow=()
     shift
@@ -462,15 +468,15 @@ main() {
         usage
         return
         ;;
-    up | down | status | kill | stop | start | pause | resume | logs | wipe) ;;
+    up | down | status | kill | stop | start | pause | resume | page | logs | wipe) ;;
     *) fail_usage "'$command' is not a command" ;;
     esac
-    [[ $command == logs || $command == status ]] || lock "$command"
+    [[ $command =~ ^(logs|status|page)$ ]] || lock "$command"
     load_cluster
     use_keys
     case $command in
     up) cmd_up "$@" ;;
-    down | status | wipe) no_more "$command" 0 "$@" && "cmd_$command" ;;
+    down | status | page | wipe) no_more "$command" 0 "$@" && "cmd_$command" ;;
     kill | stop | start | pause | resume)
         need_node "$command" "$@"
         no_more "$command" 1 "$@"

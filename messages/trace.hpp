@@ -52,11 +52,14 @@ struct TraceQuery {
     std::uint64_t rate = 0;                  // events a second; 0: no limit
     std::uint64_t past_us =
         0;  // 0: events as they happen; else only the recorded ones of that time
-    RAFTBUS_FIELDS(TraceQuery, id, actors, types, term, request, rate, past_us);
+    // Not empty: no events are wanted, but the answer to this, in the texts of kTraceAnswer events.
+    std::string question;
+    RAFTBUS_FIELDS(TraceQuery, id, actors, types, term, request, rate, past_us, question);
 };
 // The type of the event that a query gets when it has all events so far, and then once a second.
 // Its text is empty, or says why the query gets less than it asked for.
 inline constexpr std::string_view kTraceProgress = "Progress";
+inline constexpr std::string_view kTraceAnswer = "Answer";
 
 std::string query_topic(const TraceQuery& query);
 std::string answer_topic(std::uint64_t query);

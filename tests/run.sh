@@ -44,7 +44,7 @@ count() { echo "$2 $3 $4 $1" >>"$scratch/counts"; }
 # broken SUITE: it did not finish, so at least one test has failed.
 broken() { count "$1" 0 1 0; }
 
-title() { printf '\n==== %s\n' "$1"; }
+title() { printf '\n==== %s (after %d s)\n' "$1" "$SECONDS"; }
 
 # run LOG COMMAND...: shows its output, and keeps it in LOG.
 run() {

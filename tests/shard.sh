@@ -16,7 +16,7 @@ status=0
 GTEST_SHARD_INDEX=$shard GTEST_TOTAL_SHARDS=$shards timeout 600 "$program" \
     --gtest_output="xml:$directory/$name.xml" >"$log" 2>&1 </dev/null || status=$?
 if ((status == 0)); then
-    echo "ok      $name: $(grep -oE '^\[==========\] [0-9]+ tests?' "$log" | tail -n 1 | grep -oE '[0-9]+') tests"
+    echo "ok      $name: $(grep -oE '^\[==========\] [0-9]+ tests?' "$log" | tail -n 1 | grep -oE '[0-9]+') tests, $SECONDS s"
     exit 0
 fi
 echo "failed  $name, exit $status"

@@ -62,8 +62,10 @@ public:
         if (request->caller) charge_(request->caller, size);
         std::optional<client::ErrorCode> error;
         if constexpr (std::is_same_v<Reply, client::Failure>) error = reply.code;
-        tally_.add(request->held ? std::nullopt : std::optional(request->op), error,
-                   context_.now() - request->taken);
+        const Duration took = context_.now() - request->taken;
+        tally_.add(request->held ? std::nullopt : std::optional(request->op), error, took);
+        if (took >= SlowRequest::kLeast && on_slow_)
+            on_slow_({request->request, request->op, request->taken, took});
         if (context_.traced())
             context_.mark(request->request, "Reply (" + std::to_string(size) + " B)");
     }
@@ -76,6 +78,7 @@ public:
     using Charge = std::function<void(auth::Caller, std::uint64_t bytes)>;
     void charge_by(Charge charge) { charge_ = std::move(charge); }
 
+    void on_slow(SlowRequest::Listener listener) { on_slow_ = std::move(listener); }
     const RequestTally& tally() const { return tally_; }
     // What clients have not read yet.
     UnreadReplies& unread() { return unread_; }
@@ -118,6 +121,7 @@ private:
     std::vector<Frame> frames_;
     UnreadReplies unread_;
     Charge charge_;
+    SlowRequest::Listener on_slow_;
     RequestTally tally_;
 };
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <array>
+#include <functional>
 #include <optional>
 
 #include "messages/client/protocol.hpp"
@@ -11,11 +12,22 @@
 
 namespace raftbus {
 
+// A request that has just been answered.
+struct SlowRequest {
+    static constexpr Duration kLeast = std::chrono::milliseconds(1);
+    using Listener = std::function<void(const SlowRequest&)>;
+
+    RequestId request;
+    client::Op op{};
+    Moment taken;
+    Duration took{};
+};
+
 class RequestTally {
 public:
     // `op`: nullopt if the request was refused on arrival. `error`: nullopt if it succeeded.
     void add(std::optional<client::Op> op, std::optional<client::ErrorCode> error, Duration took) {
-        std::vector<Histogram>& of_op = times_[place_of(op)];
+        std::vector<TimeBuckets>& of_op = times_[place_of(op)];
         if (place_of(error) >= of_op.size()) of_op.resize(place_of(error) + 1);
         of_op[place_of(error)].add(took);
     }
@@ -38,7 +50,7 @@ private:
         return value ? 1 + static_cast<std::size_t>(*value) : 0;
     }
 
-    std::array<std::vector<Histogram>, 1 + std::size(client::kOpNames)> times_;
+    std::array<std::vector<TimeBuckets>, 1 + std::size(client::kOpNames)> times_;
 };
 
 }  // namespace raftbus

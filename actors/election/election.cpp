@@ -88,6 +88,7 @@ void Election::start_pre_vote(const LogStatus& status) {
     if (leader_) {
         context_.log(LogLevel::warning, "leader " + to_text(leader_) + " of " + term_text(term()) +
                                             " is no longer heard");
+        changes_.lost(LeaderLoss::silent);
         set_leader(NodeId());
     }
     leaderless_.asked();
@@ -129,6 +130,7 @@ void Election::start_election(const StartElection& task, const LogStatus& status
     if (!may_campaign() || unfit) return step_down(StepDown{term()});
     hard_state_.vote = self_;
     role_ = Candidate{VoteTally(status.configuration), status.last, task.forced};
+    if (task.forced) changes_.lost(LeaderLoss::handover);
     transfer_timeout_.stop();
     election_timeout_.start(draw_timeout());
     context_.log(LogLevel::info, "candidate in " + term_text(term()) +
@@ -157,6 +159,7 @@ void Election::on(const RequestVote& request, const Envelope& envelope) {
 void Election::decide_vote(const HandleRequestVote& task, const LogStatus& status) {
     CHECK(!is<Candidate>());
     CHECK(!is<Leader>(), "those refuse without a fence");
+    if (task.request.forced) changes_.lost(LeaderLoss::handover);
     const NodeId candidate = task.asked.from.node;
     const bool free = !vote() || vote() == candidate;
     if (task.request.term == term() && free && !status.forgetful &&
@@ -364,6 +367,7 @@ void Election::on(const LeaderHeard& heard, const Envelope&) {
 void Election::on(const QuorumLost& lost, const Envelope&) {
     CHECK(lost.term <= term(), "the replicator leads only terms that were won here");
     if (lost.term != term() || !is<Leader>()) return;
+    changes_.lost(LeaderLoss::no_quorum);
     context_.log(LogLevel::warning, "no majority was heard for an election timeout: stepping down");
     enqueue(StepDown{lost.term});
 }
@@ -437,6 +441,7 @@ void Election::on(const PeerLost& lost, const Envelope&) {
     connected_.erase(lost.peer);
     if (lost.peer != leader_ || !may_jump_the_timeout()) return;
     context_.log(LogLevel::info, "the connection to leader " + to_text(lost.peer) + " broke");
+    changes_.lost(LeaderLoss::disconnected);
     set_leader(NodeId());
     election_timeout_.start(turn_of(self_, voters_, lost.peer));
 }
@@ -444,7 +449,7 @@ void Election::on(const PeerLost& lost, const Envelope&) {
 // ---- reports
 
 void Election::on(const AskReport& ask, const Envelope& envelope) {
-    context_.reply(envelope, ElectionReport{ask.ask, role(), term(), leader_});
+    context_.reply(envelope, ElectionReport{ask.ask, role(), term(), leader_, changes_.counts()});
 }
 
 RoleName Election::role() const {
@@ -459,6 +464,7 @@ std::string Election::describe() const {
 }
 
 void Election::set_leader(NodeId leader) {
+    if (leader) changes_.found(term());
     if (leader) {
         transfer_timeout_.stop();
         leaderless_.led();

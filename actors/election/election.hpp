@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "actors/actor.hpp"
+#include "actors/election/leader_changes.hpp"
 #include "actors/election/leaderless.hpp"
 #include "actors/election/tasks.hpp"
 #include "actors/election/vote_tally.hpp"
@@ -161,6 +162,7 @@ private:
     StorageNumber last_request_;
     unsigned failures_ = 0;  // campaigns lost in a row
     Leaderless leaderless_;  // what to log while no leader is heard
+    LeaderChanges changes_;
     bool stopping_ = false;
     // timers
     Timer election_timeout_;

@@ -57,6 +57,8 @@ using GatewayInbox =
 class Gateway : public ActorOf<Gateway, GatewayInbox> {
 public:
     Gateway(Context& context, const GatewayOptions& options);
+    // The listener hears of each request that took SlowRequest::kLeast or longer. It must not wait.
+    void on_slow_request(SlowRequest::Listener listener) { replies_.on_slow(std::move(listener)); }
 
     void on(const ClientRequests& requests, const Envelope& envelope);
     void on(const LeaderChanged& leader, const Envelope& envelope);

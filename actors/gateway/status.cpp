@@ -146,10 +146,11 @@ client::StatusReply GatewayStatus::shown_to(auth::Caller caller, client::StatusR
 void GatewayStatus::tell_bus(const Asked& asked, const client::StatusReply& status) {
     std::string packed;
     client::append_reply(packed, {}, access_ ? without_digests(status) : status);
-    context_.tell(ActorName::bus,
-                  GatewayReport{asked.for_bus->ask, SharedBytes::own(std::move(packed)),
-                                replies_.tally().all(), asked.replicator->followers,
-                                asked.for_bus->watches, leader_changes_});
+    context_.tell(
+        ActorName::bus,
+        GatewayReport{asked.for_bus->ask, SharedBytes::own(std::move(packed)),
+                      replies_.tally().all(), asked.replicator->followers, asked.for_bus->watches,
+                      asked.election->leader_changes, asked.replicator->end, asked.state->counts});
 }
 
 std::vector<client::MemberInfo> GatewayStatus::described(const std::vector<Member>& members) const {
@@ -196,10 +197,7 @@ void GatewayStatus::on_peer_up(NodeId peer) {
 }
 
 void GatewayStatus::on_leader_changed(const LeaderChanged& changed) {
-    if (changed.leader) {
-        if (std::exchange(led_, changed.term) != changed.term) ++leader_changes_;
-        return;
-    }
+    if (changed.leader) return;
     // This node may have been removed without hearing of it. Peers that know refuse its messages.
     for (const auto& [peer, last] : introduced_) introduce(peer);
 }

@@ -80,8 +80,6 @@ private:
     PeersUnreachable unreachable_;
     std::vector<RequestKey> waiting_;
     std::optional<GatewayReport> for_bus_;
-    Term led_;  // the last term with a known leader
-    std::uint64_t leader_changes_ = 0;
     std::size_t prune_at_ = InFlight::kPruneFrom;
     std::map<std::uint64_t, Asked> asked_;  // by AskReport::ask
     std::uint64_t last_ask_ = 0;

@@ -266,4 +266,15 @@ void RaftLog::discard_for(EntryId snapshot_last) {
     context_.tell(ActorName::storage, RestartLog{request, snapshot_last});
 }
 
+LogEndReport RaftLog::end_report() const {
+    LogEndReport end{.durable = durable()};
+    for (LogIndex index = last().index; index && end.terms.size() < LogEndReport::kEntries;
+         --index.value) {
+        const std::optional<Term> term = tail().term_at(index);
+        if (!term) break;
+        end.terms.push_back(*term);
+    }
+    return end;
+}
+
 }  // namespace raftbus

@@ -37,6 +37,7 @@ public:
     }
     // The log is on disk up to here; at most last().
     LogIndex durable() const;
+    LogEndReport end_report() const;
     LogIndex commit() const { return commit_; }
     std::uint64_t uncommitted_bytes() const { return uncommitted_.bytes(); }
     bool out_of_space() const { return out_of_space_; }

@@ -464,7 +464,8 @@ void Replicator::on(const AskReport& ask, const Envelope& envelope) {
                          configuration.everybody(), log_.storage_answers(options_.storage_stall),
                          member, log_.committed_configuration().configuration.version,
                          log_.out_of_space(), cluster, committed.incarnation.id,
-                         !removed_ && has_wrong_directory(), leader_commit_, std::move(followers)});
+                         !removed_ && has_wrong_directory(), leader_commit_, std::move(followers),
+                         log_.end_report()});
 }
 
 LogIndex Replicator::matched() const {

@@ -50,6 +50,10 @@ public:
         return whole;
     }
 
+    // In bytes; 0 if none is being received.
+    std::uint64_t size() const { return name_.size; }
+    std::uint64_t received() const { return received_; }
+
 private:
     std::uint64_t received_of(const SnapshotName& snapshot) const {
         return incoming_ && name_ == snapshot ? received_ : 0;

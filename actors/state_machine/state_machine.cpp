@@ -261,6 +261,8 @@ StateReport StateMachine::report() const {
     report.most_work = most_work_;
     report.damaged = damage_;
     report.values = values_.usage();
+    report.counts = {state_.open_sessions(), state_.expiring_keys(), state_.flushed().index,
+                     incoming_.size(), incoming_.received()};
     return report;
 }
 

@@ -115,6 +115,7 @@ void PeerPort::take_message(Moment now) {
 }
 
 void PeerPort::take_admitted(const Preamble& preamble, Moment now) {
+    if (preamble.from.value < 64 && (shared_.deaf_to >> preamble.from.value & 1)) return;
     if (frames_.size() > kHeadFrame && frames_[kHeadFrame].size() > kHeadBytesMax)
         return complain("message", "its head is too long", now);
     const auto delivery = decode_frames(frames_, kHeadFrame);

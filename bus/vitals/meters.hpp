@@ -7,7 +7,7 @@
 #include <atomic>
 
 #include "messages/catalog.hpp"
-#include "messages/histogram.hpp"
+#include "messages/time_buckets.hpp"
 
 namespace raftbus {
 
@@ -25,17 +25,17 @@ private:
 class TimeMeter {
 public:
     void add(Duration took) {
-        counts_[Histogram::bucket_of(Histogram::us_of(took))].add();
-        sum_us_.add(Histogram::us_of(took));
+        counts_[TimeBuckets::bucket_of(TimeBuckets::us_of(took))].add();
+        sum_us_.add(TimeBuckets::us_of(took));
     }
-    Histogram read() const {
-        Histogram read{.sum_us = sum_us_.value()};
+    TimeBuckets read() const {
+        TimeBuckets read{.sum_us = sum_us_.value()};
         for (const CountMeter& count : counts_) read.counts.push_back(count.value());
         return read;
     }
 
 private:
-    std::array<CountMeter, Histogram::kBuckets> counts_;
+    std::array<CountMeter, TimeBuckets::kBuckets> counts_;
     CountMeter sum_us_;
 };
 

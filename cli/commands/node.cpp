@@ -19,25 +19,30 @@ std::string read_config(const Setting& config) {
                      config.where + " must name a file with lines of the form name = value");
 }
 
-Exit run_node(Session& session) {
+Options read_node_options(const Session& session) {
     Options options = session.options;
     add_environment(options, node_option_specs(), session.runner.environment());
     if (const Setting* config = options.find("config")) {
         const Setting file = *config;
         add_file(options, node_option_specs(), file.value, read_config(file));
     }
+    return options;
+}
+
+Exit run_node(Session& session) {
+    const Options options = read_node_options(session);
     if (options.on("print-config")) {
         session.output.out << printed_config(options);
         return Exit::done;
     }
-    const NodeSettings settings = node_settings(options);
+    const std::string data = node_settings(options).data;
     try {
-        return run_node_process(settings);
+        return run_node_process(options, [&] { return read_node_options(session); });
     } catch (const posix::NotAllowed& refused) {
         throw Failure(Exit::refused, refused.what(),
                       "another user created it, perhaps root: make the user that runs the node the "
                       "owner of the whole data directory: chown -R USER " +
-                          settings.data);
+                          data);
     } catch (const DiskFailed& failed) {
         throw Failure(Exit::fatal, failed.what(),
                       "a disk that has failed once cannot be trusted: check it before you start "
@@ -59,7 +64,7 @@ Verb node_verb() {
                 "after the first start only a change of this node's own address matters.\n"
                 "SIGTERM, SIGQUIT and Ctrl-C make the node hand over leadership and stop; a second "
                 "one stops it at once. SIGUSR1 writes the node's latest events to its log; SIGHUP "
-                "opens its --log-file anew.\n"
+                "opens its --log-file anew, and rereads log-level and slow-request from --config.\n"
                 "Exit 0: stopped. Exit 2: invalid configuration. Exit 70: a failed disk or a bug.",
             .options = node_option_specs(),
             .examples =

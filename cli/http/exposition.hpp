@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "messages/histogram.hpp"
+#include "messages/time_buckets.hpp"
 
 namespace raftbus::cli::http {
 
@@ -32,14 +32,14 @@ public:
         line("", labels, static_cast<double>(value));
     }
 
-    void sample(const Histogram& times, const std::string& labels = {}) {
+    void sample(const TimeBuckets& times, const std::string& labels = {}) {
         double count = 0;
         for (std::size_t bucket = 0; bucket < times.counts.size(); ++bucket) {
             count += static_cast<double>(times.counts[bucket]);
             const std::string bound =
-                bucket + 1 == Histogram::kBuckets
+                bucket + 1 == TimeBuckets::kBuckets
                     ? "+Inf"
-                    : fmt::format("{}", seconds_of(Histogram::upper_bound(bucket)));
+                    : fmt::format("{}", seconds_of(TimeBuckets::upper_bound(bucket)));
             line("_bucket", fmt::format(R"({}{}le="{}")", labels, labels.empty() ? "" : ",", bound),
                  count);
         }

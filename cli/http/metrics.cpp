@@ -71,8 +71,12 @@ void add_status(Exposition& out, const Value& status) {
 }
 
 void add_gateway(Exposition& out, const GatewayReport& report, std::uint64_t last) {
-    out.family("raft_leader_changes_total", "Terms whose leader this node came to know.")
-        .sample(report.leader_changes);
+    out.family("raft_leader_changes_total", "Terms whose leader this node came to know.");
+    for (std::size_t why = 0; why < report.leader_changes.size(); ++why)
+        out.sample(report.leader_changes[why],
+                   fmt::format(R"(reason="{}")", kLeaderLossNames[why]));
+    out.family("raft_durable_index", "The newest entry on this node's disk.")
+        .sample(report.end.durable.value);
     out.family("raft_peer_match_index", "At a leader: how far the peer has its log.");
     for (const auto& [peer, match] : report.followers) out.sample(match.value, peer_label(peer));
     out.family("raft_peer_lag_entries", "At a leader: entries that the peer has not confirmed.");
@@ -82,6 +86,18 @@ void add_gateway(Exposition& out, const GatewayReport& report, std::uint64_t las
     out.family("request_duration_seconds", "From taking a request to answering it.");
     for (const auto& [op, code, times] : report.requests)
         out.sample(times, fmt::format(R"(op="{}",code="{}")", op, code));
+}
+
+void add_state(Exposition& out, const StateCounts& counts) {
+    out.family("sessions", "Open in the cluster.").sample(counts.sessions);
+    out.family("keys_expiring", "Keys with a time to live; each lock that is held is one.")
+        .sample(counts.expiring);
+    out.family("state_flushed_index", "The newest entry in the state's files.")
+        .sample(counts.flushed.value);
+    out.family("snapshot_size_bytes", "Of the snapshot that is arriving; 0 if none is.")
+        .sample(counts.snapshot_bytes);
+    out.family("snapshot_received_bytes", "Of that snapshot, so far.")
+        .sample(counts.snapshot_received);
 }
 
 void add_peers(Exposition& out, const Vitals& vitals) {
@@ -179,12 +195,14 @@ void add_process(Exposition& out) {
 
 }  // namespace
 
-std::string metrics_text(const Observed& observed, const Vitals* vitals, const Value& status) {
+std::string metrics_text(const Observed& observed, const Vitals* vitals) {
     Exposition out;
     out.family("live", "1 if the actors have answered this scrape.").sample(vitals != nullptr);
     if (vitals) {
+        const Value status = status_in(vitals);
         add_status(out, status);
         add_gateway(out, vitals->gateway, status["last"].number());
+        add_state(out, vitals->gateway.counts);
         add_peers(out, *vitals);
     }
     add_bus(out, observed.node.counts());

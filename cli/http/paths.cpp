@@ -11,6 +11,7 @@ namespace raftbus::cli::http {
 namespace {
 
 constexpr const char* kIndex =
+    "/                the cluster, for people\n"
     "/metrics         for Prometheus\n"
     "/livez           200 if this node's actors answer\n"
     "/readyz?verbose  200 if it can serve clients; and why not\n"
@@ -33,19 +34,25 @@ Response verdict_of(const std::vector<HealthCheck>& checks, bool verbose) {
 
 }  // namespace
 
-Response answer_path(const Observed& observed, std::string_view path, std::string_view query) {
+Value status_in(const Vitals* vitals) {
+    return vitals ? Value(unpack(vitals->gateway.status.view()).value()) : Value();
+}
+
+Response answer_path(const Observed& observed, const Request& request) {
+    if (request.post) return {405, "this port is read-only: use GET\n"};
+    const std::string_view path = request.path;
     if (path != "/metrics" && path != "/livez" && path != "/readyz" && path != "/status")
-        return {path == "/" ? 200 : 404, kIndex};
+        return {404, kIndex};
     const auto vitals = observed.node.vitals(std::chrono::seconds(1));
-    const Value status = vitals ? Value(unpack(vitals->gateway.status.view()).value()) : Value();
+    const Value status = status_in(vitals.get());
     if (path == "/metrics")
-        return {200, metrics_text(observed, vitals.get(), status),
+        return {200, metrics_text(observed, vitals.get()),
                 "text/plain; version=0.0.4; charset=utf-8"};
     if (vitals && path == "/status") return {200, to_json(status) + "\n", "application/json"};
     std::vector<HealthCheck> checks;
     if (vitals && path == "/readyz") checks = readiness_of(status);
     checks.insert(checks.begin(), {"actors", vitals ? "" : "no answer within a second"});
-    return verdict_of(checks, query.starts_with("verbose"));
+    return verdict_of(checks, request.query.starts_with("verbose"));
 }
 
 }  // namespace raftbus::cli::http

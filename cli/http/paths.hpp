@@ -17,9 +17,10 @@ struct Observed {
 };
 
 // Waits up to a second for the node's main thread.
-Response answer_path(const Observed& observed, std::string_view path, std::string_view query);
+Response answer_path(const Observed& observed, const Request& request);
 
-// `vitals` is null, and `status` empty, if the main thread does not answer.
-std::string metrics_text(const Observed& observed, const Vitals* vitals, const Value& status);
+// `vitals` is null if the main thread does not answer.
+Value status_in(const Vitals* vitals);
+std::string metrics_text(const Observed& observed, const Vitals* vitals);
 
 }  // namespace raftbus::cli::http

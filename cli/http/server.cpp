@@ -25,6 +25,16 @@ bool comes_from_this_machine(const mg_connection* connection) {
     return host.empty() || is_local_host(host) || is_local_host(host.substr(0, host.rfind(':')));
 }
 
+std::string body_of(mg_connection* connection) {
+    const long long size = mg_get_request_info(connection)->content_length;
+    if (size < 0 || size > 4 << 20)
+        throw Failure(Exit::refused, "a request needs a length, of at most 4 MiB");
+    std::string body(static_cast<std::size_t>(size), 0);
+    if (mg_read(connection, body.data(), body.size()) != size)
+        throw Failure(Exit::refused, "the request broke off");
+    return body;
+}
+
 }  // namespace
 
 bool is_local_host(std::string_view host) {
@@ -58,6 +68,13 @@ Server::Server(const Endpoint& endpoint, Handler handler)
             Exit::refused, fmt::format("cannot bind {} for HTTP", address),
             fmt::format("is another node running? see who holds it: ss -ltnp 'sport = :{}'",
                         endpoint.port));
+    mg_server_port bound{};
+    mg_get_server_ports(context_, 1, &bound);
+    endpoint_.port = static_cast<std::uint16_t>(bound.port);
+}
+
+std::string Server::url() const {
+    return fmt::format("http://{}:{}/", endpoint_.host, endpoint_.port);
 }
 
 // civetweb looks whether it is to stop only every two seconds, or when somebody connects.
@@ -68,16 +85,21 @@ Server::~Server() {
             mg_connect_client(endpoint_.host.c_str(), endpoint_.port, 0, nullptr, 0));
 }
 
-Response Server::answer(const mg_connection* connection) const {
+Response Server::answer(mg_connection* connection) const {
     const mg_request_info& request = *mg_get_request_info(connection);
     const std::string_view method = request.request_method;
     if (!comes_from_this_machine(connection))
         return {403,
                 "this port answers only under the names localhost, 127.0.0.1 and [::1]; a proxy "
                 "has to send one as Host, and no Origin\n"};
-    if (method != "GET" && method != "HEAD") return {405, "this port is read-only: use GET\n"};
+    if (method != "GET" && method != "HEAD" && method != "POST") return {405, "use GET\n"};
     try {
-        return handler_(or_empty(request.local_uri), or_empty(request.query_string));
+        return handler_({method == "POST", or_empty(request.local_uri),
+                         or_empty(request.query_string),
+                         or_empty(mg_get_header(connection, "Last-Event-ID")),
+                         std::bind_front(body_of, connection)});
+    } catch (const Failure& refused) {
+        return {400, fmt::format("{}\n{}", refused.what(), refused.next)};
     } catch (const std::exception& error) {
         return {500, fmt::format("{}\n", error.what())};
     }
@@ -92,11 +114,11 @@ int Server::serve(mg_connection* connection) {
         "Content-Length: {}\r\n"
         "Allow: GET, HEAD\r\n"
         "Cache-Control: no-store\r\n"
-        "Content-Security-Policy: default-src 'none'\r\n"
+        "Content-Security-Policy: default-src 'none'; frame-ancestors 'none'; {}\r\n"
         "X-Content-Type-Options: nosniff\r\n"
         "Connection: close\r\n\r\n",
         response.status, mg_get_response_code_text(connection, response.status), response.type,
-        response.body.size());
+        response.body.size(), response.allows);
     if (or_empty(request.request_method) != "HEAD") bytes += response.body;
     mg_write(connection, bytes.data(), bytes.size());
     return response.status;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// server: an HTTP port that only answers GET and HEAD, on threads of its own.
+// server: an HTTP port on loopback, on threads of its own.
 //
 // Owns: civetweb, its limits, and that pages of other sites cannot read the port through a browser.
 // Must not know: which paths there are.
@@ -15,10 +15,18 @@ struct mg_connection;
 
 namespace raftbus::cli::http {
 
+struct Request {
+    bool post = false;  // otherwise GET, or HEAD
+    std::string_view path, query;
+    std::string_view last_event;             // the header Last-Event-ID
+    std::function<std::string()> read_body;  // throws Failure if it is too long
+};
+
 struct Response {
     int status = 200;
     std::string body;
     std::string_view type = "text/plain; charset=utf-8";
+    std::string allows = {};  // in Content-Security-Policy, which forbids everything else
 };
 
 // True for localhost, 127.x.x.x and [::1].
@@ -28,20 +36,23 @@ class Server {
 public:
     static constexpr std::uint64_t kFilesMax = 32;  // that it has open
     // Is called by several threads at a time.
-    using Handler = std::function<Response(std::string_view path, std::string_view query)>;
+    using Handler = std::function<Response(const Request&)>;
 
-    // Serves until it is destroyed. Throws Failure if it cannot bind.
+    // Serves until it is destroyed; port 0: at any free one. Throws Failure if it cannot bind.
     Server(const Endpoint& endpoint, Handler handler);
     Server(Server&&) = delete;
     // Waits for the requests that are under way.
     ~Server();
 
+    // "http://127.0.0.1:7240/"
+    std::string url() const;
+
 private:
     static int serve(mg_connection* connection);
-    Response answer(const mg_connection* connection) const;
+    Response answer(mg_connection* connection) const;
 
     const Handler handler_;
-    const Endpoint endpoint_;
+    Endpoint endpoint_;
     mg_context* context_ = nullptr;
 };
 

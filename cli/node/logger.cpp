@@ -4,18 +4,22 @@
 #include <fcntl.h>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <spdlog/sinks/dist_sink.h>
+#include <spdlog/sinks/ringbuffer_sink.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <atomic>
 #include <chrono>
-#include <csignal>
 #include <ctime>
 
 #include "cli/files.hpp"
 #include "cli/json.hpp"
 #include "client/display.hpp"
 #include "client/failure.hpp"
+#include "messages/text.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -73,12 +77,6 @@ bool open_log_file() {
     return true;
 }
 
-extern "C" void on_reopen_signal(int) {
-    const int error = errno;
-    open_log_file();
-    errno = error;
-}
-
 }  // namespace
 
 void log_to_file(const std::string& path) {
@@ -87,24 +85,74 @@ void log_to_file(const std::string& path) {
     if (!open_log_file())
         throw Failure(Exit::refused, with_reason("cannot write the log to " + path),
                       "give --log-file a path in a directory that this user may write to");
-    std::signal(SIGHUP, on_reopen_signal);
 }
 
-std::shared_ptr<spdlog::logger> make_node_logger(const std::string& level,
-                                                 const std::string& format) {
-    auto logger = std::make_shared<spdlog::logger>(
-        "raftbus", std::make_shared<spdlog::sinks::stderr_color_sink_mt>());
-    logger->set_level(spdlog::level::from_str(level));
-    logger->flush_on(spdlog::level::debug);
-    const bool text = format == "text" || (format == "auto" && isatty(STDERR_FILENO) != 0);
-    if (text) {
-        logger->set_pattern("%H:%M:%S.%e %^%-7l%$ %v");
-    } else if (format == "json") {
-        logger->set_formatter(std::make_unique<JsonFormatter>());
-    } else {
-        logger->set_formatter(std::make_unique<LogfmtFormatter>());
+void reopen_log_file() {
+    const int error = errno;
+    if (!g_log_file.empty()) open_log_file();
+    errno = error;
+}
+
+// Needs no lock: the two sinks behind it have theirs.
+class NodeLogger::Sink : public spdlog::sinks::dist_sink_st {
+public:
+    Sink() { set_sinks({end, std::make_shared<spdlog::sinks::stderr_color_sink_mt>()}); }
+
+    // In `levels`; kActorCount: no actor has that name.
+    static std::size_t place_of(std::string_view actor) {
+        std::size_t place = 0;
+        while (place < kActorCount && to_string(ActorName(place)) != actor) ++place;
+        return place;
     }
-    return logger;
+
+    using Ring = spdlog::sinks::ringbuffer_sink_mt;
+    const std::shared_ptr<Ring> end = std::make_shared<Ring>(1'000);
+    std::array<std::atomic<spdlog::level::level_enum>, kActorCount + 1> levels;
+
+private:
+    void sink_it_(const spdlog::details::log_msg& message) override {
+        const LogLine line = parse_log_line({message.payload.data(), message.payload.size()});
+        if (message.level >= levels[place_of(line.actor)]) dist_sink::sink_it_(message);
+    }
+};
+
+NodeLogger::NodeLogger(const std::string& level, const std::string& format)
+    : sink_(std::make_shared<Sink>()), logger_(std::make_shared<spdlog::logger>("raftbus", sink_)) {
+    set_level(level);
+    logger_->flush_on(spdlog::level::debug);
+    if (format == "text" || (format == "auto" && isatty(STDERR_FILENO) != 0))
+        logger_->set_pattern("%H:%M:%S.%e %^%-7l%$ %v");
+    else if (format == "json")
+        logger_->set_formatter(std::make_unique<JsonFormatter>());
+    else
+        logger_->set_formatter(std::make_unique<LogfmtFormatter>());
+    sink_->end->set_formatter(std::make_unique<LogfmtFormatter>());
+}
+
+void NodeLogger::set_level(const std::string& level, std::string_view actor) {
+    const spdlog::level::level_enum wanted = spdlog::level::from_str(level);
+    if (wanted < spdlog::level::debug || wanted > spdlog::level::err)
+        throw Failure(Exit::refused, in_quotes(level) + " is not a level",
+                      "write debug, info, warning or error");
+    if (actor.empty())
+        for (auto& each : sink_->levels) each = wanted;
+    else if (Sink::place_of(actor) < kActorCount)
+        sink_->levels[Sink::place_of(actor)] = wanted;
+    else
+        throw Failure(Exit::refused, in_quotes(actor) + " is not an actor");
+    logger_->set_level(*std::min_element(sink_->levels.begin(), sink_->levels.end()));
+}
+
+std::string NodeLogger::levels() const {
+    std::string text(level_name(sink_->levels.back()));
+    for (std::size_t i = 0; i < kActorCount; ++i)
+        if (sink_->levels[i] != sink_->levels.back())
+            text += fmt::format(", {} {}", to_string(ActorName(i)), level_name(sink_->levels[i]));
+    return text;
+}
+
+std::string NodeLogger::end() const {
+    return fmt::format("{}", fmt::join(sink_->end->last_formatted(), ""));
 }
 
 LogLine parse_log_line(std::string_view line) {

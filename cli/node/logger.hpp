@@ -10,14 +10,32 @@
 
 namespace raftbus::cli {
 
-// Thread-safe. `level` is debug, info, warning or error; `format` auto, text, logfmt or json. Auto
-// is text on a terminal and logfmt elsewhere.
-std::shared_ptr<spdlog::logger> make_node_logger(const std::string& level,
-                                                 const std::string& format);
+// Thread-safe.
+class NodeLogger {
+public:
+    // `level` is debug, info, warning or error; `format` auto, text, logfmt or json. Auto is text
+    // on a terminal and logfmt elsewhere.
+    NodeLogger(const std::string& level, const std::string& format);
 
-// Makes stderr append to the file, so that the last words of libraries are there, too. After SIGHUP
-// it is opened anew; if that fails, the old one stays. Throws Failure if it cannot be opened now.
+    const std::shared_ptr<spdlog::logger>& logger() const { return logger_; }
+    // Of one actor; without one, of all lines. Throws Failure if there is no such level or actor.
+    void set_level(const std::string& level, std::string_view actor = {});
+    // "info, election debug"
+    std::string levels() const;
+    // The last thousand lines.
+    std::string end() const;
+
+private:
+    class Sink;
+    const std::shared_ptr<Sink> sink_;
+    const std::shared_ptr<spdlog::logger> logger_;
+};
+
+// Makes stderr append to the file, so that the last words of libraries are there, too. Throws
+// Failure if it cannot be opened.
 void log_to_file(const std::string& path);
+// Opens that file anew, if there is one; on failure the old one stays. Safe in signal handlers.
+void reopen_log_file();
 
 // A log line and its origin: "n1.election: became leader" has node 1, actor election and the text
 // after the colon. A line without such a beginning is all text.

@@ -61,24 +61,6 @@ std::string checked_endpoint(const Options& options, std::string_view name, std:
     return endpoint->text();
 }
 
-std::optional<Endpoint> http_endpoint(const Options& options) {
-    const Setting* setting = options.find("http");
-    if (setting == nullptr) return std::nullopt;
-    std::string address = setting->value;
-    for (const std::string_view scheme : {"http://", "tcp://"})
-        if (address.starts_with(scheme)) address.erase(0, scheme.size());
-    const auto endpoint = parse_endpoint("tcp://" + address);
-    if (!endpoint)
-        refuse(setting->where, setting->value, "is not HOST:PORT", "write 127.0.0.1:7240");
-    if (endpoint->kind == HostKind::ipv6)
-        refuse(setting->where, setting->value, "is IPv6, which the HTTP library is built without",
-               "write 127.0.0.1:7240");
-    if (!http::is_local_host(endpoint->host))
-        refuse(setting->where, setting->value, "is not on loopback, and HTTP has no keys",
-               "write 127.0.0.1:7240, and put a proxy before it (docs/metrics.md)");
-    return *endpoint;
-}
-
 NodeId node_id(const Options& options) {
     const auto id = options.number("id");
     if (!id) refuse_missing("id", "give this node's number in --peers: --id 1");
@@ -331,7 +313,28 @@ NodeSettings node_settings(const Options& options) {
     settings.log_format = options.text("log-format", settings.log_format);
     settings.log_file = options.text("log-file");
     settings.http = http_endpoint(options);
+    settings.slow_request =
+        options.duration("slow-request", std::chrono::milliseconds(1)).value_or(Duration());
+    settings.allow_faults = options.on("allow-faults");
     return settings;
+}
+
+std::optional<Endpoint> http_endpoint(const Options& options) {
+    const Setting* setting = options.find("http");
+    if (setting == nullptr) return std::nullopt;
+    std::string address = setting->value;
+    for (const std::string_view scheme : {"http://", "tcp://"})
+        if (address.starts_with(scheme)) address.erase(0, scheme.size());
+    const auto endpoint = parse_endpoint("tcp://" + address);
+    if (!endpoint)
+        refuse(setting->where, setting->value, "is not HOST:PORT", "write 127.0.0.1:7240");
+    if (endpoint->kind == HostKind::ipv6)
+        refuse(setting->where, setting->value, "is IPv6, which the HTTP library is built without",
+               "write 127.0.0.1:7240");
+    if (!http::is_local_host(endpoint->host))
+        refuse(setting->where, setting->value, "is not on loopback, and HTTP has no keys",
+               "write 127.0.0.1:7240, and put a proxy before it (docs/metrics.md)");
+    return *endpoint;
 }
 
 std::vector<Member> parse_peers(const std::string& where, const std::string& text) {

@@ -56,6 +56,8 @@ struct NodeSettings {
     std::string log_format = "auto";
     std::string log_file;  // empty: stderr
     std::optional<Endpoint> http;
+    Duration slow_request{};  // 0: none are logged
+    bool allow_faults = false;
 };
 
 // Their help texts name the defaults.
@@ -69,6 +71,9 @@ std::string default_peer(NodeId id);
 
 // Throws Failure{refused} with the option, its value, the reason and the next step.
 NodeSettings node_settings(const Options& options);
+
+// What --http says, if it is given. Throws Failure{refused}.
+std::optional<Endpoint> http_endpoint(const Options& options);
 
 // "1=tcp://10.0.0.1:7239,2=…" in the order of the ids. `where` is for messages.
 std::vector<Member> parse_peers(const std::string& where, const std::string& text);

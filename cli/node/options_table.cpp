@@ -74,8 +74,9 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
              "address to listen on for peers, if they reach this node at another one"),
         spec("client-bind", "ENDPOINT", "address to listen on for clients (default: --client)"),
         spec("trace-bind", "ENDPOINT", "address to listen on for traces (default: --trace)"),
-        spec("http", "HOST:PORT",
-             "loopback address for /metrics, /livez, /readyz and /status (default: none)"),
+        spec(
+            "http", "HOST:PORT",
+            "loopback address for the page, /metrics, /livez, /readyz and /status (default: none)"),
         spec("cluster", "NAME", "the cluster's name, one word (default: derived from --peers)"),
         spec("keys", "FILE",
              "this node's file from raftbus keys init: encrypts all ports, and lets only known "
@@ -84,7 +85,7 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
              "with --keys and --join: an operator's key to ask with (default RAFTBUS_KEY)"),
         spec("peer-encryption", "STEP",
              "with --keys: take all nodes of a running cluster through allow, then prefer, to "
-             "require (the default)",
+             "require (default require)",
              "allow|prefer|require"),
         spec("plain-client", "ENDPOINT",
              "a further address for clients, who need no key there and may do everything but "
@@ -212,6 +213,11 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
              "auto|text|logfmt|json"),
         spec("log-file", "FILE",
              "append the log to this file instead of stderr; SIGHUP opens it anew"),
+        spec("slow-request", "TIME",
+             "log requests that take this long, at least 1ms, with their path (default 0, which "
+             "logs none)"),
+        spec("allow-faults", "",
+             "let tracers cut this node's links and slow its disk, as raftbus demo does"),
         spec("config", "FILE", "INI file with any of these options, as name = value"),
         {.name = "print-config",
          .value = "",

@@ -2,11 +2,8 @@
 #include "cli/node/process.hpp"
 
 #include <fmt/format.h>
-#include <signal.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <random>
 
 #include "actors/election/election.hpp"
@@ -22,10 +19,12 @@
 #include "cli/node/join.hpp"
 #include "cli/node/logger.hpp"
 #include "cli/node/sd_notify.hpp"
+#include "cli/node/signals.hpp"
 #include "cli/node/test_hooks.hpp"
+#include "cli/page/gatherer.hpp"
+#include "cli/page/site.hpp"
 #include "client/display.hpp"
 #include "client/endpoints.hpp"
-#include "process/clock.hpp"
 #include "process/scheduling.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/log/identity.hpp"
@@ -36,27 +35,6 @@
 
 namespace raftbus::cli {
 namespace {
-
-// Signal handlers can reach only globals. There is one node in this process.
-std::atomic<Node*> g_node{nullptr};
-std::atomic<bool> g_stopping{false};
-
-extern "C" void on_stop_signal(int signal) {
-    if (g_stopping.exchange(true)) _exit(128 + signal);
-    if (Node* node = g_node.load()) node->stop();
-}
-
-extern "C" void on_dump_signal(int) {
-    if (Node* node = g_node.load()) node->dump_recent();
-}
-
-void handle(int signal, void (*handler)(int)) {
-    struct sigaction action = {};
-    action.sa_handler = handler;
-    action.sa_flags = SA_RESTART;
-    sigemptyset(&action.sa_mask);
-    sigaction(signal, &action, nullptr);
-}
 
 template <class T>
 T opened(Result<T> result) {
@@ -83,9 +61,9 @@ ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
     constexpr std::uint64_t kOfMember = 6;  // its link, and its connections
     constexpr std::uint64_t kReserve = 32;  // segments, snapshots, backups, new links
     const std::uint64_t limit = open_files_limit();
-    const std::uint64_t used = open_files() + kSockets + kOfMember * members +
-                               2 * other_connections_max() +
-                               (settings.http ? http::Server::kFilesMax : 0);
+    const std::uint64_t used =
+        open_files() + kSockets + kOfMember * members + 2 * other_connections_max() +
+        (settings.http ? http::Server::kFilesMax + page::Gatherer::files_max(members) : 0);
     const ClientFiles files =
         share_files(limit, used, tables_open_max(limit) + kReserve, settings.connections_max);
     if (files.connections < settings.connections_max)
@@ -189,7 +167,6 @@ struct Parts {
     GatewayOptions gateway;
     std::optional<KeyOptions> keys;
     std::optional<AuditFiles> audit;
-    std::unique_ptr<TimeMeter> syncs = std::make_unique<TimeMeter>();
 };
 
 std::string first_peer_endpoint(const Identity& identity) {
@@ -392,7 +369,8 @@ NodeConfig config_for(const NodeSettings& settings, const Parts& parts,
     return config;
 }
 
-std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts) {
+std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts,
+                                  Inspector& inspector) {
     const RecoveredLog& recovered = parts.log->recovered();
     switch (name) {
         case ActorName::election:
@@ -403,11 +381,7 @@ std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts
                                                 parts.state->configuration());
         case ActorName::storage: {
             auto storage = std::make_unique<StorageActor>(context, *parts.log);
-            storage->sync_by([&syncs = *parts.syncs](Log& log) {
-                const Moment began = steady_now();
-                log.sync();
-                syncs.add(steady_now() - began);
-            });
+            storage->sync_by(std::bind_front(&Inspector::sync, &inspector));
             return storage;
         }
         case ActorName::state_machine: {
@@ -415,8 +389,11 @@ std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts
             if (parts.audit) machine->keep_audit_in(*parts.audit);
             return machine;
         }
-        case ActorName::gateway:
-            return std::make_unique<Gateway>(context, parts.gateway);
+        case ActorName::gateway: {
+            auto gateway = std::make_unique<Gateway>(context, parts.gateway);
+            gateway->on_slow_request(std::bind_front(&Inspector::on_slow, &inspector));
+            return gateway;
+        }
         case ActorName::bus:
             break;
     }
@@ -436,15 +413,40 @@ void log_start(spdlog::logger& log, const Parts& parts, const std::string& data)
                                                      recovered.torn_bytes));
 }
 
+// Until the node has stopped. False: it has failed.
+bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& settings,
+                       const Parts& parts, spdlog::logger& log) {
+    const http::Observed observed{node, inspector.syncs(), settings.data};
+    const std::jthread inspecting = inspector.start(observed);
+    page::Feed feed;
+    page::Site site(feed, {.mode = parts.keys ? "locked" : "node"});
+    std::optional<page::Gatherer> gatherer;
+    std::optional<http::Server> port;
+    if (settings.http && !parts.keys)
+        gatherer.emplace(feed, std::vector{reachable(node.client_endpoint(), "tcp://127.0.0.1:1")});
+    if (settings.http)
+        port.emplace(*settings.http, [&](const http::Request& request) {
+            return site.has(request) ? site.answer(request) : http::answer_path(observed, request);
+        });
+    remember(parts, settings);
+    const NodeSignals signals(node, inspector);
+    log_start(log, parts, settings.data);
+    node.start();
+    sd_notify("READY=1");
+    const bool clean = node.wait();
+    sd_notify("STOPPING=1");
+    return clean;
+}
+
 }  // namespace
 
-Exit run_node_process(const NodeSettings& settings) {
-    // None of these may ever end a node: a terminal that closes, a reload.
-    for (const int signal : {SIGPIPE, SIGHUP, SIGUSR2}) handle(signal, SIG_IGN);
-    handle(SIGUSR1, on_dump_signal);
+Exit run_node_process(const Options& options, const ReadOptions& reread) {
+    const NodeSettings settings = node_settings(options);
+    survive_signals();
     if (!settings.log_file.empty()) log_to_file(settings.log_file);
-    const std::shared_ptr<spdlog::logger> log =
-        make_node_logger(settings.log_level, settings.log_format);
+    NodeLogger logger(settings.log_level, settings.log_format);
+    const std::shared_ptr<spdlog::logger>& log = logger.logger();
+    Inspector inspector(options, reread, logger);
     raise_open_files();
     if (!ThreadScheduling(settings.threads.scheduling).begin())
         log->warn(
@@ -453,26 +455,9 @@ Exit run_node_process(const NodeSettings& settings) {
     const NodeConfig config = config_for(settings, parts, log);
     parts.gateway.security = config.security();
     auto node = opened(Node::open(config, [&](ActorName name, Context& context) {
-        return make_actor(name, context, parts);
+        return make_actor(name, context, parts, inspector);
     }));
-    std::optional<http::Server> port;
-    if (settings.http)
-        port.emplace(
-            *settings.http,
-            std::bind_front(http::answer_path, http::Observed{*node, *parts.syncs, settings.data}));
-    remember(parts, settings);
-    g_node = node.get();
-    handle(SIGINT, on_stop_signal);
-    handle(SIGTERM, on_stop_signal);
-    handle(SIGQUIT, on_stop_signal);
-    log_start(*log, parts, settings.data);
-    node->start();
-    sd_notify("READY=1");
-    const bool clean = node->wait();
-    sd_notify("STOPPING=1");
-    handle(SIGUSR1, SIG_IGN);
-    g_node = nullptr;
-    port.reset();
+    const bool clean = run_until_stopped(*node, inspector, settings, parts, *log);
     node.reset();
     if (!clean) return Exit::fatal;
     parts.log->seal();

@@ -9,9 +9,12 @@
 
 namespace raftbus::cli {
 
+// Reads the node's options from their sources, as these are now. Throws Failure.
+using ReadOptions = std::function<Options()>;
+
 // Runs until a signal ends it. SIGINT, SIGTERM and SIGQUIT stop the node in good order, a second
 // one at once; SIGUSR1 writes the latest events of its threads to the log. Returns done or fatal;
 // throws Failure{refused} if the node cannot start.
-Exit run_node_process(const NodeSettings& settings);
+Exit run_node_process(const Options& options, const ReadOptions& reread);
 
 }  // namespace raftbus::cli

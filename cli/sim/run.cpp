@@ -11,6 +11,7 @@
 #include "cli/json.hpp"
 #include "cli/sim/failure.hpp"
 #include "cli/sim/listener.hpp"
+#include "cli/sim/page.hpp"
 #include "cli/sim/picture.hpp"
 #include "cli/sim/replay.hpp"
 #include "cli/sim/screen.hpp"
@@ -46,18 +47,20 @@ Colour colour_of_row(const std::string& row) {
 
 class SingleRun {
 public:
-    SingleRun(Session& session, const SimSettings& settings)
+    // `page` may be null.
+    SingleRun(Session& session, const SimSettings& settings, SimPage* page)
         : session_(session),
           output_(session.output),
           settings_(settings),
+          page_(page),
           filter_(TraceFilter::from(session.options)),
           simulation_(listened()) {}
 
     Exit run() {
-        watch_interrupts(true);
         if (drawn()) draw();
         while (!simulation_.done() && interrupt_pending() == 0) advance_a_frame();
         if (drawn()) draw();
+        if (page_) page_->show(simulation_.cluster(), simulation_.elapsed(), true);
         print_diagram();
         const SimReport report = report_of(simulation_, seconds_since(start_));
         print(report);
@@ -73,9 +76,9 @@ private:
     }
 
     sim::RunOptions listened() {
-        if (drawn() || settings_.verbose)
+        if (drawn() || settings_.verbose || page_)
             listener_.news = [this](const SimNews& news) { on_news(news); };
-        if (settings_.trace)
+        if (settings_.trace || page_)
             listener_.messages = [this](const TraceEvent& event) { on_message(event); };
         sim::RunOptions run = settings_.run;
         run.observer = &listener_;
@@ -83,6 +86,7 @@ private:
     }
 
     void on_news(const SimNews& news) {
+        if (page_) page_->on_news(news);
         if (settings_.verbose) {
             words() << news_line(news) << '\n';
         } else if (!news.detail) {
@@ -92,7 +96,8 @@ private:
     }
 
     void on_message(const TraceEvent& event) {
-        if (!filter_.wants(event)) return;
+        if (page_) page_->on_message(event);
+        if (!settings_.trace || !filter_.wants(event)) return;
         if (settings_.view == TraceView::diagram)
             for_diagram_.push_back(event);
         else if (output_.format == Format::json)
@@ -113,6 +118,7 @@ private:
         while (!simulation_.done() && simulation_.elapsed() < goal() && Clock::now() < next)
             simulation_.advance(std::min(kRunSlice, goal() - simulation_.elapsed() + 1us));
         if (drawn()) draw();
+        if (page_) page_->show(simulation_.cluster(), simulation_.elapsed());
         output_.out.flush();
         if (settings_.speed != 0) std::this_thread::sleep_until(next);
     }
@@ -181,6 +187,7 @@ private:
     Session& session_;
     const Output& output_;
     const SimSettings& settings_;
+    SimPage* const page_;
     TraceFilter filter_;
     std::deque<SimNews> news_;
     std::vector<TraceEvent> for_diagram_;
@@ -193,7 +200,16 @@ private:
 }  // namespace
 
 Exit play_seed(Session& session, const SimSettings& settings) {
-    return SingleRun(session, settings).run();
+    watch_interrupts(true);
+    if (!session.options.on("page")) return SingleRun(session, settings, nullptr).run();
+    SimPage page;
+    session.output.note("the run begins when you open " + page.link());
+    for (; !page.is_open(); throw_if_interrupted()) std::this_thread::sleep_for(kFrame);
+    const Exit exit = SingleRun(session, settings, &page).run();
+    session.output.out.flush();
+    session.output.note("the page stays until Ctrl-C");
+    while (interrupt_pending() == 0) std::this_thread::sleep_for(kFrame);
+    return exit;
 }
 
 }  // namespace raftbus::cli

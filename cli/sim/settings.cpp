@@ -145,6 +145,9 @@ std::vector<OptionSpec> make_option_specs() {
         {.name = "speed",
          .value = "X",
          .help = "virtual seconds per second, or max (default 10 on a terminal, else max)"},
+        {.name = "page",
+         .value = "",
+         .help = "show the run in a browser, at --speed 0.2 unless that is given"},
         {.name = "interactive",
          .value = "",
          .help = "step the cluster by hand, at a prompt",
@@ -200,8 +203,10 @@ const std::vector<OptionSpec>& sim_option_specs() {
 SimSettings sim_settings(const Options& options, const std::function<std::uint64_t()>& draw_seed,
                          bool watched) {
     refuse_together(options, "seed", "seeds");
-    for (const std::string_view single : {"interactive", "trace", "verbose", "speed", "strikes"})
+    for (const std::string_view single :
+         {"interactive", "trace", "verbose", "speed", "strikes", "page"})
         refuse_together(options, "seeds", single);
+    refuse_together(options, "interactive", "page");
     refuse_without_trace(options);
     SimSettings settings;
     settings.run = run_options(options);
@@ -222,6 +227,7 @@ SimSettings sim_settings(const Options& options, const std::function<std::uint64
     settings.shrink = !options.on("no-shrink");
     if (options.text("view") == "diagram") settings.view = TraceView::diagram;
     if (watched) settings.speed = kWatchedSpeed;
+    if (options.on("page")) settings.speed = 0.2;
     if (const Setting* speed = options.find("speed")) settings.speed = speed_from(*speed);
     return settings;
 }

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "messages/fields.hpp"
-#include "messages/histogram.hpp"
 #include "messages/local/state.hpp"
 #include "messages/raft/membership.hpp"
+#include "messages/time_buckets.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -40,18 +40,38 @@ struct AskReport {
     std::uint64_t ask = 0;
     RAFTBUS_FIELDS(AskReport, ask);
 };
+// Why a node no longer followed, or was, the leader that it had before another.
+enum class LeaderLoss : std::uint8_t {
+    start,
+    disconnected,
+    silent,
+    no_quorum,
+    handover,
+    newer_term
+};
+inline constexpr std::string_view kLeaderLossNames[] = {"start",     "disconnected", "silent",
+                                                        "no_quorum", "handover",     "newer_term"};
+
 // election -> gateway: the report.
 struct ElectionReport {
     std::uint64_t ask = 0;
     RoleName role = RoleName::follower;
     Term term;
     NodeId leader;
-    RAFTBUS_FIELDS(ElectionReport, ask, role, term, leader);
+    std::vector<std::uint64_t> leader_changes = {};  // by LeaderLoss
+    RAFTBUS_FIELDS(ElectionReport, ask, role, term, leader, leader_changes);
 };
 struct FollowerReport {
     NodeId node;
     LogIndex match;
     RAFTBUS_FIELDS(FollowerReport, node, match);
+};
+// The newest entries of a log.
+struct LogEndReport {
+    static constexpr std::size_t kEntries = 32;
+    LogIndex durable;
+    std::vector<Term> terms;  // of the last entry, the one before it, …
+    RAFTBUS_FIELDS(LogEndReport, durable, terms);
 };
 // replicator -> gateway: the report.
 struct ReplicatorReport {
@@ -67,8 +87,17 @@ struct ReplicatorReport {
     bool kept_out = false;          // the cluster knows this node by another data directory
     LogIndex leader_commit = {};    // the highest that a leader has named; may be beyond this log
     std::vector<FollowerReport> followers = {};  // only at a leader
+    LogEndReport end = {};
     RAFTBUS_FIELDS(ReplicatorReport, ask, first, last, commit, members, storage_answers, member,
-                   version, storage_full, cluster, incarnation, kept_out, leader_commit, followers);
+                   version, storage_full, cluster, incarnation, kept_out, leader_commit, followers,
+                   end);
+};
+struct StateCounts {
+    std::uint64_t sessions = 0;
+    std::uint64_t expiring = 0;  // keys
+    LogIndex flushed;
+    std::uint64_t snapshot_bytes = 0, snapshot_received = 0;  // of the one that is arriving
+    RAFTBUS_FIELDS(StateCounts, sessions, expiring, flushed, snapshot_bytes, snapshot_received);
 };
 // state machine -> gateway: the report.
 struct StateReport {
@@ -80,14 +109,16 @@ struct StateReport {
     std::uint64_t most_work = 0;  // in one burst so far (storage/kv/work.hpp)
     std::optional<StateDamage> damaged;
     ValueUsage values = {};
-    RAFTBUS_FIELDS(StateReport, ask, applied, digest, keys, diverged, most_work, damaged, values);
+    StateCounts counts = {};
+    RAFTBUS_FIELDS(StateReport, ask, applied, digest, keys, diverged, most_work, damaged, values,
+                   counts);
 };
 
 // The requests of one op that were answered alike, since the start.
 struct RequestTimes {
     std::string op;    // "SET"; "none": refused on arrival
     std::string code;  // "OK", or the error's
-    Histogram times;
+    TimeBuckets times;
     RAFTBUS_FIELDS(RequestTimes, op, code, times);
 };
 // gateway -> bus: the report, for those who watch the node from outside (docs/metrics.md).
@@ -97,8 +128,11 @@ struct GatewayReport {
     std::vector<RequestTimes> requests;
     std::vector<FollowerReport> followers;
     std::uint64_t watches = 0;
-    std::uint64_t leader_changes = 0;  // terms whose leader this node came to know
-    RAFTBUS_FIELDS(GatewayReport, ask, status, requests, followers, watches, leader_changes);
+    std::vector<std::uint64_t> leader_changes;  // by LeaderLoss
+    LogEndReport end;
+    StateCounts counts;
+    RAFTBUS_FIELDS(GatewayReport, ask, status, requests, followers, watches, leader_changes, end,
+                   counts);
 };
 
 }  // namespace raftbus

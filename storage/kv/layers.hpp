@@ -100,6 +100,8 @@ public:
     // Approximate: a set counts as a new key unless the newest table has the key, until the base
     // has merged its files.
     std::uint64_t keys() const override;
+    std::uint64_t expiring_keys() const override { return parts_.expiries.size(); }
+    std::uint64_t open_sessions() const override { return parts_.sessions.size(); }
     std::optional<Item> get(std::string_view key) override;
     std::optional<Item> get_some(std::string_view key, Work& work) override;
     ScanAnswer scan(const ScanQuery& query) override;

@@ -70,6 +70,9 @@ public:
     virtual std::optional<WallTime> due() const = 0;
     // About how many keys there are; for display.
     virtual std::uint64_t keys() const = 0;
+    // How many of them have a time to live; how many sessions are open.
+    virtual std::uint64_t expiring_keys() const = 0;
+    virtual std::uint64_t open_sessions() const = 0;
 
     // The key's value and revision; nullopt if it is not there. `Item::key` is left empty.
     virtual std::optional<Item> get(std::string_view key) = 0;

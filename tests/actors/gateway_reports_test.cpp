@@ -113,7 +113,7 @@ TEST(GatewayStatus, TheBusIsToldHowRequestsEndedAndHowFarThisNodeIsBehind) {
     const GatewayReport report = node.context.take<GatewayReport>().at(0);
     EXPECT_EQ(report.ask, 42u);
     EXPECT_EQ(Json::from_msgpack(report.status.view())["behind"], 50);
-    Histogram at_once, late;
+    TimeBuckets at_once, late;
     at_once.add(0ms);
     late.add(100ms);
     EXPECT_EQ(report.requests, (std::vector<RequestTimes>{{"none", "BAD_REQUEST", at_once},

@@ -76,11 +76,12 @@ floors=(messages process storage client load actors bus sim cli)
         grep -vE '^storage/(disk/(posix_disk.cpp|gentle_pace.hpp):|values/files.hpp:.*std::(atomic|mutex))' | none
 }
 
-@test "eight places start threads or lock" {
+@test "only these places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${floors[@]}" |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} process/resolver.cpp \
             storage/values/files.hpp bus/vitals/vitals.hpp cli/http/{metrics,server}.cpp \
-            storage/disk/posix_disk.cpp cli/sim/seeds.cpp
+            storage/disk/posix_disk.cpp cli/sim/seeds.cpp cli/node/{inspector.?pp,process.cpp} \
+            cli/page/{client_page,faults,feed,gatherer,site}.hpp cli/commands/watching/demo.cpp
 }
 
 # ---- sizes
@@ -90,7 +91,7 @@ floors=(messages process storage client load actors bus sim cli)
 }
 
 @test "no file is longer than 500 lines" {
-    files '*.?pp' '*.c' '*.py' '*.go' '*.mjs' '*.ts' '*.sh' '*.bash' '*.bats' '*.cmake' '*CMakeLists.txt' |
+    files '*.?pp' '*.c' '*.py' '*.go' '*.mjs' '*.js' '*.ts' '*.sh' '*.bash' '*.bats' '*.cmake' '*CMakeLists.txt' |
         xargs wc -l | awk '$2 != "total" && $1 > 500' | none
 }
 
@@ -113,7 +114,7 @@ END
 }
 
 @test "so does every script" {
-    files '*.py' '*.sh' '*.bash' '*.bats' '*.c' '*.go' '*.mjs' '*.ts' ':!findings' |
+    files '*.py' '*.sh' '*.bash' '*.bats' '*.c' '*.go' '*.mjs' '*.js' '*.ts' ':!findings' |
         xargs grep -L 'SPDX-License-Identifier' | none
 }
 
@@ -132,7 +133,7 @@ END
 
 # Idioms of the authors' first language. A line that quotes one of them has to say it otherwise.
 @test "words we gave up" {
-    xargs -a <(files '*.?pp' '*.md' '*.py' '*.mjs' '*.ts' '*.sh' '*.bats' '*.cmake') python3 - <<'END' | none
+    xargs -a <(files '*.?pp' '*.md' '*.py' '*.mjs' '*.js' '*.ts' '*.sh' '*.bats' '*.cmake') python3 - <<'END' | none
 import re, sys
 WORDS = [r"the own\b", r"any more\b", r"can not\b", r"whoever\b", r"befall", r"(?<!there )is none\b",
          r"is well\b(?!-)", r"goes by itself\b", r"bears?\b", r"footnote", r"halves\b",

@@ -89,6 +89,13 @@ class Metrics(unittest.TestCase):
         eventually(lambda: figure(self.node, 'actor_queue_depth{actor="storage"}') == 0, "its mailbox is empty")
         self.assertNotIn("private", metrics(self.node) + get(self.node.http, "/status")[1])
 
+    def test_sessions_locks_and_flushes_are_counted(self):
+        self.client.done("SESSION")
+        revision = self.client.done("TXN", then=[{"op": "SET", "key": "lock/a", "value": "", "ttl_ms": 600_000}])["revision"]
+        self.client.done("SNAPSHOT")
+        self.assertEqual([figure(self.node, name) for name in ("sessions", "keys_expiring")], [1, 1])
+        self.assertGreaterEqual(figure(self.node, "state_flushed_index"), revision)
+
     def test_the_page_has_each_metric(self):
         rows = re.findall(r"^\| `(\w+_\w+)\S*` \| (.*) \|$", (ROOT / "docs/metrics.md").read_text(), re.M)
         served = re.findall(r"^# HELP (\w+) (.*)", metrics(self.node), re.M)
@@ -129,7 +136,7 @@ class Metrics(unittest.TestCase):
         self.assertEqual(get(at, "/status", Host="example.org")[0], 403)
         self.assertEqual(get(at, "/status", Origin="http://example.org")[0], 403)
         self.assertEqual(get(at, "/", "HEAD", Host="localhost:1"), (200, ""))
-        self.assertEqual(get(at, "/metricz"), (404, get(at, "/")[1]))
+        self.assertRegex(str(get(at, "/metricz")), "404.*/metrics")
         for address, says in (("0.0.0.0:7240", "not on loopback"), ("7240", "HOST:PORT"), (at, "cannot bind"),
                               ("[::1]:7240", "IPv6")):
             other = Cluster(1, ["--disk-reserve", "0", "--http", address])
@@ -147,17 +154,18 @@ class Metrics(unittest.TestCase):
 
 class Health(unittest.TestCase):
     def test_a_cluster_falls_apart_and_says_so(self):
-        with with_http(Cluster()) as cluster:
+        with with_http(Cluster(options=["--election-timeout", "1s-2s"])) as cluster:
             def check(what):
                 return run(PROGRAM, "check", what, "-e", ",".join(node.client for node in cluster.nodes.values()))
             eventually(lambda: check("ready") == (0, "OK: 3 of 3 ready\n"), "all are ready")
             dead = cluster.wait_until_ready()
             left, other = map(cluster.node, cluster.others(dead))
             eventually(lambda: "[+]leader ok\n" in get(left.http, "/readyz?verbose")[1], "it is ready")
-            changes = figure(left, "raft_leader_changes_total")
+            self.assertEqual(figure(left, 'raft_leader_changes_total{reason="start"}'), 1)
 
             cluster.node(dead).kill()
-            eventually(lambda: figure(left, "raft_leader_changes_total") > changes, "another node leads")
+            eventually(lambda: any(figure(node, 'raft_leader_changes_total{reason="disconnected"}')
+                                   for node in (left, other)), "another node leads")
             eventually(lambda: figure(left, "raft_voters_reachable") == 2, "it misses the dead one")
             eventually(lambda: any(figure(node, f'raft_peer_lag_entries{{peer="{dead}"}}') for node in (left, other)),
                        "the dead one lags")

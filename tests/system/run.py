@@ -28,8 +28,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 # These keep all processors busy on purpose, and judge what the system makes of it.
 ALONE = {"threads_test"}
 # These take longest, so they begin first.
-LONG = ["clients_test", "protocol_ops_test", "failover_test", "recipes_test", "protocol_wire_test",
-        "power_cut_test"]
+LONG = ["clients_test", "page_test", "protocol_ops_test", "failover_test", "recipes_test",
+        "protocol_wire_test", "power_cut_test"]
 COUNTS = re.compile(r"^(\d+) passed, (\d+) failed, (\d+) skipped$", re.MULTILINE)
 
 
@@ -62,6 +62,7 @@ def run_here(names):
     """(passed, failed, skipped) of these tests, one after the other."""
     suite = unittest.TestLoader().loadTestsFromNames(names)
     result = unittest.TextTestRunner(verbosity=2, stream=sys.stdout).run(suite)
+    print(f"{sum(os.times()[:4]):.0f} s of processor time")
     # A test with several failed subtests is one failed test.
     failed = len({getattr(test, "test_case", test) for test, _ in result.failures + result.errors}
                  | set(result.unexpectedSuccesses))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// histogram: durations, counted in buckets that double from 16 µs to 8.4 s. A value.
+// time_buckets: durations, counted in buckets that double from 16 µs to 8.4 s. A value.
 #pragma once
 
 #include <algorithm>
@@ -11,7 +11,7 @@
 
 namespace raftbus {
 
-struct Histogram {
+struct TimeBuckets {
     static constexpr std::size_t kBuckets = 21;  // the last one has no upper bound
     static constexpr Duration upper_bound(std::size_t bucket) { return Duration(16 << bucket); }
     static constexpr std::size_t bucket_of(std::uint64_t us) {
@@ -30,11 +30,11 @@ struct Histogram {
 
     std::vector<std::uint64_t> counts;  // of each bucket alone; empty: nothing was added
     std::uint64_t sum_us = 0;
-    RAFTBUS_FIELDS(Histogram, counts, sum_us);
+    RAFTBUS_FIELDS(TimeBuckets, counts, sum_us);
 };
 
-static_assert(Histogram::bucket_of(16) == 0 && Histogram::bucket_of(17) == 1 &&
-                  Histogram::bucket_of(32) == 1 && Histogram::bucket_of(33) == 2,
+static_assert(TimeBuckets::bucket_of(16) == 0 && TimeBuckets::bucket_of(17) == 1 &&
+                  TimeBuckets::bucket_of(32) == 1 && TimeBuckets::bucket_of(33) == 2,
               "a bucket includes its upper bound");
 
 }  // namespace raftbus

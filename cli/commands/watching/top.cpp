@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: MPL-2.0
+// top: how the cluster is, and what its nodes and actors do, again and again.
+#include <fmt/format.h>
+
+#include <cmath>
+#include <thread>
+
+#include "cli/inspect/diagnosis.hpp"
+#include "cli/verb.hpp"
+#include "client/interrupt.hpp"
+#include "messages/text.hpp"
+#include "process/clock.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct TopTables {
+    Records nodes{
+        {"node", "role", "term", "lag", "requests", "p99_us", "in_flight", "sync_us", "cpu"}, {}};
+    Records actors{{"node", "actor", "messages", "busy", "p50_us", "p99_us", "queued", "wait_us"},
+                   {}};
+
+    void add(const NodeLook& node, const Look& before, const Look& now) {
+        const Figures growth = node.since(before.find(node.node));
+        const double seconds = std::chrono::duration<double>(now.at - before.at).count();
+        const auto whole = [&](double figure) {
+            return growth.empty() ? Value() : Value(std::lround(figure));
+        };
+        const std::uint64_t commit = now.leader() ? (*now.leader())["commit"].number() : 0;
+        nodes.rows.push_back({node.node, node.status ? node["role"] : "down", node["term"],
+                              node.status && commit
+                                  ? Value(commit - std::min(commit, node["applied"].number()))
+                                  : Value(),
+                              whole(growth.sum("request_duration_seconds_count") / seconds),
+                              whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
+                              whole(node.figures.sum("requests_in_flight")),
+                              whole(1e6 * growth.quantile("log_sync_duration_seconds", 0.99)),
+                              whole(100 * growth.sum("process_cpu_seconds_total") / seconds)});
+        for (std::size_t i = 0; i < kActorCount && !growth.empty(); ++i) {
+            const std::string actor = fmt::format(R"(actor="{}")", to_string(ActorName(i)));
+            actors.rows.push_back(
+                {node.node, to_string(ActorName(i)),
+                 whole(growth.sum("actor_messages_total", actor) / seconds),
+                 whole(100 * growth.sum("actor_handle_duration_seconds_sum", actor) / seconds),
+                 whole(1e6 * growth.quantile("actor_handle_duration_seconds", 0.5, actor)),
+                 whole(1e6 * growth.quantile("actor_handle_duration_seconds", 0.99, actor)),
+                 whole(node.figures.sum("actor_queue_depth", actor)),
+                 whole(1e6 * growth.quantile("actor_queue_duration_seconds", 0.99, actor))});
+        }
+    }
+
+    static Value as_value(const Records& records) {
+        Value::List list;
+        for (const std::vector<Value>& row : records.rows) {
+            Value::Map fields;
+            for (std::size_t i = 0; i < row.size(); ++i)
+                fields.emplace_back(records.columns[i], row[i]);
+            list.emplace_back(std::move(fields));
+        }
+        return list;
+    }
+};
+
+// `only`: empty for all nodes.
+void print_top(const Session& session, const Looks& looks, const std::vector<NodeView>& only) {
+    TopTables tables;
+    for (const NodeLook& node : looks.back().nodes)
+        if (only.empty() || std::ranges::count(only, node.node, &NodeView::node) > 0)
+            tables.add(node, looks[looks.size() - 2], looks.back());
+    auto& [columns, rows] = tables.actors;
+    if (const Setting* actor = session.options.find("actor"))
+        std::erase_if(rows, [&](const auto& row) { return row[1].text() != actor->value; });
+    if (const Setting* sort = session.options.find("sort"))
+        std::ranges::stable_sort(rows, std::greater(),
+                                 [by = std::ranges::find(columns, sort->value) - columns.begin()](
+                                     const auto& row) { return row.begin()[by].number(); });
+
+    const Output& output = session.output;
+    const Value diagnosis = diagnose(looks).record();
+    if (output.format == Format::json)
+        print_json(output, Value::Map{{"diagnosis", diagnosis},
+                                      {"nodes", TopTables::as_value(tables.nodes)},
+                                      {"actors", TopTables::as_value(tables.actors)}});
+    else
+        output.out << (output.out_terminal && !session.options.given("count") ? "\x1b[H\x1b[J" : "")
+                   << diagnosis_text(diagnosis) << aligned(tables.nodes) << '\n'
+                   << aligned(tables.actors);
+    output.out.flush();
+}
+
+Exit run_top(Session& session) {
+    const Options& options = session.options;
+    const Duration every = options.duration("every", 1s).value_or(2s);
+    if (every < 100ms)
+        refuse("--every", options.text("every"), "is too short", "write at least 100ms");
+    std::uint64_t left =
+        options.number("count").value_or(session.output.out_terminal ? UINT64_MAX : 1);
+    std::vector<NodeView> only = survey(*session.client, 1s);
+    only = options.given("node") ? nodes_named(only, options.text("node"), "--node")
+                                 : std::vector<NodeView>();
+    Looker looker(session.client->endpoints(), session.client->key());
+    for (const Looks& looks = looker.look(); left > 0 && session.output.out; --left) {
+        for (; steady_now() < Moment(looks.back().at + every); throw_if_interrupted())
+            std::this_thread::sleep_for(20ms);
+        print_top(session, looker.look(), only);
+    }
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb top_verb() {
+    return {
+        .name = "top",
+        .group = "Watching",
+        .synopsis = "",
+        .summary = "say how the cluster is, and show the load of its nodes and actors",
+        .details =
+            "Begins with what is wrong, and which command helps. requests and messages are per "
+            "second; cpu and busy are per cent of the time; lag is in entries. p50_us and p99_us "
+            "are of requests, or of an actor's turns; sync_us and wait_us are the p99 of the log's "
+            "syncs and of the time in a mailbox. The figures come through each node's --trace.",
+        .options = {{.name = "every",
+                     .value = "TIME",
+                     .help = "time between two reports (default 2s)"},
+                    {.name = "count",
+                     .value = "N",
+                     .help = "stop after N reports (default 1; on a terminal, never)",
+                     .letter = 'n'},
+                    {.name = "node", .value = "N,…", .help = "only these nodes"},
+                    {.name = "actor",
+                     .value = "ACTOR",
+                     .help = "only this actor",
+                     .choices = "election|replicator|storage|state_machine|gateway|bus"},
+                    {.name = "sort",
+                     .value = "COLUMN",
+                     .help = "the actors with the highest figure first",
+                     .choices = "messages|busy|p50_us|p99_us|queued|wait_us"}},
+        .examples = {{{"raftbus top", "until Ctrl-C"},
+                      {"raftbus top --sort busy", "which actor works most"},
+                      {"raftbus top -n 1 -o json", "one report, for a script"}}},
+        .run = run_top};
+}
+
+}  // namespace raftbus::cli

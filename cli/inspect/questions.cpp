@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/inspect/questions.hpp"
+
+#include "cli/json.hpp"
+#include "cli/trace/source.hpp"
+#include "client/display.hpp"
+#include "client/interrupt.hpp"
+#include "client/options.hpp"
+#include "process/clock.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+struct AnswerPieces {
+    std::uint64_t count = 0;
+    std::string json;
+
+    NodeAnswer ended_by(const TraceEvent& end, WallTime asked) const {
+        if (!end.text.empty()) return {.error = escaped(end.text)};
+        const Result<Value> reply = from_json(json);
+        if (end.sequence != count + 1 || !reply) return {.error = "a part of its answer was lost"};
+        const WallTime nearest = std::min(std::max(end.wall, asked), wall_now());
+        return {(*reply)["answer"], escaped((*reply)["error"].text()),
+                Duration(end.wall.value - nearest.value)};
+    }
+};
+
+}  // namespace
+
+std::map<std::uint64_t, NodeAnswer> ask_nodes(const auth::ClientKey& key,
+                                              const std::vector<NodeView>& nodes,
+                                              const Value::Map& question, Duration patience) {
+    const WallTime asked = wall_now();
+    TraceSource source(key, {.question = to_json(question)});
+    std::map<std::uint64_t, NodeAnswer> answers;
+    std::map<std::uint64_t, AnswerPieces> awaited;
+    for (const NodeView& view : nodes) {
+        answers[view.node].error = view.status ? "it runs without --trace" : view.reason;
+        if (view.trace().empty()) continue;
+        answers[view.node].error = "no answer at its trace port";
+        awaited[view.node] = {};
+        source.connect(view.trace());
+    }
+    for (const Moment end = steady_now() + patience; !awaited.empty() && steady_now() < end;) {
+        for (const TraceEvent& event : source.receive(std::chrono::milliseconds(50))) {
+            const auto pieces = awaited.find(event.node.value);
+            if (pieces == awaited.end()) continue;
+            if (event.type == kTraceAnswer) {
+                pieces->second.json += event.text;
+                ++pieces->second.count;
+            } else {
+                answers[event.node.value] = pieces->second.ended_by(event, asked);
+                awaited.erase(pieces);
+            }
+        }
+        throw_if_interrupted();
+    }
+    return answers;
+}
+
+std::vector<NodeView> nodes_named(const std::vector<NodeView>& nodes, std::string_view list,
+                                  std::string_view where) {
+    std::vector<NodeView> named;
+    for (const std::string& name : split(list, ',')) {
+        const auto id = number_from(name.substr(name.starts_with('n') ? 1 : 0));
+        const auto found = std::ranges::find(nodes, id.value_or(0), &NodeView::node);
+        if (found == nodes.end())
+            refuse(where, name, "is not a member", "raftbus members lists them");
+        named.push_back(*found);
+    }
+    if (named.empty()) refuse(where, list, "names no node", "write 2, or 1,3");
+    return named;
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/node/signals.hpp"
+
+#include <signal.h>
+#include <unistd.h>
+
+namespace raftbus::cli {
+namespace {
+
+// Signal handlers can reach only globals. There is one node in this process.
+std::atomic<Node*> g_node{nullptr};
+std::atomic<Inspector*> g_inspector{nullptr};
+std::atomic<bool> g_stopping{false};
+
+extern "C" void on_stop_signal(int signal) {
+    if (g_stopping.exchange(true)) _exit(128 + signal);
+    if (Node* node = g_node.load()) node->stop();
+}
+
+extern "C" void on_dump_signal(int) {
+    if (Node* node = g_node.load()) node->dump_recent();
+}
+
+extern "C" void on_reload_signal(int) {
+    reopen_log_file();
+    if (Inspector* inspector = g_inspector.load()) inspector->reload_soon();
+}
+
+void handle(int signal, void (*handler)(int)) {
+    struct sigaction action = {};
+    action.sa_handler = handler;
+    action.sa_flags = SA_RESTART;
+    sigemptyset(&action.sa_mask);
+    sigaction(signal, &action, nullptr);
+}
+
+}  // namespace
+
+void survive_signals() {
+    for (const int signal : {SIGPIPE, SIGUSR2}) handle(signal, SIG_IGN);
+    handle(SIGUSR1, on_dump_signal);
+    handle(SIGHUP, on_reload_signal);
+}
+
+NodeSignals::NodeSignals(Node& node, Inspector& inspector) {
+    g_node = &node;
+    g_inspector = &inspector;
+    for (const int signal : {SIGINT, SIGTERM, SIGQUIT}) handle(signal, on_stop_signal);
+}
+
+NodeSignals::~NodeSignals() {
+    g_node = nullptr;
+    g_inspector = nullptr;
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,15 @@
+# embed: puts the page's files together, and writes them as html.cpp into the current directory.
+file(READ ${CMAKE_CURRENT_LIST_DIR}/style.css style)
+set(script "")
+foreach(name dom timeline recording pictures panels keys main)
+    file(READ ${CMAKE_CURRENT_LIST_DIR}/${name}.js part)
+    string(APPEND script "${part}")
+endforeach()
+file(READ ${CMAKE_CURRENT_LIST_DIR}/index.html html)
+string(REPLACE "/* style */" "${style}" html "${html}")
+string(REPLACE "/* script */" "${script}" html "${html}")
+file(WRITE html.cpp "#include <string_view>
+namespace raftbus::cli::page {
+extern const std::string_view kHtml = R\"html(${html})html\";
+}
+")

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: MPL-2.0
+// panels: the parts of the page that are sentences, lists and tables.
+
+function drawVerdict({ state, sentence, findings = [], unknown = [] }, { prefix = "", advises = true } = {}) {
+  $("verdict").className = `wide ${state}`;
+  show("sentence", ...withCode(prefix + sentence));
+  show("findings",
+    ...findings.map(({ kind, text, advice }) => html("li", { "data-kind": kind }, html("b", {}, text), " ", ...advises ? withCode(advice) : [])),
+    ...unknown.map(text => html("li", { class: "hint" }, text)));
+  document.title = `raftbus: ${state}`;
+}
+
+// Stays at the list's end, unless the reader has scrolled away from there.
+function showNewestLast(id, rows) {
+  const list = $(id), atEnd = list.scrollHeight - list.scrollTop - list.clientHeight < 30;
+  show(id, ...rows);
+  if (atEnd) list.scrollTop = list.scrollHeight;
+}
+
+function drawStory(story, goTo) {
+  showNewestLast("story", story.slice(-300).map(line => listRow({ onclick: () => goTo(line.at, line.message) },
+    html("time", {}, timeText(line.at)), html(line.message && line.message.type !== "Lead" ? "span" : "b", {}, line.text))));
+}
+
+function messageRow(message, chosen, choose, depth = 0) {
+  const route = crosses(message) ? `n${nodeOf(message.from)} → n${nodeOf(message.to)}` : `${message.from} → ${message.to.split(".")[1]}`;
+  return listRow({ onclick: () => choose(message), "aria-current": message === chosen, "data-id": message.id, style: `padding-left: ${4 + 12 * depth}px` },
+    html("time", {}, timeText(message.at)), `${route} `, html("b", {}, message.type), message.text.slice(message.type.length, 200));
+}
+
+function drawCauses(tree, chosen, choose) {
+  show("cause-hint", !chosen ? "Choose a message." : "Each message caused the one below it; effects are indented. " +
+    (tree[0].message.cause ? "The cause of the first one is not shown." : "A timer, a client or a connection began it."));
+  show("causes", ...tree.map(({ message, depth }) => messageRow(message, chosen, choose, depth)));
+}
+
+function drawMembers(nodes) {
+  const columns = Object.entries({
+    node: node => `n${node.node}`, role: node => node.role, kind: node => node.kind || null, term: node => node.term,
+    commit: node => node.commit, lag: node => lagOf(node, nodes), "waits for its disk": diskAgeOf, clients: node => node.clients,
+    watches: node => node.watches, address: node => node.client || null, release: node => node.version,
+  }).filter(([, of]) => nodes.some(node => of(node) != null));
+  show("members", table(columns.map(([name]) => name), nodes.map(node => columns.map(([, of]) => of(node)))));
+  const known = nodes.filter(node => node.sessions != null).sort((a, b) => b.applied - a.applied)[0];
+  show("state", known ? `Keys: about ${figure(known.keys)}. Locks and other keys that expire: ${figure(known.keys_expiring)}. Sessions: ${figure(known.sessions)}.` : "");
+  show("target", ...nodes.map(({ node }) => html("option", { value: node }, `n${node}`)));
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: MPL-2.0
+// pictures: the ring, the logs and the charts. Must not know: where the states come from.
+
+const lagOf = (node, nodes) => node.applied == null ? null : Math.max(node.applied, ...nodes.map(each => each.commit ?? 0)) - node.applied;
+const diskAgeOf = node => node.disk_age == null ? null : `${figure(node.disk_age * 1e3)} ms`;
+const isGone = node => node.role === "down" || node.role === "lost";
+
+class Ring {
+  #places = new Map();  // node: [x, y]
+  #radius = 58;
+
+  draw(nodes, findings) {
+    const count = nodes.length, scale = Math.min(1, 6 / count), reach = count === 1 ? 0 : count === 3 ? 165 : 128;
+    this.#radius = 58 * scale;
+    this.#places = new Map(nodes.map(({ node }, i) =>
+      [node, [210 + reach * Math.sin(2 * Math.PI * i / count), (count === 3 ? 230 : 190) - reach * Math.cos(2 * Math.PI * i / count)]]));
+    const apart = node => isGone(node) || findings.some(each => each.kind === "cut-link" && each.node === node.node);
+    show("chords", ...nodes.flatMap((a, i) => nodes.slice(0, i).map(b => {
+      const [x1, y1] = this.#places.get(a.node), [x2, y2] = this.#places.get(b.node);
+      return svg("line", { x1, y1, x2, y2, class: apart(a) !== apart(b) || isGone(a) ? "down" : "" });
+    })));
+    show("circles", ...nodes.map(node => {
+      const facts = isGone(node) ? [] : Object.entries({ term: node.term, commit: node.commit, lag: lagOf(node, nodes), disk: diskAgeOf(node) })
+        .filter(([, value]) => value != null);
+      const top = 4 - 6 * facts.length;
+      return svg("g", { class: isGone(node) ? "down" : node.role, transform: `translate(${this.#places.get(node.node)}) scale(${scale})` },
+        svg("circle", { r: 58 }), svg("text", { y: top, class: "name" }, `n${node.node} ${node.role}`),
+        ...facts.map(([name, value], i) => svg("text", { y: top + 16 + 14 * i }, `${name} ${value > 1e7 ? "…" + String(value).slice(-6) : figure(value)}`)));
+    }));
+  }
+
+  // flights: [[message, how far it is, from 0 to 1]]. Each direction has its own side of the line.
+  fly(flights, chosen, choose) {
+    $("flights").replaceChildren(...flights.flatMap(([message, share]) => {
+      const from = this.#places.get(nodeOf(message.from)), to = this.#places.get(nodeOf(message.to));
+      if (!from || !to || from === to) return [];
+      const length = Math.hypot(to[0] - from[0], to[1] - from[1]), dx = (to[0] - from[0]) / length, dy = (to[1] - from[1]) / length;
+      const way = this.#radius + share * (length - 2 * this.#radius), cx = from[0] + dx * way - dy * 8, cy = from[1] + dy * way + dx * 8;
+      const dot = svg("circle", {
+        cx, cy, r: message === chosen ? 9 : kindOf(message) === "beats" ? 2 : 6, onpointerdown: () => choose(message),
+        class: `flight ${kindOf(message)} ${message.type.endsWith("Reply") ? "reply" : ""}`,
+      });
+      return message === chosen ? [dot, svg("text", { x: cx, y: cy - 16 }, `${message.type} → n${nodeOf(message.to)}`)] : [dot];
+    }));
+  }
+}
+
+// The same entries are below each other, as far as the logs are near each other.
+function drawLogs(nodes) {
+  const length = Math.max(4, Math.min(32, Math.floor(($("logs").clientWidth - 150) / 28)));
+  const newest = Math.max(length, ...nodes.map(node => node.last ?? 0));
+  show("logs", ...nodes.map(node => {
+    const end = node.last > newest - length ? newest : Math.max(node.last, length);
+    const cells = node.last == null ? [] : Array.from({ length }, (_, i) => {
+      const index = end - length + 1 + i, term = node.terms?.[node.last - index];
+      if (index > node.last) return html("i", { class: "cell" });
+      const stage = index <= node.applied ? "applied" : index <= node.commit ? "committed" : index <= node.durable ? "durable" : "received";
+      return html("i", { class: `cell ${stage}`, style: `--hue: ${(term ?? 0) * 137 + 78}`, title: `entry ${index}: ${stage}` }, term ?? "");
+    });
+    return html("div", { class: "log" }, html("b", {}, `n${node.node}`), ...cells,
+      html("span", { class: "hint" }, node.last == null ? "not known" : `ends at ${figure(node.last)}`));
+  }));
+}
+
+// lines: {class: the figure of a frame's load}
+function drawChart(id, timeline, at, unit, lines) {
+  const frames = timeline.frames.filter(frame => frame.load);
+  const top = Math.max(1, ...Object.values(lines).flatMap(of => frames.map(frame => of(frame.load))));
+  const x = time => 419 - 418 * (timeline.end - time) / MINUTE;
+  show(id, ...[16, 96].map(y => svg("line", { x1: 0, x2: 420, y1: y, y2: y })), svg("line", { x1: x(at), x2: x(at), y1: 16, y2: 96 }),
+    svg("text", { y: 11 }, figure(top) + unit), svg("text", { y: 108 }, "a minute ago"),
+    ...Object.entries(lines).map(([tone, of]) =>
+      svg("polyline", { class: tone, points: frames.map(frame => [x(frame.at), 96 - 80 * of(frame.load) / top]).join(" ") })));
+}
+
+function drawCharts(timeline, at) {
+  const { load } = timeline.frameAt(at);
+  drawChart("rate", timeline, at, "", { entries: each => each.rate });
+  drawChart("latency", timeline, at, " ms", { entries: each => each.p50 * 1e3, votes: each => each.p99 * 1e3 });
+  show("rate-now", figure(load?.rate));
+  show("latency-now", ...load?.rate ? [html("span", { class: "entries" }, `median ${figure(load.p50 * 1e3)} ms`), ", ",
+    html("span", { class: "votes" }, `p99 ${figure(load.p99 * 1e3)} ms`)] : []);
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: MPL-2.0
+// timeline: what is known of a cluster over time, in microseconds. Must not know: how it is drawn.
+//
+// A frame has the nodes' states. Between two frames, the messages say how those changed.
+
+const SENT = 0, MARK = 2, MINUTE = 60e6;
+
+const nodeOf = address => parseInt(address.slice(1));
+const fieldOf = (message, name) => message.text.match(`\\b${name}=n?(\\w+)`)?.[1];
+const crosses = message => nodeOf(message.from) !== nodeOf(message.to);
+const kindOf = ({ type }) => /Vote|TimeoutNow/.test(type) ? "votes" : /^(Heartbeat|CompareDigest)/.test(type) ? "beats" : "entries";
+
+// How many of the sorted items are not later than `at`.
+function countUntil(items, at) {
+  let low = 0, high = items.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (items[middle].at <= at) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+// Changes the sender's state by what the message says about it.
+function applyMessage(nodes, message) {
+  const node = nodes.find(each => each.node === nodeOf(message.from));
+  if (!node) return;
+  const term = +fieldOf(message, "term");
+  const raise = (name, to) => { if (to > (node[name] ?? 0)) node[name] = to; };
+  const become = role => { if (term >= (node.term ?? 0)) Object.assign(node, { role, term }); };
+  const batches = () => [...message.text.matchAll(/(\d+)(?:\.\.(\d+))?\/(\d+) /g)].map(
+    ([, first, last, of]) => ({ first: +first, last: +(last ?? first), term: +of }));
+  switch (message.type) {
+    case "RequestVote": return become("candidate");
+    case "Lead": case "Heartbeat": case "AppendEntries": return become("leader");
+    case "RequestVoteReply": return fieldOf(message, "granted") === "yes" && become("follower");
+    case "HeartbeatReply": case "AppendEntriesReply": case "QuorumLost":
+      return become(node.kind === "learner" ? "learner" : "follower");
+    case "Apply": return raise("commit", batches().at(-1)?.last);
+    case "Applied": return ["applied", "commit"].forEach(name => raise(name, +fieldOf(message, "index")));
+    case "Appended": return raise("durable", node.writing?.[fieldOf(message, "request")]);
+    case "PeerLost": {
+      const peer = nodes.find(each => each.node === +fieldOf(message, "peer"));
+      if (peer && peer.role !== "down") peer.role = "lost";
+      return;
+    }
+    case "Append":
+      if (+fieldOf(message, "truncate_from")) node.durable = fieldOf(message, "truncate_from") - 1;
+      for (const { first, last, term } of batches()) {
+        const older = node.last + 1 >= first ? node.terms?.slice(node.last + 1 - first) ?? [] : [];
+        node.terms = [...Array.from({ length: Math.min(last - first + 1, 32) }, () => term), ...older].slice(0, 32);
+        node.last = last;
+      }
+      node.writing = Object.fromEntries([...Object.entries(node.writing ?? {}).slice(-8), [fieldOf(message, "request"), node.last]]);
+  }
+}
+
+// A sentence for those who do not know Raft; undefined if the message is no news.
+function sentenceOf(message) {
+  const from = `n${nodeOf(message.from)}`, to = `n${nodeOf(message.to)}`;
+  const term = () => fieldOf(message, "term"), peer = () => fieldOf(message, "peer") ? `n${fieldOf(message, "peer")}` : "a node";
+  switch (message.type) {
+    case "PeerLost": return `${from} loses its connection to ${peer()}.`;
+    case "PeerUp": return `${from} connects to ${peer()}.`;
+    case "QuorumLost": return `${from} no longer hears a majority, so it stops leading.`;
+    case "TimeoutNow": return `${from} hands the lead over to ${to}.`;
+    case "PreVote": return `${from} hears no leader, and asks whether the others would elect it for term ${term()}.`;
+    case "RequestVote": return `${from} starts the election for term ${term()}, and votes for itself.`;
+    case "RequestVoteReply":
+      return `${from} ${{ yes: "votes for", no: "does not vote for" }[fieldOf(message, "granted")] ?? "answers"} ${to} in term ${term()}.`;
+    case "Lead": return `${from} has a majority of the votes, and is the leader of term ${term()}. It has every write that was confirmed, and takes new ones.`;
+  }
+}
+
+class Timeline {
+  frames = [];
+  messages = [];  // {at, id, from, to, cause, type, text}, oldest first
+  story = [];     // {at, text, message}
+  #byId = new Map();
+  #told = new Map();  // when each sentence was last true
+
+  get begin() { return this.frames[0].at; }
+  get end() { return this.frames.at(-1).at; }
+
+  // Keeps a minute.
+  addFrame({ events, news, ...frame }) {
+    if (this.frames.length && frame.at <= this.end) this.#keep(each => each.at < frame.at);  // a clock went back
+    this.addEvents(events);
+    const before = this.frames.at(-1)?.diagnosis;
+    for (const { kind, node, text } of frame.diagnosis.findings)
+      if (!before?.findings.some(old => old.kind === kind && old.node === node)) this.#tell(frame.at, text);
+    if (frame.diagnosis.state === "healthy" && before?.state !== "healthy") this.#tell(frame.at, frame.diagnosis.sentence);
+    for (const [at, text] of news) this.#tell(at, text);
+    this.frames.push(frame);
+    const from = Math.max(frame.at - MINUTE, this.frames.at(-1200)?.at ?? 0);
+    if (this.begin < from) this.#keep(each => each.at >= from);
+    this.story = this.story.slice(-300);
+  }
+
+  // A message is sent, and then handled; either event may be missing. A restarted node reuses ids.
+  addEvents(events) {
+    const fresh = [];
+    for (const [at, kind, actor, other, id, cause, text] of events) {
+      if (kind === MARK) continue;
+      const known = this.#byId.get(id);
+      if (known?.awaits === kind && known.text === text) {
+        Object.assign(known, { awaits: null }, kind === SENT && { at });
+        continue;
+      }
+      const [from, to] = kind === SENT ? [actor, other] : [other, actor];
+      fresh.push({ at, id, from, to, cause, text, type: text.split(" ", 1)[0], awaits: 1 - kind });
+      this.#byId.set(id, fresh.at(-1));
+    }
+    const byTime = (a, b) => a.at - b.at;
+    this.messages = this.messages.concat(fresh.sort(byTime)).sort(byTime);
+    for (const message of fresh) {
+      const text = sentenceOf(message);
+      if (!text) continue;
+      if (!(message.at - this.#told.get(text) < 2e6)) this.#tell(message.at, text, message);
+      this.#told.set(text, message.at);
+    }
+  }
+
+  frameAt(at) { return this.frames[Math.max(countUntil(this.frames, at) - 1, 0)]; }
+  between(from, to) { return this.messages.slice(countUntil(this.messages, from), countUntil(this.messages, to)); }
+
+  nodesAt(at) {
+    const frame = this.frameAt(at), nodes = structuredClone(frame.nodes);
+    for (const message of this.between(frame.at, at)) applyMessage(nodes, message);
+    return nodes;
+  }
+
+  // Its causes, the first one first; it; and its effects: [{message, depth}].
+  treeOf(chosen) {
+    const place = this.messages.indexOf(chosen), chain = [chosen];
+    const near = this.messages.slice(Math.max(place - 20_000, 0), place + 20_000);
+    const causeOf = ({ cause, at }) => near.findLast(each => each.id === cause && each.at < at + 1e5);
+    for (let cause; chain.length < 30 && (cause = causeOf(chain[0]));) chain.unshift(cause);
+    const tree = chain.map(message => ({ message, depth: 0 }));
+    const descend = (cause, depth) => {
+      for (const message of near.filter(each => each.cause === cause.id && causeOf(each) === cause))
+        if (tree.length < 100 && tree.push({ message, depth }) && depth < 10) descend(message, depth + 1);
+    };
+    descend(chosen, 1);
+    return tree;
+  }
+
+  #tell(at, text, message) { this.story.splice(countUntil(this.story, at), 0, { at, text, message }); }
+
+  #keep(wanted) {
+    this.frames = this.frames.filter(wanted);
+    this.messages = this.messages.filter(wanted);
+    for (const [id, message] of this.#byId) if (!wanted(message)) this.#byId.delete(id);
+    for (const [text, at] of this.#told) if (!wanted({ at })) this.#told.delete(text);
+  }
+}

@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The page in Chromium: of `raftbus demo`, a node, `launch/cluster.sh page`, a recording, and the simulator.
+
+Owns: the processes; page_scenes.mjs clicks. RAFTBUS_SCREENSHOTS names a folder for pictures.
+"""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+from cluster import PROGRAM, ROOT, free_ports
+from metrics_test import run
+from recipes_test import NO_REGISTRY
+
+
+class Page(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        shutil.copy(ROOT / "tests/system/page_scenes.mjs", cls.folder)
+        code, said = run("npm", "install", "--prefix", cls.folder, "--ignore-scripts", "--no-audit", "--no-fund",
+                         "--fetch-retries=0", "playwright-core@1.56.1", "axe-core@4.10.3")
+        if code and (why := NO_REGISTRY.search(said)):
+            raise unittest.SkipTest(f"npm's registry cannot be reached: {why[1]}")
+        assert code == 0, said
+
+    def serve(self, *command, **more):
+        """The process, and the link that it prints."""
+        server = self.enterContext(subprocess.Popen(
+            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, **more))
+        self.addCleanup(server.terminate)
+        said = ""
+        for line in server.stdout:
+            if link := re.search(r"http://\S+", said := said + line):
+                return server, link[0]
+        self.fail(said)
+
+    def play(self, scene, *arguments):
+        code, said = run("node", "page_scenes.mjs", shutil.which("chromium"), PROGRAM, scene, *arguments, cwd=self.folder)
+        self.assertEqual(code, 0, said)
+
+    def test_a_demo(self):
+        port = str(free_ports(30))
+        demo, link = self.serve(PROGRAM, "demo", "--port", port)
+        data = pathlib.Path(re.search(r"(/.*), until", demo.stdout.readline() + demo.stdout.readline())[1])
+        self.assertIn("--port chooses", run(PROGRAM, "demo", "--port", port, input="")[1])
+        self.play("demo", link, f":{port}")
+        said, _ = demo.communicate("set k typed -t 20s\ncut 1|2|3\nget k -t 1s\nheal\nget k -t 20s\nkill 9\n", timeout=120)
+        self.assertEqual(said.count("typed"), 1, said)
+        self.assertIn("is not a member", said)
+        self.assertFalse(data.exists())
+
+    def test_the_launcher_and_a_node_under_load(self):
+        port, launcher = free_ports(30), ROOT / "launch/cluster.sh"
+        environment = {**os.environ, "RAFTBUS_HOME": str(self.folder / "home"), "RAFTBUS_PORT": str(port), "RAFTBUS_BIN": PROGRAM}
+        self.addCleanup(run, launcher, "down", env=environment)
+        self.assertEqual(run(launcher, "up", env=environment)[0], 0)
+        self.play("node", f"http://127.0.0.1:{port + 2}/", f":{port}", self.serve(launcher, "page", env=environment)[1])
+
+    def test_the_simulator(self):
+        self.play("sim", self.serve(PROGRAM, "sim", "--seed", "1", "--nodes", "5", "--duration", "4s", "--page", "--speed", "3")[1])
+
+
+if __name__ == "__main__":
+    unittest.main()
