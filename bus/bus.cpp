@@ -322,7 +322,9 @@ void Bus::take_vitals() {
 }
 
 void Bus::on(const GatewayReport& report, const Envelope&) {
-    shared_.vitals.answer({report, links_.traffic()});
+    Vitals vitals{report, links_.traffic()};
+    for (auto& [peer, traffic] : vitals.peers) traffic.heard = peer_port_.heard_of(peer);
+    shared_.vitals.answer(std::move(vitals));
 }
 
 void Bus::on_peer_up(NodeId peer) {

@@ -57,8 +57,7 @@ std::optional<std::string> from_base64(std::string_view text) {
     return bytes;
 }
 
-Value value_of(const Json& json, int depth = 0) {
-    if (depth > 64) throw std::length_error("JSON that is nested more than 64 deep");
+Value value_of(const Json& json) {
     if (json.is_string()) return json.get<std::string>();
     if (json.is_boolean()) return json.get<bool>();
     if (json.is_number_unsigned()) return json.get<std::uint64_t>();
@@ -66,7 +65,7 @@ Value value_of(const Json& json, int depth = 0) {
     if (json.is_number()) return json.get<double>();
     if (json.is_array()) {
         Value::List items;
-        for (const Json& item : json) items.push_back(value_of(item, depth + 1));
+        for (const Json& item : json) items.push_back(value_of(item));
         return items;
     }
     if (!json.is_object()) return {};
@@ -74,8 +73,7 @@ Value value_of(const Json& json, int depth = 0) {
         if (auto bytes = from_base64(json["base64"].get_ref<const std::string&>()))
             return Blob{std::move(*bytes)};
     Value::Map fields;
-    for (const auto& [name, field] : json.items())
-        fields.emplace_back(name, value_of(field, depth + 1));
+    for (const auto& [name, field] : json.items()) fields.emplace_back(name, value_of(field));
     return fields;
 }
 
@@ -83,7 +81,10 @@ Value value_of(const Json& json, int depth = 0) {
 
 Result<Value> from_json(std::string_view text) {
     try {
-        return value_of(Json::parse(text));
+        return value_of(Json::parse(text, [](int depth, Json::parse_event_t, const Json&) {
+            if (depth > 64) throw std::length_error("JSON that is nested more than 64 deep");
+            return true;
+        }));
     } catch (const Json::parse_error& wrong) {
         return Error{"not JSON, at byte " + std::to_string(wrong.byte)};
     } catch (const Json::out_of_range&) {

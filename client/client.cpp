@@ -111,10 +111,11 @@ constexpr const char* kReadFirst = "read the key before you write it again";
 }  // namespace
 
 Client::Client(std::vector<std::string> endpoints, std::chrono::microseconds timeout,
-               auth::ClientKey key)
+               auth::ClientKey key, SharedContext context)
     : endpoints_(std::move(endpoints)),
       timeout_(timeout),
       key_(std::move(key)),
+      context_(std::move(context)),
       connections_(endpoints_.size()) {}
 
 Reply Client::call(Value::Map request, Effect effect) {
@@ -229,7 +230,7 @@ Connection& Client::reach(Clock::time_point deadline) {
         if (tried < count && (!hoping || Clock::now() >= next_try)) {
             const std::size_t i = (preferred_ + tried++) % count;
             if (!connections_[i]) {
-                connections_[i] = std::make_unique<Connection>(context_, endpoints_[i], key_);
+                connections_[i] = std::make_unique<Connection>(*context_, endpoints_[i], key_);
             }
             next_try = Clock::now() + kNextEndpointAfter;
             continue;
@@ -288,7 +289,7 @@ std::vector<Answer> Client::ask_each(const std::vector<std::string>& endpoints, 
     std::vector<Ask> asks;
     std::vector<Answer> answers;
     for (const std::string& endpoint : endpoints) {  // lookups do not count for the timeout
-        asks.push_back({std::make_unique<Connection>(context_, endpoint, key_)});
+        asks.push_back({std::make_unique<Connection>(*context_, endpoint, key_)});
         answers.push_back({endpoint, std::nullopt, "no answer"});
     }
     const auto start = Clock::now();

@@ -48,7 +48,7 @@ class Client {
 public:
     // `endpoints` as tcp://host:port, at least one.
     Client(std::vector<std::string> endpoints, std::chrono::microseconds timeout,
-           auth::ClientKey key = {});
+           auth::ClientKey key = {}, SharedContext context = std::make_shared<zmq::context_t>());
 
     // Sends a request: the field `op` and the fields that belong to it. Returns the reply, which
     // may be a refusal. Throws Failure: unreachable, unknown (no reply in time, or the connection
@@ -65,6 +65,7 @@ public:
     const std::string& preferred() const { return endpoints_[preferred_]; }
     std::chrono::microseconds timeout() const { return timeout_; }
     const auth::ClientKey& key() const { return key_; }
+    const SharedContext& context() const { return context_; }
 
 private:
     using Clock = std::chrono::steady_clock;
@@ -87,7 +88,7 @@ private:
     std::vector<std::string> endpoints_;
     std::chrono::microseconds timeout_;
     auth::ClientKey key_;
-    zmq::context_t context_;
+    SharedContext context_;
     std::vector<std::unique_ptr<Connection>> connections_;  // one per endpoint; null: not opened
     std::size_t preferred_ = 0;
     std::uint64_t last_id_ = 0;

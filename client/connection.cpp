@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <atomic>
 #include <cerrno>
 #include <cstring>
 #include <map>
@@ -62,6 +63,20 @@ bool on_this_machine(std::string_view endpoint) {
 
 }  // namespace
 
+SharedContext started_context() {
+    auto context = std::make_shared<zmq::context_t>();
+    zmq::socket_t(*context, zmq::socket_type::pair).close();
+    return context;
+}
+
+void monitor_socket(zmq::socket_t& socket, int events, zmq::socket_t& reports) {
+    static std::atomic<std::uint64_t> count{0};  // a name stays taken for a while after its socket
+    const std::string inproc = fmt::format("inproc://monitor-{}", ++count);
+    reports.set(zmq::sockopt::linger, 0);
+    if (zmq_socket_monitor(socket.handle(), inproc.c_str(), events) != 0) throw zmq::error_t();
+    reports.connect(inproc);
+}
+
 Connection::Connection(zmq::context_t& context, std::string endpoint, const auth::ClientKey& key)
     : endpoint_(std::move(endpoint)),
       dealer_(context, zmq::socket_type::dealer),
@@ -75,11 +90,7 @@ Connection::Connection(zmq::context_t& context, std::string endpoint, const auth
     dealer_.set(zmq::sockopt::reconnect_ivl, kReconnectMs);
     has_key_ = key && !is_ipc(endpoint_);
     if (has_key_) connect_with(dealer_, key);
-    monitor_.set(zmq::sockopt::linger, 0);
-
-    const std::string inproc = fmt::format("inproc://monitor-{}", dealer_.handle());
-    zmq_socket_monitor(dealer_.handle(), inproc.c_str(), kWatched);
-    monitor_.connect(inproc);
+    monitor_socket(dealer_, kWatched, monitor_);
     addresses_ = addresses_of(endpoint_);
     if (addresses_.empty()) fail("the host is unknown");
     connect();

@@ -5,6 +5,7 @@
 // a request means.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,14 @@
 #include "messages/access/key_files.hpp"
 
 namespace raftbus::cli {
+
+using SharedContext = std::shared_ptr<zmq::context_t>;
+// With its threads running. libzmq ends the process if it lacks files for those, so a node does
+// this only at its start.
+SharedContext started_context();
+
+// Has `reports`, a PAIR, receive these events of the socket. Throws zmq::error_t.
+void monitor_socket(zmq::socket_t& socket, int events, zmq::socket_t& reports);
 
 class Connection {
 public:

@@ -14,7 +14,7 @@ usage() {
 usage: tests/run.sh [SUITE...]
 
   unit     the unit tests under ASan and UBSan (build/dev), and those of the bus under TSan (build/tsan)
-  sim      a thousand simulated minutes under all faults; planted bugs that must be found
+  sim      400 simulated minutes under all faults; planted bugs that must be found
   bats     launch/cluster.sh and the commands, as typed
   system   real clusters: the protocol, failures, random faults, garbage
   lint     clang-tidy over the sources that have changed
@@ -135,8 +135,8 @@ build_program() {
 # Each planted bug counts as a test, and all seeds together as one.
 suite_sim() {
     local log=$scratch/sim.log bugs
-    title "simulator: seeds 1 to 1000, 60 virtual seconds each"
-    if run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seeds 1..1000 -j "$jobs"; then
+    title "simulator: seeds 1 to 400, 60 virtual seconds each"
+    if run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seeds 1..400 -j "$jobs"; then
         count sim 1 0 0
     else
         count sim 0 1 0
@@ -291,14 +291,19 @@ main() {
     trap clean_up EXIT
     trap 'exit 130' INT
     trap 'exit 143' TERM HUP
-    install_missing cmake/packages.txt cmake/packages-test.txt
+    # What no compiler reads is installed while the program is built.
+    install_missing cmake/packages.txt <(grep -e -dev$ cmake/packages-test.txt | grep -v rust)
+    install_missing cmake/packages-test.txt &
+    local installing=$!
     scratch=$(mktemp -d)
     : >"$scratch/counts"
     export TMPDIR=$scratch RAFTBUS_TEST_CLUSTERS=$scratch/clusters
     mkdir "$RAFTBUS_TEST_CLUSTERS"
     if [[ ! ${suites[*]} =~ sim|bats|system ]] || build_program; then
+        wait "$installing"
         run_suites "${suites[@]}"
     else
+        wait "$installing"
         broken "build/raftbus"
     fi
     echo

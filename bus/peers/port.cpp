@@ -123,6 +123,7 @@ void PeerPort::take_admitted(const Preamble& preamble, Moment now) {
     const std::string_view fault = misaddressed(*delivery, shared_, preamble.from);
     if (!fault.empty()) return complain("address", std::string(fault), now);
     shared_.counters.peer_received.add();
+    ++heard_[preamble.from];
     if (!post_->take_from_peer(*delivery))
         complain("receiver",
                  fmt::format("{} takes no {}", to_string(delivery->envelope.to.actor),

@@ -31,6 +31,10 @@ public:
     zmq::socket_t& socket() { return socket_; }
     void set_post(Router& post) { post_ = &post; }
     PeerAdmission& admission() { return admission_; }
+    // How many of its messages were taken.
+    std::uint64_t heard_of(NodeId peer) const {
+        return heard_.contains(peer) ? heard_.at(peer) : 0;
+    }
 
     int fd() const override { return socket_.get(zmq::sockopt::fd); }
     bool take(std::size_t bound) override;
@@ -51,6 +55,7 @@ private:
     zmq::socket_t socket_;
     Router* post_ = nullptr;
     Frames frames_;
+    std::map<NodeId, std::uint64_t> heard_;  // only of admitted peers
 };
 
 }  // namespace raftbus

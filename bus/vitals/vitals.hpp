@@ -20,6 +20,7 @@ struct PeerTraffic {
     std::uint64_t messages = 0, frames = 0, bytes = 0;  // that were sent
     std::uint64_t dropped = 0;                          // messages
     std::uint64_t connections = 0;
+    std::uint64_t heard = 0;  // messages from it
 };
 
 struct Vitals {

@@ -35,7 +35,7 @@ public:
             if (std::ranges::count(views, node.value, &NodeView::node) == 0)
                 refuse("--node", to_text(node), "is not a member", "raftbus members lists them");
         if (query.past_us) query.past_us += (Clock::now() - began) / 1us;
-        source.emplace(session.client->key(), query);
+        source.emplace(*session.client, query);
         connect(views);
         std::string whys;
         for (const auto& [node, why] : missing_) {

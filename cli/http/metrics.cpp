@@ -111,6 +111,7 @@ void add_peers(Exposition& out, const Vitals& vitals) {
     each("peer_sent_bytes_total", "Of their heads and bodies.", &PeerTraffic::bytes);
     each("peer_dropped_messages_total", "No connection, or a full queue.", &PeerTraffic::dropped);
     each("peer_connections_total", "Made to the peer.", &PeerTraffic::connections);
+    each("peer_heard_messages_total", "Taken from the peer.", &PeerTraffic::heard);
 }
 
 void add_bus(Exposition& out, const BusCounts& counts) {

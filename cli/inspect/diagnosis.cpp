@@ -61,11 +61,24 @@ private:
                });
     }
 
+    // The leader has sent to it all the while, and heard nothing.
+    bool unheard(const NodeLook& node) const {
+        const auto should_answer = [&](const Look& look, const NodeLook& it) {
+            return look.leader() && look.term() == now_.term() && it["member"] != Value(false) &&
+                   it["storage_answers"] != Value(false);
+        };
+        if (!lasts(node, should_answer)) return false;
+        const Figures growth = leader_->since(then_->find(leader_->node));
+        const std::string peer = fmt::format(R"(peer="{}")", node.node);
+        return growth.sum("peer_sent_messages_total", peer) > 2 &&
+               growth.sum("peer_heard_messages_total", peer) == 0;
+    }
+
     bool cut_off(const NodeLook& node) const {
-        return lasts(node, [](const Look& look, const NodeLook& it) {
-            return look.leader() && it["member"] != Value(false) &&
-                   it["leader"].number() != look.leader()->node;
-        });
+        return unheard(node) || lasts(node, [](const Look& look, const NodeLook& it) {
+                   return look.leader() && it["member"] != Value(false) &&
+                          it["leader"].number() != look.leader()->node;
+               });
     }
 
     bool works(const NodeLook& node) const {
@@ -97,9 +110,16 @@ private:
 
     void presence(const NodeLook& node) {
         if (!node.status)
-            add("dead-node", node, fmt::format(" does not answer ({}).", node.reason),
-                "Start it again, and keep its data. Only if its machine is lost: `raftbus members "
-                "remove {}`.");
+            add("dead-node", node,
+                node.reason == "no answer" ? " does not answer."
+                                           : fmt::format(" does not answer ({}).", node.reason),
+                !leader_ ? "Start it again, and keep its data."
+                         : "Start it again, and keep its data. Only if its machine is lost: "
+                           "`raftbus members "
+                           "remove {}`.");
+        else if (!node.reason.empty())
+            add("crowded", node, fmt::format(" answers no new client ({}).", node.reason),
+                "If this lasts, close idle clients, or raise `--connections-max` and `ulimit -n`.");
         else if (node["member"] == Value(false) && !node["kept_out"].is_true())
             add("removed", node, " runs, but is not a member.",
                 "Stop it, unless it is joining: see `raftbus members`.");
@@ -114,7 +134,8 @@ private:
 
     void disk(const NodeLook& node) {
         constexpr std::string_view kAdvice =
-            "See what else uses that disk: `iostat -x 1`. `raftbus elect NODE` moves the leader.";
+            "See what else uses that disk: `iostat -x 1`. Writes wait for it only if a majority "
+            "needs it.";
         const Figures growth = node.since((then_ ? *then_ : looks_.front()).find(node.node));
         const double mean = growth.sum("log_sync_duration_seconds_sum") /
                             std::max(growth.sum("log_sync_duration_seconds_count"), 1.0);
@@ -131,10 +152,12 @@ private:
     void links(const NodeLook& node) {
         constexpr std::string_view kAdvice =
             "Check the network and firewalls between the peer addresses in `raftbus members`.";
+        if (node["member"] == Value(false)) return;
         if (cut_off(node))
-            return add("cut-link", node,
-                       fmt::format(" runs, but is cut off from the leader, {}.", leader_->name()),
-                       kAdvice);
+            return add(
+                "cut-link", node,
+                fmt::format(" is cut off from the leader, {}, although it runs.", leader_->name()),
+                kAdvice);
         for (const Value& peer : node["unreachable"].list())
             if (const std::uint64_t id = peer["node"].number();
                 lasts(node, [&](const Look& look, const NodeLook&) { return look.find(id); }))
@@ -150,12 +173,13 @@ private:
             made_.findings.push_back(
                 {"no-answer", 0, now_.trouble + ".", "`raftbus status` says more."});
         else if (working_ < needed)
-            made_.findings.insert(made_.findings.begin(),
-                                  {"no-quorum", 0,
-                                   fmt::format("it needs {} of its {} voters, and has {}.", needed,
-                                               voters_, working_),
-                                   "Bring nodes back, and delete no data. If they are lost for "
-                                   "good, read `raftbus recover --help`."});
+            made_.findings.insert(
+                made_.findings.begin(),
+                {"no-quorum", 0,
+                 fmt::format("a majority is {} of the {} voters, and {} can work.", needed, voters_,
+                             working_),
+                 "Bring nodes back, and delete no data. If they are lost for "
+                 "good, read `raftbus recover --help`."});
         else if (!leader_)
             made_.findings.push_back({"no-leader", 0, "no node leads.",
                                       "An election takes under a second. If this lasts, the nodes "
@@ -165,12 +189,12 @@ private:
                 {"quorum-one-away", 0,
                  fmt::format("one more failure stops the cluster: {} of {} voters work.", working_,
                              voters_),
-                 "Restart no other node until `raftbus check ready` passes."});
+                 "Restart no other node until `raftbus status` shows no trouble."});
     }
 
     void elections() {
-        const auto first =
-            std::ranges::find_if(looks_, [](const Look& look) { return look.leader() != nullptr; });
+        const auto first = std::ranges::find_if(
+            looks_, [&](const Look& look) { return look.leader() && now_.at - look.at <= 10s; });
         if (first != looks_.end() && now_.term() >= first->term() + 3)
             made_.findings.push_back(
                 {"election-loop", 0,
@@ -264,14 +288,21 @@ private:
     void conclude() {
         if (made_.findings.empty()) {
             made_.state = "healthy";
-            made_.sentence =
-                fmt::format("The cluster is healthy: {} leads, and {} of {} voters work.",
-                            leader_->name(), working_, voters_);
+            made_.sentence = fmt::format(
+                "The cluster is healthy: {} leads, and {} of {} voters agree.", leader_->name(),
+                std::ranges::count_if(now_.nodes,
+                                      [&](const NodeLook& node) {
+                                          return node.kind == "voter" &&
+                                                 node["leader"].number() == leader_->node;
+                                      }),
+                voters_);
             return;
         }
         const bool serves = leader_ && 2 * working_ > voters_;
         made_.state = serves ? "impaired" : "down";
-        made_.sentence = (serves ? "The cluster serves, but " : "The cluster takes no writes: ") +
+        made_.sentence = (serves               ? "The cluster serves, but "
+                          : now_.nodes.empty() ? "The cluster cannot be seen: "
+                                               : "The cluster takes no writes: ") +
                          made_.findings.front().text;
         for (Finding& finding : made_.findings)
             if (finding.node == 0)

@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "client/endpoints.hpp"
 #include "client/interrupt.hpp"
 #include "process/clock.hpp"
 
@@ -54,19 +55,18 @@ const Look* Looks::before(Duration least) const {
 
 const Looks& Looker::look(Duration patience) {
     Look look{.at = steady_now().time_since_epoch()};
-    std::set<std::string> endpoints(given_.begin(), given_.end());
+    std::set<std::string> endpoints(like_.endpoints().begin(), like_.endpoints().end());
     for (NodeView& member : members_) {
-        if (member.status) answered_at_[member.node] = member.client;
-        if (!member.kind.empty() && answered_at_.contains(member.node))
-            endpoints.insert(answered_at_[member.node]);
+        if (!member.kind.empty() && known_.contains(member.node))
+            endpoints.insert(known_[member.node].client);
         member.status.reset();
         member.reason = "no answer";
     }
     std::map<std::uint64_t, NodeAnswer> answers;
     try {
-        Client client({endpoints.begin(), endpoints.end()}, patience, key_);
+        Client client({endpoints.begin(), endpoints.end()}, patience, like_.key(), like_.context());
         members_ = survey(client, patience);
-        answers = ask_nodes(key_, members_, {{"ask", "vitals"}}, patience);
+        answers = ask_nodes(like_, members_, {{"ask", "vitals"}}, patience);
     } catch (const std::exception& failure) {  // also of libzmq, when files run out
         throw_if_interrupted();
         look.trouble = failure.what();
@@ -76,8 +76,36 @@ const Looks& Looker::look(Duration patience) {
             answers.try_emplace(member.node, NodeAnswer{.error = look.trouble}).first->second;
         look.nodes.push_back({member, Figures(vitals.value["metrics"].text()), vitals});
     }
+    ask_the_silent(look, patience / 4);
     looks_.add(std::move(look));
     return looks_;
+}
+
+// A node that has all the clients it can take is not dead.
+void Looker::ask_the_silent(Look& look, Duration patience) try {
+    for (const NodeLook& node : look.nodes) {
+        if (node.status) known_[node.node] = static_cast<const NodeView&>(node);
+        for (const Value& member : node["members"].list())
+            if (const std::string client = reachable(member["client"].text(), node.client);
+                parse_reachable(client))
+                known_.try_emplace(
+                    member["node"].number(),
+                    NodeView{.node = member["node"].number(), .client = client, .status = member});
+    }
+    std::vector<NodeView> silent;
+    for (const NodeLook& node : look.nodes)
+        if (!node.status && known_.contains(node.node)) silent.push_back(known_[node.node]);
+    if (silent.empty()) return;
+    auto answers = ask_nodes(like_, silent, {{"ask", "vitals"}}, patience);
+    for (NodeLook& node : look.nodes) {
+        const NodeAnswer& vitals = answers[node.node];
+        if (vitals.value["status"].empty()) continue;
+        node.status = vitals.value["status"];
+        node.figures = Figures(vitals.value["metrics"].text());
+        node.vitals = vitals;
+    }
+} catch (const std::exception&) {  // they stay silent
+    throw_if_interrupted();
 }
 
 }  // namespace raftbus::cli

@@ -11,6 +11,7 @@
 
 namespace raftbus::cli {
 
+// With both `status` and `reason`, it answers only at its trace port.
 struct NodeLook : NodeView {
     Figures figures = {};  // empty: `vitals.error` says why
     NodeAnswer vitals = {};
@@ -43,17 +44,18 @@ struct Looks : std::deque<Look> {
 
 class Looker {
 public:
-    Looker(std::vector<std::string> endpoints, auth::ClientKey key)
-        : given_(std::move(endpoints)), key_(std::move(key)) {}
+    // Uses the endpoints, key and context of `like`, which outlives it.
+    explicit Looker(const Client& like) : like_(like) {}
 
     // Adds a look. Each silent port costs up to `patience`. Throws Failure only when interrupted.
     const Looks& look(Duration patience = std::chrono::seconds(1));
 
 private:
-    const std::vector<std::string> given_;
-    const auth::ClientKey key_;
+    void ask_the_silent(Look& look, Duration patience);
+
+    const Client& like_;
     std::vector<NodeView> members_;
-    std::map<std::uint64_t, std::string> answered_at_;  // the last endpoint of each node
+    std::map<std::uint64_t, NodeView> known_;  // each member as it last answered, or was described
     Looks looks_;
 };
 

@@ -27,11 +27,11 @@ struct AnswerPieces {
 
 }  // namespace
 
-std::map<std::uint64_t, NodeAnswer> ask_nodes(const auth::ClientKey& key,
+std::map<std::uint64_t, NodeAnswer> ask_nodes(const Client& like,
                                               const std::vector<NodeView>& nodes,
                                               const Value::Map& question, Duration patience) {
     const WallTime asked = wall_now();
-    TraceSource source(key, {.question = to_json(question)});
+    TraceSource source(like, {.question = to_json(question)});
     std::map<std::uint64_t, NodeAnswer> answers;
     std::map<std::uint64_t, AnswerPieces> awaited;
     for (const NodeView& view : nodes) {
@@ -65,7 +65,8 @@ std::vector<NodeView> nodes_named(const std::vector<NodeView>& nodes, std::strin
         const auto id = number_from(name.substr(name.starts_with('n') ? 1 : 0));
         const auto found = std::ranges::find(nodes, id.value_or(0), &NodeView::node);
         if (found == nodes.end())
-            refuse(where, name, "is not a member", "raftbus members lists them");
+            refuse(where, name, "is not a member",
+                   "write a node's number; raftbus status lists them");
         named.push_back(*found);
     }
     if (named.empty()) refuse(where, list, "names no node", "write 2, or 1,3");

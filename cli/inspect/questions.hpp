@@ -18,7 +18,7 @@ struct NodeAnswer {
 };
 
 // One for each of `nodes`, by id. Throws Failure if the key may not trace.
-std::map<std::uint64_t, NodeAnswer> ask_nodes(const auth::ClientKey& key,
+std::map<std::uint64_t, NodeAnswer> ask_nodes(const Client& like,
                                               const std::vector<NodeView>& nodes,
                                               const Value::Map& question, Duration patience);
 

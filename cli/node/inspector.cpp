@@ -37,12 +37,18 @@ void publish_answer(TraceOutlet& outlet, NodeId node, std::uint64_t query, std::
                            .type = std::string(kTraceProgress)});
 }
 
+bool may_commit(std::string_view type) {
+    return type.starts_with("AppendEntries") || type == "Appended" || type == "Heartbeat";
+}
+
 Value vitals_answer(const http::Observed& observed) {
     const auto vitals = observed.node.vitals(std::chrono::seconds(1));
     Value::List terms;
     if (vitals)
         for (const Term term : vitals->gateway.end.terms) terms.emplace_back(term.value);
-    return Value::Map{{"metrics", http::metrics_text(observed, vitals.get())}, {"terms", terms}};
+    return Value::Map{{"metrics", http::metrics_text(observed, vitals.get())},
+                      {"terms", terms},
+                      {"status", http::status_in(vitals.get())}};
 }
 
 }  // namespace
@@ -187,6 +193,7 @@ std::string slow_path(const SlowRequest& request, std::span<const FlightEvent> e
     const NodeId self = request.request.node;
     std::deque<std::string> steps;
     std::optional<MessageId> cause;
+    bool committed = false;  // the cause of an Apply is just the last message of its burst
     for (auto event = events.rbegin(); event != events.rend() && steps.size() < kStepsMax;
          ++event) {
         const bool sent = event->kind == FlightKind::sent;
@@ -196,8 +203,13 @@ std::string slow_path(const SlowRequest& request, std::span<const FlightEvent> e
         }
         if (sent && event->other.node == self) continue;
         const MessageId id{sent ? Address{self, event->actor} : event->other, event->number};
-        const bool on_chain = cause ? id == *cause : !sent && event->actor == ActorName::gateway;
-        if (on_chain) cause = event->cause;
+        const bool on_chain = committed ? !sent && may_commit(name_of(event->type))
+                              : cause   ? id == *cause
+                                        : !sent && event->actor == ActorName::gateway;
+        if (on_chain) {
+            cause = event->cause;
+            committed = name_of(event->type) == "Apply";
+        }
         if (!on_chain && event->request != request.request) continue;
         steps.push_front(fmt::format("{} {} {}", milliseconds_text(event->when - request.taken),
                                      to_string(event->actor), name_of(event->type)));

@@ -24,6 +24,8 @@ void Faults::cause(std::string_view line) {
     const std::scoped_lock lock(mutex_);
     std::vector<std::string> words = split(line, ' ');
     const std::string command = words.empty() ? "" : words[0];
+    for (; command == "cut" && words.size() > 2; words.erase(words.begin() + 2))
+        words[1] += "," + words[2];
     if (command == "slow-disk" && words.size() == 2) words.emplace_back("300ms");
     if (!knows(command) || words.size() != (command == "heal"        ? 1U
                                             : command == "slow-disk" ? 3U
@@ -75,8 +77,7 @@ void Faults::tell(const NodeView& node, Value::Map faults) {
     const std::vector<NodeView> one =
         node.status ? std::vector{node}
                     : nodes_named(survey(client_, 2s), std::to_string(node.node), "node");
-    const std::string error =
-        ask_nodes(client_.key(), one, faults, client_.timeout())[node.node].error;
+    const std::string error = ask_nodes(client_, one, faults, client_.timeout())[node.node].error;
     if (!error.empty()) throw Failure(Exit::refused, fmt::format("n{}: {}", node.node, error));
 }
 

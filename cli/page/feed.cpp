@@ -100,8 +100,8 @@ void Feed::add(WallTime at, const Looks& looks, const Happenings& happenings) {
 
 std::string Feed::after(std::string_view id) {
     std::unique_lock lock(mutex_);
+    if (!is_read()) asked_.notify_all();
     read_until_ = steady_now() + kKept;
-    asked_.notify_all();
     // An id that is not among them is too old, or of a process before this one.
     const auto known = frames_.find(number_from(id).value_or(0));
     const decltype(frames_) fresh(known == frames_.end() ? frames_.begin() : std::next(known),
@@ -121,6 +121,11 @@ bool Feed::wait_for_a_reader(const std::stop_token& stop) {
     std::unique_lock lock(mutex_);
     frames_.clear();
     return asked_.wait(lock, stop, [this] { return is_read(); }) && !stop.stop_requested();
+}
+
+void Feed::pause(const std::stop_token& stop, Duration time) {
+    std::unique_lock lock(mutex_);
+    asked_.wait_for(lock, stop, time, [] { return false; });
 }
 
 }  // namespace raftbus::cli::page

@@ -37,6 +37,8 @@ public:
     bool is_read() const;
     // Forgets all frames, and waits for that. False if it is stopped first.
     bool wait_for_a_reader(const std::stop_token& stop);
+    // Sleeps that long, or until it is stopped.
+    void pause(const std::stop_token& stop, Duration time);
 
 private:
     mutable std::mutex mutex_;

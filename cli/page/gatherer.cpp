@@ -2,6 +2,7 @@
 #include "cli/page/gatherer.hpp"
 
 #include "cli/trace/source.hpp"
+#include "messages/text.hpp"
 #include "process/clock.hpp"
 #include "process/thread.hpp"
 
@@ -11,16 +12,23 @@ namespace {
 // The events of elections, or all others: each has a rate of its own.
 class Tap {
 public:
-    Tap(const auth::ClientKey& key, bool elections) : source_(key, query(elections)) {}
+    Tap(const Client& like, bool elections) : like_(like), query_(query(elections)) {}
 
     void drain(const Look& look, Happenings& into) {
+        if (!source_ || std::exchange(refused_, false)) source_.emplace(like_, query_);
         for (const NodeLook& node : look.nodes) {
             if (node.figures.empty()) continue;
-            source_.connect(node.trace());
+            source_->connect(node.trace());
             streams_[node.node].clock_ahead = node.vitals.clock_ahead;
         }
-        for (TraceEvent& event : source_.receive({})) {
+        for (TraceEvent& event : source_->receive({})) {
             Stream& stream = streams_[event.node.value];
+            if (event.type == kTraceProgress) {
+                refused_ |= !event.text.empty();
+                if (std::exchange(stream.refusal, event.text) != event.text && !event.text.empty())
+                    into.news.emplace_back(
+                        wall_now(), to_text(event.node) + " shows no messages: " + event.text);
+            }
             if (event.type == kTraceProgress && event.sequence == 1) stream.counted = 0;  // anew
             ++stream.counted;
             event.wall.value -= stream.clock_ahead.count();
@@ -35,6 +43,7 @@ private:
     struct Stream {
         std::uint64_t counted = 0;  // events, shown or not
         Duration clock_ahead{};
+        std::string refusal;
     };
 
     static TraceQuery query(bool elections) {
@@ -48,7 +57,10 @@ private:
         return query;
     }
 
-    TraceSource source_;
+    const Client& like_;
+    const TraceQuery query_;
+    std::optional<TraceSource> source_;
+    bool refused_ = false;
     std::map<std::uint64_t, Stream> streams_;
 };
 
@@ -56,22 +68,21 @@ private:
 
 Gatherer::Gatherer(Feed& feed, std::vector<std::string> endpoints, auth::ClientKey key)
     : feed_(feed),
-      key_(std::move(key)),
-      endpoints_(std::move(endpoints)),
+      client_(std::move(endpoints), kFrameEvery, std::move(key), started_context()),
       thread_([this](const std::stop_token& stop) {
           enter_thread("raftbus-page");
           while (feed_.wait_for_a_reader(stop)) {
               try {
                   gather(stop);
               } catch (const std::exception&) {  // a revoked key, no files: the next look says so
-                  std::this_thread::sleep_for(kFrameEvery);
+                  feed_.pause(stop, kFrameEvery);
               }
           }
       }) {}
 
 void Gatherer::gather(const std::stop_token& stop) {
-    Looker looker(endpoints_, key_);
-    Tap elections(key_, true), others(key_, false);
+    Looker looker(client_);
+    Tap elections(client_, true), others(client_, false);
     while (feed_.is_read() && !stop.stop_requested()) {
         const Moment next = steady_now() + kFrameEvery;
         const WallTime at = wall_now();
@@ -80,7 +91,7 @@ void Gatherer::gather(const std::stop_token& stop) {
         elections.drain(looks.back(), happenings);
         others.drain(looks.back(), happenings);
         feed_.add(at, looks, happenings);
-        std::this_thread::sleep_for(next - steady_now());
+        feed_.pause(stop, next - steady_now());
     }
 }
 

@@ -22,8 +22,7 @@ private:
     void gather(const std::stop_token& stop);
 
     Feed& feed_;
-    const auth::ClientKey key_;
-    const std::vector<std::string> endpoints_;
+    const Client client_;
     std::jthread thread_;
 };
 

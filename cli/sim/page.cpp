@@ -13,6 +13,7 @@ NodeLook look_at(const sim::SimNode& node) {
         {.node = node.id().value,
          .reason = node.state() == sim::SimNode::State::paused ? "it is paused" : "it is down"}};
     if (!node.alive() || node.state() == sim::SimNode::State::paused) return look;
+    look.reason.clear();
     const RaftLog& log = node.replicator().log();
     const RoleName role = node.election().role();
     look.status =

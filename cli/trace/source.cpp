@@ -17,11 +17,12 @@ constexpr std::size_t kBurstMax = 10'000;  // returned by one call
 
 }  // namespace
 
-TraceSource::TraceSource(const auth::ClientKey& key, TraceQuery query)
-    : subscriber_(context_, zmq::socket_type::sub), refusals_(context_, zmq::socket_type::pair) {
-    connect_with(subscriber_, key);
-    zmq_socket_monitor(subscriber_.handle(), "inproc://refusals", ZMQ_EVENT_HANDSHAKE_FAILED_AUTH);
-    refusals_.connect("inproc://refusals");
+TraceSource::TraceSource(const Client& like, TraceQuery query)
+    : context_(like.context()),
+      subscriber_(*context_, zmq::socket_type::sub),
+      refusals_(*context_, zmq::socket_type::pair) {
+    connect_with(subscriber_, like.key());
+    monitor_socket(subscriber_, ZMQ_EVENT_HANDSHAKE_FAILED_AUTH, refusals_);
     subscriber_.set(zmq::sockopt::linger, 0);
     subscriber_.set(zmq::sockopt::ipv6, true);
     subscriber_.set(zmq::sockopt::rcvhwm, kEventsWaitingMax);

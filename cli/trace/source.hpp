@@ -8,14 +8,15 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "messages/access/key_files.hpp"
+#include "client/client.hpp"
 #include "messages/trace.hpp"
 
 namespace raftbus::cli {
 
 class TraceSource {
 public:
-    explicit TraceSource(const auth::ClientKey& key, TraceQuery query = {});
+    // Uses the client's key and context.
+    explicit TraceSource(const Client& like, TraceQuery query = {});
     ~TraceSource() { zmq_socket_monitor(subscriber_.handle(), nullptr, 0); }
 
     // Sends the query to the endpoint, and again whenever the node comes back. Does nothing if it
@@ -28,7 +29,7 @@ public:
     std::vector<TraceEvent> receive(std::chrono::milliseconds patience);
 
 private:
-    zmq::context_t context_;
+    SharedContext context_;
     zmq::socket_t subscriber_;
     zmq::socket_t refusals_;  // its monitor
     std::set<std::string> endpoints_;

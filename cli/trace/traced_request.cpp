@@ -95,7 +95,7 @@ void print_as_json(const Output& output, const Reply& reply, const TracePath& pa
 }  // namespace
 
 Reply traced_request(Session& session, Value::Map request, Effect effect) {
-    TraceSource source(session.client->key());
+    TraceSource source(*session.client);
     const std::vector<NodeView> views = connect_to_traces(*session.client, source);
     wait_until_heard(session, source, views);
     request.emplace_back("trace", true);

@@ -1,6 +1,7 @@
 raftbus_test(cli_test
     SOURCES
         client_test.cpp
+        diagnosis_test.cpp
         display_test.cpp
         endpoints_test.cpp
         log_table_test.cpp

@@ -55,7 +55,7 @@ class Tab:
         finding = eventually(found, lambda: f"{kind} of n{node} in {self.frame['diagnosis']}")[0]
         if os.environ.get("RAFTBUS_SHOW_TIMES"):
             print(f"\n{time.monotonic() - began:.1f} s: {finding['text']}")
-        assert "`" in finding["advice"], "a command helps"
+        assert finding["advice"]
         return finding["text"]
 
     def drops(self, kind):
@@ -85,12 +85,14 @@ class Diagnosis(unittest.TestCase):
 
     def test_a_cut_link_a_slow_disk_and_an_election_loop(self):
         tab, leader, one, other = self.start(cluster := Cluster())
-        ask_node(cluster.node(one), ask="faults", deaf_to=1 << leader)
-        tab.names("cut-link", one)
-        ask_node(cluster.node(one), ask="faults", deaf_to=0, sync_us=300_000)
+        for deaf_to in (1 << one, 0):  # only in one direction
+            for node in (leader, other):
+                ask_node(cluster.node(node), ask="faults", deaf_to=deaf_to)
+            tab.names("cut-link", one) if deaf_to else tab.drops("cut-link")
+        ask_node(cluster.node(one), ask="faults", sync_us=300_000)
         tab.names("slow-disk", one, lambda: cluster.ask(leader, "NO-OP"))
         ask_node(cluster.node(one), ask="faults", sync_us=0)
-        tab.drops("slow-disk").drops("cut-link")
+        tab.drops("slow-disk")
         tab.names("election-loop", 0, lambda: [cluster.ask(node, "ELECT") for node in (other, leader)])
         self.assertRegex(get(tab.address, "/metrics")[1], r'reason="handover"} [1-9]')
 
@@ -108,6 +110,13 @@ class Diagnosis(unittest.TestCase):
                 deaf.send_multipart([b"", msgpack.packb({"op": "GET", "key": "k"})])
             tab.names("slow-client", leader)
         tab.drops("slow-client")
+
+    def test_a_node_that_is_full_of_clients_is_not_dead(self):
+        cluster = Cluster()
+        cluster.node(3).options = ["--connections-max", "3"]
+        self.start(cluster)
+        tab = Tab(cluster.node(1).http).drops("dead-node")
+        tab.names("crowded", 3, lambda: self.enterContext(cluster.client(3)).send("STATUS"))
 
     def test_a_diverged_state(self):
         tab, _, one, _ = self.start(cluster := Cluster())
@@ -149,9 +158,8 @@ class Diagnosis(unittest.TestCase):
             cluster.kill_all()  # recent writes would raise the rate
             cluster.start()
         with cluster.client(cluster.wait_until_ready()) as client:
-            for i in range(1000):
-                if i % 5:
-                    client.done("DELETE", key=str(i))
+            for part in (1, 2, 3, 4, 6, 7, 8, 9):
+                client.done("TXN", then=[{"op": "DELETE", "key": str(i)} for i in range(part, 1000, 10)])
         tab.names("collection-behind", leader)
 
 

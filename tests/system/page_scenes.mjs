@@ -25,12 +25,16 @@ const page = await open(link);
 const sees = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
 const press = (name, tab = page) => tab.locator(`button:text-is("${name}")`).click();
 
+async function until(what, holds) {
+  for (const end = Date.now() + 60_000; !await holds(); await page.waitForTimeout(200)) assert(Date.now() < end, what);
+}
+
 async function examine(name) {
   await page.evaluate(axe.source);
   for (const [width, colorScheme] of [[390, "dark"], [1280, "light"]]) {
     await page.setViewportSize({ width, height: 900 });
     await page.emulateMedia({ colorScheme });
-    while (!await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth)) await page.waitForTimeout(100);
+    await until("it fits the screen", () => page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
     if (process.env.RAFTBUS_SCREENSHOTS) await page.screenshot({ path: `${process.env.RAFTBUS_SCREENSHOTS}/${name}-${width}.png`, fullPage: true });
     const { violations } = await page.evaluate(() => axe.run({ resultTypes: ["violations"] }));
     assert.deepEqual(violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), []);
@@ -83,12 +87,15 @@ async function keys() {
 async function election() {
   await page.selectOption("#target", "2");
   await press("Make it the leader");
+  await sees("#notice", /n\d leads/);
   await sees("#ring", "n2 leader");
   await fault("Kill", "kill 2");
   await sees("#findings", "n2 does not answer");
   await sees("#story", /loses its connection to n2.*votes for n[13].*is the leader/);
-  await page.locator("#story button", { hasText: "is the leader" }).last().click();
-  await sees("#causes", /RequestVote .*RequestVoteReply.*Lead/);
+  await until("the streams of both nodes have arrived", async () => {
+    await page.locator("#story button", { hasText: "is the leader" }).last().click();
+    return /RequestVote .*RequestVoteReply.*Lead/.test(await page.textContent("#causes")) || press("Now");
+  });
   await page.selectOption("#filter", "votes");
   await press("Step back");
   await sees("#ring", "candidate");
@@ -98,17 +105,19 @@ async function election() {
   await sees("#causes [aria-current=true]", "Lead term");
   await page.locator("#messages button", { hasText: "PreVote " }).last().click();
   await sees("#causes [aria-current=true]", "PreVote");
+  const clock = await page.textContent("#clock");
   await page.locator("#slider").fill("0");
-  await page.locator("#ring .down circle").waitFor({ state: "detached" });
+  assert.notEqual(await page.textContent("#clock"), clock);
   await press("Play");
-  await sees("#flights circle");
+  await sees("#play", "Pause");
+  await press("Pause");
   await press("Now");
   await sees("#ring", "n2 down");
   await fault("Start", "start 2");
 }
 
 async function recording() {
-  raftbus("trace", "record", "--for", "2s", "-w", "live.rbt");
+  raftbus("trace", "record", "-n", "300", "-w", "live.rbt");
   await page.setInputFiles("#file", "live.rbt");
   await sees("#sentence", /live.rbt: .* of 3 nodes/);
   await sees("#logs .applied");
@@ -132,7 +141,8 @@ const scenes = {
     await recording();
     await election();
     await fault("Cut off", "cut 2");
-    await sees("#findings", "n2 runs, but is cut off");
+    await sees("#findings", "n2 is cut off");
+    await fault("Heal all", "heal");
     await fault("Slow its disk", "slow-disk 3", "3");
     await sees("#findings", "n3's disk is slow");
     await fault("Heal all", "heal");
@@ -145,13 +155,15 @@ const scenes = {
     await page.selectOption("#filter", "all");
     await sees("#messages", "Heartbeat");
     assert.equal(await page.locator("#actions:visible, .keys:visible").count(), 0);
-    raftbus("bench", "--seconds", "2s", "--rate", "2000");
-    await sees("#hidden", /^[1-9][\d,]+ events not shown/);
-    await sees("#rate text", /^[\d,]{3,}$/);
+    await until("the chart shows the load", async () => {
+      raftbus("bench", "--seconds", "2s", "--rate", "2000");
+      return /^[\d,]{3,}/.test(await page.textContent("#rate"));
+    });
+    await sees("#hidden", /^[1-9][\d,]+ not shown/);
     await press("Pause");
     if (process.env.RAFTBUS_SCREENSHOTS) await examine("node");
     const controls = await open(otherLink);
-    await fault("Freeze", "pause 1", "1", controls);
+    await fault("Pause it", "pause 1", "1", controls);
     await sees("#sentence", "serves this page does not answer");
     await fault("Resume", "resume 1", "1", controls);
     await fault("Kill", "kill 3", "3", controls);

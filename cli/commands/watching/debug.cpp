@@ -28,7 +28,7 @@ public:
         survey(client_, std::chrono::seconds(1));  // throws what the user needs to hear
         std::filesystem::create_directory(top_);
         add_recorders();  // first, since they are being overwritten
-        Looker looker(client_.endpoints(), client_.key());
+        Looker looker(client_);
         looker.look(client_.timeout());
         std::this_thread::sleep_for(std::chrono::milliseconds(1'500));  // some faults have to last
         const Looks& looks = looker.look(client_.timeout());
@@ -83,7 +83,7 @@ private:
         add_answer(node.name() + "-metrics.txt", {node.vitals.value["metrics"], node.vitals.error});
         for (const std::string_view ask : {"options", "log", "machine"}) {
             const NodeAnswer answer =
-                ask_nodes(client_.key(), {node}, {{"ask", ask}}, client_.timeout())[node.node];
+                ask_nodes(client_, {node}, {{"ask", ask}}, client_.timeout())[node.node];
             add_answer(fmt::format("{}-{}.txt", node.name(), ask), answer);
             if (ask == "log") record.emplace_back("warnings", last_warnings(answer.value.text()));
         }

@@ -106,17 +106,21 @@ void open_in_browser(const Session& session, const std::string& link) try {
 
 Exit run_demo_line(Session& session, const std::string& line, page::Faults& faults,
                    const page::ClientPage& page) try {
-    const auto words = split_words(line);
+    auto words = split_words(line);
     if (!words) throw Failure(Exit::refused, words.error().message);
+    if (!words->empty() && words->front() == "raftbus") words->erase(words->begin());
     if (words->empty()) return Exit::done;
-    if (page::Faults::knows(words->front()))
+    if (page::Faults::knows(words->front())) {
         faults.cause(line);
-    else if (words->front() == "page")
+        session.output.note("done");
+        return Exit::done;
+    }
+    if (words->front() == "page")
         session.output.out << page.link() << '\n';
-    else if (words->front() == "help" && words->size() == 1)
+    else if (words->front() == "help" && (words->size() == 1 || page::Faults::knows(words->back())))
         session.output.out << page::kFaultCommands
                            << "page                 print a new link\n"
-                              "set k v, status, …   any command of raftbus\n"
+                              "set k v, status, …   the commands of raftbus shell\n"
                               "quit                 stop the nodes, and delete their data\n";
     else
         return session.runner.run(*words);
@@ -159,7 +163,8 @@ Exit run_demo(Session& session) {
     succeeded(client.call({{"op", "HEARTBEAT"}}, Effect::reads));
     Client impatient(nodes.endpoints, 5s);
     page::Faults faults(impatient, std::bind_front(&DemoNodes::control, &nodes));
-    const page::ClientPage page(impatient, page::kAnyLocalPort, true, &faults);
+    const page::ClientPage page(impatient, {"127.0.0.1", static_cast<std::uint16_t>(port + 2)},
+                                true, &faults);
     std::jthread writer;
     if (!session.options.on("idle")) writer = std::jthread(write_now_and_then, nodes.endpoints);
 
@@ -187,7 +192,8 @@ Verb demo_verb() {
             .details =
                 "Starts three real nodes in a temporary directory, opens the page, and writes a "
                 "key twice a second. At the prompt: kill 2, start 2, pause 2, resume 2, cut 1|2,3, "
-                "slow-disk 3, heal, and any command of raftbus. quit or Ctrl-D removes everything.",
+                "slow-disk 3, heal, and the commands of raftbus shell. quit or Ctrl-D removes "
+                "everything.",
             .options = {{.name = "port",
                          .value = "N",
                          .help = "the first port; each node takes ten (default 7338)"},

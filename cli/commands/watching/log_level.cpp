@@ -18,7 +18,7 @@ Exit run_log_level(Session& session) {
     if (options.given("node")) nodes = nodes_named(nodes, options.text("node"), "--node");
     Records records{{"node", "level"}, {}};
     for (const auto& [node, answer] :
-         ask_nodes(session.client->key(), nodes, question, session.client->timeout()))
+         ask_nodes(*session.client, nodes, question, session.client->timeout()))
         if (answer.error.empty())
             records.rows.push_back({node, answer.value});
         else

@@ -100,7 +100,7 @@ Exit run_top(Session& session) {
     std::vector<NodeView> only = survey(*session.client, 1s);
     only = options.given("node") ? nodes_named(only, options.text("node"), "--node")
                                  : std::vector<NodeView>();
-    Looker looker(session.client->endpoints(), session.client->key());
+    Looker looker(*session.client);
     for (const Looks& looks = looker.look(); left > 0 && session.output.out; --left) {
         for (; steady_now() < Moment(looks.back().at + every); throw_if_interrupted())
             std::this_thread::sleep_for(20ms);

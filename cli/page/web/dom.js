@@ -28,7 +28,16 @@ function show(id, ...children) {
 
 const withCode = text => text.split("`").map((part, i) => i % 2 ? html("code", {}, part) : part);
 const figure = number => number?.toLocaleString("en", { maximumFractionDigits: number < 10 ? 2 : 0 }) ?? "–";
-const listRow = (attributes, ...children) => html("li", {}, html("button", attributes, ...children));
+const listRow = (attributes, ...children) => html("li", {}, html("button", { tabindex: -1, ...attributes }, ...children));
+
+// A list is one stop of the tab key; up and down move within it.
+for (const list of document.querySelectorAll(".list"))
+  list.onkeydown = event => {
+    const way = { ArrowUp: -1, ArrowDown: 1 }[event.key], rows = [...list.querySelectorAll("button")];
+    if (!way) return;
+    event.preventDefault();
+    (event.target === list ? rows.at(Math.min(way, 0)) : rows[rows.indexOf(event.target) + way])?.focus();
+  };
 
 function table(columns, rows) {
   const row = (tag, cells) => html("tr", {}, ...cells.map(cell => html(tag, {}, figure(cell))));

@@ -35,7 +35,8 @@ function dataOf(text, form) {
 
 class KeyBrowser {
   #call;
-  #opened;  // {key, found, value, revision}
+  #asked;   // the newest GET
+  #opened;  // {key, value, revision}
   #draft;   // the value before the last typing; showing it in another form does not change it
   #form = "text";
 
@@ -62,7 +63,9 @@ class KeyBrowser {
   }
 
   async #open(key) {
-    const { found, value, revision } = this.#opened = { key, ...await this.#call({ op: "GET", key }) };
+    const asked = this.#asked = this.#call({ op: "GET", key }), { found, value, revision } = await asked;
+    if (asked !== this.#asked) return;
+    this.#opened = { key, value, revision };
     $("key").value = labelOf(key);
     $("editor").hidden = false;
     $("delete").disabled = !found;

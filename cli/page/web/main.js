@@ -124,7 +124,7 @@ class Player {
     // The sentence on top is always about now.
     const newest = this.#file?.frames[0] ?? this.#held.at(-1) ?? this.live.frames.at(-1);
     if (this.trouble && !this.#file) drawVerdict({ state: "unknown", sentence: this.trouble });
-    else if (newest) drawVerdict(newest.diagnosis, { advises: !this.simulated, prefix: this.#file || this.#mode === "follows" ? "" : "Now: " });
+    else if (newest) drawVerdict(newest.diagnosis, { nodes: newest.nodes, advises: !this.simulated, prefix: this.#file || this.#mode === "follows" ? "" : "Now: " });
     if (!this.#ready) return;
     const timeline = this.#timeline, at = this.#shownAt, nodes = timeline.nodesAt(at);
     document.body.classList.toggle("unreal", this.simulated || !!this.#file);
@@ -145,7 +145,7 @@ class Player {
 
   #drawMessages() {
     const { messages, frames } = this.#timeline, wanted = FILTERS[$("filter").value], rows = [];
-    show("hidden", this.#file ? "" : `${figure(frames.reduce((sum, frame) => sum + frame.not_shown, 0))} events not shown`);
+    show("hidden", this.#file ? "" : `${figure(frames.reduce((sum, frame) => sum + frame.not_shown, 0))} not shown`);
     // A list that moves could not be clicked.
     if (this.#mode === "follows" && $("messages").matches(":hover, :focus-within")) return;
     for (let i = this.#passed() - 1; i >= 0 && rows.length < 40; --i)

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: MPL-2.0
 // panels: the parts of the page that are sentences, lists and tables.
 
-function drawVerdict({ state, sentence, findings = [], unknown = [] }, { prefix = "", advises = true } = {}) {
+function drawVerdict({ state, sentence, findings = [], unknown = [] }, { prefix = "", advises = true, nodes = [] } = {}) {
+  // Without an address, a command might reach another cluster.
+  const address = (nodes.find(node => node.role === "leader") ?? nodes.find(node => node.role !== "down"))?.client?.replace("tcp://", "");
+  const addressed = text => address ? text.replace(/`raftbus (?!re)[^`]*/g, command => `${command} -e ${address}`) : text;
   $("verdict").className = `wide ${state}`;
   show("sentence", ...withCode(prefix + sentence));
   show("findings",
-    ...findings.map(({ kind, text, advice }) => html("li", { "data-kind": kind }, html("b", {}, text), " ", ...advises ? withCode(advice) : [])),
+    ...findings.map(({ kind, text, advice }) => html("li", { "data-kind": kind }, html("b", {}, text), " ", ...advises ? withCode(addressed(advice)) : [])),
     ...unknown.map(text => html("li", { class: "hint" }, text)));
   document.title = `raftbus: ${state}`;
 }
@@ -32,6 +35,8 @@ function drawCauses(tree, chosen, choose) {
   show("cause-hint", !chosen ? "Choose a message." : "Each message caused the one below it; effects are indented. " +
     (tree[0].message.cause ? "The cause of the first one is not shown." : "A timer, a client or a connection began it."));
   show("causes", ...tree.map(({ message, depth }) => messageRow(message, chosen, choose, depth)));
+  const row = $("causes").querySelector("[aria-current=true]");
+  if (row) $("causes").scrollTop = row.offsetTop - $("causes").offsetTop - 200;
 }
 
 function drawMembers(nodes) {

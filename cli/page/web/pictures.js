@@ -3,7 +3,7 @@
 
 const lagOf = (node, nodes) => node.applied == null ? null : Math.max(node.applied, ...nodes.map(each => each.commit ?? 0)) - node.applied;
 const diskAgeOf = node => node.disk_age == null ? null : `${figure(node.disk_age * 1e3)} ms`;
-const isGone = node => node.role === "down" || node.role === "lost";
+const isGone = node => node.role === "down" || node.role === "silent";
 
 class Ring {
   #places = new Map();  // node: [x, y]
@@ -20,7 +20,7 @@ class Ring {
       return svg("line", { x1, y1, x2, y2, class: apart(a) !== apart(b) || isGone(a) ? "down" : "" });
     })));
     show("circles", ...nodes.map(node => {
-      const facts = isGone(node) ? [] : Object.entries({ term: node.term, commit: node.commit, lag: lagOf(node, nodes), disk: diskAgeOf(node) })
+      const facts = isGone(node) ? [] : Object.entries({ term: node.term, commit: node.commit, lag: lagOf(node, nodes), syncing: node.disk_age > 0.02 ? diskAgeOf(node) : null })
         .filter(([, value]) => value != null);
       const top = 4 - 6 * facts.length;
       return svg("g", { class: isGone(node) ? "down" : node.role, transform: `translate(${this.#places.get(node.node)}) scale(${scale})` },
@@ -55,7 +55,7 @@ function drawLogs(nodes) {
       const index = end - length + 1 + i, term = node.terms?.[node.last - index];
       if (index > node.last) return html("i", { class: "cell" });
       const stage = index <= node.applied ? "applied" : index <= node.commit ? "committed" : index <= node.durable ? "durable" : "received";
-      return html("i", { class: `cell ${stage}`, style: `--hue: ${(term ?? 0) * 137 + 78}`, title: `entry ${index}: ${stage}` }, term ?? "");
+      return html("i", { class: `cell ${stage}`, style: `--hue: ${[45, 215, 290, 180][(term ?? 0) % 4]}`, title: `entry ${index}: ${stage}` }, term ?? "");
     });
     return html("div", { class: "log" }, html("b", {}, `n${node.node}`), ...cells,
       html("span", { class: "hint" }, node.last == null ? "not known" : `ends at ${figure(node.last)}`));

@@ -46,7 +46,7 @@ async function timelineOfFile(file) {
   const { events, gaps } = readRecording(await file.arrayBuffer()), timeline = new Timeline();
   timeline.addEvents(events);
   const { messages } = timeline;
-  if (!messages.length) throw new Error(`${file.name} has no messages that this release can read: raftbus trace record -w FILE makes a recording.`);
+  if (!messages.length) throw new Error(`${file.name} has no messages that this release can read: raftbus trace record -w FILE makes a recording, and a bundle has one inside.`);
   const ids = new Set(messages.flatMap(message => [nodeOf(message.from), nodeOf(message.to)]));
   const nodes = [...ids].sort((a, b) => a - b).slice(0, 64).map(node => ({ node, role: "unknown" }));
   const diagnosis = {

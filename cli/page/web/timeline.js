@@ -8,7 +8,7 @@ const SENT = 0, MARK = 2, MINUTE = 60e6;
 const nodeOf = address => parseInt(address.slice(1));
 const fieldOf = (message, name) => message.text.match(`\\b${name}=n?(\\w+)`)?.[1];
 const crosses = message => nodeOf(message.from) !== nodeOf(message.to);
-const kindOf = ({ type }) => /Vote|TimeoutNow/.test(type) ? "votes" : /^(Heartbeat|CompareDigest)/.test(type) ? "beats" : "entries";
+const kindOf = ({ type }) => /Vote|TimeoutNow/.test(type) ? "votes" : /^(Heartbeat|CompareDigest|Introduction)/.test(type) ? "beats" : "entries";
 
 // How many of the sorted items are not later than `at`.
 function countUntil(items, at) {
@@ -32,7 +32,9 @@ function applyMessage(nodes, message) {
     ([, first, last, of]) => ({ first: +first, last: +(last ?? first), term: +of }));
   switch (message.type) {
     case "RequestVote": return become("candidate");
-    case "Lead": case "Heartbeat": case "AppendEntries": return become("leader");
+    case "Lead": case "Heartbeat": case "AppendEntries":
+      for (const other of nodes) if (other.role === "leader" && other.term < term) other.role = "deposed";
+      return become(nodes.some(other => other.role === "leader" && other.term > term) ? "deposed" : "leader");
     case "RequestVoteReply": return fieldOf(message, "granted") === "yes" && become("follower");
     case "HeartbeatReply": case "AppendEntriesReply": case "QuorumLost":
       return become(node.kind === "learner" ? "learner" : "follower");
@@ -41,7 +43,7 @@ function applyMessage(nodes, message) {
     case "Appended": return raise("durable", node.writing?.[fieldOf(message, "request")]);
     case "PeerLost": {
       const peer = nodes.find(each => each.node === +fieldOf(message, "peer"));
-      if (peer && peer.role !== "down") peer.role = "lost";
+      if (peer && peer.role !== "down") peer.role = "silent";
       return;
     }
     case "Append":
@@ -64,7 +66,7 @@ function sentenceOf(message) {
     case "PeerUp": return `${from} connects to ${peer()}.`;
     case "QuorumLost": return `${from} no longer hears a majority, so it stops leading.`;
     case "TimeoutNow": return `${from} hands the lead over to ${to}.`;
-    case "PreVote": return `${from} hears no leader, and asks whether the others would elect it for term ${term()}.`;
+    case "PreVote": return `${from} has waited its turn, and hears no leader. So as not to disturb one, it first asks whether the others would elect it for term ${term()}.`;
     case "RequestVote": return `${from} starts the election for term ${term()}, and votes for itself.`;
     case "RequestVoteReply":
       return `${from} ${{ yes: "votes for", no: "does not vote for" }[fieldOf(message, "granted")] ?? "answers"} ${to} in term ${term()}.`;
