@@ -10,6 +10,7 @@ find_package(nlohmann_json REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(LIBEDIT REQUIRED IMPORTED_TARGET libedit)
 find_library(CIVETWEB civetweb REQUIRED)
+find_path(PROTOZERO protozero/pbf_writer.hpp REQUIRED)
 if(RAFTBUS_TESTS)
     find_package(GTest)  # only for the tests; tests/run.sh installs it
     if(NOT GTest_FOUND)

@@ -2,6 +2,7 @@
 // trace: the messages of all nodes in one order: live, from their recorders, or from a file.
 #include <fmt/format.h>
 
+#include "cli/trace/draw.hpp"
 #include "cli/trace/sink.hpp"
 #include "cli/trace/source.hpp"
 #include "client/interrupt.hpp"
@@ -174,16 +175,53 @@ void trace_read(Session& session) {
     sink.finish();
 }
 
+// Times, and the numbers of messages and requests, do not count.
+void trace_diff(Session& session) {
+    struct Side {
+        TraceReader file;
+        TraceFilter filter;
+        std::optional<TraceEvent> next() {
+            std::optional<TraceEvent> event = file.next();
+            while (event && event->type != kGapType && !filter.wants(*event)) event = file.next();
+            return event;
+        }
+    };
+    const Output& output = session.output;
+    const std::vector<std::string>& words = session.options.words;
+    const TraceFilter filter = TraceFilter::from(session.options);
+    Side one{TraceReader(words[1]), filter}, other{TraceReader(words[2]), filter};
+    const auto essence = [](const TraceEvent& e) {
+        return std::tie(e.node, e.kind, e.actor, e.other, e.text);
+    };
+    std::uint64_t same = 0;
+    std::optional<TraceEvent> a, b;
+    while (a = one.next(), b = other.next(), a && b && essence(*a) == essence(*b)) ++same;
+    if (one.file.broke_off() && !a) output.note(words[1] + " breaks off");
+    if (other.file.broke_off() && !b) output.note(words[2] + " breaks off");
+    if (!a && !b)
+        return print_record(output, {{"same", same}},
+                            fmt::format("all {} events are the same", same));
+    print_record(output,
+                 {{"same", same},
+                  {"a", a ? event_record(*a) : Value()},
+                  {"b", b ? event_record(*b) : Value()}},
+                 fmt::format("< {}\n> {}", a ? event_line(output, *a) : "(the end)",
+                             b ? event_line(output, *b) : "(the end)"));
+    throw Failure(Exit::answered_no, fmt::format("they differ after {} events", same));
+}
+
 struct TraceAction {
     std::string_view name, takes;
     std::string_view without;  // options that make no sense
     void (*run)(Session&);
 };
-constexpr TraceAction kTraceActions[] = {{"live", "", "", trace_live},
-                                         {"record", "", "", trace_live},
-                                         {"last", "[TIME]", "for rate key", trace_last},
-                                         {"around", "REQUEST", "for rate key", trace_around},
-                                         {"read", "FILE", "for rate", trace_read}};
+constexpr TraceAction kTraceActions[] = {
+    {"live", "", "", trace_live},
+    {"record", "", "", trace_live},
+    {"last", "[TIME]", "for rate key", trace_last},
+    {"around", "REQUEST", "for rate key", trace_around},
+    {"read", "FILE", "for rate", trace_read},
+    {"diff", "FILE FILE", "for rate count view write", trace_diff}};
 
 const TraceAction& trace_action(const Options& options) {
     const std::string name = options.words.empty() ? "live" : options.words[0];
@@ -202,7 +240,8 @@ Exit run_trace(Session& session) {
         return Failure(Exit::refused, fmt::format("trace {} {}", action.name, what),
                        "see raftbus trace --help");
     };
-    if (!action.takes.starts_with('[') && action.takes.empty() == (options.words.size() == 2))
+    const std::size_t given = std::max<std::size_t>(options.words.size(), 1) - 1;
+    if (given != split(action.takes, ' ').size() && (given > 0 || !action.takes.starts_with('[')))
         throw wrong(fmt::format("takes {}", action.takes.empty() ? "no arguments" : action.takes));
     for (const std::string& name : split(action.without, ' '))
         if (options.given(name)) throw wrong("takes no --" + name);
@@ -214,6 +253,10 @@ Exit run_trace(Session& session) {
         (action.name != "read" || !options.given("request") || options.given("count")))
         refuse("--view", view, "is for one request in a file",
                "write raftbus trace read FILE --request ID --view path");
+    if (view == "otlp" && !options.given("request"))
+        refuse("--view", view, "is for one request", "add --request ID");
+    if (view == "perfetto" && session.output.out_terminal)
+        refuse("--view", view, "is binary", "add > run.pftrace");
     action.run(session);
     return Exit::done;
 }
@@ -233,8 +276,9 @@ std::vector<OptionSpec> trace_options() {
                   "--key: no limit)"},
          {.name = "view",
           .value = "VIEW",
-          .help = "text; ladder: a column for each node; path: where one --request spent its time",
-          .choices = "text|ladder|path"},
+          .help = "text; ladder: a column for each node; tree: by cause; path: where one --request "
+                  "spent its time; for other tools: mermaid, perfetto, shiviz, otlp",
+          .choices = "text|ladder|tree|path|mermaid|perfetto|shiviz|otlp"},
          {.name = "write",
           .value = "FILE",
           .help = "write the events to a new file",
@@ -245,31 +289,34 @@ std::vector<OptionSpec> trace_options() {
 }  // namespace
 
 Verb trace_verb() {
-    return {.name = "trace",
-            .group = "Watching",
-            .synopsis = "[SUBCOMMAND]",
-            .summary = "show the messages between all actors of all nodes, in one order",
-            .details =
-                "Prints one line per event: time, node, actor, -> sent or <- handled (* for an "
-                "actor's remark), the other side, the message, and the request that it serves. "
-                "Causes come before effects; only unrelated events are ordered by the clocks. Keys "
-                "and values appear as their sizes, except in the gateway's remarks.\n"
-                "live (the default): events as they happen. The nodes make only those that the "
-                "filters let through, except for --key.\n"
-                "last [TIME]: what running nodes have recorded of the last 5s, or that time. They "
-                "keep names, terms and causes, and no other fields.\n"
-                "around REQUEST: the same, from 50 ms before a request to 50 ms after it.\n"
-                "record -w FILE, read FILE: keep a live trace, and look at it later "
-                "(docs/trace-format.md).",
-            .options = trace_options(),
-            .examples = {{{"raftbus trace --for 10s", "everything except heartbeats"},
-                          {"raftbus trace last 1m --type '*Vote*' --view ladder",
-                           "the election that has just happened"},
-                          {"raftbus trace --key colour -o json",
-                           "what requests for one key cause, in a script"}}},
-            .words_max = 2,
-            .offline = [](const Options& options) { return trace_action(options).name == "read"; },
-            .run = run_trace};
+    return {
+        .name = "trace",
+        .group = "Watching",
+        .synopsis = "[SUBCOMMAND]",
+        .summary = "show the messages between all actors of all nodes, in one order",
+        .details =
+            "Prints one line per event: time, node, actor, -> sent or <- handled (* for an "
+            "actor's remark), the other side, the message, and the request that it serves. "
+            "Causes come before effects; only unrelated events are ordered by the clocks. Keys "
+            "and values appear as their sizes, except in the gateway's remarks.\n"
+            "live (the default): events as they happen. The nodes make only those that the "
+            "filters let through, except for --key.\n"
+            "last [TIME]: what running nodes have recorded of the last 5s, or that time. They "
+            "keep names, terms and causes, and no other fields.\n"
+            "around REQUEST: the same, from 50 ms before a request to 50 ms after it.\n"
+            "record -w FILE, read FILE: keep a live trace, and look at it later "
+            "(docs/trace-format.md).\n"
+            "diff FILE FILE: the first event in which two files differ; then exit 1.",
+        .options = trace_options(),
+        .examples = {{{"raftbus trace --for 10s", "everything except heartbeats"},
+                      {"raftbus trace last 1m --type '*Vote*' --view ladder",
+                       "the election that has just happened"},
+                      {"raftbus trace --key colour -o json",
+                       "what requests for one key cause, in a script"}}},
+        .words_max = 3,
+        .offline =
+            [](const Options& options) { return trace_action(options).takes.starts_with("FILE"); },
+        .run = run_trace};
 }
 
 }  // namespace raftbus::cli

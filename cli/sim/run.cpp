@@ -18,6 +18,7 @@
 #include "cli/sim/summary.hpp"
 #include "cli/trace/diagram.hpp"
 #include "cli/trace/draw.hpp"
+#include "cli/trace/file.hpp"
 #include "cli/trace/filter.hpp"
 #include "client/interrupt.hpp"
 #include "sim/faults/shrink.hpp"
@@ -61,6 +62,7 @@ public:
         while (!simulation_.done() && interrupt_pending() == 0) advance_a_frame();
         if (drawn()) draw();
         if (page_) page_->show(simulation_.cluster(), simulation_.elapsed(), true);
+        if (file_) file_->flush();
         print_diagram();
         const SimReport report = report_of(simulation_, seconds_since(start_));
         print(report);
@@ -78,7 +80,8 @@ private:
     sim::RunOptions listened() {
         if (drawn() || settings_.verbose || page_)
             listener_.news = [this](const SimNews& news) { on_news(news); };
-        if (settings_.trace || page_)
+        if (session_.options.given("write")) file_.emplace(session_.options.text("write"));
+        if (settings_.trace || page_ || file_)
             listener_.messages = [this](const TraceEvent& event) { on_message(event); };
         sim::RunOptions run = settings_.run;
         run.observer = &listener_;
@@ -97,6 +100,11 @@ private:
 
     void on_message(const TraceEvent& event) {
         if (page_) page_->on_message(event);
+        if (file_) {
+            TraceEvent kept = event;
+            kept.wall = WallTime(time_of(event).count());  // the nodes' own clocks jump
+            file_->add(kept);
+        }
         if (!settings_.trace || !filter_.wants(event)) return;
         if (settings_.view == TraceView::diagram)
             for_diagram_.push_back(event);
@@ -191,6 +199,7 @@ private:
     TraceFilter filter_;
     std::deque<SimNews> news_;
     std::vector<TraceEvent> for_diagram_;
+    std::optional<TraceWriter> file_;
     SimListener listener_;
     sim::Simulation simulation_;
     SimScreen screen_{output_.out};

@@ -156,6 +156,10 @@ std::vector<OptionSpec> make_option_specs() {
         {.name = "trace",
          .value = "",
          .help = "print every message; the options below select some"},
+        {.name = "write",
+         .value = "FILE",
+         .help = "write all messages to a new file, for raftbus trace read and diff, and the page",
+         .letter = 'w'},
         {.name = "view",
          .value = "VIEW",
          .help = "how to show messages: lines, or a diagram of those between nodes (default lines)",
@@ -204,9 +208,10 @@ SimSettings sim_settings(const Options& options, const std::function<std::uint64
                          bool watched) {
     refuse_together(options, "seed", "seeds");
     for (const std::string_view single :
-         {"interactive", "trace", "verbose", "speed", "strikes", "page"})
+         {"interactive", "trace", "verbose", "speed", "strikes", "page", "write"})
         refuse_together(options, "seeds", single);
     refuse_together(options, "interactive", "page");
+    refuse_together(options, "interactive", "write");
     refuse_without_trace(options);
     SimSettings settings;
     settings.run = run_options(options);

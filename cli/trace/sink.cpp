@@ -6,6 +6,7 @@
 #include "cli/json.hpp"
 #include "cli/trace/diagram.hpp"
 #include "cli/trace/draw.hpp"
+#include "cli/trace/exports.hpp"
 #include "cli/trace/path.hpp"
 #include "client/display.hpp"
 #include "messages/text.hpp"
@@ -67,6 +68,15 @@ void TraceSink::finish(std::uint64_t rate) {
     if (view_ == "ladder")
         output_.out << draw_diagram(
             output_, to_draw_, [](const TraceEvent& event) { return time_of_day(event.wall); });
+    if (view_ == "tree") output_.out << as_tree(to_draw_);
+    if (view_ == "mermaid") output_.out << as_mermaid(to_draw_);
+    if (view_ == "shiviz") output_.out << as_shiviz(to_draw_);
+    if (view_ == "perfetto") output_.out << as_perfetto(to_draw_);
+    if (view_ == "otlp") {
+        if (to_draw_.empty())
+            throw Failure(Exit::answered_no, "there is no event of " + to_text(request_));
+        output_.out << as_otlp(to_draw_, request_);
+    }
     if (view_ == "path") {
         if (std::ranges::none_of(to_draw_, [&](const TraceEvent& event) {
                 return event.request == request_ && event.kind == TraceKind::mark;

@@ -17,16 +17,25 @@ from metrics_test import run
 from recipes_test import NO_REGISTRY
 
 
+def npm(folder, *words):
+    code, said = run("npm", *words, "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund", "--fetch-retries=0", cwd=folder)
+    if code and (why := NO_REGISTRY.search(said)):
+        raise unittest.SkipTest(f"npm's registry cannot be reached: {why[1]}")
+    assert code == 0, said
+
+
+def with_packages(tests, script, *packages):
+    """A folder with the script, Playwright and these packages, for as long as that class of tests runs."""
+    folder = pathlib.Path(tests.enterClassContext(tempfile.TemporaryDirectory()))
+    shutil.copy(ROOT / "tests/system" / script, folder)
+    npm(folder, "install", "playwright-core@1.56.1", *packages)
+    return folder
+
+
 class Page(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        shutil.copy(ROOT / "tests/system/page_scenes.mjs", cls.folder)
-        code, said = run("npm", "install", "--prefix", cls.folder, "--ignore-scripts", "--no-audit", "--no-fund",
-                         "--fetch-retries=0", "playwright-core@1.56.1", "axe-core@4.10.3")
-        if code and (why := NO_REGISTRY.search(said)):
-            raise unittest.SkipTest(f"npm's registry cannot be reached: {why[1]}")
-        assert code == 0, said
+        cls.folder = with_packages(cls, "page_scenes.mjs", "axe-core@4.10.3")
 
     def serve(self, *command, **more):
         """The process, and the link that it prints."""

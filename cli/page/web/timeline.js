@@ -129,6 +129,9 @@ class Timeline {
   nodesAt(at) {
     const frame = this.frameAt(at), nodes = structuredClone(frame.nodes);
     for (const message of this.between(frame.at, at)) applyMessage(nodes, message);
+    // Asking takes time, so a frame may know of a victory that is still to come.
+    for (const { from, text } of this.between(at, at + 2e6))
+      for (const node of nodes) if (node.node === nodeOf(from) && text === `Lead term=${node.term}`) node.role = "candidate";
     return nodes;
   }
 

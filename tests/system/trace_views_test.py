@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: MPL-2.0
+"""A simulated run as a file, in each view, read by others' code (trace_readers.mjs); and `trace diff`."""
+
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+from cluster import PROGRAM
+from metrics_test import run
+from page_test import npm, with_packages
+
+
+class Views(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.file = self.simulate("a")
+        self.events = [json.loads(line) for line in self.read("-o", "json").splitlines()]
+        sent = {event["message"]: place for place, event in enumerate(self.events) if event["kind"] == "sent"}
+        self.pairs = [(sent[event["message"]], place) for place, event in enumerate(self.events)
+                      if event["kind"] == "handled" and event["message"] in sent]
+        self.assertGreater(len(self.pairs), 400)
+
+    def simulate(self, name, seed="1"):
+        self.assertEqual(run(PROGRAM, "sim", "--seed", seed, "--nodes", "3", "--duration", "1s", "--faults", "none",
+                             "-w", self.folder / name)[0], 0)
+        return self.folder / name
+
+    def read(self, *words):
+        return subprocess.check_output([PROGRAM, "trace", "read", self.file, *words], stderr=subprocess.DEVNULL)
+
+    def test_diff(self):
+        self.assertEqual(run(PROGRAM, "trace", "diff", self.file, self.simulate("b")),
+                         (0, f"all {len(self.events)} events are the same\n"))
+        self.read("-n", "70", "-w", self.folder / "part")
+        for other, says in ((self.folder / "part", r"> \(the end\).*after 70 "), (self.simulate("c", "2"), "< 0.*> 0.*differ")):
+            code, said = run("env", "TZ=UTC", PROGRAM, "trace", "diff", self.file, other)
+            self.assertEqual(code, 1)
+            self.assertRegex(said, "(?s)" + says)
+
+    def test_a_tree_has_each_message_once_below_its_cause(self):
+        tree = self.read("--view", "tree").decode()
+        self.assertEqual(tree.count("\n"), len(self.events) - len(self.pairs))
+        self.assertRegex(tree[:20_000], r"( +)\+ n.\.election -> (n.)\.election: PreVote .*\n\S+\1  \+ \2\.election -> \2\.replicator: Fence ")
+
+    def test_shiviz_sees_each_sending_before_its_handling(self):
+        parsed = re.findall(r"(.*)\n(\S*) ({.*})", self.read("--view", "shiviz").decode())
+        self.assertEqual(len(parsed), len(self.events))
+        clocks, counts = [json.loads(clock) for _, _, clock in parsed], {}
+        for (_, host, _), clock in zip(parsed, clocks):
+            counts[host] = counts.get(host, 0) + 1
+            self.assertEqual(clock[host], counts[host])
+        for sent, handled in self.pairs:
+            self.assertTrue(all(clocks[handled][host] >= count for host, count in clocks[sent].items()))
+
+    def test_mermaid_perfetto_and_otlp(self):
+        folder = with_packages(type(self), "trace_readers.mjs", "protobufjs@7.4.0")
+        for package in ("mermaid@10.9.3", "@opentelemetry/otlp-transformer@0.57.2"):  # without what they depend on
+            npm(folder, "pack", package)
+            subprocess.run("tar xf *.tgz --exclude package.json && rm *.tgz", shell=True, cwd=folder, check=True)
+        request = next(event["request"] for event in self.events if event["type"] == "AppendEntries" and event["request"])
+        for view, *more in (["mermaid"], ["perfetto"], ["otlp", "--request", request]):
+            (folder / view).write_bytes(self.read("--view", view, *more))
+        self.assertEqual(run("node", "trace_readers.mjs", shutil.which("chromium"), cwd=folder),
+                         (0, f"{len(self.events)} events, {len(self.pairs)} flows\n"))
+
+
+if __name__ == "__main__":
+    unittest.main()
