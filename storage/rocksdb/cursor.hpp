@@ -14,7 +14,7 @@ namespace raftbus {
 class RocksdbCursor final : public KvCursor {
 public:
     RocksdbCursor(rocksdb::DB& db, const std::string& directory, const ScanQuery& query,
-                  std::uint64_t hidden_max)
+                  std::uint64_t hidden_max, bool fills_cache = true)
         : directory_(directory) {
         if (query.end) {
             end_ = kv::kUserPrefix;
@@ -26,6 +26,7 @@ public:
         rocksdb::ReadOptions options;
         options.iterate_upper_bound = &end_slice_;
         options.max_skippable_internal_keys = hidden_max;
+        options.fill_cache = fills_cache;
         iterator_.reset(db.NewIterator(options));
         seek_to(query.start.view());
     }

@@ -233,6 +233,14 @@ TEST_F(KvRocksdbTest, ReadsAndAppliesWhileAFlushRuns) {
     expect_all_as_in_reference();
 }
 
+TEST_F(KvRocksdbTest, CountsAFewKeysExactlyHoweverOftenTheyWereFlushed) {
+    for (int i = 0; i < 3; ++i) {
+        apply({set("a", "1"), set("b", "2")});
+        flush();
+        EXPECT_EQ(state->keys(), 2U);
+    }
+}
+
 TEST_F(KvRocksdbTest, HoldsAHundredThousandKeys) {
     constexpr int kKeys = 100'000;
     std::vector<std::string> keys;
