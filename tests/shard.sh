@@ -20,6 +20,8 @@ if ((status == 0)); then
     exit 0
 fi
 echo "failed  $name, exit $status"
+# A sanitizer may have failed it although all tests passed. Without results it counts as one failure.
+grep -qE '^\[  FAILED  \]' "$log" || rm -f "$directory/$name.xml"
 [[ -f $directory/$name.xml ]] && {
     grep -E '^\[  FAILED  \]' "$log" | sort -u
     grep -B 20 -E '^\[  FAILED  \] .*\([0-9]+ ms\)$' "$log" | head -n 200

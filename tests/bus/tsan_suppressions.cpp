@@ -7,3 +7,8 @@ extern "C" const char* __tsan_default_suppressions() {
     return "called_from_lib:libzmq.so\n"
            "race:raftbus::Zap::answer\n";
 }
+
+// That exception is known by the stack of the write, which a shorter history may have lost.
+extern "C" const char* __tsan_default_options() {
+    return "history_size=7";
+}
