@@ -301,6 +301,7 @@ greet() {
     done
     printf '\nThe page, with /metrics and /readyz: http://127.0.0.1:%d/\n' "$(http_port 1)"
     is_secure && printf '\nAll ports are encrypted. The command line uses %s.\n' "$RAFTBUS_KEY"
+    is_secure && printf 'So that page shows nothing; launch/cluster.sh page opens one that does.\n'
     printf '\nThe cluster is ready. Try:\n'
     [[ $(endpoints) == 127.0.0.1:7238,127.0.0.1:7248,127.0.0.1:7258 ]] ||
         printf '  export RAFTBUS_ENDPOINTS=%s\n' "$(endpoints)"

@@ -121,7 +121,7 @@ Verb keys_verb() {
               .help = "rotate a node's key although another node is away"},
              {"nodes", "N", "init: how many nodes, or their ids: 2,4,5 (default 3)"}},
         .examples = {{{"raftbus keys init keys", "for three nodes and an admin"},
-                      {"raftbus keys add shop --read config/ --write shop/ > shop.key",
+                      {"raftbus keys add shop --read config/ --write shop/ --out shop.key",
                        "a key for a program"},
                       {"raftbus keys rotate n2 --node-file n2.key", "while the node runs"}}},
         .words_max = SIZE_MAX,

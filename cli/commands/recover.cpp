@@ -97,7 +97,8 @@ void tell_plan(const Output& output, const Inspection& found, const SoleSurvivor
         "  term; among equals, the one with the longest log\n"
         "  new revisions are far above all earlier ones. Sessions and watches of clients end\n"
         "  with an error that says that the cluster was recovered\n"
-        "  with keys: all names but admins are suspended until raftbus keys resume\n"
+        "  with keys: all names but admins are suspended until raftbus keys resume. An admin\n"
+        "  whose revocation this node has missed is an admin again\n"
         "Nothing was changed. Repeat the command with --yes to do it\n",
         found.identity->node.value, plan.index.value, plan.term.value, removed_text(plan), certain,
         last > certain
@@ -149,7 +150,8 @@ Exit run_recover(Session& session) {
             session.output.out << fmt::format(
                 "done: node {} is the only voter. Start it, then add nodes with --join and ids "
                 "that were never used.\nRemoved nodes: {}. Empty their data directories before you "
-                "use them again\n",
+                "use them again.\nWith keys: read raftbus keys list, and repeat each revocation of "
+                "an admin that this node has missed\n",
                 found.identity->node.value, removed_text(*plan));
         } else {
             tell_plan(session.output, found, *plan);
