@@ -48,10 +48,11 @@ add_subdirectory(client)    # 3
 add_subdirectory(load)      # 3
 add_subdirectory(actors)    # 3
 add_subdirectory(bus)       # 4
+add_subdirectory(recording) # 4
 if(RAFTBUS_SIM)
-    add_subdirectory(sim)   # 4
+    add_subdirectory(sim)   # 5
 endif()
-add_subdirectory(cli)       # 5
+add_subdirectory(cli)       # 6
 raftbus_hot(messages storage actors bus)
 if(RAFTBUS_BENCH)
     add_subdirectory(bench)

@@ -10,6 +10,7 @@ add_library(raftbus_actors STATIC
     clients/replies.cpp
     clients/streams.cpp
     election/election.cpp
+    election/election_handover.cpp
     election/leaderless.cpp
     gateway/elections.cpp
     gateway/gateway.cpp

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "messages/catalog.hpp"
+#include "messages/incident.hpp"
 
 namespace raftbus {
 
@@ -63,6 +64,9 @@ public:
     virtual WallTime wall_time() const = 0;
     // Uniform in [0, bound); bound >= 1. From the node's one seeded generator.
     virtual std::uint64_t random(std::uint64_t bound) = 0;
+    // Returns `fact`, which the actor has found by reading a body. Recordings keep no bodies, so a
+    // replay returns what was found when it was recorded.
+    virtual bool found(bool fact) { return fact; }
 
     // Runs `work` on another thread, then calls on_job_done(id). For long work on data that nobody
     // changes meanwhile. Jobs of one actor run one after the other.
@@ -72,6 +76,13 @@ public:
 
     // One line for the operator. `text` is "what happened: why", without values of keys.
     virtual void log(LogLevel level, std::string_view text) = 0;
+    // Keeps the incident in the node's journal, for `raftbus trace why`. `text` as for the log.
+    virtual void note(const Incident&, std::string_view /* text */) {}
+    // Both at once.
+    void report(LogLevel level, const Incident& incident, std::string_view text) {
+        log(level, text);
+        note(incident, text);
+    }
 
     // True while somebody listens to the trace; otherwise there is no need for marks.
     virtual bool traced() const = 0;

@@ -14,8 +14,11 @@ namespace detail {
 template <class Self, class... M>
 bool hand_over(Self& self, const Envelope& envelope, const AnyMessage& message, Messages<M...>) {
     const auto to_handler = [&]<class One>(const One* one) {
-        if (one) self.on(*one, envelope);
-        return one != nullptr;
+        if (!one) return false;
+        // Never inlined, so that a debugger can stop in each handler (`raftbus replay --gdb`).
+        void (Self::*volatile handler)(const One&, const Envelope&) = &Self::on;
+        (self.*handler)(*one, envelope);
+        return true;
     };
     return (to_handler(message.get_if<M>()) || ...);
 }

@@ -29,6 +29,7 @@ struct PieceOptions {
     // While one has waited this long at the leader, more are refused. Otherwise the repeats of
     // clients that time out would keep every one waiting for longer than its timeout.
     Duration wait_max = 2s;
+    RAFTBUS_STATE(huge_bytes, piece_bytes, wait_max);
 };
 
 // See actors/leader/write_throttle.hpp.
@@ -36,6 +37,7 @@ struct ThrottleOptions {
     bool enabled = true;
     std::uint64_t command_bytes = 1 << 10;  // proposals of smaller commands never wait
     std::uint64_t round_bytes = 2 << 20;    // admitted between two rests; > 0
+    RAFTBUS_STATE(enabled, command_bytes, round_bytes);
 };
 
 // For election and replicator.
@@ -74,11 +76,18 @@ struct RaftOptions {
     std::uint64_t snapshot_in_flight_max = 4;        // pieces sent to one peer and not answered
     std::uint64_t snapshot_bytes_per_second = 128 << 20;  // to all peers together; > 0
     std::uint64_t tail_bytes_max = 32 << 20;              // of batches in memory, for slow peers
-    std::uint64_t uncommitted_bytes_max = 64 << 20;       // beyond it proposals are refused as busy
+    std::uint64_t tail_batches_max = 8'192;  // likewise; bounds the time that a picture takes
+    std::uint64_t uncommitted_bytes_max = 64 << 20;   // beyond it proposals are refused as busy
     std::uint64_t apply_bytes_max = 8 << 20;          // sent to the state machine and not applied
     std::uint64_t incarnation_gap = kIncarnationGap;  // indexes skipped before a restored one
     PieceOptions pieces;
     ThrottleOptions throttle;
+    RAFTBUS_STATE(versions, members, disk, rejoin_at, heartbeat, election_timeout_min,
+                  election_timeout_max, lease, clock_drift_percent, fast_failover, priority,
+                  storage_stall, append_bytes_max, in_flight_bytes_max, catch_up_bytes_max,
+                  snapshot_piece_bytes, snapshot_in_flight_max, snapshot_bytes_per_second,
+                  tail_bytes_max, tail_batches_max, uncommitted_bytes_max, apply_bytes_max,
+                  incarnation_gap, pieces, throttle);
 };
 // nullopt if a node may run with them.
 std::optional<OptionFault> fault_in(const RaftOptions& options);

@@ -31,6 +31,7 @@ private:
     Context& context_;
     TimerId id_;
     bool running_ = false;
+    RAFTBUS_STATE(running_);
 };
 
 }  // namespace raftbus

@@ -186,15 +186,17 @@ void Bus::tell(std::initializer_list<ActorName> actors, const News& news) {
 void Bus::start() {
     if (keys_) check_keys();
     context_.set_timer(kCheckLinks, kCheckInterval);
-    context_.log(LogLevel::info,
-                 fmt::format("node {} of cluster \"{}\" serves clients at {}, peers at {}{}",
-                             shared_.config.id.value, shared_.config.cluster, client_endpoint(),
-                             peer_endpoint(),
-                             trace_endpoint().empty() ? "" : ", traces at " + trace_endpoint()));
+    clocks_.emplace(context_, kCheckInterval);
+    context_.report(LogLevel::info, {Incident::started},
+                    fmt::format("node {} of cluster \"{}\" serves clients at {}, peers at {}{}",
+                                shared_.config.id.value, shared_.config.cluster, client_endpoint(),
+                                peer_endpoint(),
+                                trace_endpoint().empty() ? "" : ", traces at " + trace_endpoint()));
 }
 
 void Bus::on_timer(TimerId id) {
     if (id == kCheckLinks) {
+        clocks_->look();
         links_.check(context_.now(), worker_.sources());
         tell_connected();
         client_port_.gate().look(context_.now());
@@ -329,14 +331,16 @@ void Bus::on(const GatewayReport& report, const Envelope&) {
 
 void Bus::on_peer_up(NodeId peer) {
     links_.count_connection(peer);
-    context_.log(LogLevel::info,
-                 fmt::format("connected to peer {} at {}", peer.value, links_.member(peer).peer));
+    context_.report(
+        LogLevel::info, {.kind = Incident::peer_up, .other = peer},
+        fmt::format("connected to peer {} at {}", peer.value, links_.member(peer).peer));
     tell({ActorName::election, ActorName::replicator, ActorName::gateway}, PeerUp{peer});
 }
 
 void Bus::on_peer_lost(NodeId peer) {
-    context_.log(LogLevel::info, fmt::format("lost the connection to peer {} at {}", peer.value,
-                                             links_.member(peer).peer));
+    context_.report(
+        LogLevel::info, {.kind = Incident::peer_lost, .other = peer},
+        fmt::format("lost the connection to peer {} at {}", peer.value, links_.member(peer).peer));
     tell({ActorName::election, ActorName::replicator, ActorName::gateway}, PeerLost{peer});
 }
 

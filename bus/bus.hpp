@@ -20,6 +20,7 @@
 #include "bus/peers/reachability.hpp"
 #include "bus/port_limit.hpp"
 #include "bus/trace_port.hpp"
+#include "bus/vitals/clock_watch.hpp"
 #include "bus/workers/worker.hpp"
 #include "process/scheduling.hpp"
 
@@ -112,6 +113,7 @@ private:
     LongestTurn turn_told_;
     Reachability reachability_;
     PeersUnreachable unreachable_told_;
+    std::optional<ClockWatch> clocks_;  // from the start on
 };
 
 }  // namespace raftbus

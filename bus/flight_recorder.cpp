@@ -103,6 +103,26 @@ Recorded recorded_by(const std::vector<const FlightRecorder*>& recorders,
     return {std::move(all), covered};
 }
 
+TraceEvent recalled(NodeId node, std::uint64_t sequence, const FlightEvent& event,
+                    Duration wall_ahead) {
+    const bool sent = event.kind == FlightKind::sent;
+    const std::string type(name_of(event.type));
+    return {.node = node,
+            .sequence = sequence,
+            .wall = WallTime((event.when + wall_ahead).time_since_epoch().count()),
+            .steady_us = event.when.time_since_epoch().count(),
+            .kind = sent ? TraceKind::sent : TraceKind::handled,
+            .actor = event.actor,
+            .other = event.other,
+            .type = type,
+            .term = event.term,
+            .message = {sent ? Address{node, event.actor} : event.other, event.number},
+            .cause = event.cause,
+            .request = event.request,
+            .took_us = sent ? 0 : kTookUnknown,
+            .text = event.term ? fmt::format("{} term={}", type, event.term.value) : type};
+}
+
 std::string to_text(NodeId node, const FlightEvent& e) {
     const std::int64_t us = e.when.time_since_epoch().count();
     const std::string head =

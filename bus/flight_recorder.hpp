@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "messages/catalog.hpp"
+#include "messages/trace.hpp"
 
 namespace raftbus {
 
@@ -35,6 +35,10 @@ struct FlightEvent {
 
 // "12.345678 n1.replicator -> n2.replicator AppendEntries term=7 #1042"
 std::string to_text(NodeId node, const FlightEvent& event);
+// A message that was sent or handled, without any field but its term. `wall_ahead`: of the steady
+// clock.
+TraceEvent recalled(NodeId node, std::uint64_t sequence, const FlightEvent& event,
+                    Duration wall_ahead);
 
 class FlightRecorder {
 public:

@@ -117,14 +117,8 @@ void Node::stop() noexcept {
     network_worker().wake();
 }
 
-void Node::dump_recent() noexcept {
-    dump_asked_.store(true, std::memory_order_release);
-    network_worker().wake();
-}
-
 void Node::on_woken() {
     bus_->take_vitals();
-    if (dump_asked_.exchange(false, std::memory_order_acq_rel)) log_recent(SIZE_MAX);
     if (stop_asked_.exchange(false, std::memory_order_acq_rel)) bus_->stop();
 }
 

@@ -35,8 +35,10 @@ public:
 
     // What its workers did last, oldest first, one line for each event. From any thread.
     std::vector<std::string> recent() const;
-    // Writes that to the log. Safe in threads and in signal handlers.
-    void dump_recent() noexcept;
+    // Writes the last of those lines to the log. Likewise.
+    void log_recent(std::size_t lines_max = SIZE_MAX) const;
+    // No further message leaves any actor: the process is about to end. Safe in signal handlers.
+    void silence() noexcept { shared_.failed = true; }
 
     // The same as events, as far as `keep` wants them.
     Recorded recorded(const FlightRecorder::Keep& keep) const {
@@ -55,6 +57,7 @@ public:
 
     BusCounts counts() const { return shared_.counters.read(); }
     const NodeMeters& meters() const { return shared_.meters; }
+    Journal& journal() { return shared_.journal; }
     // Blocks until the actors have reported; null if they do not in time. From any other thread.
     std::shared_ptr<const Vitals> vitals(Duration patience) {
         return shared_.vitals.ask(patience, [this] { network_worker().wake(); });
@@ -71,12 +74,10 @@ private:
     void on_woken();
     void fail(const Failure& failure);
     void end_workers() noexcept;
-    void log_recent(std::size_t lines_max) const;
 
     // Destroyed from the bottom up: the actors with their workers, the context of all sockets last.
     NodeShared shared_;
     std::atomic<bool> stop_asked_{false};
-    std::atomic<bool> dump_asked_{false};
     std::vector<std::unique_ptr<PeerOutlet>> peer_outlets_;
     std::vector<std::unique_ptr<TraceOutlet>> trace_outlets_;
     std::vector<std::unique_ptr<Worker>> workers_;

@@ -13,6 +13,7 @@
 #include "bus/flight_recorder.hpp"
 #include "bus/node_log.hpp"
 #include "bus/trace_outlet.hpp"
+#include "bus/vitals/journal.hpp"
 #include "bus/vitals/meters.hpp"
 #include "bus/vitals/vitals.hpp"
 #include "bus/workers/job_runner.hpp"
@@ -100,6 +101,7 @@ struct NodeShared {
     TraceSwitch tracing;
     BusCounters counters;
     NodeMeters meters;
+    Journal journal;
     VitalsExchange vitals;
     std::function<bool(const TraceQuery&)> on_question;  // see Node::take_questions()
     std::atomic<std::uint64_t> deaf_to{0};               // see Node::drop_messages_of()

@@ -36,27 +36,6 @@ void each_topic(const TraceQuery& query, Use use) {
                 use(ActorName(actor), type);
 }
 
-// The recorder keeps no fields of a message but its term.
-TraceEvent recalled(NodeId node, std::uint64_t sequence, const FlightEvent& event,
-                    Duration wall_ahead) {
-    const bool sent = event.kind == FlightKind::sent;
-    const std::string type(name_of(event.type));
-    return {.node = node,
-            .sequence = sequence,
-            .wall = WallTime((event.when + wall_ahead).time_since_epoch().count()),
-            .steady_us = event.when.time_since_epoch().count(),
-            .kind = sent ? TraceKind::sent : TraceKind::handled,
-            .actor = event.actor,
-            .other = event.other,
-            .type = type,
-            .term = event.term,
-            .message = {sent ? Address{node, event.actor} : event.other, event.number},
-            .cause = event.cause,
-            .request = event.request,
-            .took_us = sent ? 0 : kTookUnknown,
-            .text = event.term ? fmt::format("{} term={}", type, event.term.value) : type};
-}
-
 }  // namespace
 
 TracePort::TracePort(NodeShared& shared)

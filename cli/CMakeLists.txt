@@ -68,6 +68,8 @@ add_library(raftbus_cli STATIC
     page/feed.cpp
     page/gatherer.cpp
     page/site.cpp
+    replay/recordings.cpp
+    replay/replay.cpp
     shell/completion.cpp
     shell/line_editor.cpp
     shell/shell.cpp
@@ -84,19 +86,23 @@ add_library(raftbus_cli STATIC
     trace/sink.cpp
     trace/source.cpp
     trace/traced_request.cpp
+    why/causes.cpp
+    why/evidence.cpp
+    why/leaders.cpp
+    why/why.cpp
 )
 file(GLOB web page/web/*)
 add_custom_command(OUTPUT html.cpp DEPENDS ${web}
     COMMAND ${CMAKE_COMMAND} -P ${CMAKE_CURRENT_SOURCE_DIR}/page/web/embed.cmake VERBATIM)
 target_sources(raftbus_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/html.cpp)
 set_property(SOURCE ${CMAKE_CURRENT_BINARY_DIR}/html.cpp PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
-set_property(TARGET raftbus_cli PROPERTY UNITY_BUILD_BATCH_SIZE 26)
+set_property(TARGET raftbus_cli PROPERTY UNITY_BUILD_BATCH_SIZE 28)
 # The largest floor, and no request passes through it.
 target_compile_options(raftbus_cli PRIVATE $<$<CONFIG:Release>:-O1>)
 target_compile_definitions(raftbus_cli PRIVATE RAFTBUS_VERSION="${PROJECT_VERSION}")
 target_include_directories(raftbus_cli SYSTEM PRIVATE ${PROTOZERO})
 target_link_libraries(raftbus_cli
-    PUBLIC raftbus_client raftbus_load raftbus_bus raftbus_actors raftbus_storage
+    PUBLIC raftbus_client raftbus_load raftbus_bus raftbus_recording raftbus_actors raftbus_storage
     PRIVATE PkgConfig::LIBEDIT ${CIVETWEB} Boost::program_options nlohmann_json::nlohmann_json)
 if(RAFTBUS_SIM)
     target_sources(raftbus_cli PRIVATE

@@ -88,6 +88,7 @@ Verb keys_verb();
 Verb audit_verb();
 Verb log_verb();
 Verb trace_verb();
+Verb replay_verb();
 Verb top_verb();
 Verb page_verb();
 Verb log_level_verb();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// msgpack_fields: how structs with RAFTBUS_FIELDS become msgpack and come back. Used by codec.cpp
-// and trace.cpp alone.
+// msgpack_fields: how structs with RAFTBUS_FIELDS become msgpack and come back. Only sources that
+// encode such structs include it.
 //
 // Forms: a struct is an array of its fields; a strong number, an enum and a duration are integers;
 // an optional is nil or the value; a variant is [index, value]; SharedBytes are bin, or the number
@@ -191,10 +191,8 @@ public:
     }
     template <class T>
     void get(std::optional<T>& v) {
-        MsgpackReader ahead = reader_;
-        MsgpackValue value;
-        if (ahead.enter(value) && value.kind == MsgpackKind::nil) {
-            reader_ = ahead;
+        if (next_is(MsgpackKind::nil)) {
+            skip(1);
             v.reset();
         } else {
             get(v.emplace());
@@ -245,6 +243,10 @@ public:
         MsgpackValue value;
         for (; values > 0; --values)
             if (!reader_.read(value)) throw Malformed{"not msgpack: it breaks off"};
+    }
+    bool next_is(MsgpackKind kind) const {
+        MsgpackValue value;
+        return MsgpackReader(reader_).enter(value) && value.kind == kind;
     }
     bool done() const { return reader_.done(); }
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "messages/fields.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -50,6 +51,7 @@ private:
     Moment next_;
     Duration pause_{0};
     bool said_ = false;
+    RAFTBUS_STATE(since_, next_, pause_, said_);
 };
 
 // "12 s", "400 ms": for such lines.

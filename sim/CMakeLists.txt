@@ -46,4 +46,4 @@ add_library(raftbus_sim STATIC
     faults/plan.cpp
     faults/shrink.cpp
 )
-target_link_libraries(raftbus_sim PUBLIC raftbus_actors absl::btree)
+target_link_libraries(raftbus_sim PUBLIC raftbus_recording absl::btree)

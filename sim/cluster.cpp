@@ -377,6 +377,7 @@ void Cluster::delivered(SimNode& node, const Opened& letter) {
 }
 
 void Cluster::stepped(SimNode& node, ActorName actor) {
+    if (const Broken broken = node.refine()) throw RuleBroken(to_text(node.id()) + ": " + *broken);
     demand(check_files(node));
     switch (actor) {
         case ActorName::storage:
@@ -475,7 +476,7 @@ Broken Cluster::check_leases() const {
 }
 
 void Cluster::demand(Broken broken) {
-    if (broken) throw RuleBroken(*broken);
+    if (broken && options_.step_rules) throw RuleBroken(*broken);
 }
 
 void Cluster::note(const std::string& event) {

@@ -42,6 +42,7 @@ struct ClusterOptions {
     // Nodes hear which versions their peers speak, and so come to speak the newest.
     bool versions_told = false;
     bool identities = false;  // disks have ids, and the cluster gets one
+    bool step_rules = true;   // false: the rules that are checked after each step end no run
     Observer* observer = nullptr;
     Tamper* tamper = nullptr;
 };
@@ -120,6 +121,9 @@ public:
     std::size_t size() const { return nodes_.size(); }
     // The node that leads the newest term; nullopt if no node leads.
     std::optional<NodeId> leader() const;
+
+    // From now on no read of a disk stalls.
+    void end_read_stalls() { options_.pace.read_stall_max = {}; }
 
     // ---- network
 

@@ -7,8 +7,9 @@
 #include "actors/state_machine/state_machine.hpp"
 #include "actors/storage/storage_actor.hpp"
 #include "messages/text.hpp"
+#include "sim/checkers/refinement.hpp"
 #include "sim/sim_base.hpp"
-#include "sim/sim_context.hpp"
+#include "sim/sim_process.hpp"
 #include "sim/sim_value_disk.hpp"
 #include "storage/log/startup.hpp"
 
@@ -20,29 +21,6 @@ constexpr std::array kActors{ActorName::storage, ActorName::replicator, ActorNam
 constexpr std::size_t kBurst = 64;
 
 }  // namespace
-
-// An actor and what waits for it.
-struct SimNode::Slot {
-    Slot(World& world, SimNode& node, ActorName name, std::uint64_t seed)
-        : context(world, node, name, seed) {}
-
-    SimContext context;
-    std::unique_ptr<Actor> actor;
-    Moment busy_until;
-    bool wakes = false;  // will be woken
-    std::vector<Waiting> waiting;
-};
-
-struct SimNode::Process {
-    RaftOptions raft;
-    NodeId owner;
-    std::unique_ptr<Log> log;
-    std::unique_ptr<KvState> state;
-    GatewayOptions gateway;
-    std::array<std::unique_ptr<Slot>, kActorCount> slots;
-    std::array<std::deque<std::pair<JobId, std::function<void()>>>, 3> jobs;  // by thread
-    std::array<Moment, 3> jobs_until;
-};
 
 SimNode::SimNode(World& world, NodeId id, const NodeOptions& options, std::uint64_t seed)
     : world_(world), id_(id), options_(options), random_(seed), base_(new_base()) {
@@ -105,21 +83,30 @@ void SimNode::open_process() {
         refusal_ = together.error().message;
         return;
     }
-    const RecoveredLog& recovered = process->log->recovered();
     process->gateway = options_.gateway;
     process->gateway.life = random_.below(0xffff) + 1;
     for (ActorName name : kActors)
         process->slots[static_cast<std::size_t>(name)] =
             std::make_unique<Slot>(world_, *this, name, random_.next());
     process_ = std::move(process);
+    make_actors();
+}
+
+void SimNode::make_actors() {
+    Observer* const observer = world_.observer();
+    if (options_.refines || (observer && observer->records()))
+        process_->refinement = std::make_unique<Refinement>(id_, options_.refines, observer);
+    recording::Recorder& recorder =
+        process_->recorder.emplace(process_->refinement.get(), process_->raft);
+    const RecoveredLog& recovered = process_->log->recovered();
     const auto context = [&](ActorName name) -> Context& { return slot(name).context; };
     slot(ActorName::storage).actor =
         std::make_unique<StorageActor>(context(ActorName::storage), *process_->log);
-    slot(ActorName::replicator).actor = std::make_unique<Replicator>(
-        context(ActorName::replicator), process_->raft, recovered, process_->state->applied().index,
+    slot(ActorName::replicator).actor = recorder.make_replicator(
+        context(ActorName::replicator), recovered, process_->state->applied().index,
         process_->state->clock(), process_->state->configuration());
-    slot(ActorName::election).actor = std::make_unique<Election>(
-        context(ActorName::election), process_->raft, recovered.hard_state);
+    slot(ActorName::election).actor =
+        recorder.make_election(context(ActorName::election), recovered.hard_state);
     slot(ActorName::state_machine).actor = std::make_unique<StateMachine>(
         context(ActorName::state_machine), *process_->state, recovered.last,
         options_.past_piece_bytes, options_.work_max);
@@ -435,14 +422,16 @@ bool SimNode::fire(ActorName actor, TimerId timer) {
 
 // ---- what can be seen
 
+std::optional<std::string> SimNode::refine() {
+    return process_->refinement ? process_->refinement->judge() : std::nullopt;
+}
+
 const Election& SimNode::election() const {
-    return static_cast<const Election&>(
-        *process_->slots[static_cast<std::size_t>(ActorName::election)]->actor);
+    return process_->recorder->election();
 }
 
 const Replicator& SimNode::replicator() const {
-    return static_cast<const Replicator&>(
-        *process_->slots[static_cast<std::size_t>(ActorName::replicator)]->actor);
+    return process_->recorder->replicator();
 }
 
 const Gateway& SimNode::gateway() const {

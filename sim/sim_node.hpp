@@ -47,6 +47,7 @@ struct NodeOptions {
     std::uint64_t work_max = kStateWorkMax;  // of one burst of the state machine
     KvLayersOptions state{.flush_bytes = 1 << 20, .replay_bytes = 16 << 10};
     std::uint64_t past_piece_bytes = kPastPieceBytes;  // for watches
+    bool refines = false;                              // see sim/checkers/refinement.hpp
 };
 
 // What is in a node's data directory.
@@ -114,6 +115,8 @@ public:
 
     // ---- observations; of actors only while the process is alive
 
+    // With NodeOptions::refines: judges the turns since the last call. Returns what is wrong.
+    std::optional<std::string> refine();
     const Election& election() const;
     const Replicator& replicator() const;
     const StateMachine& state_machine() const;
@@ -156,6 +159,7 @@ private:
     std::shared_ptr<SimBase> new_base();
     std::optional<Identity> identify(Disk& disk);
     void open_process();
+    void make_actors();
     void fail(const DiskFailed& failed);
     void die_of_failure();
     void bury(std::string_view why);

@@ -18,6 +18,8 @@ ClusterOptions cluster_options(const Plan& plan) {
     options.spares = plan.spares;
     options.seed = plan.asked.seed;
     options.node = plan.node;
+    options.node.refines = plan.asked.refine;
+    options.step_rules = plan.asked.step_rules;
     options.priorities = plan.priorities;
     options.pace = plan.pace;
     options.weather = plan.weather;

@@ -27,6 +27,9 @@ public:
     // True: actors trace, and on_trace() is called.
     virtual bool traces() const { return false; }
     virtual void on_trace(const TraceEvent&) {}
+    // True: elections and replicators are recorded, and on_recorded() gets each step.
+    virtual bool records() const { return false; }
+    virtual void on_recorded(NodeId, std::string_view) {}
     // What an actor wrote to its node's log.
     virtual void on_log(Moment, Address, LogLevel, std::string_view) {}
     // What happened to the cluster: "n2 crashes".

@@ -141,9 +141,15 @@ suite_sim() {
     else
         count sim 0 1 0
     fi
+    title "simulator: seeds 401 to 450, replayed and beside the one-piece node"
+    if run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seeds 401..450 --refine -j "$jobs"; then
+        count refinement 1 0 0
+    else
+        count refinement 0 1 0
+    fi
     title "simulator: planted bugs"
     if run "$log" tests/planted.sh; then
-        bugs=$(grep -cE '^\| [a-z_]+ \|' "$log" || true)
+        bugs=$(grep -cE '^\| [a-z_+]+ \|' "$log" || true)
         count "planted bugs" $((bugs - 1)) 0 0 # without the table's head
     else
         broken "planted bugs"

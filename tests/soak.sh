@@ -13,6 +13,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh pauses [N]
        tests/soak.sh permissions [N]
        tests/soak.sh clients [KILLS]
+       tests/soak.sh replay [SECONDS]
        tests/soak.sh upgrade [REVISION]
        tests/soak.sh fuzz [MINUTES]
        tests/soak.sh clang-tidy
@@ -22,6 +23,8 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   permissions sends N drawn requests under drawn roles to real nodes (default 10000000)
   clients     kills the leader under the Python and the JavaScript client, KILLS times for each
               (default 1000)
+  replay      kills, pauses and stops real leaders under load, and replays and checks the nodes'
+              recordings each time (default 3600 seconds)
   upgrade     builds an earlier revision (default af685d7, which speaks version 1), and replaces the
               nodes of its cluster by those of build/raftbus, one by one, under load
   fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5); does nothing if
@@ -67,6 +70,12 @@ if [[ ${1:-} == clients ]]; then
     cd "$(dirname "${BASH_SOURCE[0]}")/.."
     RAFTBUS_CLIENT_KILLS=${2:-1000} exec "$python" tests/system/run.py \
         clients_test.{Python,JavaScript}.test_torture
+fi
+
+if [[ ${1:-} == replay ]]; then
+    cd "$(dirname "${BASH_SOURCE[0]}")/.."
+    RAFTBUS_REPLAY_SECONDS=${2:-3600} exec "$python" tests/system/run.py \
+        replay_test.Replay.test_under_load_and_faults_with_a_ring_that_wraps
 fi
 
 if [[ ${1:-} == upgrade ]]; then

@@ -42,12 +42,14 @@ private:
 
         bool whole() const { return state.received == size; }
         SharedBytes body() const { return {memory, {memory.get(), size}}; }
+        RAFTBUS_STATE(from, state, size, memory, heard);
     };
     Incoming* body_for(const BodyPiece& piece, Address from);
     void add(Incoming& incoming, const BodyPiece& piece);
 
     Context& context_;
     std::map<NodeId, Incoming> bodies_;
+    RAFTBUS_STATE(bodies_);
 };
 
 }  // namespace raftbus

@@ -19,6 +19,7 @@ public:
     // How long the receiver may be silent at first. Doubles, for links that are merely slow.
     static constexpr Duration kPatience = 200ms;
 
+    BodyTransfer() = default;  // for a picture to fill
     // The body is not empty.
     BodyTransfer(Term term, BodyName name, SharedBytes body, const PieceOptions& options,
                  Moment now)
@@ -40,11 +41,12 @@ private:
     Term term_;
     BodyName name_;
     SharedBytes body_;
-    std::uint64_t piece_bytes_;
+    std::uint64_t piece_bytes_ = 0;
     std::uint64_t received_ = 0, sent_ = 0;  // bytes
     bool ready_ = false;
     Moment heard_;
     Duration patience_ = kPatience;
+    RAFTBUS_STATE(term_, name_, body_, piece_bytes_, received_, sent_, ready_, heard_, patience_);
 };
 
 }  // namespace raftbus

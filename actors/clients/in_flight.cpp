@@ -6,6 +6,7 @@
 #include "messages/access/budget.hpp"
 #include "messages/check.hpp"
 #include "messages/client/route.hpp"
+#include "messages/crc32c.hpp"
 
 namespace raftbus {
 
@@ -96,6 +97,16 @@ std::vector<RequestKey> InFlight::due(Moment now, std::size_t most) const {
         keys.push_back({slot, slots_[slot].generation});
     }
     return keys;
+}
+
+std::vector<ClientLoad> InFlight::busiest() const {
+    std::vector<ClientLoad> all, most(std::min(clients_.size(), ClientLoad::kReportedMax));
+    for (const auto& [client, requests] : clients_) all.push_back({crc32c(client), requests});
+    std::partial_sort_copy(
+        all.begin(), all.end(), most.begin(), most.end(), [](ClientLoad a, ClientLoad b) {
+            return std::pair(a.requests, a.client) > std::pair(b.requests, b.client);
+        });
+    return most;
 }
 
 }  // namespace raftbus

@@ -21,6 +21,7 @@
 #include "actors/clients/deadlines.hpp"
 #include "messages/bytes.hpp"
 #include "messages/client/protocol.hpp"
+#include "messages/local/reports.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -98,6 +99,8 @@ public:
     std::uint64_t bytes() const { return bytes_; }
     // The number of clients with a request in flight.
     std::size_t clients() const { return clients_.size(); }
+    // Those with the most, in that order.
+    std::vector<ClientLoad> busiest() const;
 
 private:
     struct StringHash {
@@ -107,7 +110,7 @@ private:
         }
     };
     // Requests of each client, by connection: frames that a client adds to its route do not make it
-    // another client. Looked up, never iterated, so its order has no effect.
+    // another client. Its order has no effect.
     using Clients = std::unordered_map<std::string, std::uint64_t, StringHash, std::equal_to<>>;
     struct Slot {
         std::uint32_t generation = 0;  // odd while the slot is in use

@@ -22,6 +22,7 @@ client::Failure state_damaged(const std::string& what) {
 void Replies::refuse(const SharedBytes& route, std::string_view id,
                      const client::Failure& failure) {
     tally_.add(std::nullopt, failure.code, Duration(0));
+    note_refusal(failure, nullptr);
     const std::size_t begin = bytes_.size();
     client::append_reply(bytes_, {id, {}}, failure);
     const std::size_t size = bytes_.size() - begin;
@@ -29,6 +30,33 @@ void Replies::refuse(const SharedBytes& route, std::string_view id,
     if (unread_.beyond(route.view(), size)) return bytes_.resize(begin);
     frames_.push_back({route, begin, {}});
     unread_.given(route.view(), size);
+}
+
+bool Replies::worth_a_note(Moment& next, const InFlightRequest* request) const {
+    constexpr Duration kNoteEvery = std::chrono::milliseconds(200);
+    if (context_.now() < next) return request && request->trace;
+    next = context_.now() + kNoteEvery;
+    return true;
+}
+
+void Replies::note_refusal(const client::Failure& failure, const InFlightRequest* request) {
+    constexpr std::size_t kMessageMax = 500;                          // it may quote the request
+    if (failure.code == client::ErrorCode::condition_failed) return;  // an answer like any other
+    if (!worth_a_note(next_refusal_note_[failure.code], request)) return;
+    Incident incident{Incident::refused};
+    if (request)
+        incident.took = context_.now() - request->taken, incident.request = request->request;
+    context_.note(incident, std::string(to_string(failure.code)) + ": " +
+                                failure.message.substr(0, kMessageMax));
+}
+
+void Replies::note_slow(const InFlightRequest& request) {
+    if (!worth_a_note(next_slow_note_, &request)) return;
+    context_.note({.kind = Incident::slow_request,
+                   .took = context_.now() - request.taken,
+                   .request = request.request},
+                  std::string(client::kOpNames[static_cast<std::size_t>(request.op)]) + ", with " +
+                      std::to_string(in_flight_.size()) + " other requests in flight");
 }
 
 void Replies::flush() {

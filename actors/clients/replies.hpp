@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -66,6 +67,8 @@ public:
         tally_.add(request->held ? std::nullopt : std::optional(request->op), error, took);
         if (took >= SlowRequest::kLeast && on_slow_)
             on_slow_({request->request, request->op, request->taken, took});
+        if constexpr (std::is_same_v<Reply, client::Failure>) note_refusal(reply, &*request);
+        if (took >= kSlowFrom) note_slow(*request);
         if (context_.traced())
             context_.mark(request->request, "Reply (" + std::to_string(size) + " B)");
     }
@@ -95,6 +98,12 @@ private:
     };
     static constexpr std::size_t kLong = 16 << 10;  // bytes of a reply that gets its own memory
 
+    // For the journal: a few a second, and each one whose client has asked for its name. `request`:
+    // null if it was refused on arrival.
+    void note_refusal(const client::Failure& failure, const InFlightRequest* request);
+    void note_slow(const InFlightRequest& request);
+    bool worth_a_note(Moment& next, const InFlightRequest* request) const;
+
     // Returns the reply's size in bytes.
     template <class Reply>
     std::size_t append(const SharedBytes& route, const client::ReplyHead& head,
@@ -123,6 +132,8 @@ private:
     Charge charge_;
     SlowRequest::Listener on_slow_;
     RequestTally tally_;
+    std::map<client::ErrorCode, Moment> next_refusal_note_;
+    Moment next_slow_note_;
 };
 
 }  // namespace raftbus

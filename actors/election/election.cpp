@@ -86,8 +86,10 @@ void Election::start_pre_vote(const LogStatus& status) {
     }
     if (heard) return campaign_failed("a leader was heard a moment ago");
     if (leader_) {
-        context_.log(LogLevel::warning, "leader " + to_text(leader_) + " of " + term_text(term()) +
-                                            " is no longer heard");
+        context_.report(
+            LogLevel::warning,
+            {Incident::leader_silent, term(), leader_, status.since_leader.value_or(Duration())},
+            "leader " + to_text(leader_) + " of " + term_text(term()) + " is no longer heard");
         changes_.lost(LeaderLoss::silent);
         set_leader(NodeId());
     }
@@ -133,9 +135,10 @@ void Election::start_election(const StartElection& task, const LogStatus& status
     if (task.forced) changes_.lost(LeaderLoss::handover);
     transfer_timeout_.stop();
     election_timeout_.start(draw_timeout());
-    context_.log(LogLevel::info, "candidate in " + term_text(term()) +
-                                     (task.forced ? ": leadership was asked for"
-                                                  : ": a majority would vote for it"));
+    context_.report(
+        LogLevel::info, {task.forced ? Incident::campaigns_at_once : Incident::campaigns, term()},
+        "candidate in " + term_text(term()) +
+            (task.forced ? ": leadership was asked for" : ": a majority would vote for it"));
     save(task);  // then request_votes()
 }
 
@@ -188,7 +191,8 @@ void Election::become_leader() {
     const auto granted = std::get<Candidate>(role_).tally.granted();
     std::string by;
     for (NodeId node : granted) by += (by.empty() ? "" : ", ") + to_text(node);
-    context_.log(LogLevel::info, "leader of " + term_text(term()) + ": elected by " + by);
+    context_.report(LogLevel::info, {Incident::elected, term()},
+                    "leader of " + term_text(term()) + ": elected by " + by);
     role_ = Leader{};
     failures_ = 0;
     election_timeout_.stop();
@@ -215,6 +219,7 @@ void Election::do_not_campaign(std::string_view why) {
 
 void Election::wait_for_lease(Duration remaining) {
     leaderless_.not_asking("it waits until a lease that it promised has ended");
+    context_.note({Incident::lease_awaited, term(), NodeId(), remaining}, {});
     become_follower("a leader was promised more time");
     election_timeout_.start(remaining + draw_timeout());
 }
@@ -222,7 +227,7 @@ void Election::wait_for_lease(Duration remaining) {
 void Election::maybe_log_leaderless() {
     if (leader_) return;
     const auto line = leaderless_.line(context_.now(), {self_, term(), voters_, connected_});
-    if (line) context_.log(LogLevel::warning, *line);
+    if (line) context_.report(LogLevel::warning, {Incident::leaderless, term()}, *line);
 }
 
 // ---- tasks: fence, decide, save, speak (design rules 1, 2 and 8)
@@ -356,8 +361,8 @@ void Election::on(const LeaderHeard& heard, const Envelope&) {
     }
     become_follower("heard leader " + to_text(heard.leader) + " of " + term_text(heard.term));
     if (leader_ != heard.leader)
-        context_.log(LogLevel::info,
-                     "follows " + to_text(heard.leader) + " in " + term_text(heard.term));
+        context_.report(LogLevel::info, {Incident::follows, heard.term, heard.leader},
+                        "follows " + to_text(heard.leader) + " in " + term_text(heard.term));
     failures_ = 0;
     set_leader(heard.leader);
     election_timeout_.start(draw_timeout());
@@ -368,7 +373,9 @@ void Election::on(const QuorumLost& lost, const Envelope&) {
     CHECK(lost.term <= term(), "the replicator leads only terms that were won here");
     if (lost.term != term() || !is<Leader>()) return;
     changes_.lost(LeaderLoss::no_quorum);
-    context_.log(LogLevel::warning, "no majority was heard for an election timeout: stepping down");
+    context_.report(LogLevel::warning,
+                    {Incident::quorum_lost, term(), self_, options_.election_timeout_min},
+                    "no majority was heard for an election timeout: stepping down");
     enqueue(StepDown{lost.term});
 }
 
@@ -380,48 +387,6 @@ void Election::on(const Resign& resign, const Envelope&) {
 void Election::on(const Reconfigured& reconfigured, const Envelope&) {
     voters_ = reconfigured.configuration.voters();
     needed_ = !voter() && reconfigured.votes;
-}
-
-// ---- requests to lead, and to stop
-
-// Diss. §3.10. One that arrives late, in another term, must not depose a leader.
-void Election::on(const TimeoutNow& now, const Envelope& envelope) {
-    if (now.term != term() || envelope.from.node != leader_ || !may_campaign()) return;
-    enqueue(StartElection{.forced = true, .asked_in = term()});
-}
-
-void Election::on(const Campaign&, const Envelope& envelope) {
-    context_.reply(envelope, CampaignReply{term(), is<Leader>()});
-    if (is<Leader>() || !may_campaign()) return;
-    if (!leader_) return campaign_on_request();
-    // The leader hands over once this node has all entries.
-    context_.send({leader_, ActorName::replicator}, TransferLeadership{self_});
-    transfer_timeout_.start(options_.election_timeout_min);
-}
-
-// No leader has handed over. With leases one may still be in force, so the voters are asked first.
-void Election::campaign_on_request() {
-    if (options_.lease)
-        enqueue(StartPreVote{});
-    else
-        enqueue(StartElection{.forced = true, .asked_in = term()});
-}
-
-void Election::on(const Stop&, const Envelope&) {
-    stopping_ = true;
-    if (is<Leader>() && voters_.size() > 1) {
-        context_.log(LogLevel::info, "stopping: handing leadership over");
-        context_.tell(ActorName::replicator, TransferLeadership{});
-        stop_timeout_.start(options_.election_timeout_max);
-    } else {
-        context_.tell(ActorName::bus, Stopped{});
-    }
-}
-
-void Election::maybe_stopped() {
-    if (!stop_timeout_.running() || is<Leader>()) return;
-    stop_timeout_.stop();
-    context_.tell(ActorName::bus, Stopped{});
 }
 
 // ---- connections
@@ -439,8 +404,12 @@ void Election::on(const PeerUp& up, const Envelope&) {
 // campaign one after the other, so that they do not split the vote.
 void Election::on(const PeerLost& lost, const Envelope&) {
     connected_.erase(lost.peer);
+    if (lost.peer == leader_ && options_.lease)
+        context_.note({Incident::lease_awaited, term(), leader_, options_.election_timeout_min},
+                      {});
     if (lost.peer != leader_ || !may_jump_the_timeout()) return;
-    context_.log(LogLevel::info, "the connection to leader " + to_text(lost.peer) + " broke");
+    context_.report(LogLevel::info, {Incident::leader_disconnected, term(), lost.peer},
+                    "the connection to leader " + to_text(lost.peer) + " broke");
     changes_.lost(LeaderLoss::disconnected);
     set_leader(NodeId());
     election_timeout_.start(turn_of(self_, voters_, lost.peer));

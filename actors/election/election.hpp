@@ -70,6 +70,8 @@ public:
     NodeId vote() const { return hard_state_.vote; }
     RoleName role() const;
     NodeId leader() const { return leader_; }
+    // It works on no task, and waits for no votes.
+    bool settled() const { return under_way_.index() == 0 && !is<Candidate>(); }
 
 private:
     // ---- roles: leaving one destroys what belonged to it
@@ -77,11 +79,13 @@ private:
     struct Follower {};
     struct PreCandidate {
         VoteTally tally;  // of the votes that peers would give in the next term
+        RAFTBUS_STATE(tally);
     };
     struct Candidate {
         VoteTally tally;
         EntryId last;  // the log's end, as reported under the fence of this term
         bool forced;
+        RAFTBUS_STATE(tally, last, forced);
     };
     struct Leader {};
     using Role = std::variant<Follower, PreCandidate, Candidate, Leader>;
@@ -96,11 +100,13 @@ private:
     struct Fencing {  // a Fence was sent
         Fence fence;
         Task task;
+        RAFTBUS_STATE(fence, task);
     };
     struct Saving {  // a SaveHardState was sent
         StorageNumber request;
         HardState state;
         Task task;
+        RAFTBUS_STATE(request, state, task);
     };
 
     void enqueue(Task task);
@@ -168,6 +174,9 @@ private:
     Timer election_timeout_;
     Timer transfer_timeout_;  // the leader was asked to hand over to this node, and has not yet
     Timer stop_timeout_;
+    RAFTBUS_STATE(hard_state_, saved_, role_, leader_, leader_told_, voters_, needed_, connected_,
+                  waiting_, under_way_, last_request_, failures_, leaderless_, changes_, stopping_,
+                  election_timeout_, transfer_timeout_, stop_timeout_);
 };
 
 }  // namespace raftbus

@@ -27,6 +27,7 @@ private:
     Term led_;
     LeaderLoss why_ = LeaderLoss::start;
     std::vector<std::uint64_t> counts_ = std::vector<std::uint64_t>(std::size(kLeaderLossNames));
+    RAFTBUS_STATE(led_, why_, counts_);
 };
 
 }  // namespace raftbus

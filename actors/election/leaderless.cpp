@@ -21,7 +21,7 @@ std::optional<std::string> Leaderless::line(Moment now, const View& view) {
     if (!reminder_.due(now)) return std::nullopt;
     std::string text = "no leader has been heard for " + lasting_text(reminder_.lasted(now)) +
                        "; this node is in term " + std::to_string(view.term.value);
-    if (!why_not_.empty()) text += " and does not campaign: " + std::string(why_not_);
+    if (!why_not_.empty()) text += " and does not campaign: " + why_not_;
     std::size_t within_reach = 1;
     for (const NodeId voter : view.voters)
         if (voter != view.self) within_reach += view.connected.contains(voter) ? 1 : 0;

@@ -24,12 +24,12 @@ public:
     explicit Leaderless(const RaftOptions& options);
 
     // A round begins: answers to earlier ones no longer count.
-    void asked() { answers_.clear(), why_not_ = {}; }
+    void asked() { answers_.clear(), why_not_.clear(); }
     // A voter answered. `current`: its term.
     void answered(NodeId voter, bool granted, Term current) {
         answers_[voter] = {granted, current};
     }
-    // This node does not campaign. `why` must outlive this.
+    // This node does not campaign.
     void not_asking(std::string_view why) { why_not_ = why; }
     // A leader is known.
     void led() { reminder_.over(); }
@@ -55,6 +55,7 @@ private:
     struct Answer {
         bool granted = false;
         Term current;
+        RAFTBUS_STATE(granted, current);
     };
     std::string said_by(NodeId voter, const View& view) const;
 
@@ -62,8 +63,9 @@ private:
 
     int rounds_ = 0;  // in which this node has left the campaign to others
     std::map<NodeId, Answer> answers_;
-    std::string_view why_not_;  // empty: this node campaigns
+    std::string why_not_;  // empty: this node campaigns
     Reminder reminder_;
+    RAFTBUS_STATE(rounds_, answers_, why_not_, reminder_);
 };
 
 }  // namespace raftbus

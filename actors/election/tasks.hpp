@@ -50,6 +50,7 @@ struct HandlePreVote {
     PreVoteReply reply(bool granted, Term current, std::uint64_t disk) const {
         return {request.term, granted, current, disk};
     }
+    RAFTBUS_STATE(request, asked);
 };
 
 // A candidate asks for this node's vote.
@@ -67,6 +68,7 @@ struct HandleRequestVote {
     RequestVoteReply reply(bool granted, Term current, std::uint64_t disk) const {
         return {request.term, granted, current, disk};
     }
+    RAFTBUS_STATE(request, asked);
 };
 
 // Ask the others whether they would vote for this node.
@@ -90,6 +92,7 @@ struct StartElection {
         return wanted && state.may_begin_a_campaign();
     }
     bool replaces(const StartElection&) const { return true; }
+    RAFTBUS_STATE(forced, asked_in);
 };
 
 // Be a follower in this term, a newer one or the current one.
@@ -102,6 +105,7 @@ struct StepDown {
         return term > state.term || (term == state.term && state.leads());
     }
     bool replaces(const StepDown& older) const { return older.term <= term; }
+    RAFTBUS_STATE(term);
 };
 
 using Task = std::variant<HandlePreVote, HandleRequestVote, StartPreVote, StartElection, StepDown>;
@@ -140,6 +144,7 @@ private:
     }
 
     std::deque<Task> tasks_;
+    RAFTBUS_STATE(tasks_);
 };
 
 }  // namespace raftbus

@@ -13,6 +13,7 @@ namespace raftbus {
 
 class VoteTally {
 public:
+    VoteTally() = default;  // for a picture to fill
     explicit VoteTally(const Configuration& configuration)
         : configuration_(configuration),
           voters_(configuration.voters()),
@@ -52,6 +53,7 @@ private:
     std::vector<std::vector<NodeId>> voter_sets_;
     std::set<NodeId> granted_;
     std::set<NodeId> denied_;
+    RAFTBUS_STATE(configuration_, voters_, voter_sets_, granted_, denied_);
 };
 
 }  // namespace raftbus

@@ -184,6 +184,7 @@ void Gateway::begin(RequestKey key, const client::Request& request, const Author
     const auto change = [&](MemberChange wanted) { members_.add(key, std::move(wanted), by.name); };
     const auto write = [&](Command command) {
         command.author = by;
+        command.traceparent = request.traceparent;
         if (request.session) {
             command.session = request.session->session;
             command.seq = request.session->seq;

@@ -146,11 +146,11 @@ client::StatusReply GatewayStatus::shown_to(auth::Caller caller, client::StatusR
 void GatewayStatus::tell_bus(const Asked& asked, const client::StatusReply& status) {
     std::string packed;
     client::append_reply(packed, {}, access_ ? without_digests(status) : status);
-    context_.tell(
-        ActorName::bus,
-        GatewayReport{asked.for_bus->ask, SharedBytes::own(std::move(packed)),
-                      replies_.tally().all(), asked.replicator->followers, asked.for_bus->watches,
-                      asked.election->leader_changes, asked.replicator->end, asked.state->counts});
+    context_.tell(ActorName::bus,
+                  GatewayReport{asked.for_bus->ask, SharedBytes::own(std::move(packed)),
+                                replies_.tally().all(), asked.replicator->followers,
+                                asked.for_bus->watches, asked.election->leader_changes,
+                                asked.replicator->end, asked.state->counts, in_flight_.busiest()});
 }
 
 std::vector<client::MemberInfo> GatewayStatus::described(const std::vector<Member>& members) const {

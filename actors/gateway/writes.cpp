@@ -54,6 +54,7 @@ void GatewayWrites::add(RequestKey key, Command command) {
     if (command.value.size() >= kSummedOnceFrom && command.kind == CommandKind::set &&
         version_ >= kKnowsPieces)
         command.value_crc = crc32c(command.value);
+    if (version_ < kKnowsTraceContext) command.traceparent = {};  // no write fails for its sake
     in_flight_.set_batch(key, proposals_.add(key, command));
 }
 

@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "messages/check.hpp"
+#include "messages/fields.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -26,6 +27,7 @@ public:
 private:
     WallTime begin_;
     Moment since_;
+    RAFTBUS_STATE(begin_, since_);
 };
 
 }  // namespace raftbus

@@ -26,6 +26,7 @@ struct StateDigest {
     LogIndex index;
     std::uint64_t digest = 0;
     bool operator==(const StateDigest&) const = default;
+    RAFTBUS_STATE(index, digest);
 };
 
 class DigestCheck {
@@ -52,11 +53,13 @@ private:
         std::uint64_t digest = 0;
         bool diverged = false;  // it knows of a verdict against it
         bool operator==(const Said&) const = default;
+        RAFTBUS_STATE(digest, diverged);
     };
     struct Verdict {
         std::uint64_t expected = 0;
         bool by_majority = false;
         bool operator==(const Verdict&) const = default;
+        RAFTBUS_STATE(expected, by_majority);
     };
 
     bool agrees(NodeId peer) const;
@@ -73,6 +76,7 @@ private:
     std::map<NodeId, Said> answers_;  // to that question
     std::map<NodeId, Verdict> told_;  // since it was last asked
     std::set<NodeId> differing_;
+    RAFTBUS_STATE(asked_at_, question_, answers_, told_, differing_);
 };
 
 }  // namespace raftbus

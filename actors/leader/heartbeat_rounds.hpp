@@ -44,12 +44,14 @@ private:
     struct Sent {
         Round round;
         Moment when;
+        RAFTBUS_STATE(round, when);
     };
     Round newest_;
     static constexpr std::size_t kUnpromisedMax = 256;
     std::deque<Sent> unpromised_;  // ascending; of many, only the oldest
     Moment promised_at_;           // when the newest promised round was sent; 0: none is
     ReadConfirmation reads_;
+    RAFTBUS_STATE(newest_, unpromised_, promised_at_, reads_);
 };
 
 }  // namespace raftbus

@@ -35,7 +35,9 @@ Leader::Leader(Context& context, const RaftOptions& options, RaftLog& log, Term 
       speaks_(speaks),
       snapshots_(context, options, term),
       answered_(answered),
-      throttle_(options.throttle.round_bytes) {
+      throttle_(options.throttle.round_bytes) {}
+
+void Leader::begin() {
     follow_configuration();
     append({.kind = BatchKind::no_op, .count = 1, .origin = self_});
     start_round();
@@ -372,7 +374,7 @@ void Leader::on(const CompareDigestReply& reply, NodeId from) {
 }
 
 void Leader::state_became_unfit() {
-    transfer_.resign(LogLevel::error,
+    transfer_.resign(Incident::state_unfit,
                      "this node's state is damaged, or differs from the others': handing over",
                      transfer_view());
 }
@@ -380,7 +382,7 @@ void Leader::state_became_unfit() {
 void Leader::resign_if_not_voter() {
     const Configuration& now = log_.configurations().in_force().configuration;
     if (now.voter(self_) || !changes_.settled(no_op_)) return;
-    transfer_.resign(LogLevel::info, "this node is no longer a voter: handing over",
+    transfer_.resign(Incident::no_voter, "this node is no longer a voter: handing over",
                      transfer_view());
 }
 

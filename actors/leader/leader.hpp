@@ -35,10 +35,12 @@ namespace raftbus {
 
 class Leader {
 public:
-    // Appends the new leader's no-op (Raft §8). `speaks`: the versions that peers know, as far as
+    // `speaks`: the versions that peers know, as far as
     // they were heard. `answered`: the proposals of each gateway. Both outlive this.
     Leader(Context& context, const RaftOptions& options, RaftLog& log, Term term,
            const std::map<NodeId, Versions>& speaks, std::map<NodeId, ProposalDedup>& answered);
+    // Call it first. Appends the new leader's no-op (Raft §8), and sends the first heartbeats.
+    void begin();
 
     void on(const AppendEntriesReply& reply, NodeId from);
     void on(const HeartbeatReply& reply, NodeId from);
@@ -84,17 +86,20 @@ private:
         LogIndex final;  // the configuration without it
         Moment until;    // it is sent nothing after this
         Round told_in;   // it knows of the commit when it answers this round; 0: not told yet
+        RAFTBUS_STATE(final, until, told_in);
     };
 
     struct Accepted {  // a proposal
         Batch batch;   // without its place, term and time
         RequestId request;
         Moment since;
+        RAFTBUS_STATE(batch, request, since);
     };
     struct Ahead {  // the first huge body is on its way
         Moment began;
         bool sideloaded = false;         // on this node
         std::optional<Moment> due = {};  // a majority has it: it is appended by then
+        RAFTBUS_STATE(began, sideloaded, due);
     };
     static constexpr TimerId kRestTimer = 2;  // of the replicator; it only brings a burst
 
@@ -168,7 +173,7 @@ private:
     // volatile
     RaftLog& log_;
     std::vector<std::vector<NodeId>> voter_sets_;  // of the configuration in force
-    const ClusterClock time_;
+    ClusterClock time_;
     std::optional<Moment> tick_appended_at_;
     std::map<NodeId, PeerProgress> peers_;
     std::map<NodeId, Departing> departing_;
@@ -189,6 +194,9 @@ private:
     WriteThrottle throttle_;
     std::optional<Ahead> ahead_;
     LogIndex last_huge_;  // of the entries that this leader has appended
+    RAFTBUS_STATE(voter_sets_, time_, tick_appended_at_, peers_, departing_, changes_, no_op_,
+                  forming_, last_at_heartbeat_, rounds_, transfer_, digests_, snapshots_, slow_,
+                  throttled_, huge_, waiting_bytes_, throttle_, ahead_, last_huge_);
 };
 
 template <class T, class Of>

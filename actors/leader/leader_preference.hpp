@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "messages/fields.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -55,6 +56,7 @@ private:
     Duration settle_;
     NodeId favourite_;  // 0: none
     Moment since_;      // when it became healthy, or was chosen last
+    RAFTBUS_STATE(anybody_, settle_, favourite_, since_);
 };
 
 }  // namespace raftbus

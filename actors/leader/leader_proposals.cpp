@@ -17,7 +17,7 @@ std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& e
     const std::string_view body = propose.body.view();
     const bool intact = envelope.from.node == self_ ||
                         (crc32c(body) == propose.body_crc && values_match_their_checksums(body));
-    if (!intact || !holds_commands(body, propose.count)) {
+    if (!context_.found(intact && holds_commands(body, propose.count))) {
         context_.log(LogLevel::error, "a proposal that cannot be read: " + to_text(envelope.from));
         return Refusal::unsupported;
     }

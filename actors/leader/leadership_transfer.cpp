@@ -35,7 +35,8 @@ void LeadershipTransfer::begin(NodeId wanted, const View& view) {
         return;
     }
     if (transfer_ && transfer_->target == target) return;
-    context_.log(LogLevel::info, "handing leadership over to " + to_text(target));
+    context_.report(LogLevel::info, {Incident::hands_over, term_, target},
+                    "handing leadership over to " + to_text(target));
     transfer_ = Transfer{target, context_.now() + options_.election_timeout_min};
 }
 
@@ -79,7 +80,8 @@ void LeadershipTransfer::yield_to_preferred(const View& view) {
     }
     const auto successor = preference_.successor(candidates, context_.now());
     if (!successor) return;
-    context_.log(LogLevel::info, to_text(*successor) + " is preferred as a leader, and is healthy");
+    context_.report(LogLevel::info, {Incident::prefers, term_, *successor},
+                    to_text(*successor) + " is preferred as a leader, and is healthy");
     begin(*successor, view);
 }
 
@@ -87,8 +89,9 @@ void LeadershipTransfer::yield_to_preferred(const View& view) {
 void LeadershipTransfer::yield_if_disk_fails(const View& view) {
     const bool stalled = !log_.storage_answers(options_.storage_stall);
     if (transfer_ || view.peers.empty() || !(stalled || log_.out_of_space())) return;
-    context_.log(LogLevel::warning,
-                 stalled ? "this node's disk does not answer" : "this node's disk is full");
+    context_.report(LogLevel::warning,
+                    {stalled ? Incident::disk_hangs : Incident::disk_full, term_},
+                    stalled ? "this node's disk does not answer" : "this node's disk is full");
     begin(NodeId(), view);
 }
 
@@ -99,9 +102,10 @@ void LeadershipTransfer::give_up_if_late() {
     transfer_.reset();
 }
 
-void LeadershipTransfer::resign(LogLevel level, std::string_view why, const View& view) {
+void LeadershipTransfer::resign(Incident::Kind why, std::string_view text, const View& view) {
     if (std::exchange(resigning_, true)) return;
-    context_.log(level, why);
+    context_.report(why == Incident::state_unfit ? LogLevel::error : LogLevel::info, {why, term_},
+                    text);
     begin(NodeId(), view);
 }
 

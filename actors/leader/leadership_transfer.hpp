@@ -44,8 +44,8 @@ public:
     // promised to this leader.
     bool lease_given_up() const { return lease_given_up_; }
 
-    // Leads no longer than it takes to hand over. `why` is logged. Does nothing the second time.
-    void resign(LogLevel level, std::string_view why, const View& view);
+    // Leads no longer than it takes to hand over. `text` is logged. Does nothing the second time.
+    void resign(Incident::Kind why, std::string_view text, const View& view);
     // Hands over to any node that is fit to lead, as soon as one keeps up.
     void prefer_anybody() { preference_.prefer_anybody(); }
 
@@ -61,6 +61,7 @@ private:
         NodeId target;
         Moment deadline;
         bool told = false;  // TimeoutNow was sent
+        RAFTBUS_STATE(target, deadline, told);
     };
 
     const Configuration& in_force() const { return log_.configurations().in_force().configuration; }
@@ -74,6 +75,7 @@ private:
     LeaderPreference preference_;
     bool lease_given_up_ = false;
     bool resigning_ = false;  // it is no longer a voter, or not fit to lead
+    RAFTBUS_STATE(transfer_, preference_, lease_given_up_, resigning_);
 };
 
 }  // namespace raftbus

@@ -7,6 +7,7 @@
 // Must not know: what the entries hold, how far the other peers are.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 
 #include "actors/bodies/body_transfer.hpp"
@@ -19,6 +20,7 @@ namespace raftbus {
 
 class PeerProgress {
 public:
+    PeerProgress() = default;  // for a picture to fill
     // `next`: the first index to try. The peer counts as heard `now`, so that a new leader has time
     // to be answered.
     PeerProgress(LogIndex next, Moment now) : next_(next), heard_(now) {
@@ -32,6 +34,10 @@ public:
     void heard_at(Moment now) { heard_ = now; }
     std::uint64_t in_flight_bytes() const { return in_flight_.bytes(); }
 
+    // What is left of a credit of that many bytes; nothing while it probes.
+    std::uint64_t credit(std::uint64_t bytes) const {
+        return probing_ ? 0 : bytes - std::min(bytes, in_flight_.bytes());
+    }
     // Another message with entries may be sent, within a credit of that many bytes.
     bool may_send(std::uint64_t credit_bytes) const {
         if (reading) return false;
@@ -90,6 +96,7 @@ private:
         LogIndex previous;
         LogIndex last;
         std::uint64_t bytes;
+        RAFTBUS_STATE(previous, last, bytes);
     };
     void start_streaming();
 
@@ -103,6 +110,9 @@ private:
     // The answer to this round will show whether the entries that were sent before it have arrived.
     Round round_watched_;
     LogIndex sent_before_it_;  // the last of them; 0: none to look for
+    RAFTBUS_STATE(connected, disk, priority, promised, state_damaged, overloaded, advanced, body,
+                  huge_batch, reading, commit_told, commit_wanted, match_, next_, probing_, probe_,
+                  in_flight_, heard_, round_acked_, round_watched_, sent_before_it_);
 };
 
 }  // namespace raftbus

@@ -25,6 +25,7 @@ public:
 
     struct Answer {
         std::optional<Refusal> refused;  // nullopt: accepted
+        RAFTBUS_STATE(refused);
     };
 
     // Null if it was not answered yet.
@@ -50,6 +51,7 @@ public:
 private:
     std::map<ProposalNumber, Answer> answers_;
     std::deque<ProposalNumber> in_order_;
+    RAFTBUS_STATE(answers_, in_order_);
 };
 
 }  // namespace raftbus

@@ -13,6 +13,7 @@
 
 #include "messages/check.hpp"
 #include "messages/envelope.hpp"
+#include "messages/fields.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -22,6 +23,7 @@ struct WaitingRead {
     ReadNumber read;
     Moment arrived;
     LogIndex index;  // the answer: the commit index
+    RAFTBUS_STATE(asked, read, arrived, index);
 };
 
 class ReadConfirmation {
@@ -68,9 +70,11 @@ private:
     struct InRound {
         Round round;
         WaitingRead read;
+        RAFTBUS_STATE(round, read);
     };
     std::vector<WaitingRead> arrived_;
     std::deque<InRound> in_round_;
+    RAFTBUS_STATE(arrived_, in_round_);
 };
 
 }  // namespace raftbus

@@ -66,6 +66,8 @@ std::optional<Configuration> Reconfiguration::on(const ChangeMembers& ask, const
                        to_text(node) + " does not answer: it must run before it can be promoted");
     if (std::string what = plan->joint() ? out_of_reach(*plan, view) : ""; !what.empty())
         return refused(Refusal::unsupported, std::move(what));
+    if (std::string what = plan->joint() ? unable_to_vote(*plan, view) : ""; !what.empty())
+        return refused(Refusal::busy, std::move(what));
     wait(waiting);
     if (*plan == now) return std::nullopt;
     return *plan;
@@ -83,7 +85,8 @@ std::optional<Configuration> Reconfiguration::next(const View& view) {
         if (!now.counts(member.node, peer->second.disk.value_or(0))) continue;
         if (!hears(member.node, view) || peer->second.match() < view.caught_up) continue;
         Configuration with_it = promoted(now, member.node);
-        if (out_of_reach(with_it, view).empty()) return with_it;
+        if (out_of_reach(with_it, view).empty() && unable_to_vote(with_it, view).empty())
+            return with_it;
     }
     return std::nullopt;
 }
@@ -142,6 +145,23 @@ std::string Reconfiguration::out_of_reach(const Configuration& configuration,
     if ((voters.size() - silent.size()) * 2 > voters.size()) return {};
     return "no majority of the new voters, " + list_of(voters) + ", answers: " + list_of(silent) +
            (silent.size() == 1 ? " is" : " are") + " silent";
+}
+
+// A voter that is bound to no data directory counts in no majority, and one with an empty log does
+// not vote. If this leader failed before they are cured, nobody could be elected to cure them.
+std::string Reconfiguration::unable_to_vote(const Configuration& configuration,
+                                            const View& view) const {
+    if (!options_.disk) return {};
+    const std::vector<NodeId> voters = configuration.voter_sets().front();
+    std::vector<NodeId> unable = voters;
+    std::erase_if(unable, [&](NodeId voter) {
+        const auto peer = view.peers.find(voter);
+        return voter == context_.self().node || (peer != view.peers.end() && peer->second.match() &&
+                                                 peer->second.counts(voter, configuration));
+    });
+    if ((voters.size() - unable.size()) * 2 > voters.size()) return {};
+    return "no majority of the new voters, " + list_of(voters) +
+           ", could vote yet: this leader waits for " + list_of(unable) + " to take its log";
 }
 
 }  // namespace raftbus

@@ -52,6 +52,7 @@ private:
     struct Waiting {
         Envelope asked;
         ChangeMembers ask;
+        RAFTBUS_STATE(asked, ask);
     };
 
     const Configurations::Entry& in_force() const { return log_.configurations().in_force(); }
@@ -62,11 +63,14 @@ private:
     bool hears(NodeId node, const View& view) const;
     // Which voters do not answer, if no majority does; empty: a majority does.
     std::string out_of_reach(const Configuration& configuration, const View& view) const;
+    // Likewise for those that could not vote.
+    std::string unable_to_vote(const Configuration& configuration, const View& view) const;
 
     Context& context_;
     const RaftOptions& options_;
     const RaftLog& log_;
     std::vector<Waiting> waiting_;
+    RAFTBUS_STATE(waiting_);
 };
 
 }  // namespace raftbus

@@ -54,6 +54,7 @@ private:
     struct Start {
         LogIndex snapshot;
         std::size_t least_lag = 0;  // in flushes, since then
+        RAFTBUS_STATE(snapshot, least_lag);
     };
 
     std::size_t flushes_after(LogIndex index) const {
@@ -62,6 +63,7 @@ private:
 
     std::deque<LogIndex> flushes_;  // the last ones, ascending
     std::map<NodeId, Start> starts_;
+    RAFTBUS_STATE(flushes_, starts_);
 };
 
 }  // namespace raftbus

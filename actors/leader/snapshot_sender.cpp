@@ -23,9 +23,8 @@ SnapshotSender::SnapshotSender(Context& context, const RaftOptions& options, Ter
 void SnapshotSender::begin(NodeId peer, LogIndex at_least) {
     if (sending_to(peer)) return;
     add(peer, at_least, false);
-    context_.log(LogLevel::info, to_text(peer) +
-                                     " needs entries that are compacted away: it gets "
-                                     "a snapshot");
+    context_.report(LogLevel::info, {Incident::snapshot_begun, term_, peer},
+                    to_text(peer) + " needs entries that are compacted away: it gets a snapshot");
 }
 
 void SnapshotSender::begin_repair(NodeId peer, LogIndex at_least) {
@@ -129,8 +128,8 @@ std::optional<EntryId> SnapshotSender::on(const InstallSnapshotReply& reply, Nod
     Feed& feed = found->second;
     feed.heard = context_.now();
     if (reply.installed) {
-        context_.log(LogLevel::info,
-                     to_text(from) + " has the snapshot up to " + to_text(feed.snapshot.last));
+        context_.report(LogLevel::info, {Incident::snapshot_ended, term_, from},
+                        to_text(from) + " has the snapshot up to " + to_text(feed.snapshot.last));
         const auto last = feed.repair ? std::nullopt : std::optional(feed.snapshot.last);
         feeds_.erase(found);
         return last;

@@ -66,6 +66,8 @@ private:
         Moment heard;
         Moment progressed;            // when it had more than before
         std::uint64_t log_bytes = 0;  // as they were when it began
+        RAFTBUS_STATE(at_least, repair, snapshot, next, acked, in_flight, reading, connected, began,
+                      heard, progressed, log_bytes);
     };
     void add(NodeId peer, LogIndex at_least, bool repair);
     static void rewind(Feed& feed);
@@ -81,6 +83,7 @@ private:
     std::int64_t budget_bytes_ = 0;  // below 0: the last piece was larger than the budget
     Moment earned_at_;
     std::uint64_t log_bytes_ = 0;  // that this leader has appended
+    RAFTBUS_STATE(feeds_, budget_bytes_, earned_at_, log_bytes_);
 };
 
 }  // namespace raftbus

@@ -50,6 +50,7 @@ private:
     LogIndex last_;
     Moment began_;
     std::optional<Moment> rests_until_;
+    RAFTBUS_STATE(bytes_, last_, began_, rests_until_);
 };
 
 }  // namespace raftbus

@@ -6,6 +6,7 @@
 #include <deque>
 
 #include "messages/check.hpp"
+#include "messages/fields.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -40,9 +41,11 @@ private:
     struct Part {
         LogIndex last;
         std::uint64_t bytes;
+        RAFTBUS_STATE(last, bytes);
     };
     std::deque<Part> parts_;
     std::uint64_t bytes_ = 0;
+    RAFTBUS_STATE(parts_, bytes_);
 };
 
 }  // namespace raftbus

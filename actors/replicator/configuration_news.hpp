@@ -42,6 +42,7 @@ private:
         EntryId in_force;
         LogIndex committed;
         bool operator==(const Configured&) const = default;
+        RAFTBUS_STATE(in_force, committed);
     };
     // What the bus's news depends on.
     struct Known {
@@ -49,6 +50,7 @@ private:
         std::size_t peers = 0;
         NodeId leader;
         bool operator==(const Known&) const = default;
+        RAFTBUS_STATE(configured, peers, leader);
     };
 
     Known known(const Partners& partners) const;
@@ -65,6 +67,7 @@ private:
     ClusterChanged gateway_told_;
     std::optional<Known> bus_told_;
     std::vector<Member> connections_;  // that the bus was asked for
+    RAFTBUS_STATE(removed_, election_told_, gateway_told_, bus_told_, connections_);
 };
 
 }  // namespace raftbus

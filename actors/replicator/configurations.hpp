@@ -17,6 +17,7 @@ public:
     struct Entry {
         LogIndex index;  // 0: the node was started with it
         Configuration configuration;
+        RAFTBUS_STATE(index, configuration);
     };
 
     explicit Configurations(Entry base) : entries_{std::move(base)} {}
@@ -36,6 +37,7 @@ public:
 
 private:
     std::vector<Entry> entries_;  // ascending, never empty
+    RAFTBUS_STATE(entries_);
 };
 
 }  // namespace raftbus

@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "messages/check.hpp"
+#include "messages/fields.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -60,8 +61,10 @@ private:
         StorageNumber request;
         LogIndex from;
         Moment when;
+        RAFTBUS_STATE(request, from, when);
     };
     std::deque<Asked> outstanding_;
+    RAFTBUS_STATE(outstanding_);
 };
 
 }  // namespace raftbus

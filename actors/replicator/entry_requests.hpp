@@ -9,6 +9,7 @@
 #include <deque>
 
 #include "messages/check.hpp"
+#include "messages/fields.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -45,9 +46,11 @@ private:
     struct Served {
         LogIndex last;
         RequestId request;
+        RAFTBUS_STATE(last, request);
     };
     LogIndex known_after_;
     std::deque<Served> batches_;
+    RAFTBUS_STATE(known_after_, batches_);
 };
 
 }  // namespace raftbus

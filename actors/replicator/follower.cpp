@@ -16,7 +16,7 @@ bool sound(const Batch& batch) {
 
 bool Follower::on(const AppendEntries& append, const Envelope& envelope) {
     if (!contiguous(append.batches, append.previous.index.next())) return false;
-    if (!std::all_of(append.batches.begin(), append.batches.end(), sound)) return false;
+    if (!context_.found(std::ranges::all_of(append.batches, sound))) return false;
     if (!append.batches.empty() && append.batches.back().header.term > append.term) return false;
     leader_ = envelope.from.node;
     if (log_.installing()) return true;  // the leader will send it again

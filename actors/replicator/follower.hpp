@@ -50,13 +50,14 @@ private:
 
     Context& context_;
     RaftLog& log_;
-    const Term term_;
+    Term term_;
     const std::uint64_t disk_;
     NodeId leader_;
     LogIndex matched_;               // the log equals the leader's up to here
     LogIndex told_;                  // what the leader was told to be durable here
     std::optional<Round> answered_;  // the last round that was answered
     std::optional<LogIndex> owed_;   // once this is durable the leader gets an answer in any case
+    RAFTBUS_STATE(term_, leader_, matched_, told_, answered_, owed_);
 };
 
 }  // namespace raftbus

@@ -118,9 +118,10 @@ std::vector<Batch> LogTail::batches_from(LogIndex from, std::uint64_t bytes_max)
     return found;
 }
 
-void LogTail::evict(std::uint64_t bytes_max, LogIndex keep_after) {
+void LogTail::evict(std::uint64_t bytes_max, LogIndex keep_after, std::size_t batches_max) {
     while (!recovered_.empty() && recovered_.front().last <= keep_after) recovered_.pop_front();
-    while (held_bytes_ > bytes_max && held_.front().header.last() <= keep_after) {
+    while ((held_bytes_ > bytes_max || held_.size() > batches_max) &&
+           held_.front().header.last() <= keep_after) {
         held_bytes_ -= held_.front().bytes();
         first_held_ = held_.front().header.end();
         held_.pop_front();

@@ -27,6 +27,8 @@ public:
     LogIndex first() const { return before_first_.index.next(); }
     LogIndex first_on_disk() const { return disk_before_first_.index.next(); }
     LogIndex first_held() const { return first_held_; }
+    // The first entry of each run of equal terms after before_first(), ascending.
+    const std::vector<EntryId>& term_starts() const { return term_starts_; }
     std::uint64_t held_bytes() const { return held_bytes_; }
     // Of the last entry; nullopt if memory does not hold it.
     std::optional<WallTime> last_time() const {
@@ -53,8 +55,8 @@ public:
     // Whole batches, beginning with the one that contains `from`, up to `bytes_max`, but at least
     // one. Empty if memory does not hold `from`.
     std::vector<Batch> batches_from(LogIndex from, std::uint64_t bytes_max) const;
-    // Drops the oldest batches until at most `bytes_max` are held, but none after `keep_after`.
-    void evict(std::uint64_t bytes_max, LogIndex keep_after);
+    // Drops the oldest batches until both limits hold, but none after `keep_after`.
+    void evict(std::uint64_t bytes_max, LogIndex keep_after, std::size_t batches_max = SIZE_MAX);
 
     // The newest entry at or before `probe.index` whose term is at most `probe.term`. Two logs
     // cannot match after it, so each exchange of hints skips at least one whole term (Raft §5.3,
@@ -74,6 +76,8 @@ private:
     LogIndex first_held_;
     std::deque<Batch> held_;  // contiguous, from first_held_ to last_
     std::uint64_t held_bytes_ = 0;
+    RAFTBUS_STATE(disk_before_first_, before_first_, last_, term_starts_, recovered_, first_held_,
+                  held_, held_bytes_);
 };
 
 }  // namespace raftbus

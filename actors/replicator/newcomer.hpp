@@ -9,6 +9,7 @@
 
 #include <set>
 
+#include "messages/fields.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -41,6 +42,7 @@ private:
     std::set<NodeId> heard_;
     bool met_cluster_ = false;
     bool kept_out_ = false;
+    RAFTBUS_STATE(peers_, until_, heard_, met_cluster_, kept_out_);
 };
 
 }  // namespace raftbus

@@ -106,8 +106,8 @@ void RaftLog::on(const AppendRefused& refused) {
     if (!from) return;
     unsent_from_ = std::min(unsent_from_, *from);
     if (std::exchange(out_of_space_, true)) return;
-    context_.log(LogLevel::error,
-                 "no room on the disk for the log: writes are refused until there is some");
+    context_.report(LogLevel::error, {Incident::log_full},
+                    "no room on the disk for the log: writes are refused until there is some");
     make_room();
 }
 
@@ -149,7 +149,7 @@ void RaftLog::feed_state_machine() {
     // Memory need not keep entries for a damaged state. The next one is given them from the disk.
     if (state_wanted_) {
         requests_.forget_to(limit);
-        return tail_.evict(options_.tail_bytes_max, limit);
+        return tail_.evict(options_.tail_bytes_max, limit, options_.tail_batches_max);
     }
     while (handed_ < limit && applying_.bytes() < options_.apply_bytes_max && !reading_) {
         auto batches = tail_.batches_from(handed_.next(), options_.append_bytes_max);
@@ -162,7 +162,7 @@ void RaftLog::feed_state_machine() {
         }
     }
     // What a slow state machine was not given yet may leave memory, too: it is on the disk.
-    tail_.evict(options_.tail_bytes_max, limit);
+    tail_.evict(options_.tail_bytes_max, limit, options_.tail_batches_max);
     requests_.forget_to(std::min(handed_, limit));
 }
 

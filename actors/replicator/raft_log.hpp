@@ -144,6 +144,10 @@ private:
     ByteWindow applying_;
     std::optional<SnapshotName> installing_;
     std::optional<StorageNumber> reading_;  // the read of batches for the state machine
+    RAFTBUS_STATE(last_request_, tail_, requests_, configurations_, on_disk_, unsent_from_,
+                  out_of_space_, asked_for_room_, commit_, uncommitted_, clock_, due_, state_,
+                  overloaded_, newest_time_, state_wanted_, handed_, applying_, installing_,
+                  reading_);
 };
 
 }  // namespace raftbus

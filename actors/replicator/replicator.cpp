@@ -81,7 +81,7 @@ void Replicator::on(const Lead& lead, const Envelope&) {
     CHECK(saved_term_ == fence_, "a candidate's own vote is saved before it counts");
     CHECK(!leads());
     CHECK(lead.term > started_in_, "each campaign enters a new term");
-    role_.emplace<Leader>(context_, options_, log_, lead.term, speaks_, proposals_);
+    role_.emplace<Leader>(context_, options_, log_, lead.term, speaks_, proposals_).begin();
     heartbeat_timer_.start(options_.heartbeat);
     if (diverged_) leading()->lead_until_replaced();
 }
@@ -457,7 +457,8 @@ void Replicator::on(const AskReport& ask, const Envelope& envelope) {
     const std::uint64_t cluster = configuration.formed ? configuration.cluster : committed.cluster;
     std::vector<FollowerReport> followers;
     if (const auto* leader = std::get_if<Leader>(&role_))
-        for (const auto& [node, peer] : leader->peers()) followers.push_back({node, peer.match()});
+        for (const auto& [node, peer] : leader->peers())
+            followers.push_back({node, peer.match(), peer.credit(options_.in_flight_bytes_max)});
     context_.send(
         envelope.from,
         ReplicatorReport{ask.ask, log_.tail().first_on_disk(), log_.last().index, log_.commit(),

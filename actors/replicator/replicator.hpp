@@ -101,6 +101,8 @@ public:
     const Leader* leading() const { return std::get_if<Leader>(&role_); }
     // With leases: this node has promised a leader not to vote now, in any term.
     bool promises() const { return context_.now() < promised_until_; }
+    // It works in the term of its fence, holds no messages back, and installs no snapshot.
+    bool settled() const { return fence_ == saved_term_ && held_.empty() && !log_.installing(); }
     // How far the log is known to match the leader's; 0 while leading.
     LogIndex matched() const;
 
@@ -109,6 +111,7 @@ private:
     struct Held {
         Envelope envelope;
         FromLeader message;
+        RAFTBUS_STATE(envelope, message);
     };
 
     bool expelled(NodeId node) const;
@@ -135,7 +138,7 @@ private:
     Context& context_;
     const RaftOptions& options_;
     const NodeId self_;
-    const Term started_in_;  // since it was started, this process has led only later terms
+    Term started_in_;  // since it was started, this process has led only later terms
     // durable, through storage
     RaftLog log_;
     // volatile
@@ -158,6 +161,9 @@ private:
     BodyReceiver bodies_{context_};
     ConfigurationNews news_;
     Timer heartbeat_timer_;
+    RAFTBUS_STATE(started_in_, log_, fence_, saved_term_, term_told_, leader_heard_, leader_told_,
+                  promised_until_, newcomer_, before_formation_, proposals_, held_, removed_,
+                  leader_commit_, diverged_, speaks_, bodies_, news_, heartbeat_timer_, role_);
 };
 
 }  // namespace raftbus

@@ -63,21 +63,22 @@ void StateMachine::answer_damaged(const ReadState& read, const Envelope& envelop
 void StateMachine::tell_judged() {
     const std::optional<Divergence>& diverged = digests_.diverged();
     if (damage_)
-        context_.log(LogLevel::error,
-                     damage_->what +
-                         ". This node answers nothing from its state, and asks the leader for a "
-                         "sound one: you only need to check its disk. If raftbus status shows no "
-                         "node with a sound state, keep all directories and restore the last "
-                         "backup into a new cluster (raftbus restore)");
+        context_.report(
+            LogLevel::error, {Incident::state_wrong},
+            damage_->what +
+                ". This node answers nothing from its state, and asks the leader for a "
+                "sound one: you only need to check its disk. If raftbus status shows no "
+                "node with a sound state, keep all directories and restore the last "
+                "backup into a new cluster (raftbus restore)");
     else if (diverged)
-        context_.log(LogLevel::error,
-                     "the state of this node differs from the others': at index " +
-                         std::to_string(diverged->index.value) + " its digest is " +
-                         hex(diverged->digest) + ", " +
-                         (diverged->by_majority ? "a majority has " : "the leader has ") +
-                         hex(diverged->expected) +
-                         ". It no longer serves clients: stop it and run raftbus repair --force, "
-                         "so that it gets its state from the others again");
+        context_.report(
+            LogLevel::error, {Incident::state_wrong},
+            "the state of this node differs from the others': at index " +
+                std::to_string(diverged->index.value) + " its digest is " + hex(diverged->digest) +
+                ", " + (diverged->by_majority ? "a majority has " : "the leader has ") +
+                hex(diverged->expected) +
+                ". It no longer serves clients: stop it and run raftbus repair --force, "
+                "so that it gets its state from the others again");
     else
         context_.log(LogLevel::info, "the state of this node is sound again");
     for (const ActorName actor : {ActorName::replicator, ActorName::gateway})

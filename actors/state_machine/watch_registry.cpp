@@ -82,7 +82,8 @@ void WatchRegistry::gather(const Change& change, const WatchIndex& index) {
         if (LogIndex(change.revision) < state.next) return;
         if (!std::exchange(written, true)) {
             std::string pairs;
-            client::append_event(pairs, change.event, change.key, change.value, change.revision);
+            client::append_event(pairs, change.event, change.key, change.value, change.revision,
+                                 change.traceparent);
             gathered_.push_back({change.revision, SharedBytes::own(std::move(pairs))});
         }
         if (state.events.empty()) sharers_.push_back(number);

@@ -49,6 +49,9 @@ public:
     void run_in_background(JobId id, std::function<void()> work) override;
     void read_in_background(JobId id, std::function<void()> work) override;
     void log(LogLevel level, std::string_view text) override;
+    void note(const Incident& incident, std::string_view text) override {
+        shared_.journal.add(now_, incident, text);
+    }
     bool traced() const override { return shared_.tracing.taps_of(self_.actor, kMarkType) != 0; }
     void mark(RequestId request, std::string_view text) override;
 

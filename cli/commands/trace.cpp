@@ -2,9 +2,13 @@
 // trace: the messages of all nodes in one order: live, from their recorders, or from a file.
 #include <fmt/format.h>
 
+#include <csignal>
+
+#include "cli/replay/recordings.hpp"
 #include "cli/trace/draw.hpp"
 #include "cli/trace/sink.hpp"
 #include "cli/trace/source.hpp"
+#include "cli/why/why.hpp"
 #include "client/interrupt.hpp"
 #include "client/suggest.hpp"
 #include "client/survey.hpp"
@@ -82,6 +86,17 @@ private:
     Clock::time_point next_survey_ = Clock::now() + kSurveyEvery;
 };
 
+// With --write, for raftbus replay. The events are worth keeping without them.
+void add_recordings(const Session& session, TraceSink& sink) try {
+    if (!sink.file()) return;
+    for (const auto& [node, recording] : recordings_of_nodes(session))
+        sink.file()->add_steps(node, recording.build, recording.steps);
+    sink.flush();
+} catch (const Failure& failure) {
+    if (failure.exit != Exit::unreachable) throw;
+    session.output.note(std::string("the file has no recordings: ") + failure.what());
+}
+
 void trace_live(Session& session) {
     const Options& options = session.options;
     TraceQuery query = TraceFilter::from(options).query();
@@ -107,6 +122,10 @@ void trace_live(Session& session) {
     }
     for (const OrderedEvent& ordered : merge.take_all()) sink.add(ordered);
     sink.finish(query.rate);
+    const int signal = interrupt_pending();  // the usual end of a recording
+    clear_interrupt();
+    add_recordings(session, sink);
+    if (signal != 0) std::raise(signal);
     throw_if_interrupted();
 }
 
@@ -141,6 +160,7 @@ void trace_last(Session& session) {
     TraceSink sink(session);
     for (const OrderedEvent& ordered : events) sink.add(ordered);
     sink.finish();
+    add_recordings(session, sink);
 }
 
 void trace_around(Session& session) {
@@ -159,6 +179,7 @@ void trace_around(Session& session) {
         if (near || event.type == kGapType || event.type == kTraceProgress) sink.add(ordered);
     }
     sink.finish();
+    add_recordings(session, sink);
     if (times.empty())
         throw Failure(Exit::answered_no, "no recorder has " + name,
                       "it is too long ago, or it travelled in a batch under another's name");
@@ -215,13 +236,17 @@ struct TraceAction {
     std::string_view without;  // options that make no sense
     void (*run)(Session&);
 };
+constexpr std::string_view kOnlyNodes =
+    "for rate count view write actor type term key request heartbeats";
 constexpr TraceAction kTraceActions[] = {
     {"live", "", "", trace_live},
     {"record", "", "", trace_live},
     {"last", "[TIME]", "for rate key", trace_last},
     {"around", "REQUEST", "for rate key", trace_around},
     {"read", "FILE", "for rate", trace_read},
-    {"diff", "FILE FILE", "for rate count view write", trace_diff}};
+    {"diff", "FILE FILE", "for rate count view write", trace_diff},
+    {"check", "[FILE]", kOnlyNodes, trace_check},
+    {"why", "leader|term|commit|refused|slow [REQUEST]", kOnlyNodes, trace_why}};
 
 const TraceAction& trace_action(const Options& options) {
     const std::string name = options.words.empty() ? "live" : options.words[0];
@@ -241,7 +266,8 @@ Exit run_trace(Session& session) {
                        "see raftbus trace --help");
     };
     const std::size_t given = std::max<std::size_t>(options.words.size(), 1) - 1;
-    if (given != split(action.takes, ' ').size() && (given > 0 || !action.takes.starts_with('[')))
+    const std::size_t most = split(action.takes, ' ').size();
+    if (given > most || given + (action.takes.ends_with(']') ? 1 : 0) < most)
         throw wrong(fmt::format("takes {}", action.takes.empty() ? "no arguments" : action.takes));
     for (const std::string& name : split(action.without, ' '))
         if (options.given(name)) throw wrong("takes no --" + name);
@@ -289,34 +315,40 @@ std::vector<OptionSpec> trace_options() {
 }  // namespace
 
 Verb trace_verb() {
-    return {
-        .name = "trace",
-        .group = "Watching",
-        .synopsis = "[SUBCOMMAND]",
-        .summary = "show the messages between all actors of all nodes, in one order",
-        .details =
-            "Prints one line per event: time, node, actor, -> sent or <- handled (* for an "
-            "actor's remark), the other side, the message, and the request that it serves. "
-            "Causes come before effects; only unrelated events are ordered by the clocks. Keys "
-            "and values appear as their sizes, except in the gateway's remarks.\n"
-            "live (the default): events as they happen. The nodes make only those that the "
-            "filters let through, except for --key.\n"
-            "last [TIME]: what running nodes have recorded of the last 5s, or that time. They "
-            "keep names, terms and causes, and no other fields.\n"
-            "around REQUEST: the same, from 50 ms before a request to 50 ms after it.\n"
-            "record -w FILE, read FILE: keep a live trace, and look at it later "
-            "(docs/trace-format.md).\n"
-            "diff FILE FILE: the first event in which two files differ; then exit 1.",
-        .options = trace_options(),
-        .examples = {{{"raftbus trace --for 10s", "everything except heartbeats"},
-                      {"raftbus trace last 1m --type '*Vote*' --view ladder",
-                       "the election that has just happened"},
-                      {"raftbus trace --key colour -o json",
-                       "what requests for one key cause, in a script"}}},
-        .words_max = 3,
-        .offline =
-            [](const Options& options) { return trace_action(options).takes.starts_with("FILE"); },
-        .run = run_trace};
+    return {.name = "trace",
+            .group = "Watching",
+            .synopsis = "[SUBCOMMAND]",
+            .summary = "show the messages between all actors of all nodes, in one order",
+            .details =
+                "Prints one line per event: time, node, actor, -> sent or <- handled (* for an "
+                "actor's remark), the other side, the message, and the request that it serves. "
+                "Causes come before effects; only unrelated events are ordered by the clocks. Keys "
+                "and values appear as their sizes, except in the gateway's remarks.\n"
+                "live (the default): events as they happen. The nodes make only those that the "
+                "filters let through, except for --key.\n"
+                "last [TIME]: what running nodes have recorded of the last 5s, or that time. They "
+                "keep names, terms and causes, and no other fields.\n"
+                "around REQUEST: the same, from 50 ms before a request to 50 ms after it.\n"
+                "record -w FILE, read FILE: keep a live trace, and look at it later "
+                "(docs/trace-format.md).\n"
+                "diff FILE FILE: the first event in which two files differ; then exit 1.\n"
+                "why leader|term|commit|refused|slow [REQUEST]: the chain of causes, in sentences; "
+                "exit 1 if its end is not known.\n"
+                "check [FILE]: whether a Raft node in one piece may do what the nodes did lately "
+                "(docs/replay.md).",
+            .options = trace_options(),
+            .examples = {{{"raftbus trace why leader", "what led to the last election"},
+                          {"raftbus trace last 1m --type '*Vote*' --view ladder",
+                           "the election that has just happened"},
+                          {"raftbus trace --key colour -o json",
+                           "what requests for one key cause, in a script"}}},
+            .words_max = 3,
+            .offline =
+                [](const Options& options) {
+                    return options.words.size() > 1 &&
+                           trace_action(options).takes.find("FILE") != std::string_view::npos;
+                },
+            .run = run_trace};
 }
 
 }  // namespace raftbus::cli

@@ -27,6 +27,7 @@ void print_change(const Output& output, const Value& reply) {
         Value::Map record{
             {"revision", reply["revision"]}, {"event", reply["event"]}, {"key", reply["key"]}};
         if (set) record.emplace_back("value", reply["value"]);
+        if (!reply["traceparent"].empty()) record.emplace_back("traceparent", reply["traceparent"]);
         output.out << to_json(record) << '\n';
     } else {
         output.out << reply["revision"].number() << '\t' << reply["event"].text() << '\t'

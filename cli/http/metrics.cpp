@@ -78,10 +78,14 @@ void add_gateway(Exposition& out, const GatewayReport& report, std::uint64_t las
     out.family("raft_durable_index", "The newest entry on this node's disk.")
         .sample(report.end.durable.value);
     out.family("raft_peer_match_index", "At a leader: how far the peer has its log.");
-    for (const auto& [peer, match] : report.followers) out.sample(match.value, peer_label(peer));
+    for (const auto& [peer, match, credit] : report.followers)
+        out.sample(match.value, peer_label(peer));
     out.family("raft_peer_lag_entries", "At a leader: entries that the peer has not confirmed.");
-    for (const auto& [peer, match] : report.followers)
+    for (const auto& [peer, match, credit] : report.followers)
         out.sample(last - match.value, peer_label(peer));
+    out.family("raft_peer_credit_bytes",
+               "At a leader: what the peer may still be sent unconfirmed.");
+    for (const auto& [peer, match, credit] : report.followers) out.sample(credit, peer_label(peer));
     out.family("watches", "Open at this node.").sample(report.watches);
     out.family("request_duration_seconds", "From taking a request to answering it.");
     for (const auto& [op, code, times] : report.requests)

@@ -21,7 +21,7 @@ struct AnswerPieces {
         if (end.sequence != count + 1 || !reply) return {.error = "a part of its answer was lost"};
         const WallTime nearest = std::min(std::max(end.wall, asked), wall_now());
         return {(*reply)["answer"], escaped((*reply)["error"].text()),
-                Duration(end.wall.value - nearest.value)};
+                Duration(end.wall.value - nearest.value), steady_now()};
     }
 };
 
@@ -58,12 +58,15 @@ std::map<std::uint64_t, NodeAnswer> ask_nodes(const Client& like,
     return answers;
 }
 
+std::uint64_t node_from(std::string_view name) {
+    return number_from(name.substr(name.starts_with('n') ? 1 : 0)).value_or(0);
+}
+
 std::vector<NodeView> nodes_named(const std::vector<NodeView>& nodes, std::string_view list,
                                   std::string_view where) {
     std::vector<NodeView> named;
     for (const std::string& name : split(list, ',')) {
-        const auto id = number_from(name.substr(name.starts_with('n') ? 1 : 0));
-        const auto found = std::ranges::find(nodes, id.value_or(0), &NodeView::node);
+        const auto found = std::ranges::find(nodes, node_from(name), &NodeView::node);
         if (found == nodes.end())
             refuse(where, name, "is not a member",
                    "write a node's number; raftbus status lists them");

@@ -7,7 +7,9 @@
 #include <fstream>
 
 #include "cli/files.hpp"
+#include "cli/ids.hpp"
 #include "cli/json.hpp"
+#include "cli/trace/file.hpp"
 #include "client/display.hpp"
 #include "messages/client/value_codec.hpp"
 #include "messages/text.hpp"
@@ -43,12 +45,33 @@ bool may_commit(std::string_view type) {
 
 Value vitals_answer(const http::Observed& observed) {
     const auto vitals = observed.node.vitals(std::chrono::seconds(1));
-    Value::List terms;
-    if (vitals)
+    Value::List terms, clients;
+    if (vitals) {
         for (const Term term : vitals->gateway.end.terms) terms.emplace_back(term.value);
+        for (const auto& [client, requests] : vitals->gateway.busiest)
+            clients.emplace_back(
+                Value::Map{{"client", fmt::format("{:08x}", client)}, {"in_flight", requests}});
+    }
     return Value::Map{{"metrics", http::metrics_text(observed, vitals.get())},
                       {"terms", terms},
+                      {"clients", clients},
                       {"status", http::status_in(vitals.get())}};
+}
+
+// Times are counted back from now, so that the asker needs no clock of this node.
+Value journal_answer(const Journal& journal) {
+    const std::vector<Journal::Entry> entries = journal.all();
+    const Moment now = steady_now();
+    Value::List list;
+    for (const auto& [when, incident, text] : entries)
+        list.emplace_back(Value::Map{{"kind", kIncidentNames[incident.kind]},
+                                     {"ago_us", (now - when).count()},
+                                     {"term", incident.term.value},
+                                     {"other", std::uint64_t{incident.other.value}},
+                                     {"took_us", std::chrono::abs(incident.took).count()},
+                                     {"request", incident.request ? to_text(incident.request) : ""},
+                                     {"text", text}});
+    return list;
 }
 
 }  // namespace
@@ -58,11 +81,13 @@ Inspector::Inspector(const Options& options, ReadOptions reread, NodeLogger& log
       options_(options),
       reread_(std::move(reread)),
       log_(log),
-      slow_from_(settings_.slow_request) {
+      slow_from_(settings_.slow_request),
+      black_box_(settings_.recording_bytes) {
     sem_init(&work_, 0, 0);
 }
 
 std::jthread Inspector::start(const http::Observed& observed) {
+    journal_ = &observed.node.journal();
     auto outlet = observed.node.take_questions(std::bind_front(&Inspector::on_question, this));
     return std::jthread([this, observed, outlet = std::move(outlet)](const std::stop_token& stop) {
         enter_thread("raftbus-inspect");
@@ -98,7 +123,10 @@ void Inspector::sync(Log& log) {
     const Moment began = steady_now();
     std::this_thread::sleep_for(sync_delay_.load());
     log.sync();
-    syncs_.add(steady_now() - began);
+    const Duration took = steady_now() - began;
+    syncs_.add(took);
+    if (took >= kSlowFrom)
+        journal_->add(began + took, {.kind = Incident::slow_sync, .took = took}, {});
 }
 
 void Inspector::reload_soon() noexcept {
@@ -106,9 +134,29 @@ void Inspector::reload_soon() noexcept {
     sem_post(&work_);
 }
 
+void Inspector::dump_soon() noexcept {
+    dump_ = true;
+    sem_post(&work_);
+}
+
+void Inspector::dump_crash() noexcept {
+    constexpr timespec kPause{0, 5'000'000};
+    crashed_ = true;
+    sem_post(&work_);
+    for (int pauses = 0; crashed_ && pauses < 400; ++pauses) nanosleep(&kPause, nullptr);
+}
+
 // ---- in its thread
 
 void Inspector::work(const http::Observed& observed, TraceOutlet& outlet) {
+    if (crashed_) {
+        dump(observed.node, "crash.rbt");
+        crashed_ = false;
+    }
+    if (dump_.exchange(false)) {
+        dump(observed.node, "dump.rbt");  // first: it may be the log that hangs
+        observed.node.log_recent();
+    }
     if (reload_.exchange(false)) reload();
     std::unique_lock lock(mutex_);
     const auto slow = std::exchange(slow_, {});
@@ -144,6 +192,11 @@ Value Inspector::answer(const http::Observed& observed, const Value& question) {
     const std::string_view ask = question["ask"].text();
     if (ask == "vitals") return vitals_answer(observed);
     if (ask == "options") return printed_config(options_);
+    if (ask == "journal") return journal_answer(*journal_);
+    if (ask == "recording") {
+        if (!tape()) throw Failure(Exit::refused, "it runs with --recording-bytes 0");
+        return Value::Map{{"build", build_id()}, {"steps", Blob{black_box_.steps()}}};
+    }
     if (ask == "log") return log_.end();
     if (ask == "machine") return machine_facts(settings_.data);
     if (ask == "log-level") {
@@ -164,6 +217,25 @@ void Inspector::cause_faults(Node& node, const Value& faults) {
     if (!faults["sync_us"].empty())
         sync_delay_ =
             Duration(std::min<std::uint64_t>(faults["sync_us"].number(), kSyncDelayMax.count()));
+}
+
+void Inspector::dump(const Node& node, const std::string& name) try {
+    const std::string path = settings_.data + "/" + name, steps = black_box_.steps();
+    const Recorded recorded =
+        node.recorded([](const FlightEvent& event) { return event.kind <= FlightKind::handled; });
+    const Duration wall_ahead = Duration(wall_now().value) - steady_now().time_since_epoch();
+    std::filesystem::remove(path);
+    TraceWriter file(path);
+    if (!steps.empty()) file.add_steps(settings_.id, build_id(), steps);
+    file.flush();  // first, in case time or room runs out
+    std::uint64_t sequence = 0;
+    for (const FlightEvent& event : recorded.events)
+        file.add(recalled(settings_.id, ++sequence, event, wall_ahead));
+    file.flush();
+    log_.logger()->warn("wrote the recent past to {}: see raftbus replay --help", path);
+    log_.logger()->flush();
+} catch (const std::exception& failed) {
+    log_.logger()->error("the recent past is not kept: {}", failed.what());
 }
 
 void Inspector::reload() try {

@@ -2,7 +2,8 @@
 // inspector: the thread that talks about a node, so that its actors need not.
 //
 // Owns: the answers to questions at the trace port (docs/trace-format.md), the lines about slow
-// requests, and the settings that can change at run time. Must not know: any key or value.
+// requests, dumps of the recorders, and the settings that can change at run time. Must not know:
+// any key or value.
 #pragma once
 
 #include <semaphore.h>
@@ -12,6 +13,7 @@
 
 #include "actors/clients/request_tally.hpp"
 #include "cli/http/paths.hpp"
+#include "cli/node/black_box.hpp"
 #include "cli/node/logger.hpp"
 #include "cli/node/process.hpp"
 
@@ -27,6 +29,8 @@ public:
     // Works until the result is destroyed, which must happen before the node is.
     [[nodiscard]] std::jthread start(const http::Observed& observed);
 
+    // For election and replicator; null if they are not recorded.
+    recording::Tape* tape() { return settings_.recording_bytes ? &black_box_ : nullptr; }
     // For the gateway.
     void on_slow(const SlowRequest& request);
     // For the storage actor: syncs, and measures that.
@@ -34,6 +38,10 @@ public:
     const TimeMeter& syncs() const { return syncs_; }
     // Has the configuration read anew. Safe in signal handlers.
     void reload_soon() noexcept;
+    // Has the recorders written to the log, and to dump.rbt in the data directory. Likewise.
+    void dump_soon() noexcept;
+    // Has them written to crash.rbt, and waits for that, two seconds at most. Likewise.
+    void dump_crash() noexcept;
 
 private:
     bool on_question(const TraceQuery& query);
@@ -41,6 +49,7 @@ private:
     Value answer(const http::Observed& observed, const Value& question);
     void cause_faults(Node& node, const Value& faults);
     void reload();
+    void dump(const Node& node, const std::string& name);
 
     const NodeSettings settings_;  // as at the start
     Options options_;              // in force
@@ -48,7 +57,9 @@ private:
     NodeLogger& log_;
     TimeMeter syncs_;
     std::atomic<Duration> slow_from_, sync_delay_{Duration()};
-    std::atomic<bool> reload_{false};
+    BlackBox black_box_;
+    Journal* journal_ = nullptr;  // from the start on
+    std::atomic<bool> reload_{false}, dump_{false}, crashed_{false};
     Moment next_slow_line_;  // these two belong to the gateway's thread
     std::uint64_t slow_unsaid_ = 0;
     sem_t work_{};

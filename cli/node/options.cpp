@@ -139,11 +139,18 @@ void read_endpoints(const Options& options, NodeSettings& settings) {
     settings.insecure_bind = options.on("insecure-bind");
 }
 
+// A recording has to fit into the queues of the trace port.
+constexpr std::uint64_t kRecordingBytesMax = 64 << 20;
+
 void read_security(const Options& options, NodeSettings& settings) {
     settings.keys = options.text("keys");
     settings.join_key = options.text("key-file");
     if (options.given("keys") && settings.keys.empty())
         refuse_option(options, "keys", "names no file", "");
+    if (options.given("key-file") && settings.keys.empty() && settings.join.empty())
+        refuse_option(options, "key-file",
+                      "is only for --join, and would leave this node without keys",
+                      "give a node its own file with --keys");
     if (options.given("peer-encryption") && settings.keys.empty())
         refuse_option(options, "peer-encryption", "needs --keys", "raftbus keys init makes them");
     const std::string step = options.text("peer-encryption");
@@ -315,6 +322,9 @@ NodeSettings node_settings(const Options& options) {
     settings.http = http_endpoint(options);
     settings.slow_request =
         options.duration("slow-request", std::chrono::milliseconds(1)).value_or(Duration());
+    settings.recording_bytes = options.bytes("recording-bytes").value_or(settings.recording_bytes);
+    if (settings.recording_bytes > kRecordingBytesMax)
+        refuse_option(options, "recording-bytes", "must be at most 64MiB", "");
     settings.allow_faults = options.on("allow-faults");
     return settings;
 }

@@ -56,7 +56,8 @@ struct NodeSettings {
     std::string log_format = "auto";
     std::string log_file;  // empty: stderr
     std::optional<Endpoint> http;
-    Duration slow_request{};  // 0: none are logged
+    Duration slow_request{};                  // 0: none are logged
+    std::uint64_t recording_bytes = 8 << 20;  // 0: election and replicator are not recorded
     bool allow_faults = false;
 };
 

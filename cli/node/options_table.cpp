@@ -216,6 +216,9 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
         spec("slow-request", "TIME",
              "log requests that take this long, at least 1ms, with their path (default 0, which "
              "logs none)"),
+        spec("recording-bytes", "SIZE",
+             "memory for the recent past of election and replicator, for raftbus replay; 0: none "
+             "(default 8MiB)"),
         spec("allow-faults", "",
              "let tracers cut this node's links and slow its disk, as raftbus demo does"),
         spec("config", "FILE", "INI file with any of these options, as name = value"),

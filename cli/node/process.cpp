@@ -6,9 +6,7 @@
 #include <algorithm>
 #include <random>
 
-#include "actors/election/election.hpp"
 #include "actors/gateway/gateway.hpp"
-#include "actors/replicator/replicator.hpp"
 #include "actors/state_machine/state_machine.hpp"
 #include "actors/storage/storage_actor.hpp"
 #include "bus/node.hpp"
@@ -370,15 +368,14 @@ NodeConfig config_for(const NodeSettings& settings, const Parts& parts,
 }
 
 std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts,
-                                  Inspector& inspector) {
+                                  Inspector& inspector, recording::Recorder& recorder) {
     const RecoveredLog& recovered = parts.log->recovered();
     switch (name) {
         case ActorName::election:
-            return std::make_unique<Election>(context, parts.raft, recovered.hard_state);
+            return recorder.make_election(context, recovered.hard_state);
         case ActorName::replicator:
-            return std::make_unique<Replicator>(context, parts.raft, recovered,
-                                                parts.state->applied().index, parts.state->clock(),
-                                                parts.state->configuration());
+            return recorder.make_replicator(context, recovered, parts.state->applied().index,
+                                            parts.state->clock(), parts.state->configuration());
         case ActorName::storage: {
             auto storage = std::make_unique<StorageActor>(context, *parts.log);
             storage->sync_by(std::bind_front(&Inspector::sync, &inspector));
@@ -452,10 +449,15 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
         log->warn(
             "this process may not use SCHED_BATCH: it runs with the system's default scheduling");
     Parts parts = open_parts(settings, *log);
-    const NodeConfig config = config_for(settings, parts, log);
+    NodeConfig config = config_for(settings, parts, log);
+    config.on_fatal = [&](const std::string&) {
+        inspector.dump_crash();
+        std::_Exit(static_cast<int>(Exit::fatal));
+    };
+    recording::Recorder recorder(inspector.tape(), parts.raft);
     parts.gateway.security = config.security();
     auto node = opened(Node::open(config, [&](ActorName name, Context& context) {
-        return make_actor(name, context, parts, inspector);
+        return make_actor(name, context, parts, inspector, recorder);
     }));
     const bool clean = run_until_stopped(*node, inspector, settings, parts, *log);
     node.reset();

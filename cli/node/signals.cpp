@@ -18,7 +18,15 @@ extern "C" void on_stop_signal(int signal) {
 }
 
 extern "C" void on_dump_signal(int) {
-    if (Node* node = g_node.load()) node->dump_recent();
+    if (Inspector* inspector = g_inspector.load()) inspector->dump_soon();
+}
+
+// Then the signal ends the process as it would have, with a core file if those are on.
+extern "C" void on_crash_signal(int number) {
+    signal(number, SIG_DFL);
+    if (Node* node = g_node.load()) node->silence();
+    if (Inspector* inspector = g_inspector.load()) inspector->dump_crash();
+    raise(number);
 }
 
 extern "C" void on_reload_signal(int) {
@@ -46,6 +54,8 @@ NodeSignals::NodeSignals(Node& node, Inspector& inspector) {
     g_node = &node;
     g_inspector = &inspector;
     for (const int signal : {SIGINT, SIGTERM, SIGQUIT}) handle(signal, on_stop_signal);
+    for (const int signal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT})
+        handle(signal, on_crash_signal);
 }
 
 NodeSignals::~NodeSignals() {

@@ -25,6 +25,7 @@ std::string replay_command(const sim::RunOptions& run) {
         command += fmt::format(" --duration {}", exactly(run.duration));
     if (run.faults) command += fmt::format(" --faults {}", sim::to_text(*run.faults));
     if (run.without.any()) command += fmt::format(" --without {}", sim::to_text(run.without));
+    if (run.refine) command += " --refine";
     if (run.strikes)
         command += run.strikes->empty()
                        ? " --strikes none"

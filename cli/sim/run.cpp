@@ -8,6 +8,7 @@
 #include <deque>
 #include <thread>
 
+#include "cli/ids.hpp"
 #include "cli/json.hpp"
 #include "cli/sim/failure.hpp"
 #include "cli/sim/listener.hpp"
@@ -81,6 +82,10 @@ private:
         if (drawn() || settings_.verbose || page_)
             listener_.news = [this](const SimNews& news) { on_news(news); };
         if (session_.options.given("write")) file_.emplace(session_.options.text("write"));
+        if (file_)
+            listener_.steps = [this](NodeId node, std::string_view step) {
+                file_->add_steps(node, build_id(), step);
+            };
         if (settings_.trace || page_ || file_)
             listener_.messages = [this](const TraceEvent& event) { on_message(event); };
         sim::RunOptions run = settings_.run;

@@ -94,6 +94,7 @@ sim::RunOptions run_options(const Options& options) {
     if (const Setting* without = options.find("without"))
         run.without = faults_from(without->value, without->where);
     if (const Setting* strikes = options.find("strikes")) run.strikes = strikes_from(*strikes);
+    run.refine = options.on("refine");
     return run;
 }
 
@@ -136,6 +137,10 @@ std::vector<OptionSpec> make_option_specs() {
         {.name = "strikes",
          .value = "N,…",
          .help = "use only these strikes of the seed's plan, by number, or none"},
+        {.name = "refine",
+         .value = "",
+         .help = "also replay each turn of elections and replicators, and check it against a Raft "
+                 "node in one piece"},
         {.name = "jobs",
          .value = "N",
          .help = "number of seeds to play at a time (default: one per core)",
@@ -158,7 +163,8 @@ std::vector<OptionSpec> make_option_specs() {
          .help = "print every message; the options below select some"},
         {.name = "write",
          .value = "FILE",
-         .help = "write all messages to a new file, for raftbus trace read and diff, and the page",
+         .help = "write all messages and recordings to a new file, for raftbus trace, raftbus "
+                 "replay and the page",
          .letter = 'w'},
         {.name = "view",
          .value = "VIEW",

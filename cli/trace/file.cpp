@@ -6,9 +6,11 @@
 #include <algorithm>
 
 #include "cli/files.hpp"
+#include "cli/ids.hpp"
 #include "client/display.hpp"
 #include "client/failure.hpp"
 #include "messages/client/value_codec.hpp"
+#include "messages/crc32c.hpp"
 #include "messages/msgpack_reader.hpp"
 #include "storage/disk/posix_calls.hpp"
 
@@ -16,7 +18,8 @@ namespace raftbus::cli {
 namespace {
 
 constexpr std::string_view kTraceFormat = "raftbus-trace";
-constexpr std::uint64_t kTraceVersion = 1;
+constexpr std::uint64_t kTraceVersion = 2;  // version 1 has no recordings
+constexpr std::size_t kPieceBytes = 256 << 10;
 
 }  // namespace
 
@@ -29,11 +32,32 @@ TraceWriter::TraceWriter(std::string path) : path_(std::move(path)) {
     file_ << pack(Value::Map{{"format", kTraceFormat},
                              {"version", kTraceVersion},
                              {"release", RAFTBUS_VERSION},
+                             {"build", build_id()},
                              {"actors", actors}});
     flush();
 }
 
+void TraceWriter::add_steps(NodeId node, std::string_view build, std::string_view steps) {
+    Recording& recording = unwritten_[node];
+    recording.build = build;
+    while (!steps.empty()) {
+        const std::string_view fits = steps.substr(0, kPieceBytes - recording.steps.size());
+        recording.steps += fits;
+        steps.remove_prefix(fits.size());
+        if (recording.steps.size() == kPieceBytes) write_piece(node, recording);
+    }
+}
+
+void TraceWriter::write_piece(NodeId node, Recording& recording) {
+    const std::uint64_t crc = crc32c(recording.steps);
+    file_ << pack(Value::Map{{"node", std::uint64_t{node.value}},
+                             {"build", recording.build},
+                             {"crc32c", crc},
+                             {"steps", Blob{std::exchange(recording.steps, {})}}});
+}
+
 void TraceWriter::flush() {
+    for (auto& [node, recording] : std::exchange(unwritten_, {})) write_piece(node, recording);
     if (!file_.flush())
         throw Failure(Exit::refused, with_reason("cannot write " + path_),
                       "what was written so far can be read");
@@ -46,7 +70,7 @@ TraceReader::TraceReader(const std::string& path) : file_(path, std::ios::binary
     if (!head || (*head)["format"].text() != kTraceFormat)
         throw Failure(Exit::refused, path + " is not a trace",
                       "raftbus trace record -w FILE makes one");
-    if ((*head)["version"].number() != kTraceVersion)
+    if ((*head)["version"].number() > kTraceVersion)
         throw Failure(Exit::refused, path + " was written by a newer release", "read it with that");
     taken_ += bytes.size();
 }
@@ -60,8 +84,29 @@ std::string_view TraceReader::next_value() {
     return MsgpackReader(std::string_view(buffer_).substr(taken_)).read(value) ? value.raw : "";
 }
 
+// False if it is no piece.
+bool TraceReader::take_piece(std::string_view bytes) {
+    MsgpackValue value;
+    if (!MsgpackReader(bytes).enter(value) || value.kind != MsgpackKind::map) return false;
+    if (!recordings_) return true;
+    const Result<Value> piece = unpack(bytes);
+    if (!piece) return false;
+    Recording& recording = (*recordings_)[NodeId(NodeId::rep((*piece)["node"].number()))];
+    recording.build = escaped((*piece)["build"].text());
+    if (crc32c((*piece)["steps"].text()) != (*piece)["crc32c"].number()) recording.damaged = true;
+    if (!recording.damaged) recording.steps += (*piece)["steps"].text();
+    return true;
+}
+
+std::map<NodeId, Recording> TraceReader::recordings() {
+    recordings_.emplace();
+    while (next()) continue;
+    return *std::exchange(recordings_, std::nullopt);
+}
+
 std::optional<TraceEvent> TraceReader::next() {
-    const std::string_view bytes = next_value();
+    std::string_view bytes = next_value();
+    for (; take_piece(bytes); bytes = next_value()) taken_ += bytes.size();
     Result<TraceEvent> event = decode_trace(bytes);
     if (!event) return std::nullopt;
     taken_ += bytes.size();

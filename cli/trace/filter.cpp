@@ -54,7 +54,7 @@ void check_type(const std::string& glob) {
                          : fmt::format("did you mean {}?", meant));
 }
 
-NodeId node_from(std::string_view word) {
+NodeId traced_node(std::string_view word) {
     std::string_view digits = word;
     if (digits.starts_with('n')) digits.remove_prefix(1);
     const auto node = number_from(digits);
@@ -104,7 +104,7 @@ const std::vector<OptionSpec>& trace_filter_specs() {
 TraceFilter TraceFilter::from(const Options& options) {
     TraceFilter filter;
     for (const std::string& node : split(options.text("node"), ','))
-        filter.nodes_.insert(node_from(node));
+        filter.nodes_.insert(traced_node(node));
     filter.actors_ = split(options.text("actor"), ',');
     for (const std::string& actor : filter.actors_) check_actor(actor);
     filter.types_ = split(options.text("type"), ',');

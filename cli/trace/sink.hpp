@@ -24,6 +24,7 @@ public:
     explicit TraceSink(Session& session, std::uint64_t most = UINT64_MAX);
 
     void add(const OrderedEvent& ordered);
+    TraceWriter* file() { return file_ ? &*file_ : nullptr; }  // null without --write
     bool full() const { return left_ == 0; }
     void flush();
     // Draws the views that need all events. `rate`: that the nodes were held to.

@@ -303,6 +303,29 @@ private:
     const Limits& limits_;
 };
 
+// W3C Trace Context §3.2. Later versions may add parts.
+std::string_view traceparent_in(Fields& fields) {
+    constexpr std::string_view kExample = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
+    constexpr std::size_t kBytesMax = 128;
+    const std::string_view given = fields.text(Field::traceparent).value_or("");
+    const auto hex = [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); };
+    const auto like = [&](char c, char example) { return example == '-' ? c == '-' : hex(c); };
+    const std::string_view head = given.substr(0, kExample.size()),
+                           more = given.substr(head.size());
+    const bool more_is_valid =
+        more.starts_with('-') && !head.starts_with("00") &&
+        std::ranges::all_of(more, [](char c) { return c > ' ' && c <= '~'; });
+    const auto zeros = [&](std::size_t at, std::size_t size) {
+        return head.find_first_not_of('0', at) == at + size;
+    };
+    if (given.size() > kBytesMax || head.starts_with("ff") || zeros(3, 32) || zeros(36, 16) ||
+        !std::ranges::equal(head, kExample, like) || (!more.empty() && !more_is_valid))
+        fields.fail(
+            ErrorCode::bad_request,
+            "field 'traceparent' must be a W3C trace context, such as " + std::string(kExample));
+    return given;
+}
+
 bool takes_session(const Operation& operation) {
     const Op op = op_of(operation);
     return op == Op::set || op == Op::erase || op == Op::no_op || op == Op::txn;
@@ -331,6 +354,7 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
             request.needs_version =
                 std::max(request.needs_version.value_or(0), kAddressesChangeSince);
         request.trace = fields.boolean(Field::trace).value_or(false);
+        if (fields.has(Field::traceparent)) request.traceparent = traceparent_in(fields);
     }
     if (fields.failure()) decoded.outcome = *fields.failure();
     return decoded;

@@ -45,7 +45,8 @@ constexpr std::array<std::string_view, kFieldCount> kNames = {"op",
                                                               "grace_ms",
                                                               "rate",
                                                               "bytes_per_second",
-                                                              "by"};
+                                                              "by",
+                                                              "traceparent"};
 
 std::size_t place(Field field) {
     return static_cast<std::size_t>(field);

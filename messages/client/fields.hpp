@@ -60,8 +60,9 @@ enum class Field : std::uint8_t {
     rate,
     bytes_per_second,
     by,
+    traceparent,
 };
-inline constexpr std::size_t kFieldCount = 42;
+inline constexpr std::size_t kFieldCount = 43;
 std::string_view to_string(Field field);
 
 class Fields {

@@ -212,6 +212,7 @@ struct Request {
     std::optional<SessionUse> session;           // writes only
     std::optional<std::uint64_t> timeout_ms;     // from 1; nullopt: the node's default
     bool trace = false;                          // the reply is to name the request in traces
+    std::string_view traceparent = {};           // W3C Trace Context; empty: none
     std::optional<std::uint64_t> needs_version;  // refused if the cluster speaks an older one
 };
 

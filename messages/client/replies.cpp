@@ -339,9 +339,10 @@ void append_reply(std::string& out, const ReplyHead& head, const SnapshotReply& 
 }
 
 void append_event(std::string& out, KeyEvent event, std::string_view key, std::string_view value,
-                  std::uint64_t revision) {
+                  std::uint64_t revision, std::string_view traceparent) {
     constexpr std::string_view names[] = {"set", "delete", "expire"};
     MapWriter map(out);
+    if (!traceparent.empty()) map.field("traceparent", traceparent);  // first: see below
     map.field("event", names[static_cast<std::size_t>(event)]).field("key", Binary{key});
     if (event == KeyEvent::set)
         map.field("value", Binary{value});
@@ -358,7 +359,8 @@ void append_reply(std::string& out, const ReplyHead& head, const WatchingReply& 
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const WatchEventReply& reply) {
-    MapWriter map(out, head, true, kEventFields + 2 + reply.more);
+    const bool traced = reply.event.pairs.view().starts_with("\xabtraceparent");
+    MapWriter map(out, head, true, kEventFields + traced + 2 + reply.more);
     map.pairs(reply.event.pairs.view());
     map.field("part", reply.part).field("seq", reply.seq);
     if (reply.more) map.field("more", true);

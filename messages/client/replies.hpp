@@ -39,7 +39,7 @@ private:
 enum class KeyEvent : std::uint8_t { set, erase, expire };
 // Appends what every watch is told of it (WatchEvent::pairs); `value` is used for a set only.
 void append_event(std::string& out, KeyEvent event, std::string_view key, std::string_view value,
-                  std::uint64_t revision);
+                  std::uint64_t revision, std::string_view traceparent = {});
 
 // Each appends one map to `out`.
 void append_reply(std::string& out, const ReplyHead& head, const Failure& failure);

@@ -64,7 +64,8 @@ struct ElectionReport {
 struct FollowerReport {
     NodeId node;
     LogIndex match;
-    RAFTBUS_FIELDS(FollowerReport, node, match);
+    std::uint64_t credit_bytes = 0;  // that it may be sent before it acknowledges more
+    RAFTBUS_FIELDS(FollowerReport, node, match, credit_bytes);
 };
 // The newest entries of a log.
 struct LogEndReport {
@@ -121,6 +122,13 @@ struct RequestTimes {
     TimeBuckets times;
     RAFTBUS_FIELDS(RequestTimes, op, code, times);
 };
+// One connection's requests in flight.
+struct ClientLoad {
+    static constexpr std::size_t kReportedMax = 8;
+    std::uint32_t client = 0;  // a checksum of its routing id
+    std::uint64_t requests = 0;
+    RAFTBUS_FIELDS(ClientLoad, client, requests);
+};
 // gateway -> bus: the report, for those who watch the node from outside (docs/metrics.md).
 struct GatewayReport {
     std::uint64_t ask = 0;
@@ -131,8 +139,9 @@ struct GatewayReport {
     std::vector<std::uint64_t> leader_changes;  // by LeaderLoss
     LogEndReport end;
     StateCounts counts;
+    std::vector<ClientLoad> busiest = {};
     RAFTBUS_FIELDS(GatewayReport, ask, status, requests, followers, watches, leader_changes, end,
-                   counts);
+                   counts, busiest);
 };
 
 }  // namespace raftbus

@@ -11,6 +11,8 @@
 #include <cstdint>
 #include <string>
 
+#include "messages/fields.hpp"
+
 namespace raftbus {
 
 struct Versions {
@@ -20,10 +22,11 @@ struct Versions {
     bool overlaps(const Versions& other) const {
         return std::max(oldest, other.oldest) <= std::min(newest, other.newest);
     }
+    RAFTBUS_STATE(oldest, newest);
 };
 
 // Known by this release.
-inline constexpr Versions kVersions{1, 6};
+inline constexpr Versions kVersions{1, 7};
 // From this version on, nodes know each other by their data directories
 // (actors/leader/formation.hpp).
 inline constexpr std::uint32_t kKnowsDisks = 3;
@@ -35,6 +38,8 @@ inline constexpr std::uint32_t kKnowsReferences = 4;
 inline constexpr std::uint32_t kKnowsPieces = 5;
 // From this version on, the state may have a keyring, and commands name their authors.
 inline constexpr std::uint32_t kKnowsKeys = 6;
+// From this version on, commands may carry a trace context.
+inline constexpr std::uint32_t kKnowsTraceContext = 7;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

@@ -361,6 +361,7 @@ void Nemesis::heal() {
     calm.lost = calm.doubled = calm.overtaken = calm.slow = 0;
     cluster_.network().set_weather(calm);
     cluster_.heal();
+    cluster_.end_read_stalls();
     for (std::uint32_t n = 1; n <= cluster_.size(); ++n) {
         SimNode& node = cluster_.node(n);
         disks_[n - 1].slower = 1;

@@ -30,6 +30,8 @@ struct RunOptions {
     std::optional<Faults> faults;                     // nullopt: some of all, drawn
     Faults without;                                   // these are left out of what would be drawn
     std::optional<std::vector<std::size_t>> strikes;  // by number; nullopt: all
+    bool refine = false;     // see sim/checkers/refinement.hpp; the run stays the same
+    bool step_rules = true;  // false: to learn what the other checks find without them
     Observer* observer = nullptr;
     Tamper* tamper = nullptr;
 };

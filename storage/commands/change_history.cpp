@@ -22,10 +22,10 @@ void tell_transaction(const Command& command, std::uint64_t revision, const Outc
     std::uint32_t erases = 0;
     for (const TransactionStep& step : otherwise ? transaction->otherwise : transaction->then) {
         if (step.kind == StepKind::set)
-            sink.on_change({KeyEvent::set, step.key, step.value, revision});
+            sink.on_change({KeyEvent::set, step.key, step.value, revision, command.traceparent});
         if (step.kind != StepKind::erase) continue;
         if (std::find(missed.begin(), missed.end(), erases++) == missed.end())
-            sink.on_change({KeyEvent::erase, step.key, {}, revision});
+            sink.on_change({KeyEvent::erase, step.key, {}, revision, command.traceparent});
     }
 }
 
@@ -35,9 +35,11 @@ void tell_command(const Command& command, std::uint64_t revision, const OutcomeN
     if (note && note->kind == Kind::nothing) return;
     switch (command.kind) {
         case CommandKind::set:
-            return sink.on_change({KeyEvent::set, command.key, command.value, revision});
+            return sink.on_change(
+                {KeyEvent::set, command.key, command.value, revision, command.traceparent});
         case CommandKind::erase:
-            return sink.on_change({KeyEvent::erase, command.key, {}, revision});
+            return sink.on_change(
+                {KeyEvent::erase, command.key, {}, revision, command.traceparent});
         case CommandKind::transaction:
             return tell_transaction(command, revision, note, sink);
         case CommandKind::no_op:

@@ -18,8 +18,9 @@ using client::KeyEvent;
 struct Change {
     KeyEvent event = KeyEvent::set;
     std::string_view key;
-    std::string_view value;      // of a set
-    std::uint64_t revision = 0;  // of an erase or expiry: the index of the entry that did it
+    std::string_view value;             // of a set
+    std::uint64_t revision = 0;         // of an erase or expiry: the index of the entry that did it
+    std::string_view traceparent = {};  // of the request that did it; may be empty
 };
 
 class ChangeSink {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/commands/command.hpp"
 
+#include <algorithm>
+
 #include "messages/check.hpp"
 #include "messages/msgpack_reader.hpp"
 #include "storage/commands/packer.hpp"
@@ -23,6 +25,7 @@ enum Field : std::uint32_t {
     kAuthor,
     kRotations,
     kTime,
+    kTraceparent,
     kFieldsMax
 };
 
@@ -35,6 +38,7 @@ bool has_value(CommandKind kind) {
 }
 
 std::uint32_t fields_of(const Command& command) {
+    if (!command.traceparent.empty()) return kTraceparent + 1;
     if (!command.author.name.empty()) return kTime + 1;
     if (command.value_crc) return kValueCrc + 1;
     if (command.seq) return kSeq + 1;
@@ -58,6 +62,8 @@ const char* complaint(const Command& command, bool key, bool value) {
     if (command.seq >= kIndexEnd) return "a number beyond 2^53";
     if (command.ttl_ms > kIndexEnd) return "a time beyond 2^53 ms";
     if (command.author.time_ms > kIndexEnd) return "a time of day beyond 2^53 ms";
+    if (std::ranges::any_of(command.traceparent, [](char c) { return c <= ' ' || c > '~'; }))
+        return "a trace context that is not printable";
     if (command.value_crc && command.value.size() < kSummedOnceFrom)
         return "a checksum without a large value";
     switch (command.kind) {
@@ -111,9 +117,10 @@ bool take_or_nil(MsgpackReader& in, std::optional<T>& value) {
     return field.kind == MsgpackKind::nil || get(field, value.emplace());
 }
 
-bool take(MsgpackReader& in, Author& author) {
-    return take(in, author.name) && !author.name.empty() && take(in, author.rotations) &&
-           take(in, author.time_ms);
+// The name is empty only if it has to be there for a later field.
+bool take(MsgpackReader& in, Author& author, bool needed) {
+    return take(in, author.name) && (!needed || !author.name.empty()) &&
+           take(in, author.rotations) && take(in, author.time_ms);
 }
 
 // Takes a bin of less than 64 KiB off `rest`. False if `rest` does not begin with one.
@@ -187,6 +194,7 @@ std::size_t append_command(std::string& body, const Command& command) {
         pack_bytes(packer, command.author.name);
         packer.pack_uint32(command.author.rotations).pack_uint64(command.author.time_ms);
     }
+    if (fields > kTraceparent) pack_bytes(packer, command.traceparent);
     return value_end;
 }
 
@@ -220,8 +228,10 @@ Result<Command> CommandReader::next() {
     if (fields > kSeq && !take(in, command.seq)) return malformed("its seq is not a number");
     if (fields > kValueCrc && !take_or_nil(in, command.value_crc))
         return malformed("its checksum is not a number of 32 bits");
-    if (fields > kAuthor && (fields <= kTime || !take(in, command.author)))
+    if (fields > kAuthor && (fields <= kTime || !take(in, command.author, fields == kTime + 1)))
         return malformed("its author is not a name, a count and a time");
+    if (fields > kTraceparent && !take(in, command.traceparent))
+        return malformed("its trace context is not bin");
     command.key = key.value_or(std::string_view());
     command.value = value.value_or(std::string_view());
     command.ttl_ms = ttl.value_or(0);

@@ -51,6 +51,7 @@ struct Command {
     // set: the CRC32C of a value of kSummedOnceFrom bytes or more, so that no state sums it again.
     std::optional<std::uint32_t> value_crc = {};
     Author author = {};
+    std::string_view traceparent = {};  // for the watchers of what it changes; empty: none
     bool operator==(const Command&) const = default;
 };
 

@@ -292,7 +292,9 @@ private:
 
     void tell(KeyEvent event, std::string_view key, std::string_view value,
               std::uint64_t revision) {
-        if (changes_) changes_->on_change({event, key, value, revision});
+        if (changes_)
+            changes_->on_change({event, key, value, revision,
+                                 event == KeyEvent::expire ? "" : commands_[at_]->traceparent});
     }
 
     CommandOutcome open_session(const Command& command, std::uint64_t index) {

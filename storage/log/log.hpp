@@ -32,6 +32,7 @@ struct HardState {
     Term term;
     NodeId vote;  // 0 if this node has not voted in this term
     bool operator==(const HardState&) const = default;
+    RAFTBUS_STATE(term, vote);
 };
 
 struct LogOptions {
@@ -56,6 +57,7 @@ std::optional<OptionFault> fault_in(const LogOptions& options);
 struct IndexRange {
     LogIndex first;
     LogIndex last;
+    RAFTBUS_STATE(first, last);
 };
 
 // What was found at the start.

@@ -162,6 +162,25 @@ TEST_F(Forming, WithPeersOfAnOlderReleaseTheIdComesLater) {
     EXPECT_NE(now().cluster, 0u);
 }
 
+TEST_F(Forming, NoChangeLeavesTheMajorityToAVoterThatCouldNotVote) {
+    lead();
+    settle(2, kTwo);
+    const auto demotion_begins = [&] {
+        give(ChangeMembers{ChangeNumber(1), {ChangeKind::demote, {NodeId(2)}}},
+             at(1, ActorName::gateway));
+        return now().joint();
+    };
+    EXPECT_FALSE(demotion_begins()) << "node 3 has never answered";
+    EXPECT_EQ(context_.take<ChangeRefused>().at(0).why, Refusal::busy);
+    give(HeartbeatReply{.term = Term(1), .round = Round(1), .disk = kThree},
+         at(3, ActorName::replicator));
+    settle(2, kTwo);
+    ASSERT_EQ(now().disk_of(NodeId(3)), kThree);
+    EXPECT_FALSE(demotion_begins()) << "it is bound, but its log is empty";
+    matched(3, kThree);
+    EXPECT_TRUE(demotion_begins());
+}
+
 TEST_F(Forming, ANewNodeAsksBeforeItVotes) {
     EXPECT_FALSE(votes());
     speaks(2);

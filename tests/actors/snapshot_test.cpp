@@ -418,6 +418,15 @@ TEST(LogTailBeginning, MemoryMayReachBackFurtherThanTheDisk) {
     EXPECT_EQ(tail.first(), LogIndex(9)) << "the disk has these";
 }
 
+TEST(LogTailBeginning, MemoryHoldsABoundedNumberOfBatches) {
+    LogTail tail(log_of(2, {entry(1, 1)}));
+    for (std::uint64_t i = 3; i <= 10; ++i) tail.append(batch(i, 1, 1));
+    tail.evict(UINT64_MAX, LogIndex(4), 3);
+    EXPECT_EQ(tail.first_held(), LogIndex(5)) << "the rest is not committed";
+    tail.evict(UINT64_MAX, LogIndex(10), 3);
+    EXPECT_EQ(tail.first_held(), LogIndex(8));
+}
+
 TEST(LogTailBeginning, RestartsAfterASnapshot) {
     LogTail tail(log_of(30, {entry(1, 1)}));
     tail.append(batch(31, 1, 2));

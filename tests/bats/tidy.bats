@@ -32,7 +32,7 @@ only() { diff <(printf '%s\n' "$@" | LC_ALL=C sort) <(LC_ALL=C sort); }
 
 # ---- floors and borders
 
-floors=(messages process storage client load actors bus sim cli)
+floors=(messages process storage client load actors bus recording sim cli)
 
 @test "each floor includes only itself and floors below it" {
     local floor
@@ -44,8 +44,9 @@ floors=(messages process storage client load actors bus sim cli)
         [load]='messages|process'
         [actors]='messages|storage'
         [bus]='messages|process|actors'
-        [sim]='messages|storage|actors'
-        [cli]='messages|process|storage|client|load|actors|bus|sim'
+        [recording]='messages|storage|actors'
+        [sim]='messages|storage|actors|recording'
+        [cli]='messages|process|storage|client|load|actors|bus|recording|sim'
     )
     for floor in "${floors[@]}"; do
         grep -rnE '^ *#include "' "$floor" --include='*.?pp' |
@@ -72,15 +73,15 @@ floors=(messages process storage client load actors bus sim cli)
 
 @test "what the simulator runs has no clock, no randomness, no thread and no socket" {
     grep -rnE '_clock::now|clock_gettime|random_device|sleep_for|thread_local|std::(mutex|thread|async|atomic)|#include <zmq' \
-        messages storage actors sim --include='*.?pp' |
+        messages storage actors recording sim --include='*.?pp' |
         grep -vE '^storage/(disk/(posix_disk.cpp|gentle_pace.hpp):|values/files.hpp:.*std::(atomic|mutex))' | none
 }
 
 @test "only these places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${floors[@]}" |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} process/resolver.cpp \
-            storage/values/files.hpp bus/vitals/vitals.hpp cli/http/{metrics,server}.cpp \
-            storage/disk/posix_disk.cpp cli/sim/seeds.cpp cli/node/{inspector.?pp,process.cpp} \
+            storage/values/files.hpp bus/vitals/{journal,vitals}.hpp cli/http/{metrics,server}.cpp \
+            storage/disk/posix_disk.cpp cli/sim/seeds.cpp cli/node/{black_box.hpp,inspector.?pp,process.cpp} \
             cli/page/{client_page,faults,feed,gatherer,site}.hpp cli/commands/watching/demo.cpp
 }
 

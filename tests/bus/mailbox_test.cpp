@@ -203,7 +203,7 @@ TEST_F(OneNode, RemembersWhatHappenedLast) {
     EXPECT_TRUE(has("n1.election -> n1.replicator Fence term=3"));
     EXPECT_TRUE(has("n1.replicator <- n1.election Fence term=3"));
     EXPECT_TRUE(has("because of n1.election #3"));
-    toys.node().dump_recent();
+    toys.node().log_recent();
     EXPECT_FALSE(toys.logged("recent: ").empty());
 }
 

@@ -217,7 +217,7 @@ TEST_F(TwoNodes, AnOlderReleaseIsToldSo) {
     ASSERT_TRUE(refusal.ok());
     EXPECT_EQ(refusal->cause, RefusalCause::wrong_version);
     EXPECT_EQ(refusal->version, kVersions.newest);
-    two.logged("refused node 1, which speaks version 7: this node speaks 1..6; upgrade this node");
+    two.logged("refused node 1, which speaks version 8: this node speaks 1..7; upgrade this node");
 }
 
 TEST_F(TwoNodes, OfTwoProcessesWithOneIdTheLaterOneIsTold) {

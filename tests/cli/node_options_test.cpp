@@ -44,6 +44,10 @@ std::string refusal_with(const std::vector<std::string>& more) {
     return refusal_of(arguments);
 }
 
+TEST(NodeOptions, AKeyFileInPlaceOfKeysDoesNotStartAnOpenNode) {
+    EXPECT_THAT(refusal_with({"--key-file", "n2.key"}), HasSubstr("with --keys"));
+}
+
 TEST(NodeOptions, DefaultsAreThoseOfTheActors) {
     const NodeSettings settings = settings_with({});
     const RaftOptions raft;

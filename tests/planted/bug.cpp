@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "tests/planted/bug.hpp"
 
+#include <algorithm>
 #include <iterator>
 
 namespace raftbus::planted {
@@ -31,7 +32,20 @@ std::vector<Bug> all_bugs() {
     for (auto list : {liars_of_elections, liars_of_replication, liars_of_reads, liars_of_disks,
                       liars_of_states, mutants})
         for (Bug& bug : list()) all.push_back(std::move(bug));
+    for (const std::string_view name :
+         {"stale_tail", "fence_opens", "fence_not_awaited", "votes_twice", "half_elects",
+          "fence_leads_on", "lead_unchecked", "follower_survives_fence", "older_term_admitted",
+          "fence_reports_commit", "speaks_then_saves"}) {
+        Bug again = *std::ranges::find(all, name, &Bug::name);
+        again.finder = Bug::Finder::one_piece_node;
+        all.push_back(std::move(again));
+    }
     return all;
+}
+
+std::string Bug::title() const {
+    constexpr std::string_view kEndings[] = {"", "+one_piece", "+end_to_end"};
+    return std::string(name) + std::string(kEndings[static_cast<std::size_t>(finder)]);
 }
 
 }  // namespace raftbus::planted

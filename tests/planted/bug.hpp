@@ -28,6 +28,11 @@ struct Bug {
     sim::RunOptions options;   // except for seed and tamper
     MakeTamper liar;           // makes one for a run; empty: it is a mutant
     void (*script)(Script&) = nullptr;  // played instead of seeds, on five nodes
+
+    // Which checks may find it. Only the first has the rules that look at each step.
+    enum class Finder : std::uint8_t { all, one_piece_node, end_to_end } finder = Finder::all;
+    // With "+one_piece" or "+end_to_end".
+    std::string title() const;
 };
 
 // Options with only these faults.
@@ -42,7 +47,8 @@ std::vector<Bug> liars_of_disks();
 std::vector<Bug> liars_of_states();
 std::vector<Bug> mutants();
 
-// All of them, in the order of the table.
+// All of them, in the order of the table. Each break of the fence comes once more, for the
+// one-piece node alone.
 std::vector<Bug> all_bugs();
 
 }  // namespace raftbus::planted

@@ -5,16 +5,17 @@
 #include <cstdio>
 
 #include "messages/check.hpp"
+#include "sim/checkers/refinement.hpp"
 #include "tests/planted/planted.hpp"
 
 namespace raftbus::planted {
 namespace {
 
-sim::RunResult play_script(void (*script)(Script&), sim::Tamper* tamper) {
+sim::RunResult play_script(void (*script)(Script&), const sim::RunOptions& options) {
     constexpr std::size_t kNodes = 5;
     sim::RunResult result;
     try {
-        Script stage(kNodes, tamper);
+        Script stage(kNodes, options);
         const Moment begin = stage.cluster().now();
         script(stage);
         result.at = stage.cluster().now() - begin;
@@ -38,7 +39,9 @@ sim::RunResult play(const Bug& bug, std::uint64_t seed, Code code) {
     options.seed = seed;
     if (!options.faults) options.without.set(static_cast<std::size_t>(sim::Fault::keys));  // faster
     options.tamper = tamper.get();
-    return bug.script ? play_script(bug.script, tamper.get()) : sim::simulate(options);
+    options.refine = bug.finder == Bug::Finder::one_piece_node;
+    options.step_rules = bug.finder == Bug::Finder::all;
+    return bug.script ? play_script(bug.script, options) : sim::simulate(options);
 }
 
 bool shows_a_bug(const sim::RunResult& result) {
@@ -78,6 +81,9 @@ std::optional<Catch> hunt(const Bug& bug, std::uint64_t known) {
         caught.result = play(bug, caught.seed, Code::with_the_bug);
         caught.virtual_time += caught.result.at;
         if (!shows_a_bug(caught.result)) continue;
+        const bool not_raft =
+            caught.result.what.find(sim::Refinement::kNotRaft) != std::string::npos;
+        if (bug.finder == Bug::Finder::one_piece_node && !not_raft) continue;
         caught.wall_time = std::chrono::steady_clock::now() - begin;
         return caught;
     }
@@ -93,10 +99,10 @@ std::optional<std::string> control(const Bug& bug, std::uint64_t seed) {
 
 std::string row_of(const Bug& bug, const Catch& caught) {
     const double seconds = std::chrono::duration<double>(caught.virtual_time).count();
-    return "| " + std::string(bug.name) + " | " + std::string(bug.what) + " | " +
-           std::string(bug.planted) + " | " + std::to_string(caught.seed) + " of " +
-           std::to_string(bug.seeds_max) + " | " + one_decimal(seconds) + " s | " +
-           one_decimal(caught.wall_time.count()) + " s | " + rule_of(caught.result) + " |";
+    return "| " + bug.title() + " | " + std::string(bug.what) + " | " + std::string(bug.planted) +
+           " | " + std::to_string(caught.seed) + " of " + std::to_string(bug.seeds_max) + " | " +
+           one_decimal(seconds) + " s | " + one_decimal(caught.wall_time.count()) + " s | " +
+           rule_of(caught.result) + " |";
 }
 
 }  // namespace raftbus::planted

@@ -10,13 +10,14 @@ namespace raftbus::planted {
 namespace {
 
 int list_all() {
-    for (const Bug& bug : all_bugs()) std::printf("%s\n", std::string(bug.name).c_str());
+    for (const Bug& bug : all_bugs()) std::printf("%s\n", bug.title().c_str());
     return EXIT_SUCCESS;
 }
 
 int hunt_for(std::string_view name, std::uint64_t known) {
-    for (const Bug& bug : all_bugs()) {
-        if (bug.name != name) continue;
+    for (Bug& bug : all_bugs()) {
+        if (name.ends_with("+end_to_end")) bug.finder = Bug::Finder::end_to_end;  // for comparing
+        if (bug.title() != name) continue;
         if (const auto caught = hunt(bug, known)) {
             const auto failed = control(bug, caught->seed);
             std::printf("%s\n", failed.value_or(row_of(bug, *caught)).c_str());

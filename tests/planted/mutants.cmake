@@ -19,6 +19,17 @@ mutate(lead_unchecked actors/replicator/replicator.cpp
     REPLACE [[lead.term != fence_]] BY false)
 mutate(lead_unchecked actors/replicator/replicator.cpp
     REPLACE [[CHECK(saved_term_ == fence_, "a candidate's own vote is saved before it counts");]])
+mutate(follower_survives_fence actors/replicator/replicator.cpp
+    AFTER [[bodies_.clear(); leader_heard_.reset();]]
+    REPLACE [[role_.emplace<Follower>(context_, log_, fence_, options_.disk);]]
+    BY [[if (!following().leader()) role_.emplace<Follower>(context_, log_, fence_, options_.disk);]])
+mutate(older_term_admitted actors/replicator/replicator.cpp
+    REPLACE [[context_.send(envelope.from, NewerTerm{fence_});]] BY [[return true;]])
+mutate(fence_reports_commit actors/replicator/replicator.cpp
+    AFTER [[LogStatus{]] REPLACE [[log_.last()]]
+    BY [[EntryId{log_.commit(), log_.tail().term_at(log_.commit()).value_or(Term())}]])
+mutate(speaks_then_saves actors/election/election.cpp
+    REPLACE [[hard_state_.vote = candidate;]] BY [[hard_state_.vote = candidate; reply(task, true);]])
 
 # ---- entries
 
@@ -177,8 +188,8 @@ mutate(clock_sleeps sim/faults/nemesis_machines.cpp
              machine.clock().set_rate(cluster_.now(), NodeClock::kTrueRate);
          });]])
 mutate(proposal_not_read actors/leader/leader_proposals.cpp
-    REPLACE [[!intact || !holds_commands(body, propose.count)]]
-    BY [[propose.count == 0]])
+    REPLACE [[intact && holds_commands(body, propose.count)]]
+    BY [[propose.count != 0]])
 mutate(rival_leader_believed actors/replicator/replicator.cpp
     REPLACE [[!known || known == envelope.from.node]] BY true)
 mutate(sessions_outlive_restore storage/commands/execute.cpp

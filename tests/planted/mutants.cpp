@@ -31,6 +31,9 @@ void won_too_late(Script& script) {
     script.deliver(election(2), election(1));
     script.deliver(election(1), replicator(1));  // the fence of term 2
     script.deliver(election(1), replicator(1));  // the leadership of term 1
+    script.settle();                             // term 2 is saved
+    constexpr TimerId kHeartbeat = 1;
+    script.cluster().node(1).fire(ActorName::replicator, kHeartbeat);
 }
 
 }  // namespace
@@ -64,6 +67,22 @@ std::vector<Bug> mutants() {
          {},
          {},
          won_too_late},
+        {"follower_survives_fence",
+         "a follower continues in the term that the fence has ended",
+         kReplicator,
+         50,
+         {}},
+        {"older_term_admitted",
+         "the leader of a term below the fence is still followed",
+         kReplicator,
+         100,
+         {}},
+        {"fence_reports_commit",
+         "votes are judged by the committed entries alone",
+         kReplicator,
+         100,
+         {}},
+        {"speaks_then_saves", "a vote is granted before it is saved", kElection, 50, {}},
         {"counts_older_terms", "an older term's entry is committed by counting", kLeader, 100, {}},
         {"half_is_a_majority", "entries on half of the nodes, of four, are committed", kQuorum, 50,
          on_nodes(4)},

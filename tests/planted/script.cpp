@@ -10,18 +10,20 @@ using namespace std::chrono_literals;
 
 constexpr TimerId kElectionTimeout = 1;
 
-sim::ClusterOptions by_hand(std::size_t nodes, sim::Tamper* tamper) {
+sim::ClusterOptions by_hand(std::size_t nodes, const sim::RunOptions& run) {
     sim::ClusterOptions options;
     options.nodes = nodes;
     options.node.raft.append_bytes_max = 1;  // each batch travels in a message of its own
     options.by_hand = true;
-    options.tamper = tamper;
+    options.tamper = run.tamper;
+    options.node.refines = run.refine;
+    options.step_rules = run.step_rules;
     return options;
 }
 
 }  // namespace
 
-Script::Script(std::size_t nodes, sim::Tamper* tamper) : cluster_(by_hand(nodes, tamper)) {
+Script::Script(std::size_t nodes, const sim::RunOptions& run) : cluster_(by_hand(nodes, run)) {
     cluster_.start();
 }
 

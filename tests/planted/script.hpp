@@ -8,13 +8,15 @@
 #include <set>
 
 #include "sim/cluster.hpp"
+#include "sim/faults/plan.hpp"
 
 namespace raftbus::planted {
 
 class Script {
 public:
-    // All nodes have started. Time passes only when it is told to.
-    Script(std::size_t nodes, sim::Tamper* tamper);
+    // All nodes have started. Time passes only when it is told to. Of `run` it takes the tamper and
+    // the checks.
+    Script(std::size_t nodes, const sim::RunOptions& run);
 
     // Messages in this pipe are not delivered from now on.
     void hold(Address from, Address to) { held_.insert({from, to}); }

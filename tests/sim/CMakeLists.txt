@@ -5,7 +5,9 @@ raftbus_test(sim_test
         linearizability_test.cpp
         lock_clients_test.cpp
         network_test.cpp
+        one_piece_node_test.cpp
         renewed_keys_test.cpp
+        replay_test.cpp
         revision_order_test.cpp
         shrink_test.cpp
         sim_disk_test.cpp

@@ -140,6 +140,15 @@ TEST(Simulation, SeedsOfSmallClusters) {
     }
 }
 
+// A change that left the majority to a voter that had never run; reads that stalled after all
+// faults had healed.
+TEST(Simulation, SeedsWithANewNodeThatIsNeeded) {
+    for (const std::uint64_t seed : {3'001'728u, 3'002'518u}) {
+        const RunResult result = replayed(run_of(seed, 60s));
+        EXPECT_FALSE(result.failed()) << "seed " << seed << ": " << result.what;
+    }
+}
+
 // A text in a log or an event that shows a rare branch, and the fault that leads there.
 struct Mark {
     std::string says;

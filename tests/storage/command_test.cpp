@@ -114,8 +114,21 @@ TEST(Command, ThatIsWrongIsRefusedWithTheReason) {
 }
 
 TEST(Command, WithAFieldOfALaterVersionIsNotTakenForAnOlderOne) {
-    EXPECT_EQ(refusal("\x9d\x01\xc4\x01k\xc4\x01v\xc0\xc0\x05\x01\x01\xc0\xc4\x01n\x01\x01\x01"),
-              "malformed command: fields that this version does not know");
+    EXPECT_EQ(
+        refusal("\x9e\x01\xc4\x01k\xc4\x01v\xc0\xc0\x05\x01\x01\xc0\xc4\x01n\x01\x01\xc4\x01t\x01"),
+        "malformed command: fields that this version does not know");
+}
+
+TEST(Command, KeepsATraceContextWithAndWithoutAnAuthor) {
+    for (const Author& author : {Author{}, Author{"shop", 1, 2}}) {
+        const Command command{
+            .kind = CommandKind::erase, .key = "k", .author = author, .traceparent = "00-1"};
+        std::string body;
+        append_command(body, command);
+        EXPECT_EQ(*CommandReader(body).next(), command);
+        body.back() = '\n';
+        EXPECT_EQ(refusal(body), "malformed command: a trace context that is not printable");
+    }
 }
 
 TEST(Command, SetsOfAllSizesComeBack) {

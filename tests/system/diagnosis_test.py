@@ -142,6 +142,7 @@ class Diagnosis(unittest.TestCase):
         cluster.wait_until_ready()
         cluster.kill_all()
         cluster.start()
+        cluster.wait_until_ready()
         disks.fill()
         eventually(lambda: cluster.ask(1, "SET", key=os.urandom(8), value=os.urandom(60_000)).get("error") == "NO_SPACE",
                    "the disk is full")

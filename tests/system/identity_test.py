@@ -6,7 +6,7 @@ import socket
 import subprocess
 import unittest
 
-from cluster import PROGRAM, Cluster, Node, eventually
+from cluster import NEWEST, PROGRAM, Cluster, Node, eventually
 
 
 def says(cluster, number, *words):
@@ -36,8 +36,8 @@ def count(cluster, at, prefix):
 
 def bound(cluster):
     """All members' directories are known: each has acknowledged what was written last."""
-    eventually(lambda: cluster.status(1) and {s["cluster_version"] for s in map(cluster.status, cluster.numbers()) if s} == {6},
-               "the cluster speaks 5, so all have been heard")
+    eventually(lambda: cluster.status(1) and {s["cluster_version"] for s in map(cluster.status, cluster.numbers()) if s} == {NEWEST},
+               "the cluster speaks the newest version, so all have been heard")
     cluster.wait_until_equal()
 
 

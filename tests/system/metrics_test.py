@@ -183,15 +183,17 @@ class Health(unittest.TestCase):
         cluster = with_http(Cluster(1))
         node, pipe = cluster.node(1), cluster.directory / "pipe"
         os.mkfifo(pipe)
-        self.enterContext(open(pipe, "r+b", buffering=0))  # nobody reads its log
+        unread = self.enterContext(open(pipe, "r+b", buffering=0))  # nobody reads its log
+        os.set_blocking(unread.fileno(), False)
         node.options += ["--log-file", pipe]
-
-        def hangs():
-            node.process.send_signal(signal.SIGUSR1)
-            return get(node.http, "/livez") == (503, "[-]actors failed: no answer within a second\n")
         with cluster:
             cluster.wait_until_ready()
-            eventually(hangs, "the pipe is full")
+            while unread.write(b"."):
+                pass
+            node.terminate()  # which the main thread logs
+            eventually(lambda: get(node.http, "/livez") == (503, "[-]actors failed: no answer within a second\n"), "it hangs")
+            node.process.send_signal(signal.SIGUSR1)
+            eventually(lambda: run(PROGRAM, "replay", node.data / "dump.rbt")[0] == 0, "another thread dumps")
             self.assertRegex(get(node.http, "/metrics")[1],
                              r"(?s)raftbus_live 0\n.*raftbus_actor_turn_age_seconds\S+ [1-9]")
 

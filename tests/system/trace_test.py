@@ -84,6 +84,37 @@ class Trace(unittest.TestCase):
         self.trace("--node", self.leader, exits=3)
         self.assertIn("is not a member", self.trace("--node", 9, exits=2).stderr)
 
+    def test_a_trace_context_reaches_watchers_now_and_from_the_past(self):
+        parent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
+        eventually(lambda: self.client.ask("NO-OP", needs_version=7)["ok"], "it speaks version 7")
+        now, later = (self.enterContext(self.cluster.client(i)) for i in self.cluster.others(self.leader))
+        now.done("WATCH", prefix="")
+        first = self.client.done("SET", key="a", value="1", traceparent=parent)["revision"]
+        self.client.done("TXN", then=[{"op": "SET", "key": "b", "value": "2"}, {"op": "DELETE", "key": "a"}], traceparent=parent)
+        self.client.done("SET", key="c", value="3", ttl_ms=1, traceparent=parent)
+        later.done("WATCH", prefix="", **{"from": first})
+        for watcher in (now, later):
+            events = (reply for reply in iter(watcher.receive, None) if "event" in reply)
+            self.assertEqual([(event["event"], event.get("traceparent")) for _, event in zip(range(5), events)],
+                             [("set", parent), ("set", parent), ("delete", parent), ("set", parent), ("expire", None)])
+        for wrong in ("", parent.upper(), parent + "-more", "ff" + parent[2:], f"00-{0:032}{parent[35:]}", "01" + parent[2:] + "-\n", 7):
+            self.assertEqual(self.client.ask("SET", key="a", value="1", traceparent=wrong)["error"], "BAD_REQUEST")
+        self.client.done("GET", key="a", traceparent="01" + parent[2:] + "-more")
+
+    def test_top_names_peers_busy_clients_and_slow_requests(self):
+        def top():
+            return json.loads(subprocess.check_output([*self.command[:-1], "top", "--every", "100ms", "-o", "json"]))
+        self.client.done("NO-OP")
+        eventually(lambda: [peer["credit_bytes"] for peer in top()["peers"]] == [8 << 20] * 2, "both have all their credit")
+        for i in self.cluster.others(self.leader):
+            self.cluster.node(i).kill()
+        late = self.client.ask("NO-OP", timeout_ms=1500, trace=True)["request"]
+        for _ in range(3):
+            self.client.send("NO-OP", timeout_ms=60_000)
+        report = eventually(lambda: (seen := top())["clients"] and seen, "the requests have arrived")
+        self.assertEqual(report["clients"][0]["in_flight"], 3)
+        self.assertEqual((report["slowest"][0]["request"], report["slowest"][0]["what"]), (late, "NO-OP"))
+
     def test_a_file_is_read_again_also_by_others_and_when_it_breaks_off(self):
         file = self.cluster.directory / "run.rbt"
         recorder = self.enterContext(subprocess.Popen([*self.command, "record", "-w", file, "--rate", "0"]))

@@ -1,13 +1,17 @@
 # SPDX-License-Identifier: MPL-2.0
 """A simulated run as a file, in each view, read by others' code (trace_readers.mjs); and `trace diff`."""
 
+import io
 import json
 import pathlib
 import re
 import shutil
+import struct
 import subprocess
 import tempfile
 import unittest
+
+import msgpack
 
 from cluster import PROGRAM
 from metrics_test import run
@@ -55,6 +59,17 @@ class Views(unittest.TestCase):
             self.assertEqual(clock[host], counts[host])
         for sent, handled in self.pairs:
             self.assertTrue(all(clocks[handled][host] >= count for host, count in clocks[sent].items()))
+
+    def test_tshark_reads_the_head_and_finds_the_events(self):
+        raw, capture, at = self.file.read_bytes(), struct.pack("<IHHiIII", 0xa1b2c3d4, 2, 4, 0, 0, 1 << 16, 147), 0
+        values = msgpack.Unpacker(io.BytesIO(raw))
+        for _ in zip(range(21), values):
+            value, at = raw[at:values.tell()], values.tell()
+            capture += struct.pack("<IIII", 0, 0, len(value), len(value)) + value
+        said = subprocess.run(["tshark", "-r", "-", "-V", "-o", 'uat:user_dlts:"User 0 (DLT=147)","msgpack","0","","0",""'],
+                              input=capture, capture_output=True, check=True).stdout.decode()
+        self.assertIn("String: raftbus-trace", said)
+        self.assertEqual(said.count("MsgPack Array 15 elements"), 20)
 
     def test_mermaid_perfetto_and_otlp(self):
         folder = with_packages(type(self), "trace_readers.mjs", "protobufjs@7.4.0")

@@ -7,7 +7,7 @@ import struct
 import unittest
 
 from client import NO
-from cluster import PROGRAM, TEST_PROGRAM, Cluster, eventually
+from cluster import NEWEST, PROGRAM, TEST_PROGRAM, Cluster, eventually
 
 
 def pretend(cluster, number, versions):
@@ -56,26 +56,26 @@ class RollingUpgrade(unittest.TestCase):
                 self.assertIn("speaks version 1", reply["message"])
                 self.assertEqual(client.done("GET", key=b"k", needs_version=1)["value"], b"v")
             self.assertEqual(spoken(cluster), {1})
-            self.assertEqual(cluster.status(1)["speaks"], [1, 6])
+            self.assertEqual(cluster.status(1)["speaks"], [1, NEWEST])
             self.assertEqual(cluster.status(3)["speaks"], [1, 1])
             eventually(lambda: [m["speaks"] for m in cluster.ask(1, "MEMBERS")["members"]]
-                       == [[1, 6], [1, 6], [1, 1]], "MEMBERS tells each node's versions")
+                       == [[1, NEWEST], [1, NEWEST], [1, 1]], "MEMBERS tells each node's versions")
 
             cluster.node(3).kill()
             cluster.node(3).hooks = {}
             cluster.start(3)
-            eventually(lambda: spoken(cluster) == {6}, "the cluster speaks 6")
+            eventually(lambda: spoken(cluster) == {NEWEST}, "the cluster speaks the newest")
             self.assertTrue(cluster.ask(1, "SET", key=b"k", value=b"w", needs_version=2)["ok"])
 
             # It never goes back: neither in a restart of all, nor for one of an older release.
             cluster.kill_all()
             cluster.start()
-            eventually(lambda: spoken(cluster) == {6}, "it still speaks 6")
+            eventually(lambda: spoken(cluster) == {NEWEST}, "it still speaks the newest")
             cluster.node(3).kill()
             pretend(cluster, 3, "1")
             cluster.start(3)
             self.assertNotEqual(cluster.node(3).process.wait(30), 0)
-            self.assertTrue(says(cluster, 3, "speaks version 6, this release 1", "newer release"))
+            self.assertTrue(says(cluster, 3, "speaks version 7, this release 1", "newer release"))
             cluster.node(3).hooks = {}
             cluster.start(3)
             cluster.wait_until_equal()
@@ -88,11 +88,11 @@ class NothingInCommon(unittest.TestCase):
             cluster.node(3).kill()
             pretend(cluster, 3, "99")
             cluster.start(3)
-            eventually(lambda: says(cluster, 3, "refuses this node: it speaks version 1..6, this node 99; upgrade that one"),
+            eventually(lambda: says(cluster, 3, "refuses this node: it speaks version 1..7, this node 99; upgrade that one"),
                        "the node says why it is refused")
             for i in (1, 2):
                 eventually(lambda i=i: says(cluster, i, "refused node 3, which speaks version 99: this node "
-                                                        "speaks 1..6; upgrade this node"),
+                                                        "speaks 1..7; upgrade this node"),
                            f"node {i} says why it refuses")
             self.assertTrue(cluster.ask(1, "SET", key=b"k", value=b"v")["ok"], "two of three go on")
             cluster.node(3).kill()

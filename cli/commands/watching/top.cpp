@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "cli/inspect/diagnosis.hpp"
+#include "cli/replay/recordings.hpp"
 #include "cli/verb.hpp"
 #include "client/interrupt.hpp"
 #include "messages/text.hpp"
@@ -21,6 +22,9 @@ struct TopTables {
         {"node", "role", "term", "lag", "requests", "p99_us", "in_flight", "sync_us", "cpu"}, {}};
     Records actors{{"node", "actor", "messages", "busy", "p50_us", "p99_us", "queued", "wait_us"},
                    {}};
+    Records peers{{"leader", "peer", "lag", "credit_bytes"}, {}};
+    Records clients{{"node", "client", "in_flight"}, {}};
+    Records slowest{{"node", "request", "took_ms", "ago_s", "what"}, {}};
 
     void add(const NodeLook& node, const Look& before, const Look& now) {
         const Figures growth = node.since(before.find(node.node));
@@ -51,6 +55,34 @@ struct TopTables {
         }
     }
 
+    void add_peers_and_clients(const NodeLook& node, const Look& now) {
+        for (const NodeLook& peer : now.nodes) {
+            if (&node != now.leader() || &peer == &node || node.figures.empty()) continue;
+            const std::string label = fmt::format(R"(peer="{}")", peer.node);
+            peers.rows.push_back({node.node, peer.node,
+                                  std::lround(node.figures.sum("raft_peer_lag_entries", label)),
+                                  std::lround(node.figures.sum("raft_peer_credit_bytes", label))});
+        }
+        for (const Value& client : node.vitals.value["clients"].list())
+            clients.rows.push_back({node.node, client["client"], client["in_flight"]});
+    }
+
+    // Of the last minute, as far as the journals have them.
+    void add_slowest(const Client& like, const std::vector<NodeView>& views) {
+        constexpr std::size_t kShown = 3;
+        for (const auto& [node, journal] : ask_nodes(like, views, {{"ask", "journal"}}, 1s))
+            for (const Value& entry : journal.value.list())
+                if (entry["kind"].text() == kIncidentNames[Incident::slow_request] &&
+                    Duration(entry["ago_us"].number()) < 1min)
+                    slowest.rows.push_back(
+                        {node, entry["request"], entry["took_us"].number() / 1'000,
+                         entry["ago_us"].number() / 1'000'000,
+                         entry["text"].text().substr(0, entry["text"].text().find(','))});
+        std::ranges::stable_sort(slowest.rows, std::greater(),
+                                 [](const auto& row) { return row[2].number(); });
+        slowest.rows.resize(std::min(slowest.rows.size(), kShown));
+    }
+
     static Value as_value(const Records& records) {
         Value::List list;
         for (const std::vector<Value>& row : records.rows) {
@@ -66,9 +98,14 @@ struct TopTables {
 // `only`: empty for all nodes.
 void print_top(const Session& session, const Looks& looks, const std::vector<NodeView>& only) {
     TopTables tables;
-    for (const NodeLook& node : looks.back().nodes)
-        if (only.empty() || std::ranges::count(only, node.node, &NodeView::node) > 0)
-            tables.add(node, looks[looks.size() - 2], looks.back());
+    std::vector<NodeView> shown;
+    for (const NodeLook& node : looks.back().nodes) {
+        if (!only.empty() && std::ranges::count(only, node.node, &NodeView::node) == 0) continue;
+        tables.add(node, looks[looks.size() - 2], looks.back());
+        tables.add_peers_and_clients(node, looks.back());
+        if (!node.figures.empty()) shown.push_back(static_cast<const NodeView&>(node));
+    }
+    tables.add_slowest(*session.client, shown);
     auto& [columns, rows] = tables.actors;
     if (const Setting* actor = session.options.find("actor"))
         std::erase_if(rows, [&](const auto& row) { return row[1].text() != actor->value; });
@@ -82,16 +119,38 @@ void print_top(const Session& session, const Looks& looks, const std::vector<Nod
     if (output.format == Format::json)
         print_json(output, Value::Map{{"diagnosis", diagnosis},
                                       {"nodes", TopTables::as_value(tables.nodes)},
-                                      {"actors", TopTables::as_value(tables.actors)}});
+                                      {"actors", TopTables::as_value(tables.actors)},
+                                      {"peers", TopTables::as_value(tables.peers)},
+                                      {"clients", TopTables::as_value(tables.clients)},
+                                      {"slowest", TopTables::as_value(tables.slowest)}});
     else
         output.out << (output.out_terminal && !session.options.given("count") ? "\x1b[H\x1b[J" : "")
                    << diagnosis_text(diagnosis) << aligned(tables.nodes) << '\n'
                    << aligned(tables.actors);
+    for (const Records* more : {&tables.peers, &tables.clients, &tables.slowest})
+        if (output.format != Format::json && !more->rows.empty())
+            output.out << '\n' << aligned(*more);
     output.out.flush();
+}
+
+// A node's recording ends with the present, so its replay has the actors' members.
+Exit print_states(const Session& session) {
+    const std::string actor = session.options.text("actor");
+    demand_recorded(actor);
+    Value::Map states;
+    for (const auto& [node, recording] : recordings_of_nodes(session)) {
+        recording::Replay replay(false);
+        if (const auto fault = replay.play(recording.steps, recording::Replay::End::anywhere))
+            throw replay_failure(node, recording, replay, *fault, {});
+        if (replay.turns() > 0) states.emplace_back(to_text(node), replayed_state(replay, actor));
+    }
+    print_json(session.output, states);
+    return states.empty() ? Exit::unreachable : Exit::done;
 }
 
 Exit run_top(Session& session) {
     const Options& options = session.options;
+    if (options.on("state")) return print_states(session);
     const Duration every = options.duration("every", 1s).value_or(2s);
     if (every < 100ms)
         refuse("--every", options.text("every"), "is too short", "write at least 100ms");
@@ -121,7 +180,10 @@ Verb top_verb() {
             "Begins with what is wrong, and which command helps. requests and messages are per "
             "second; cpu and busy are per cent of the time; lag is in entries. p50_us and p99_us "
             "are of requests, or of an actor's turns; sync_us and wait_us are the p99 of the log's "
-            "syncs and of the time in a mailbox. The figures come through each node's --trace.",
+            "syncs and of the time in a mailbox. Below are what the leader may still send each "
+            "peer, the connections with most requests in flight, and the slowest requests of the "
+            "last minute, for raftbus trace why slow. The figures come through each node's "
+            "--trace.",
         .options = {{.name = "every",
                      .value = "TIME",
                      .help = "time between two reports (default 2s)"},
@@ -134,6 +196,9 @@ Verb top_verb() {
                      .value = "ACTOR",
                      .help = "only this actor",
                      .choices = "election|replicator|storage|state_machine|gateway|bus"},
+                    {.name = "state",
+                     .value = "",
+                     .help = "instead, print all members of election and replicator once, as JSON"},
                     {.name = "sort",
                      .value = "COLUMN",
                      .help = "the actors with the highest figure first",

@@ -7,7 +7,8 @@ function* msgpackValues(buffer) {
   let offset = 0;
   const take = size => (offset += size) - size;
   const integer = (sign, power) => Number(view[`get${power === 3 ? "Big" : ""}${sign}${8 << power}`](take(1 << power)));
-  const text = size => decoder.decode(new Uint8Array(buffer, take(size), size));
+  const bytes = size => new Uint8Array(buffer, take(size), size);
+  const text = size => decoder.decode(bytes(size));
   const list = (length, item) => Array.from({ length }, item);
   function value() {
     const head = integer("Uint", 0);
@@ -15,6 +16,7 @@ function* msgpackValues(buffer) {
     if (head < 0x90) return Object.fromEntries(list(head & 15, () => [value(), value()]));
     if (head < 0xa0) return list(head & 15, value);
     if (head < 0xc0) return text(head & 31);
+    if (head >= 0xc4 && head <= 0xc6) return bytes(integer("Uint", head - 0xc4));
     if (head >= 0xcc && head <= 0xd3) return integer(head < 0xd0 ? "Uint" : "Int", head & 3);
     if (head >= 0xd9 && head <= 0xdb) return text(integer("Uint", head - 0xd9));
     if (head >= 0xe0) return head - 256;
@@ -28,10 +30,12 @@ function readRecording(buffer) {
   const events = [], gaps = [], values = msgpackValues(buffer);
   try {
     const { format, version, actors } = values.next().value;
-    if (format !== "raftbus-trace" || version !== 1) return { events, gaps };
+    if (format !== "raftbus-trace" || version > 2) return { events, gaps };
     const address = ([node, actor]) => `n${+node}.${actors[actor]}`;
     const name = ([sender, number]) => number ? `${address(sender)}#${number}` : "";
-    for (const [node, , at, , kind, actor, other, type, , id, cause, , , , text] of values) {
+    for (const value of values) {
+      if (!Array.isArray(value)) continue;  // for raftbus replay
+      const [node, , at, , kind, actor, other, type, , id, cause, , , , text] = value;
       if (type === "Gap") gaps.push(`n${node}: ${text}.`);
       else events.push([+at, kind, address([node, actor]), address(other), name(id), name(cause), String(text)]);
     }

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/replay/recordings.hpp"
+
+#include <fmt/format.h>
+
+#include "cli/ids.hpp"
+#include "cli/inspect/questions.hpp"
+#include "cli/trace/draw.hpp"
+#include "client/display.hpp"
+#include "messages/client/value_codec.hpp"
+#include "messages/text.hpp"
+
+namespace raftbus::cli {
+
+using recording::Replay;
+using recording::ReplayFault;
+
+Recordings recordings_in(const Session& session, const std::string& path) {
+    TraceReader file(path);
+    Recordings all{file.recordings()};
+    all.whole = !file.broke_off();
+    for (const auto& [node, recording] : all) {
+        if (!recording.damaged) continue;
+        session.output.note(
+            fmt::format("the recording of {} breaks off at a wrong checksum", to_text(node)));
+        all.whole = false;
+    }
+    if (file.broke_off()) session.output.note(path + " breaks off: the rest cannot be read");
+    if (all.empty())
+        throw Failure(Exit::refused, path + " has no recording",
+                      "raftbus trace last -w FILE makes a file that has");
+    if (!session.options.given("node")) return all;
+    Recordings named{{}, all.whole};
+    for (const std::string& name : split(session.options.text("node"), ',')) {
+        const auto found = std::ranges::find_if(
+            all, [&](const auto& one) { return one.first.value == node_from(name); });
+        if (found == all.end())
+            refuse("--node", name, "has no recording in " + path,
+                   "raftbus trace check " + path + " lists those that it has");
+        named.insert(*found);
+    }
+    if (named.empty()) refuse("--node", session.options.text("node"), "names no node", "write 2");
+    return named;
+}
+
+Recordings recordings_of_nodes(const Session& session) {
+    Client& client = *session.client;
+    std::vector<NodeView> nodes =
+        survey(client, std::min<Duration>(client.timeout(), std::chrono::seconds(2)));
+    if (session.options.given("node"))
+        nodes = nodes_named(nodes, session.options.text("node"), "--node");
+    Recordings all;
+    for (const auto& [node, answer] :
+         ask_nodes(client, nodes, {{"ask", "recording"}}, 2 * client.timeout())) {
+        all.whole = all.whole && answer.error.empty();
+        if (answer.error.empty())
+            all[NodeId(NodeId::rep(node))] = {escaped(answer.value["build"].text()),
+                                              std::string(answer.value["steps"].text())};
+        else
+            session.output.note(fmt::format("n{}: no recording: {}", node, answer.error));
+    }
+    return all;
+}
+
+std::string turn_line(NodeId node, const Replay& replay) {
+    return fmt::format("{} {} turn={} {}", time_of_day(replay.wall_time()),
+                       to_text(Address{node, replay.last_turn().actor}), replay.turns(),
+                       escaped(recording::to_text(replay.last_turn())));
+}
+
+Failure replay_failure(NodeId node, const Recording& recording, const Replay& replay,
+                       const ReplayFault& fault, const std::string& path) {
+    std::string what, next;
+    for (const std::string& line : split(fault.what, '\n')) what += "\n  " + escaped(line);
+    if (recording.build != build_id())
+        next =
+            fmt::format("it was recorded by build {}, and this is {}", recording.build, build_id());
+    if (fault.kind == ReplayFault::unreadable || replay.turns() == 0)
+        return {Exit::refused,
+                fmt::format("the recording of {} cannot be read:{}", to_text(node), what), next};
+    next += next.empty() ? "" : "; ";
+    next += path.empty()
+                ? "raftbus trace last -w FILE keeps the recording, if you are quick"
+                : fmt::format("to stop there: raftbus replay {} --node {} --break turn={} --gdb",
+                              path, node.value, replay.turns());
+    const std::string_view verdict =
+        fault.kind == ReplayFault::differs   ? "does something else than was recorded"
+        : fault.kind == ReplayFault::crashes ? "fails a check"
+                                             : "does what no Raft node may do";
+    return {Exit::answered_no,
+            fmt::format("{} {}:\n  {}{}", to_text(node), verdict, turn_line(node, replay), what),
+            next};
+}
+
+void demand_recorded(std::string_view actor) {
+    if (!actor.empty() && actor != "election" && actor != "replicator")
+        refuse("--actor", actor, "is not recorded",
+               "write election or replicator; the other actors work on keys and values, which no "
+               "recording holds");
+}
+
+Value replayed_state(const Replay& replay, std::string_view actor) {
+    Value::Map state;
+    const auto add = [&](const char* name, const auto& object) {
+        if (!actor.empty() && actor != name) return;
+        const Result<Value> members = unpack(recording::picture_of(object, true));
+        state.emplace_back(name, members ? *members : Value(members.error().message));
+    };
+    add("election", replay.election());
+    add("replicator", replay.replicator());
+    return state;
+}
+
+void trace_check(Session& session) {
+    const std::string path = session.options.words.size() > 1 ? session.options.words[1] : "";
+    const auto all = path.empty() ? recordings_of_nodes(session) : recordings_in(session, path);
+    if (all.empty()) throw Failure(Exit::unreachable, "no node gives its recording");
+    for (const auto& [node, recording] : all) {
+        Replay replay(true);
+        if (const auto fault = replay.play(recording.steps, Replay::End::anywhere))
+            throw replay_failure(node, recording, replay, *fault, path);
+        print_record(session.output,
+                     {{"node", std::uint64_t{node.value}},
+                      {"turns", replay.turns()},
+                      {"judged", replay.judged()}},
+                     fmt::format("{}: {} turns replay exactly; a Raft node in one piece may do the "
+                                 "{} that could be judged",
+                                 to_text(node), grouped(replay.turns()), grouped(replay.judged())));
+    }
+    if (!all.whole)
+        throw Failure(Exit::unreachable, "not everything could be checked", "--node chooses nodes");
+}
+
+}  // namespace raftbus::cli

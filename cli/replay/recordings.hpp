@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: MPL-2.0
+// recordings: gets the recordings of nodes, from a file or from the nodes, and says how a replay of
+// one has ended. All errors are a Failure.
+#pragma once
+
+#include "cli/trace/file.hpp"
+#include "cli/verb.hpp"
+#include "recording/replay.hpp"
+
+namespace raftbus::cli {
+
+struct Recordings : std::map<NodeId, Recording> {
+    bool whole = true;  // false: something is missing, and a note has said what
+};
+
+// Those of --node, or all; there is at least one.
+Recordings recordings_in(const Session& session, const std::string& path);
+// The same of the running nodes. Notes those that give none; there may be none at all.
+Recordings recordings_of_nodes(const Session& session);
+
+// "14:02:11.048123 n2.replicator turn=812 <- n1.replicator Heartbeat term=7 …"
+std::string turn_line(NodeId node, const recording::Replay& replay);
+// What went wrong, in which turn, and how to look at it. `path`: of the file; empty: there is none.
+Failure replay_failure(NodeId node, const Recording& recording, const recording::Replay& replay,
+                       const recording::ReplayFault& fault, const std::string& path);
+
+// Refuses an --actor that is not recorded; none at all is fine.
+void demand_recorded(std::string_view actor);
+// All members of that actor, or of both if it is empty, by their names.
+Value replayed_state(const recording::Replay& replay, std::string_view actor);
+
+// `raftbus trace check [FILE]`.
+void trace_check(Session& session);
+
+}  // namespace raftbus::cli

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: MPL-2.0
+// incident: something rare that a node keeps in its journal, so that `raftbus trace why` can
+// explain what followed from it.
+//
+// Owns: the kinds, and their names on the wire. Must not know: what explains what.
+#pragma once
+
+#include "messages/types.hpp"
+
+namespace raftbus {
+
+struct Incident {
+    enum Kind : std::uint8_t {
+        // elections; `term` is the one that the node is in
+        leader_disconnected,  // from `other`
+        leader_silent,        // `other` has not been heard for `took`
+        quorum_lost,          // this leader has heard no majority for `took`
+        lease_awaited,        // it may not campaign for another `took`
+        asked_to_lead,        // by an operator
+        told_to_campaign,     // by the leader, `other`
+        campaigns,
+        campaigns_at_once,  // without a pre-vote
+        elected,
+        follows,  // `other`
+        leaderless,
+        // leaders that hand over, and why
+        hands_over,  // to `other`
+        stopping,
+        prefers,  // `other`
+        disk_hangs,
+        disk_full,
+        state_unfit,
+        no_voter,
+        // peers
+        peer_up,  // `other` is connected
+        peer_lost,
+        snapshot_begun,  // for `other`
+        snapshot_ended,  // likewise
+        // the process
+        started,
+        stalled,       // its main thread has not run for `took`
+        clock_jumped,  // its wall clock, by `took`
+        slow_sync,     // of the log, which took `took`
+        log_full,
+        state_wrong,  // damaged, or not like the others'
+        // clients
+        refused,       // `request`, after `took`; the text begins with the error's code
+        slow_request,  // `request` took `took`
+    };
+
+    Kind kind = started;
+    Term term = {};
+    NodeId other = {};
+    Duration took = {};
+    RequestId request = {};
+};
+
+inline constexpr std::string_view kIncidentNames[] = {
+    "leader-disconnected", "leader-silent",  "quorum-lost",       "lease-awaited", "asked-to-lead",
+    "told-to-campaign",    "campaigns",      "campaigns-at-once", "elected",       "follows",
+    "leaderless",          "hands-over",     "stopping",          "prefers",       "disk-hangs",
+    "disk-full",           "state-unfit",    "no-voter",          "peer-up",       "peer-lost",
+    "snapshot-begun",      "snapshot-ended", "started",           "stalled",       "clock-jumped",
+    "slow-sync",           "log-full",       "state-wrong",       "refused",       "slow-request"};
+static_assert(std::size(kIncidentNames) == Incident::slow_request + 1);
+
+// A sync or a request is worth an incident from this time on.
+inline constexpr Duration kSlowFrom = std::chrono::milliseconds(50);
+
+}  // namespace raftbus

@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "recording/replay.hpp"
+
+#include "actors/election/election.hpp"
+#include "actors/replicator/replicator.hpp"
+#include "messages/text.hpp"
+#include "recording/one_piece_node.hpp"
+#include "recording/recorder.hpp"
+
+namespace raftbus::recording {
+namespace {
+
+void demand_readable(const Status& read) {
+    if (!read) throw ReplayFault{ReplayFault::unreadable, read.error().message};
+}
+
+Step decoded(std::string_view step) {
+    Result<Step> read = decode_step(step);
+    if (!read) throw ReplayFault{ReplayFault::unreadable, read.error().message};
+    return std::move(*read);
+}
+
+std::string step_text(std::string_view step) {
+    return step.empty() ? "nothing more" : to_text(decoded(step));
+}
+
+// The refinement mapping: the two actors, seen as one node.
+Observed observed(const Replicator& replicator) {
+    const RaftLog& log = replicator.log();
+    return {{log.tail().before_first(), log.tail().term_starts(), log.last()},
+            log.commit(),
+            replicator.leads(),
+            &log.configurations().in_force().configuration};
+}
+
+// nullopt while something is under way whose beginning was not recorded.
+std::optional<Outset> outset_of(NodeId self, const Election& election, const Replicator& replicator,
+                                bool at_start) {
+    const bool agree = election.term() == replicator.fence() &&
+                       (election.role() == RoleName::leader) == replicator.leads();
+    if (!at_start && !(agree && election.settled() && replicator.settled())) return std::nullopt;
+    Outset outset{
+        self, {election.term(), election.vote()}, observed(replicator), replicator.matched(), {}};
+    if (const Leader* leader = replicator.leading())
+        for (const auto& [node, peer] : leader->peers()) outset.acknowledged[node] = peer.match();
+    return outset;
+}
+
+}  // namespace
+
+// The recording ends within a turn.
+struct CutOff {};
+
+// What is left of the turn that is being played. As a tape it compares instead of keeping.
+struct Script final : Tape {
+    bool wants_picture() override { return false; }
+    void add_picture(std::string_view) override {}
+    void add(std::string_view step) override {
+        if (!playing) return;
+        if (!rest.starts_with(step)) differs(step);
+        rest.remove_prefix(step.size());
+        if (watch && !begins_a_turn(step)) watch(step);
+    }
+    // The recorded answer to the question that the actor asks now.
+    std::uint64_t draw() const {
+        if (!playing || rest.empty()) return 0;
+        const Step next = decoded(first_step(rest));
+        return std::holds_alternative<Drawn>(next) ? std::get<Drawn>(next).number : 0;
+    }
+    void differs(std::string_view step) const {
+        if (rest.empty() && may_be_cut) throw CutOff{};
+        throw ReplayFault{ReplayFault::differs, "recorded: " + step_text(first_step(rest)) +
+                                                    "\nreplayed: " + step_text(step)};
+    }
+
+    std::string_view rest;
+    bool playing = false;  // false while the actors are being made
+    bool may_be_cut = false;
+    std::function<void(std::string_view)> watch;
+    Moment now;
+    Cause cause;
+    std::vector<Sent> sent;
+};
+
+// The world of one actor, as it was recorded.
+class Playback final : public Context {
+public:
+    Playback(Address self, Script& script) : self_(self), script_(script) {}
+
+    Address self() const override { return self_; }
+    Cause cause() const override { return script_.cause; }
+    Moment now() const override { return script_.now; }
+    WallTime wall_time() const override { return WallTime(std::int64_t(script_.draw())); }
+    std::uint64_t random(std::uint64_t) override { return script_.draw(); }
+    bool found(bool) override { return script_.draw() != 0; }
+    void set_timer(TimerId, Duration) override {}
+    void cancel_timer(TimerId) override {}
+    void run_in_background(JobId, std::function<void()>) override {}
+    void read_in_background(JobId, std::function<void()>) override {}
+    void log(LogLevel, std::string_view) override {}
+    bool traced() const override { return false; }
+    void mark(RequestId, std::string_view) override {}
+
+private:
+    void post(Address to, AnyMessage&& message, const Cause& cause) override {
+        script_.sent.push_back({to, cause, std::move(message)});
+    }
+
+    const Address self_;
+    Script& script_;
+};
+
+// The two actors, from one picture to the next.
+class Replay::Node {
+public:
+    explicit Node(const Picture& picture)
+        : id(picture.node),
+          election_world_({id, ActorName::election}, script),
+          replicator_world_({id, ActorName::replicator}, script) {
+        demand_readable(restore(options, picture.options));
+        script.now = picture.now;
+        election_ = recorder.make_election(election_world_, {});
+        replicator_ = recorder.make_replicator(replicator_world_, {}, {}, {}, {});
+        demand_readable(restore(recorder.election(), picture.election));
+        demand_readable(restore(recorder.replicator(), picture.replicator));
+        script.playing = true;
+    }
+
+    void give(const Turn& turn) {
+        Actor& actor = turn.actor == ActorName::election ? *election_ : *replicator_;
+        script.now = turn.now;
+        script.cause = {};
+        script.sent.clear();
+        if (const auto* delivery = std::get_if<Delivery>(&turn.given)) {
+            script.cause = delivery->envelope.as_cause();
+            actor.receive(delivery->envelope, delivery->message);
+        } else if (const auto* fired = std::get_if<TimerFired>(&turn.given)) {
+            actor.on_timer(fired->timer);
+        } else if (const auto* drained = std::get_if<Drained>(&turn.given)) {
+            script.cause = drained->cause;
+            actor.on_drained();
+        } else {
+            actor.start();
+        }
+    }
+
+    const NodeId id;
+    RaftOptions options;
+    Script script;
+    Recorder recorder{&script, options};
+
+private:
+    Playback election_world_, replicator_world_;
+    std::unique_ptr<Actor> election_, replicator_;
+};
+
+Replay::Replay(bool refines, Watch watch) : refines_(refines), watch_(std::move(watch)) {}
+
+Replay::~Replay() = default;
+
+std::optional<ReplayFault> Replay::play(std::string_view steps, End end) try {
+    for (std::string_view step; !(step = first_step(steps)).empty();) {
+        Step next = decoded(step);
+        if (const auto* picture = std::get_if<Picture>(&next)) {
+            take_picture(*picture);
+            steps.remove_prefix(step.size());
+            continue;
+        }
+        if (!node_ || !std::holds_alternative<Turn>(next))
+            return ReplayFault{ReplayFault::unreadable, "its steps are out of order"};
+        std::size_t size = step.size();
+        while (!(step = first_step(steps.substr(size))).empty() && !begins_a_turn(step))
+            size += step.size();
+        turn_ = std::get<Turn>(std::move(next));
+        ++turns_;
+        stopped_ = watch_.turn && !watch_.turn(turn_);
+        if (stopped_) break;
+        take_turn(steps.substr(0, size), step.empty() && end == End::anywhere);
+        steps.remove_prefix(size);
+    }
+    return std::nullopt;
+} catch (const CutOff&) {
+    return std::nullopt;
+} catch (const ReplayFault& fault) {
+    return fault;
+} catch (const NotRaft& broken) {
+    return ReplayFault{ReplayFault::not_raft, broken.what()};
+} catch (const std::logic_error& failed) {
+    return ReplayFault{ReplayFault::crashes, failed.what()};
+}
+
+void Replay::take_picture(const Picture& picture) {
+    if (node_ && !picture.at_start) {
+        if (picture_of(election()) != picture.election)
+            throw ReplayFault{ReplayFault::differs, "election's state is not the recorded one"};
+        if (picture_of(replicator()) != picture.replicator)
+            throw ReplayFault{ReplayFault::differs,
+                              "the replicator's state is not the recorded one"};
+    }
+    node_ = std::make_unique<Node>(picture);
+    node_->script.watch = watch_.step;
+    wall_ahead_ = Duration(picture.wall.value) - picture.now.time_since_epoch();
+    if (refines_ && picture.at_start)
+        one_piece_ = std::make_unique<OnePieceNode>(
+            outset_of(picture.node, election(), replicator(), true).value());
+}
+
+void Replay::take_turn(std::string_view recorded, bool may_be_cut) {
+    Script& script = node_->script;
+    script.rest = recorded;
+    script.may_be_cut = may_be_cut;
+    node_->give(turn_);
+    if (!script.rest.empty()) script.differs({});
+    if (one_piece_) {
+        ++judged_;
+        if (const auto* delivery = std::get_if<Delivery>(&turn_.given))
+            one_piece_->hears(delivery->envelope.from, delivery->message);
+        if (turn_.actor == ActorName::replicator) one_piece_->becomes(observed(replicator()));
+        for (const Sent& sent : script.sent) one_piece_->says(sent.to, sent.message);
+    } else if (refines_) {
+        if (const auto outset = outset_of(node_->id, election(), replicator(), false))
+            one_piece_ = std::make_unique<OnePieceNode>(*outset);
+    }
+}
+
+WallTime Replay::wall_time() const {
+    return WallTime((turn_.now + wall_ahead_).time_since_epoch().count());
+}
+
+const Election& Replay::election() const {
+    return node_->recorder.election();
+}
+
+const Replicator& Replay::replicator() const {
+    return node_->recorder.replicator();
+}
+
+}  // namespace raftbus::recording

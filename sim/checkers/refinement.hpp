@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: MPL-2.0
+// refinement: records the election and the replicator of one simulated process, and has each turn
+// replayed and judged by the one-piece node at once (`raftbus sim --refine`).
+//
+// Pictures are frequent here, so that a member which they leave out soon makes a replay differ.
+#pragma once
+
+#include "recording/recorder.hpp"
+#include "recording/replay.hpp"
+#include "sim/world.hpp"
+
+namespace raftbus::sim {
+
+class Refinement final : public recording::Tape {
+public:
+    static constexpr std::string_view kNotRaft = "not a Raft node: ";
+
+    // `judges`: false if only the observer wants the steps. That may be null.
+    Refinement(NodeId node, bool judges, Observer* observer)
+        : node_(node), judges_(judges), observer_(observer) {}
+
+    // Call it after each turn. Returns what is wrong.
+    std::optional<std::string> judge() {
+        const auto fault = replay_.play(steps_, recording::Replay::End::after_a_turn);
+        steps_.clear();
+        if (!fault) return std::nullopt;
+        const bool not_raft = fault->kind == recording::ReplayFault::not_raft;
+        return std::string(not_raft ? kNotRaft : "its replay differs: ") + fault->what;
+    }
+
+    bool wants_picture() override { return bytes_left_ < 0; }
+    void add_picture(std::string_view step) override {
+        bytes_left_ = 5 * std::ssize(step) + (16 << 10);
+        add(step);
+    }
+    void add(std::string_view step) override {
+        bytes_left_ -= std::ssize(step);
+        if (judges_) steps_ += step;
+        if (observer_) observer_->on_recorded(node_, step);
+    }
+
+private:
+    const NodeId node_;
+    const bool judges_;
+    Observer* const observer_;
+    recording::Replay replay_{true};
+    std::string steps_;              // that are not judged yet
+    std::ptrdiff_t bytes_left_ = 0;  // until the next picture
+};
+
+}  // namespace raftbus::sim
