@@ -10,6 +10,7 @@ add_library(raftbus_client STATIC
     options.cpp
     suggest.cpp
     survey.cpp
+    user_files.cpp
     watch_feed.cpp
 )
 target_link_libraries(raftbus_client

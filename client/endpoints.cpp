@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "client/endpoints.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <charconv>
 #include <filesystem>
-
-#include "client/options.hpp"
+#include <sstream>
 
 namespace raftbus::cli {
 namespace {
@@ -18,11 +16,10 @@ bool all_digits(std::string_view text) {
 }
 
 Result<std::uint16_t> parse_port(std::string_view text) {
-    const auto port = number_from(text);
-    if (!port || *port == 0 || *port > 65535) {
-        return Error{fmt::format("\"{}\" is not a port from 1 to 65535", text)};
-    }
-    return static_cast<std::uint16_t>(*port);
+    std::uint16_t port = 0;  // stays 0 if the number is too large
+    if (all_digits(text)) std::from_chars(text.data(), text.data() + text.size(), port);
+    if (port == 0) return Error{'"' + std::string(text) + "\" is not a port from 1 to 65535"};
+    return port;
 }
 
 // Where the host ends: at the last colon that is not inside an IPv6 address.
@@ -38,7 +35,9 @@ std::size_t host_end(std::string_view text) {
 Result<std::vector<std::string>> parse_endpoints(std::string_view text) {
     std::vector<std::string> endpoints;
     std::string host = "127.0.0.1";
-    for (std::string item : split(text, ',')) {
+    std::istringstream list{std::string(text)};
+    for (std::string item; std::getline(list, item, ',');) {
+        if (item.empty()) continue;
         item.erase(0, item.find_first_not_of(' '));
         item.erase(item.find_last_not_of(' ') + 1);
         if (is_ipc(item)) {
@@ -57,10 +56,9 @@ Result<std::vector<std::string>> parse_endpoints(std::string_view text) {
             port = *parsed;
         }
         const auto kind = host_kind(host);
-        if (!kind)
-            return Error{fmt::format("\"{}\" is not host:port: {}", item, kind.error().message)};
+        if (!kind) return Error{'"' + item + "\" is not host:port: " + kind.error().message};
         if (*kind == HostKind::any)
-            return Error{fmt::format("\"{}\" names all addresses of a machine: name one", item)};
+            return Error{'"' + item + "\" names all addresses of a machine: name one"};
         const std::string endpoint = Endpoint{host, port, *kind}.text();
         if (std::find(endpoints.begin(), endpoints.end(), endpoint) == endpoints.end()) {
             endpoints.push_back(endpoint);

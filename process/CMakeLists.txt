@@ -6,4 +6,4 @@ add_library(raftbus_process STATIC
     scheduling.cpp
     wakeup.cpp
 )
-target_link_libraries(raftbus_process PUBLIC raftbus_messages cppzmq Threads::Threads PRIVATE fmt::fmt)
+target_link_libraries(raftbus_process PUBLIC raftbus_messages cppzmq Threads::Threads)

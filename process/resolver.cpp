@@ -2,7 +2,6 @@
 #include "process/resolver.hpp"
 
 #include <arpa/inet.h>
-#include <fmt/format.h>
 #include <netdb.h>
 #include <poll.h>
 
@@ -32,8 +31,8 @@ std::string text_of(const addrinfo& found) {
     if (found.ai_family != AF_INET6) return {};
     const auto* v6 = reinterpret_cast<const sockaddr_in6*>(found.ai_addr);
     if (inet_ntop(AF_INET6, &v6->sin6_addr, text, sizeof text) == nullptr) return {};
-    if (v6->sin6_scope_id == 0) return fmt::format("[{}]", text);
-    return fmt::format("[{}%{}]", text, v6->sin6_scope_id);
+    const std::string scope = v6->sin6_scope_id == 0 ? "" : "%" + std::to_string(v6->sin6_scope_id);
+    return "[" + (text + scope) + "]";
 }
 
 }  // namespace

@@ -72,7 +72,7 @@ Verb node_verb() {
                    "start a cluster of one node"},
                   {"raftbus node --id 2 --data ./n2 --client tcp://127.0.0.1:7248 --peers "
                    "1=tcp://127.0.0.1:7239,2=tcp://127.0.0.1:7249,3=tcp://127.0.0.1:7259",
-                   "start one node of three; launch/cluster.sh up starts all of them"},
+                   "start one node of three; raftbus demo starts a whole cluster to try"},
                   {"raftbus node --config /etc/raftbus/raftbus.conf --print-config",
                    "show which settings apply, and where they come from"}}},
             .speaks_to_cluster = false,

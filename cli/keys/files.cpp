@@ -8,7 +8,6 @@
 #include <filesystem>
 
 #include "cli/files.hpp"
-#include "client/endpoints.hpp"
 #include "client/failure.hpp"
 #include "process/curve.hpp"
 #include "storage/disk/posix_calls.hpp"
@@ -25,26 +24,9 @@ void sync_directory_of(const std::string& path) {
 
 }  // namespace
 
-std::string config_path(const Environment& environment, const std::string& name) {
-    if (const auto config = environment("XDG_CONFIG_HOME")) return *config + "/raftbus/" + name;
-    if (const auto home = environment("HOME")) return *home + "/.config/raftbus/" + name;
-    return {};
-}
-
 auth::ClientKey find_client_key(const std::string& given, const Environment& environment,
                                 const std::string& endpoint) {
-    std::string path = given.empty() ? environment("RAFTBUS_KEY").value_or("") : given;
-    if (path.find('\n') != std::string::npos)
-        throw Failure(Exit::refused,
-                      "RAFTBUS_KEY and --key-file take the path of a key file, not its content");
-    const std::string at = short_form(endpoint);
-    const std::string alias =
-        at.starts_with("localhost:") ? "127.0.0.1" + at.substr(at.find(':')) : at;
-    for (const std::string& name : {"keys/" + at, "keys/" + alias, std::string("key")})
-        if (path.empty() && ::access(config_path(environment, name).c_str(), F_OK) == 0)
-            path = config_path(environment, name);
-    if (path.empty() || path == "none") return {};
-    const auto key = read_client_key(path);
+    const auto key = client_key_for(given, environment, endpoint);
     if (!key) throw Failure(Exit::refused, key.error().message);
     return *key;
 }

@@ -4,16 +4,11 @@
 // Errors throw Failure. Must not know: what a key may do.
 #pragma once
 
-#include "client/options.hpp"
-#include "messages/access/key_files.hpp"
+#include "client/user_files.hpp"
 
 namespace raftbus::cli {
 
-// ~/.config/raftbus/NAME; empty if there is no home.
-std::string config_path(const Environment& environment, const std::string& name);
-
-// The first of: `given`, RAFTBUS_KEY, ~/.config/raftbus/keys/HOST:PORT of the endpoint, and
-// ~/.config/raftbus/key. The path `none`, or no file, means no key.
+// As client_key_for().
 auth::ClientKey find_client_key(const std::string& given, const Environment& environment,
                                 const std::string& endpoint);
 

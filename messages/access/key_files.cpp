@@ -69,13 +69,6 @@ KeyChange founding_change(const Founding& founding) {
         .action = Action::found, .name = "admin", .key = founding.admin, .nodes = founding.nodes};
 }
 
-Keyring provisional_keyring(const Founding& founding) {
-    Keyring keyring;
-    const Result<bool> founded = keyring.apply(founding_change(founding), {});
-    CHECK(founded.ok(), "an empty keyring takes any admin");
-    return keyring;
-}
-
 std::string file_text(const ClientKey& key) {
     return "server " + key.server + "\n" + pair_text(key.own);
 }

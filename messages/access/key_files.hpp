@@ -33,7 +33,13 @@ struct Founding {
 
 // What a node proposes to a cluster without a keyring, and the keyring that it expects of that.
 KeyChange founding_change(const Founding& founding);
-Keyring provisional_keyring(const Founding& founding);
+// Inline, so that libraftbus reads key files without the code of the keyring.
+inline Keyring provisional_keyring(const Founding& founding) {
+    Keyring keyring;
+    const Result<bool> founded = keyring.apply(founding_change(founding), {});
+    CHECK(founded.ok(), "an empty keyring takes any admin");
+    return keyring;
+}
 
 struct NodeKeyFile {
     std::string cluster;  // the name of a cluster that is formed with this file

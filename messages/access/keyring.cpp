@@ -63,20 +63,6 @@ std::string_view to_string(Action action) {
     return kNames.at(static_cast<std::size_t>(action));
 }
 
-bool is_key(std::string_view text) {
-    constexpr std::string_view kDigits =
-        "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#";
-    constexpr std::size_t kLength = 40, kGroup = 5;
-    if (text.size() != kLength || text.find_first_not_of(kDigits) != std::string_view::npos)
-        return false;
-    for (std::size_t at = 0; at < kLength; at += kGroup) {
-        std::uint64_t word = 0;
-        for (const char c : text.substr(at, kGroup)) word = word * kDigits.size() + kDigits.find(c);
-        if (word > UINT32_MAX) return false;
-    }
-    return true;
-}
-
 NodeId node_named(std::string_view name) {
     if (!name.starts_with('n')) return {};
     NodeId node;

@@ -67,7 +67,20 @@ Result<KeyChange> decode_change(std::string_view bytes);
 std::string describe(const KeyChange& change);
 
 // 32 bytes in Z85 (rfc.zeromq.org/spec/32).
-bool is_key(std::string_view text);
+inline bool is_key(std::string_view text) {
+    constexpr std::string_view kDigits =
+        "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#";
+    constexpr std::size_t kLength = 40, kGroup = 5;
+    if (text.size() != kLength || text.find_first_not_of(kDigits) != std::string_view::npos)
+        return false;
+    for (std::size_t at = 0; at < kLength; at += kGroup) {
+        std::uint64_t word = 0;
+        for (const char c : text.substr(at, kGroup)) word = word * kDigits.size() + kDigits.find(c);
+        if (word > UINT32_MAX) return false;
+    }
+    return true;
+}
+
 // The node that "n4" names; 0 for other names.
 NodeId node_named(std::string_view name);
 // "2026-12-25 09:30:00 UTC"

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: MPL-2.0
+// user_files: where the command line and the library look for the user's settings and key.
+//
+// Owns: these paths, and their order. Must not know: what a key may do.
+#pragma once
+
+#include "client/options.hpp"
+#include "messages/access/key_files.hpp"
+
+namespace raftbus::cli {
+
+// ~/.config/raftbus/NAME; empty if there is no home.
+std::string config_path(const Environment& environment, const std::string& name);
+
+// The first of: `given`, RAFTBUS_KEY, ~/.config/raftbus/keys/HOST:PORT of the endpoint, and
+// ~/.config/raftbus/key. The path `none`, or no file, means no key.
+Result<auth::ClientKey> client_key_for(const std::string& given, const Environment& environment,
+                                       const std::string& endpoint);
+
+}  // namespace raftbus::cli
