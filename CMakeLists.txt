@@ -13,6 +13,7 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")  # CHECKs are always on; NDEBUG is never 
 option(RAFTBUS_TESTS "build the tests" ON)
 option(RAFTBUS_BENCH "build the benchmarks" OFF)
 option(RAFTBUS_SIM "build the simulator, `raftbus sim`; the tests need it" ON)
+option(RAFTBUS_LIBRARY "build libraftbus, the client for C++ and C" ON)
 set(RAFTBUS_SANITIZE "" CACHE STRING "sanitizers, for example address,undefined or thread")
 set(RAFTBUS_SANITIZE_NOT "" CACHE STRING "checks of those sanitizers that are left out")
 
@@ -52,6 +53,9 @@ if(RAFTBUS_SIM)
     add_subdirectory(sim)   # 4
 endif()
 add_subdirectory(cli)       # 5
+if(RAFTBUS_LIBRARY)
+    add_subdirectory(clients/cpp)
+endif()
 raftbus_hot(messages storage actors bus)
 if(RAFTBUS_BENCH)
     add_subdirectory(bench)

@@ -39,10 +39,11 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 for source in $sources; do
     floor=${source/#tests\//tests_}
+    [[ $source != clients/cpp/tests/* ]] || floor=${source//\//_} # each is a program of its own
     echo "#include \"$source\"  // NOLINT" >>"$scratch/${floor%%/*}.cpp"
 done
 echo "clang-tidy: $(wc -w <<<"$sources") sources"
 find "$scratch" -name '*.cpp' -print0 | xargs -0 -P "$(nproc)" -I {} \
     clang-tidy-14 --quiet --config-file=.clang-tidy {} -- -std=c++20 -I. -fno-caret-diagnostics \
-    -DMSGPACK_NO_BOOST -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
+    -I./clients/cpp/include -DMSGPACK_NO_BOOST -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
     -DRAFTBUS_SIM -DRAFTBUS_VERSION='"0"' -DRAFTBUS_SOURCE_DIR='"."' -DSCENARIOS='"."' || exit 1

@@ -27,10 +27,13 @@ BUILT = shutil.ignore_patterns("node_modules", "dist", "build", "*.tgz", "*.egg-
 class Package:
     """What is asked of each package. It is copied to `source`, and installed in `app`."""
 
+    FOLDER = None  # in clients/, if it is not NAME
+
     @classmethod
     def setUpClass(cls):
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        cls.source = shutil.copytree(ROOT / "clients" / cls.NAME, folder / "source", ignore=BUILT)
+        cls.source = shutil.copytree(ROOT / "clients" / (cls.FOLDER or cls.NAME), folder / "source",
+                                     ignore=BUILT)
         cls.app = shutil.copytree(cls.source / "tests", folder / "app")
         shutil.copy(ROOT / "docs/protocol-vectors.json", cls.app)
         cls.environment = {**os.environ, "RAFTBUS_KEY": "", "XDG_CONFIG_HOME": str(folder)}
@@ -52,6 +55,10 @@ class Package:
         assert done.returncode == 0, f"{command}: {done.returncode}\n{done.stdout}{done.stderr}"
         return done
 
+    def command(self, file):
+        """What runs this file of `app`."""
+        return [self.RUNNER, file]
+
     def start_cluster(self):
         cluster = self.enterContext(Cluster())
         cluster.wait_until_ready()
@@ -60,18 +67,18 @@ class Package:
     def test_its_own_tests(self):
         endpoints = self.start_cluster()
         with lossy_proxy(endpoints[0], self.app / "proxy.key") as proxy:
-            self.call(self.RUNNER, f"client_test.{self.SUFFIX}", LOSSY_PROXY=proxy,
+            self.call(*self.command(f"client_test.{self.SUFFIX}"), LOSSY_PROXY=proxy,
                       RAFTBUS_ENDPOINTS=",".join(endpoints))
 
     def test_vectors(self):
-        self.call(self.RUNNER, f"vectors_test.{self.SUFFIX}",
+        self.call(*self.command(f"vectors_test.{self.SUFFIX}"),
                   RAFTBUS_ENDPOINTS=",".join(self.start_cluster()))
 
     def test_the_programs_of_its_page_print_what_it_shows(self):
         endpoints = ",".join(self.start_cluster())
         self.assertTrue(self.examples)
         for file, output in self.examples.items():
-            done = self.call(self.RUNNER, file, RAFTBUS_ENDPOINTS=endpoints, RAFTBUS_KEY="none")
+            done = self.call(*self.command(file), RAFTBUS_ENDPOINTS=endpoints, RAFTBUS_KEY="none")
             self.assertEqual((done.stdout, done.stderr), (output, ""))
 
     def test_it_finds_its_key_and_tells_of_a_revocation(self):
@@ -81,13 +88,14 @@ class Package:
             usual = cluster.directory / "raftbus/keys" / endpoint.removeprefix("tcp://")
             usual.parent.mkdir(parents=True)
             usual.symlink_to(cluster.file("app"))
-            self.call(self.RUNNER, first, RAFTBUS_ENDPOINTS=endpoint, XDG_CONFIG_HOME=cluster.directory)
+            self.call(*self.command(first), RAFTBUS_ENDPOINTS=endpoint,
+                      XDG_CONFIG_HOME=cluster.directory)
             cluster.cli("keys", "revoke", "app")
             with self.assertRaisesRegex(AssertionError, "the key of app was revoked"):
-                self.call(self.RUNNER, first, RAFTBUS_ENDPOINTS=endpoint, RAFTBUS_KEY=usual)
+                self.call(*self.command(first), RAFTBUS_ENDPOINTS=endpoint, RAFTBUS_KEY=usual)
 
     def test_torture(self):
-        print(torture([self.RUNNER, f"torture.{self.SUFFIX}"], cwd=self.app, env=self.environment))
+        print(torture(self.command(f"torture.{self.SUFFIX}"), cwd=self.app, env=self.environment))
 
 
 class Python(Package, unittest.TestCase):

@@ -46,6 +46,7 @@ def _forward(front, back):
                 name = frames[0], body["id"]
                 if socket is front:
                     key = body["key"] if body["op"] == "SET" else ""
+                    key = key.decode("latin-1") if isinstance(key, bytes) else key
                     if key.endswith("/lost") or key.endswith("/lost-once") and key not in keys:
                         keys.add(key)
                         doomed.add(name)

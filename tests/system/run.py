@@ -28,8 +28,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 # These keep all processors busy on purpose, and judge what the system makes of it.
 ALONE = {"threads_test"}
 # These take longest, so they begin first.
-LONG = ["clients_test", "page_test", "protocol_ops_test", "failover_test", "recipes_test",
-        "protocol_wire_test", "power_cut_test"]
+LONG = ["library_test", "clients_test", "page_test", "protocol_ops_test", "failover_test",
+        "recipes_test", "protocol_wire_test", "power_cut_test"]
 COUNTS = re.compile(r"^(\d+) passed, (\d+) failed, (\d+) skipped$", re.MULTILINE)
 
 

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: MPL-2.0
+// txn: transactions, as in Txn().when(When::value("a", "1")).then(Op::set("a", "2")).
+//
+// Owns: their form in a request; all arguments are copied. Must not know: how they are sent.
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <variant>
+
+#include "raftbus/data.hpp"
+#include "raftbus/outcome.hpp"
+
+namespace raftbus {
+inline namespace v1 {
+
+// A condition of a transaction.
+struct When {
+    // The key exists with this value.
+    RAFTBUS_EXPORT static When value(std::string_view key, std::string_view value);
+    // The key was last written at this revision; 0: it is absent.
+    RAFTBUS_EXPORT static When revision(std::string_view key, Revision revision);
+    // The key exists, or does not.
+    RAFTBUS_EXPORT static When present(std::string_view key, bool present = true);
+
+    Value fields;
+};
+
+// A step of a transaction.
+struct Op {
+    // Writes a key, which expires after `ttl`. Its result is the Revision.
+    RAFTBUS_EXPORT static Op set(std::string_view key, std::string_view value,
+                                 std::optional<Milliseconds> ttl = {});
+    // Deletes a key. Its result is a Deleted.
+    RAFTBUS_EXPORT static Op erase(std::string_view key);
+    // Reads a key. Its result is an optional<KeyValue>.
+    RAFTBUS_EXPORT static Op get(std::string_view key);
+    // Read the keys with a prefix, or from `start` to before `end`. The result is a Page.
+    RAFTBUS_EXPORT static Op scan(std::string_view prefix, std::uint64_t limit = 1000,
+                                  bool keys_only = false);
+    RAFTBUS_EXPORT static Op scan_range(std::string_view start, std::string_view end,
+                                        std::uint64_t limit = 1000, bool keys_only = false);
+
+    Value fields;
+};
+
+// Conditions, and the steps that are carried out as one write; at most 128 of them together.
+struct Txn {
+    // Adds a condition.
+    Txn& when(When condition) { return add(conditions, std::move(condition.fields)); }
+    // Adds a step for the case that all conditions hold.
+    Txn& then(Op op) { return add(if_so, std::move(op.fields)); }
+    // Adds a step for the case that a condition does not hold.
+    Txn& otherwise(Op op) { return add(if_not, std::move(op.fields)); }
+
+    Value::List conditions, if_so, if_not;
+
+private:
+    Txn& add(Value::List& list, Value fields) {
+        list.push_back(std::move(fields));
+        return *this;
+    }
+};
+
+using OpResult = std::variant<Revision, Deleted, std::optional<KeyValue>, Page>;
+
+struct TxnResult {
+    bool succeeded = false;         // the conditions held
+    Revision revision = 0;          // of the transaction, and of every key that it set
+    std::vector<OpResult> results;  // one for each step that was carried out
+    bool operator==(const TxnResult&) const = default;
+};
+
+}  // namespace v1
+}  // namespace raftbus

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: MPL-2.0
+// activities: the beginning of a scan, a watch and a lock; each has a source of its name.
+//
+// These functions are safe in any thread. Must not know: how the activities work.
+#pragma once
+
+#include "clients/cpp/src/engine.hpp"
+
+namespace raftbus::v1::detail {
+
+Stream<KeyValue> scan(const SharedEngine& engine, std::string start, std::string end,
+                      const ScanOptions& options);
+
+// `field` is "key" or "prefix".
+Call<Stream<Change>> watch(const SharedEngine& engine, const char* field, std::string_view key,
+                           const WatchOptions& options);
+
+Call<Lock> lock(const SharedEngine& engine, std::string_view name, const LockOptions& options);
+
+// What Client::set() and Client::erase() do, which locks need, too.
+Call<Revision> set(const SharedEngine& engine, std::string_view key, std::string_view value,
+                   const WriteOptions& options);
+Call<Deleted> erase(const SharedEngine& engine, std::string_view key, const WriteOptions& options);
+
+}  // namespace raftbus::v1::detail

@@ -1,0 +1,344 @@
+// SPDX-License-Identifier: MPL-2.0
+// c_client: the functions of raftbus.h that talk to a cluster.
+//
+// Owns: the handles, and the callbacks that wait for raftbus_dispatch(). Must not know: more of the
+// C++ client than its users do.
+#include <atomic>
+#include <deque>
+#include <mutex>
+
+#include "clients/cpp/src/c_values.hpp"
+#include "process/wakeup.hpp"
+#include "raftbus/client.hpp"
+
+namespace raftbus::v1::detail {
+
+static_assert(RAFTBUS_OTHER == static_cast<int>(Code::other));
+static_assert(RAFTBUS_UNREACHABLE == static_cast<int>(Code::unreachable));
+static_assert(RAFTBUS_NO_RESOURCES == static_cast<int>(Code::no_resources));
+
+// Outcomes on their way from the client's thread to their callbacks.
+class Outbox : public std::enable_shared_from_this<Outbox> {
+public:
+    struct Letter {
+        raftbus_callback callback;
+        void* user;
+        Outcome<Value> outcome;
+    };
+
+    int fd() const { return wakeup_.fd(); }
+
+    // What puts an outcome here for that callback. Throws Failed if the callback could never run.
+    auto address(raftbus_callback callback, void* user) {
+        if (callback == nullptr) throw Failed({Code::bad_call, "callback is NULL"});
+        if (closed) throw Failed({Code::closed, "the client is closed"});
+        return [self = shared_from_this(), callback, user](Outcome<Value> outcome) {
+            const std::lock_guard lock(self->mutex_);
+            self->letters_.push_back({callback, user, std::move(outcome)});
+            if (self->letters_.size() == 1) self->wakeup_.wake();
+        };
+    }
+
+    std::optional<Letter> take() {
+        const std::lock_guard lock(mutex_);
+        if (letters_.empty()) return std::nullopt;
+        Letter letter = std::move(letters_.front());
+        letters_.pop_front();
+        if (letters_.empty()) wakeup_.take(1);
+        return letter;
+    }
+
+    std::size_t size() {
+        const std::lock_guard lock(mutex_);
+        return letters_.size();
+    }
+
+    std::atomic<bool> closed{false};  // nobody will dispatch
+
+private:
+    Wakeup wakeup_{[] {}};
+    std::mutex mutex_;
+    std::deque<Letter> letters_;
+};
+
+namespace {
+
+raftbus_code report(raftbus_error* error, Code code, bool unknown, std::string_view text) noexcept {
+    if (error != nullptr) {
+        *error = {static_cast<raftbus_code>(code), unknown, 0, {}};
+        text.copy(error->message, sizeof error->message - 1);
+    }
+    return static_cast<raftbus_code>(code);
+}
+
+raftbus_code report(raftbus_error* error, const Failure& failure) noexcept {
+    const bool unknown = failure.executed == Executed::unknown;
+    const raftbus_code code = report(error, failure.code, unknown, failure.message);
+    if (error == nullptr) return code;
+    try {
+        report(error, failure.code, unknown, failure.text());
+    } catch (const std::exception&) {  // the plain message has to do
+    }
+    error->revision = failure.reply["revision"].number();
+    return code;
+}
+
+// The border: `work` may throw.
+template <class Work>
+raftbus_code guarded(raftbus_error* error, const Work& work) {
+    try {
+        work();
+        return RAFTBUS_OK;
+    } catch (const Failed& failed) {
+        return report(error, failed.failure);
+    } catch (const std::exception& lack) {
+        return report(error, Code::no_resources, true, lack.what());
+    }
+}
+
+template <class T>
+T& given(T* pointer, const char* name) {
+    if (pointer == nullptr) throw Failed({Code::bad_call, std::string(name) + " is NULL"});
+    return *pointer;
+}
+
+std::string_view view(const void* bytes, std::size_t size, const char* name) {
+    if (size == 0) return {};
+    return {&given(static_cast<const char*>(bytes), name), size};
+}
+
+Call<Value> request_of(const Client& client, const raftbus_value* request, const char* at,
+                       std::uint32_t timeout_ms) {
+    const auto* fields = std::get_if<Value::Map>(&value_of(request).data);
+    if (fields == nullptr)
+        throw Failed(
+            {Code::bad_call, "the request is NULL, or one of its fields could not be set"});
+    return client.request(*fields, {.at = at != nullptr ? at : "",
+                                    .timeout = timeout_ms > 0 ? Timeout(timeout_ms) : Timeout()});
+}
+
+Value map_of(KeyValue item) {
+    return Value::Map{{"key", Blob{std::move(item.key)}},
+                      {"value", Blob{std::move(item.value)}},
+                      {"revision", item.revision}};
+}
+
+Value map_of(Change change) {
+    constexpr const char* kEvents[] = {"set", "delete", "expire"};
+    const bool set = change.event == Change::Event::set;
+    return Value::Map{{"event", kEvents[static_cast<int>(change.event)]},
+                      {"key", Blob{std::move(change.key)}},
+                      {"value", set ? Value(Blob{std::move(change.value)}) : Value()},
+                      {"revision", change.revision},
+                      {"part", change.part},
+                      {"more", change.more}};
+}
+
+// Nil at the stream's end.
+template <class T>
+Outcome<Value> element_of(Outcome<std::optional<T>> next) {
+    if (!next) return next.failure();
+    return next.value() ? map_of(std::move(*next.value())) : Value();
+}
+
+}  // namespace
+}  // namespace raftbus::v1::detail
+
+namespace c = raftbus::detail;
+
+struct raftbus_client {
+    std::shared_ptr<c::Outbox> outbox;
+    raftbus::Client client;
+};
+
+struct raftbus_stream {
+    std::shared_ptr<c::Outbox> outbox;
+    std::variant<raftbus::Stream<raftbus::KeyValue>, raftbus::Stream<raftbus::Change>> stream;
+};
+
+struct raftbus_lock {
+    raftbus::Lock lock;
+};
+
+raftbus_code raftbus_open(const char* endpoints, const char* key_file, uint32_t timeout_ms,
+                          unsigned flags, raftbus_client** client, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(client, "client") = nullptr;
+        raftbus::Settings settings{.discover = (flags & RAFTBUS_NO_DISCOVERY) == 0};
+        if (endpoints != nullptr) settings.endpoints = endpoints;
+        if (key_file != nullptr) settings.key_file = key_file;
+        if (timeout_ms > 0) settings.timeout = raftbus::Milliseconds(timeout_ms);
+        auto opened = raftbus::Client::open(settings).value();
+        *client = new raftbus_client{std::make_shared<c::Outbox>(), std::move(opened)};
+    });
+}
+
+void raftbus_close(raftbus_client* client) {
+    if (client == nullptr) return;
+    client->outbox->closed = true;
+    client->client.close();
+    raftbus_dispatch(client);
+    delete client;
+}
+
+raftbus_code raftbus_set(raftbus_client* client, const void* key, size_t key_size,
+                         const void* value, size_t value_size, uint64_t* revision,
+                         raftbus_error* error) {
+    return c::guarded(error, [&] {
+        auto call =
+            c::given(client, "client")
+                .client.set(c::view(key, key_size, "key"), c::view(value, value_size, "value"));
+        const raftbus::Revision written = std::move(call).wait().value();
+        if (revision != nullptr) *revision = written;
+    });
+}
+
+raftbus_code raftbus_get(raftbus_client* client, const void* key, size_t key_size, void* buffer,
+                         size_t capacity, size_t* size, uint64_t* revision, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(size, "size") = c::given(revision, "revision") = 0;
+        c::view(buffer, capacity, "buffer");
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        const auto item = cluster.get(c::view(key, key_size, "key")).wait().value();
+        if (!item) return;
+        item->value.copy(static_cast<char*>(buffer), capacity);
+        *size = item->value.size();
+        *revision = item->revision;
+    });
+}
+
+raftbus_code raftbus_delete(raftbus_client* client, const void* key, size_t key_size,
+                            uint64_t* revision, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        const auto deleted = cluster.erase(c::view(key, key_size, "key")).wait().value();
+        if (revision != nullptr) *revision = deleted.revision;
+    });
+}
+
+raftbus_code raftbus_call(raftbus_client* client, const raftbus_value* request, const char* at,
+                          uint32_t timeout_ms, raftbus_value** reply, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        if (reply != nullptr) *reply = nullptr;
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        raftbus::Value got = c::request_of(cluster, request, at, timeout_ms).wait().value();
+        if (reply != nullptr) *reply = c::give(std::move(got));
+    });
+}
+
+raftbus_code raftbus_send(raftbus_client* client, const raftbus_value* request, const char* at,
+                          uint32_t timeout_ms, raftbus_callback callback, void* user,
+                          raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const auto put = c::given(client, "client").outbox->address(callback, user);
+        c::request_of(client->client, request, at, timeout_ms).then(put);
+    });
+}
+
+int raftbus_fd(const raftbus_client* client) {
+    return client != nullptr ? client->outbox->fd() : -1;
+}
+
+size_t raftbus_dispatch(raftbus_client* client) {
+    if (client == nullptr) return 0;
+    constexpr size_t kLaterMax = 1024;  // so that a busy stream does not hold up the caller's loop
+    const size_t most = client->outbox->size() + kLaterMax;
+    for (size_t count = 0; count < most; ++count) {
+        const auto letter = client->outbox->take();
+        if (!letter) return count;
+        if (letter->outcome) {
+            letter->callback(letter->user, c::lend(letter->outcome.value()), nullptr);
+        } else {
+            raftbus_error error;
+            c::report(&error, letter->outcome.failure());
+            letter->callback(letter->user, nullptr, &error);
+        }
+    }
+    return most;
+}
+
+raftbus_code raftbus_scan(raftbus_client* client, const void* prefix, size_t prefix_size,
+                          raftbus_stream** stream, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(stream, "stream") = nullptr;
+        auto items = c::given(client, "client").client.scan(c::view(prefix, prefix_size, "prefix"));
+        *stream = new raftbus_stream{client->outbox, std::move(items)};
+    });
+}
+
+raftbus_code raftbus_watch(raftbus_client* client, const void* key, size_t key_size, unsigned flags,
+                           uint64_t after, raftbus_stream** stream, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(stream, "stream") = nullptr;
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        const std::string_view watched = c::view(key, key_size, "key");
+        raftbus::WatchOptions options;
+        if (after != RAFTBUS_FROM_NOW) options.after = after;
+        auto call = (flags & RAFTBUS_PREFIX) != 0 ? cluster.watch_prefix(watched, options)
+                                                  : cluster.watch(watched, options);
+        auto changes = std::move(call).wait().value();
+        *stream = new raftbus_stream{client->outbox, std::move(changes)};
+    });
+}
+
+raftbus_code raftbus_next(raftbus_stream* stream, raftbus_value** element, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(element, "element") = nullptr;
+        const auto next = [](const auto& from) { return c::element_of(from.next().wait()); };
+        *element = c::give(std::visit(next, c::given(stream, "stream").stream).value());
+    });
+}
+
+raftbus_code raftbus_next_later(raftbus_stream* stream, raftbus_callback callback, void* user,
+                                raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const auto put = c::given(stream, "stream").outbox->address(callback, user);
+        const auto next = [&](const auto& from) {
+            auto call = from.next();
+            if (call.await_ready()) return put(c::element_of(call.await_resume()));
+            std::move(call).then([put](auto got) { put(c::element_of(std::move(got))); });
+        };
+        std::visit(next, stream->stream);
+    });
+}
+
+void raftbus_cancel(raftbus_stream* stream) {
+    if (stream == nullptr) return;
+    c::guarded(nullptr,
+               [&] { std::visit([](const auto& from) { from.cancel(); }, stream->stream); });
+}
+
+void raftbus_stream_free(raftbus_stream* stream) {
+    delete stream;
+}
+
+raftbus_code raftbus_lock_take(raftbus_client* client, const char* name, uint32_t ttl_ms,
+                               int64_t wait_ms, raftbus_lock** lock, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(lock, "lock") = nullptr;
+        raftbus::LockOptions options{.ttl = raftbus::Milliseconds(ttl_ms)};
+        if (wait_ms >= 0) options.wait = raftbus::Milliseconds(wait_ms);
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        auto taken = cluster.lock(&c::given(name, "name"), options).wait().value();
+        *lock = new raftbus_lock{std::move(taken)};
+    });
+}
+
+uint64_t raftbus_lock_token(const raftbus_lock* lock) {
+    return lock != nullptr ? lock->lock.token() : 0;
+}
+
+int raftbus_lock_held(const raftbus_lock* lock) {
+    return lock != nullptr && lock->lock.held();
+}
+
+raftbus_value* raftbus_lock_guard(const raftbus_lock* lock) {
+    raftbus_value* guard = nullptr;
+    c::guarded(nullptr, [&] { guard = c::give(c::given(lock, "lock").lock.guard().fields); });
+    return guard;
+}
+
+raftbus_code raftbus_lock_release(raftbus_lock* lock, raftbus_error* error) {
+    const std::unique_ptr<raftbus_lock> owned(lock);
+    return c::guarded(error, [&] { c::given(lock, "lock").lock.release().wait().value(); });
+}

@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: MPL-2.0
+// client_test: the library against the real cluster and the lossy proxy of tests/system.
+//
+// Owns: what the library promises, except across failing nodes, which is the torture's part.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <raftbus/client.hpp>
+#include <set>
+#include <sstream>
+#include <thread>
+
+namespace {
+
+using namespace raftbus;
+using namespace std::chrono_literals;
+using namespace std::string_literals;
+using Keys = std::vector<std::string>;
+
+std::string node(int number) {
+    std::istringstream all(std::getenv("RAFTBUS_ENDPOINTS"));
+    std::string endpoint;
+    while (number-- > 0) std::getline(all, endpoint, ',');
+    return endpoint;
+}
+
+template <class T>
+T got(Call<T> call) {
+    return std::move(call).wait().value();
+}
+
+template <class T>
+testing::AssertionResult fails(const Outcome<T>& outcome, Code code, Executed fate = Executed::no) {
+    if (outcome) return testing::AssertionFailure() << "it has succeeded";
+    const Failure& failure = outcome.failure();
+    return testing::AssertionResult(failure.code == code && failure.executed == fate)
+           << failure.text();
+}
+
+Keys keys_of(const Stream<KeyValue>& items) {
+    Keys keys;
+    for (const auto& item : items) keys.push_back(item->key);
+    return keys;
+}
+
+// Ends a loop that would never end.
+struct Patience {
+    using Clock = std::chrono::steady_clock;
+    void check() const {
+        if (Clock::now() > end) throw std::runtime_error("it has not happened within a minute");
+    }
+    const Clock::time_point end = Clock::now() + 1min;
+};
+
+struct Library : testing::Test {
+    const Client client = Client::open({.timeout = 30s}).value();
+    const Client lossy =
+        Client::open({std::getenv("LOSSY_PROXY"), "proxy.key", 30s, false}).value();
+};
+
+TEST_F(Library, KeysAndConditions) {
+    const Revision revision = got(client.set("k\xff", "\0"s, {.if_revision = 0}));
+    for (const WriteOptions& condition : {WriteOptions{.if_revision = 0}, {.if_value = ""}}) {
+        EXPECT_TRUE(fails(client.set("k\xff", "", condition).wait(), Code::condition_failed));
+        EXPECT_TRUE(fails(client.erase("k\xff", condition).wait(), Code::condition_failed));
+    }
+    EXPECT_EQ(got(client.get("k\xff")), (KeyValue{"k\xff", "\0"s, revision}));
+    EXPECT_TRUE(got(client.erase("k\xff")).found);
+    EXPECT_EQ(got(client.get("k\xff")), std::nullopt);
+    EXPECT_TRUE(fails(client.get("k", {Consistency::lease}).wait(), Code::unsupported));
+    EXPECT_TRUE(fails(client.set("k", std::string(17 << 20, 'x')).wait(), Code::too_large));
+    EXPECT_THROW(got(client.get("")), Failed);
+}
+
+TEST_F(Library, EachStepOfATransactionHasItsResult) {
+    Txn txn;
+    txn.when(When::present("x")).when(When::revision("x", 0)).then(Op::erase("x"));
+    for (const Op& op : {Op::set("x", "1", 1h), Op::get("x"), Op::scan("x"),
+                         Op::scan_range("x", "y", 1, true), Op::erase("x"), Op::get("x")})
+        txn.otherwise(op);
+    const TxnResult done = got(client.txn(txn));
+    const Revision at = done.revision;
+    const KeyValue item{"x", "1", at};
+    EXPECT_EQ(done, (TxnResult{false,
+                               at,
+                               {at, item, Page{{item}}, Page{{{"x", "", at}}}, Deleted{at, true},
+                                std::nullopt}}));
+}
+
+TEST_F(Library, AScanEndsWithItsPrefix) {
+    const Keys low{"s\xff", "s\xff\0"s, "s\xff\xff"}, high{"\xff", std::string(4096, '\xff')};
+    for (const Keys& keys : {low, high, Keys{"t"}})
+        for (const std::string& key : keys) got(client.set(key, ""));
+    EXPECT_EQ(keys_of(client.scan("s\xff", {.page_size = 1})), low);
+    EXPECT_EQ(keys_of(client.scan("\xff", {.page_size = 1})), high);
+    EXPECT_EQ(keys_of(client.scan_range(low[1], low[2])), Keys{low[1]});
+    int elements = 0;
+    for (const auto& item : client.scan("s", {.page_size = 0}))
+        EXPECT_TRUE(++elements == 1 && fails(item, Code::bad_request));
+    EXPECT_EQ(elements, 1);
+}
+
+TEST_F(Library, AWriteIsExecutedOnceThoughThousandsWantToPassIt) {
+    got(lossy.noop());
+    auto first = lossy.set("a/lost-once", "", {.if_revision = 0}).future();
+    std::vector<std::future<Outcome<Revision>>> others;
+    for (int count = 0; count < 2000; ++count) others.push_back(lossy.noop().future());
+    const Revision revision = first.get().value();
+    EXPECT_EQ(got(client.get("a/lost-once"))->revision, revision);
+    for (auto& other : others) EXPECT_TRUE(other.get());
+}
+
+TEST_F(Library, AWriteWithoutAReplyIsUnknownAndOneThatWasNeverSentIsNot) {
+    got(lossy.noop());
+    EXPECT_TRUE(
+        fails(lossy.set("b/lost", "", {.timeout = 10ms}).wait(), Code::timeout, Executed::unknown));
+    auto sent = lossy.set("b/lost", "").future();
+    for (int count = 0; count < 1023; ++count) lossy.noop().then([](auto) {});
+    auto waiting = lossy.noop().future();
+    EXPECT_TRUE(fails(lossy.noop(10ms).wait(), Code::busy));
+    lossy.close();
+    EXPECT_TRUE(fails(sent.get(), Code::closed, Executed::unknown));
+    EXPECT_TRUE(fails(waiting.get(), Code::closed));
+    EXPECT_TRUE(fails(lossy.noop().wait(), Code::closed));
+}
+
+TEST_F(Library, OnlyAWriteWithoutDoubtMovesToANewSession) {
+    got(client.noop());
+    const auto changes = got(client.watch("c/lost"));
+    auto doubtful = lossy.set("c/lost", "").future();
+    got(changes.next());
+    got(client.request({{"op", "INCARNATE"}}));
+    EXPECT_GT(got(client.noop()), Revision{1} << 40);
+    EXPECT_TRUE(fails(doubtful.get(), Code::session_expired, Executed::unknown));
+    const auto end = changes.next().wait();
+    EXPECT_TRUE(fails(end, Code::bad_revision) || fails(end, Code::compacted));
+}
+
+TEST_F(Library, WrongSettingsAreNamed) {
+    EXPECT_EQ(Client::open({"host:99999"}).failure().text(),
+              "BAD_CALL: \"99999\" is not a port from 1 to 65535 (executed: no)");
+    EXPECT_TRUE(fails(Client::open({.key_file = "missing.key"}), Code::bad_call));
+    EXPECT_TRUE(fails(client.request({{"op", "WATCH"}}).wait(), Code::bad_call));
+    const auto keyless = Client::open({std::getenv("LOSSY_PROXY"), "none", 50ms}).value();
+    EXPECT_TRUE(fails(keyless.watch("k").wait(), Code::unreachable));
+    const Patience patience;
+    for (std::string said; said.find("the key may be missing or wrong") == std::string::npos;) {
+        const auto outcome = keyless.noop().wait();  // until a handshake has failed
+        ASSERT_TRUE(fails(outcome, Code::unreachable));
+        patience.check();
+        said = outcome.failure().message;
+    }
+}
+
+TEST_F(Library, AHostNameIsResolvedAndTheOtherMembersAreFound) {
+    const std::string port = node(1).substr(node(1).rfind(':'));
+    const auto named = Client::open({.endpoints = "localhost" + port, .timeout = 30s}).value();
+    for (const int number : {1, 2, 3})
+        EXPECT_EQ(got(named.request({{"op", "STATUS"}}, {.at = node(number)}))["node"].number(),
+                  static_cast<unsigned>(number));
+}
+
+TEST_F(Library, AWatchFillsGapsWithinARevision) {
+    Txn txn;
+    for (const char last : "0123456") txn.then(Op::set("g/"s + last, "v"));
+    const Revision at = got(client.txn(txn)).revision;
+    const auto changes = got(lossy.watch_prefix("g/", {.after = at - 1}));
+    for (std::uint64_t part = 0; part < 8; ++part)
+        EXPECT_EQ(got(changes.next()),
+                  (Change{Change::Event::set, "g/"s + "0123456"[part], "v", at, part, part < 7}));
+}
+
+TEST_F(Library, AnUnreadWatchIsCancelledAndContinuesLater) {
+    const auto alone = Client::open({node(1), "", 30s, false}).value();
+    const auto changes = got(alone.watch("big"));
+    std::vector<Revision> revisions;
+    while (revisions.size() < 10)
+        revisions.push_back(got(alone.set("big", std::string(1 << 20, 0))));
+    const auto until_unwatched = [&] {
+        const Patience patience;
+        while (got(alone.request({{"op", "KEEPALIVE"}}))["watches"].number() > 0) patience.check();
+    };
+    until_unwatched();
+    for (const Revision revision : revisions) EXPECT_EQ(got(changes.next())->revision, revision);
+    auto waiting = changes.next().future();
+    changes.cancel();
+    EXPECT_EQ(waiting.get().value(), std::nullopt);
+    until_unwatched();
+}
+
+TEST_F(Library, ALockIsRenewedUntilItIsLost) {
+    const Lock lock = got(client.lock("l", {.ttl = 3s}));
+    EXPECT_TRUE(fails(client.lock("l", {.wait = 10ms}).wait(), Code::lock_held));
+    const auto changes = got(client.watch("lock/l", {.after = lock.token()}));
+    EXPECT_EQ(got(changes.next())->event, Change::Event::set);
+    got(client.erase("lock/l"));
+    EXPECT_TRUE(fails(lock.ended().wait(), Code::lock_lost, Executed::unknown));
+    EXPECT_FALSE(lock.held() || got(client.txn(Txn().when(lock.guard()))).succeeded);
+    EXPECT_TRUE(fails(lock.release().wait(), Code::lock_lost, Executed::unknown));
+}
+
+TEST_F(Library, TheLockOfAClosedClientExpires) {
+    const Lock first = got(lossy.lock("left", {.ttl = 3s}));
+    auto second = client.lock("left").future();
+    lossy.close();
+    EXPECT_FALSE(first.held());
+    const Lock lock = second.get().value();
+    EXPECT_GT(lock.token(), first.token());
+    auto ended = lock.ended().future();
+    EXPECT_TRUE(lock.release().wait() && ended.get() && !got(client.get("lock/left")));
+}
+
+TEST_F(Library, ThreadsTakeTurnsAtALock) {
+    std::mutex mutex;
+    std::vector<Revision> tokens;
+    std::vector<std::jthread> threads;
+    while (threads.size() < 8)
+        threads.emplace_back([&] {
+            const Lock lock = got(client.lock("turns", {.ttl = 1h}));
+            for (int twice = 0; twice < 2; ++twice) {
+                got(client.noop());
+                const std::lock_guard guard(mutex);
+                tokens.push_back(lock.token());
+            }
+        });
+    threads.clear();
+    EXPECT_TRUE(std::ranges::is_sorted(tokens));
+    EXPECT_EQ(std::set(tokens.begin(), tokens.end()).size(), 8U);
+}
+
+Task close_from_within(const Client& client) {
+    const auto changes = (co_await client.watch("quiet")).value();
+    EXPECT_TRUE(fails(client.noop().wait(), Code::bad_call));
+    client.close();
+    (co_await changes.next()).value();
+}
+
+TEST_F(Library, ACoroutineMayCloseItsClientButNotBlockIt) {
+    try {
+        close_from_within(client).wait();
+        ADD_FAILURE() << "the watch has outlived its client";
+    } catch (const Failed& failed) {
+        EXPECT_EQ(failed.failure.code, Code::closed);
+    }
+}
+
+}  // namespace
