@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// library: the load of `raftbus bench --to leader`, sent through libraftbus, to compare the two.
+// library: the load of `raftbus bench --to leader --prefix key`, sent through libraftbus.
 //
 // usage: library set|get|watch IN_FLIGHT COUNT, with $RAFTBUS_ENDPOINTS. `watch` writes, and then
 // measures how fast a watch reads these changes. It leaves its keys behind.

@@ -63,7 +63,7 @@ def measure(looker):
     for node in cluster.nodes.values():
         node.options = ["--http", node.http]
     os.environ.update(RAFTBUS_KEY="none", RAFTBUS_ENDPOINTS=",".join(n.client for n in cluster.nodes.values()))
-    bench = [PROGRAM, "bench", "--to", "leader", "--clients", "1", "--in-flight", "64", "--keys", "1000", "--warm-up", "0", "--count"]
+    bench = [PROGRAM, "bench", "--keep", "--to", "leader", "--clients", "1", "--in-flight", "64", "--keys", "1000", "--warm-up", "0", "--count"]
     with cluster:
         leader = cluster.wait_until_ready()
         command = looker([cluster.node(i).http for i in (leader, *cluster.others(leader))])

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "load/requests.hpp"
 
+#include <charconv>
+
 #include "messages/client/value_codec.hpp"
 #include "messages/msgpack_reader.hpp"
 
 namespace raftbus::bench {
 namespace {
 
-constexpr std::size_t kKeyDigits = 13;
-// What a template has in the places of its number and its key. msgpack packs such a number as 4
-// bytes behind that of its type.
+// What a template has in the place of its number. msgpack packs such a number as 4 bytes behind
+// that of its type.
 constexpr std::uint64_t kAnyNumber = 0xffffffff;
 constexpr std::string_view kAnyNumberBytes = "\xff\xff\xff\xff";
-constexpr std::string_view kAnyKey = "key0000000000000";
 
 // Random bytes, which do not compress.
 std::string make_value(std::uint64_t bytes) {
@@ -32,6 +32,14 @@ std::string_view to_string(Op op) {
     return names[static_cast<std::size_t>(op)];
 }
 
+bool is_key_of(const RequestShape& shape, std::string_view key) {
+    if (!key.starts_with(shape.prefix) || key.size() != shape.prefix.size() + kKeyDigits)
+        return false;
+    std::uint64_t number = 0;
+    const char* end = key.data() + key.size();
+    return std::from_chars(end - kKeyDigits, end, number).ptr == end && number < shape.keys;
+}
+
 Requests::Requests(const RequestShape& shape)
     : templates_{make_template(Op::set, shape), make_template(Op::get, shape),
                  make_template(Op::scan, shape)} {}
@@ -41,10 +49,12 @@ Requests::Template Requests::make_template(Op op, const RequestShape& shape) {
     constexpr std::array<const char*, kOps> names{"SET", "GET", "SCAN"};
     Value::Map fields{{"op", names[static_cast<std::size_t>(op)]}, {"id", kAnyNumber}};
     if (op == Op::scan) {
-        fields.emplace_back("end", "l");
+        fields.emplace_back("end", Blob{shape.prefix + ":"});  // after the digits
         fields.emplace_back("limit", shape.scan_limit);
     }
-    fields.emplace_back(op == Op::scan ? "start" : "key", Blob{std::string(kAnyKey)});
+    fields.emplace_back(op == Op::scan ? "start" : "key",
+                        Blob{shape.prefix + std::string(kKeyDigits, '0')});
+    const std::size_t key_end = pack(fields).size();
     if (op == Op::set) {
         value = make_value(shape.value_bytes);
         fields.emplace_back("value", Blob{value});
@@ -53,7 +63,7 @@ Requests::Template Requests::make_template(Op op, const RequestShape& shape) {
     }
     Template made{.body = pack(std::move(fields))};
     made.number_at = made.body.find(kAnyNumberBytes);
-    made.key_at = made.body.find(kAnyKey) + kAnyKey.size() - kKeyDigits;
+    made.key_at = key_end - kKeyDigits;
     if (value.size() >= 8) made.value_at = made.body.size() - value.size();
     return made;
 }

@@ -18,11 +18,16 @@ inline constexpr std::size_t kOps = 3;
 std::string_view to_string(Op op);
 
 struct RequestShape {
-    std::uint64_t keys = 100'000;  // from 1; all are 16 bytes long
+    std::uint64_t keys = 100'000;  // from 1
     std::uint64_t value_bytes = 64;
     std::uint64_t scan_limit = 100;  // keys
     std::string consistency;         // of reads; empty: left out
+    std::string prefix = "key";      // of all keys
 };
+
+inline constexpr std::size_t kKeyDigits = 13;  // a key is the prefix, and its number
+// Whether a load of this shape can write the key.
+bool is_key_of(const RequestShape& shape, std::string_view key);
 
 class Requests {
 public:

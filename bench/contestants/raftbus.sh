@@ -48,7 +48,8 @@ raftbus_load() {
     esac
     (($3 < 16384)) || drawn=$((65536000 / $3)) # measures the log, not the growth of the state
     spread_as "$how" "$2"
-    await "$bin" bench -e "$(raftbus_endpoints)" -o json --op "$op" --clients "$clients" \
+    await "$bin" bench -e "$(raftbus_endpoints)" -o json --prefix key --keep \
+        --op "$op" --clients "$clients" \
         --in-flight "$each" --value-bytes "$3" --keys "$drawn" --seconds "$seconds" \
         --warm-up "$warm_up" --prepare off "${options[@]}" || return 1
     read_json
@@ -56,7 +57,8 @@ raftbus_load() {
 
 # raftbus_fill KEYS: writes this many keys, with 64 bytes each.
 raftbus_fill() {
-    need "$bin" bench -e "$(raftbus_endpoints)" -o json -t 60s --op get --keys "$1" --count 1
+    need "$bin" bench -e "$(raftbus_endpoints)" -o json --prefix key --keep \
+        -t 60s --op get --keys "$1" --count 1
 }
 
 # raftbus_overwrite KEYS COUNT SEED: sets COUNT values of 64 KiB at random ones of these keys. With a
@@ -64,7 +66,8 @@ raftbus_fill() {
 raftbus_overwrite() {
     local load=(--count "$2" --clients 4 --in-flight 16 --seed "$3")
     (($2 > 0)) || load=(--op get --count 1)
-    need "$bin" bench -e "$(raftbus_endpoints)" -o json -t 120s --to leader --keys "$1" \
+    need "$bin" bench -e "$(raftbus_endpoints)" -o json --prefix key --keep \
+        -t 120s --to leader --keys "$1" \
         --value-bytes 65536 "${load[@]}"
     read_json
 }

@@ -7,6 +7,7 @@
 
 #include "cli/commands/bench_report.hpp"
 #include "cli/verb.hpp"
+#include "client/bulk.hpp"
 #include "client/display.hpp"
 #include "client/interrupt.hpp"
 #include "client/survey.hpp"
@@ -24,6 +25,7 @@ using bench::LoadOptions;
 constexpr std::uint64_t kBenchClientsMax = 20'000;
 constexpr std::uint64_t kInFlightMax = 1 << 20;  // of all clients
 constexpr std::uint64_t kPrepareInFlight = 1'000;
+constexpr std::size_t kBenchPrefixBytesMax = 4'096 - bench::kKeyDigits;
 constexpr auto kBenchSurveyPatience = 2s;
 
 std::uint64_t number_within(const Options& options, std::string_view name, std::uint64_t fallback,
@@ -73,6 +75,10 @@ LoadOptions load_options(const Options& options) {
     load.shape.scan_limit =
         number_within(options, "scan-limit", load.shape.scan_limit, 1, UINT32_MAX);
     load.shape.consistency = options.text("consistency");
+    load.shape.prefix = options.text("prefix", "bench/");
+    if (load.shape.prefix.size() > kBenchPrefixBytesMax)
+        throw Failure(Exit::refused, fmt::format("--prefix has {} bytes", load.shape.prefix.size()),
+                      fmt::format("use at most {}", kBenchPrefixBytesMax));
     load.seed = options.number("seed").value_or(load.seed);
     load.rate = static_cast<double>(options.number("rate").value_or(0));
     const std::string op = options.text("op", "set");
@@ -135,6 +141,52 @@ void prepare(Session& session, const LoadOptions& options) {
                       "`raftbus status` shows the nodes");
 }
 
+// Deletes the keys that such a load can write, and no others with their prefix.
+void delete_load_keys(Client& client, const bench::RequestShape& shape) {
+    BulkWriter writer(client, kPrepareInFlight);
+    std::string start = shape.prefix + "0";
+    for (bool more = true; more;) {
+        const Reply page = client.call({{"op", "SCAN"},
+                                        {"start", Blob{start}},
+                                        {"end", Blob{shape.prefix + ":"}},
+                                        {"keys_only", true}},
+                                       Effect::reads);
+        for (const Value& item : succeeded(page).body["items"].list()) {
+            if (bench::is_key_of(shape, item[0].text()))
+                writer.write({{"op", "DELETE"}, {"key", item[0]}});
+            start = std::string(item[0].text()) + '\0';
+        }
+        more = page.body["more"].is_true();
+    }
+    writer.finish();
+}
+
+// Also after Ctrl-C; a second one ends it.
+void clean_up_after_load(Session& session, const bench::RequestShape& shape) {
+    clear_interrupt();
+    try {
+        delete_load_keys(*session.client, shape);
+    } catch (const Failure&) {
+        session.output.err << fmt::format(
+            "keys that begin with {} may be left: the next bench with the same --keys deletes "
+            "them\n",
+            in_quotes(shape.prefix));
+        throw;
+    }
+}
+
+Exit measure_load(Session& session, const LoadOptions& options, bool prepares) {
+    if (prepares) prepare(session, options);
+    const bench::LoadResult result = run_load(session, options, "");
+    if (session.output.format == Format::json)
+        print_json(session.output, bench_json(options, result));
+    else
+        session.output.out << bench_text(options, result, session.output.unicode);
+    session.output.out.flush();
+    throw_if_interrupted("interrupted: the measurement ended early");
+    return result.answered > 0 ? Exit::done : Exit::not_executed;
+}
+
 Exit run_bench(Session& session) {
     LoadOptions options = load_options(session.options);
     options.endpoints = targets(session);
@@ -142,14 +194,17 @@ Exit run_bench(Session& session) {
     watch_interrupts();
     allow_descriptors();
     const bool reads = options.mix[1] + options.mix[2] > 0;
-    if (reads && session.options.text("prepare", "on") == "on") prepare(session, options);
-    const bench::LoadResult result = run_load(session, options, "");
-    if (session.output.format == Format::json)
-        print_json(session.output, bench_json(options, result));
-    else
-        session.output.out << bench_text(options, result, session.output.unicode);
-    throw_if_interrupted("interrupted: the measurement ended early");
-    return result.answered > 0 ? Exit::done : Exit::not_executed;
+    const bool prepares = reads && session.options.text("prepare", "on") == "on";
+    const bool cleans = (prepares || options.mix[0] > 0) && !session.options.on("keep");
+    Exit exit = Exit::done;
+    try {
+        exit = measure_load(session, options, prepares);
+    } catch (const Failure&) {
+        if (cleans && interrupt_pending() != 0) clean_up_after_load(session, options.shape);
+        throw;
+    }
+    if (cleans && exit == Exit::done) clean_up_after_load(session, options.shape);
+    return exit;
 }
 
 }  // namespace
@@ -161,7 +216,8 @@ Verb bench_verb() {
         .synopsis = "",
         .summary = "measure throughput and latency as clients see them",
         .details =
-            "Writes keys named key0000000000000 and up, and does not delete them. Latency is "
+            "Writes keys named bench/0000000000000 and up, and deletes them afterwards unless the "
+            "cluster has failed. Latency is "
             "measured from the moment a request is sent; with --rate, from the moment it was due, "
             "so that a stalled cluster is charged for every request that had to wait. Ctrl-C ends "
             "the measurement and prints the results so far.",
@@ -177,6 +233,10 @@ Verb bench_verb() {
                  .help = "requests in flight per client (default 1)"},
                 {.name = "value-bytes", .value = "SIZE", .help = "size of each value (default 64)"},
                 {.name = "keys", .value = "N", .help = "number of different keys (default 100000)"},
+                {.name = "prefix",
+                 .value = "PREFIX",
+                 .help = "what the keys begin with, before 13 digits (default bench/)"},
+                {.name = "keep", .value = "", .help = "do not delete the keys afterwards"},
                 {.name = "seconds", .value = "TIME", .help = "how long to measure (default 10)"},
                 {.name = "count", .value = "N", .help = "stop after this many requests"},
                 {.name = "warm-up",

@@ -408,8 +408,24 @@ END
 
 @test "bench reads what it has written before, also only at followers" {
     run -0 raftbus bench --op get --to followers --count 500 --in-flight 10 --keys 300
-    run -0 raftbus bench --op scan --count 20 --keys 300 --scan-limit 50
-    run -0 raftbus get key0000000000299 -o json
+    run -0 raftbus bench --op scan --count 20 --keys 300 --scan-limit 50 --keep
+    run -0 raftbus get bench/0000000000299 -o json
+}
+
+@test "bench deletes its keys and no others, also when it is interrupted" {
+    local others=(b/0000000001500 b/000000000001x b/00000000000010 b/mine) key
+    for key in "${others[@]}"; do raftbus set "$key" kept; done
+    left() { raftbus scan b/ --keys-only | cut -f1; }
+    run -0 raftbus bench --prefix b/ --keys 1500 --op get --count 10
+    diff <(left) <(printf '%s\n' "${others[@]}" | LC_ALL=C sort)
+
+    "$RAFTBUS_BIN" bench --prefix b/ --keys 1 --rate 100 --seconds 10m >/dev/null 3>&- &
+    local pid=$! code=0
+    eventually raftbus get b/0000000000000
+    kill -TERM "$pid"
+    wait "$pid" || code=$?
+    ((code == 143))
+    diff <(left) <(printf '%s\n' "${others[@]}" | LC_ALL=C sort)
 }
 
 @test "bench keeps to a rate" {

@@ -45,7 +45,7 @@ TEST_F(RequestsTest, ReadsBearTheirConsistency) {
     const auto scan = fields(leased.make(Op::scan, 3, 4));
     EXPECT_EQ(scan.at("op").as<std::string>(), "SCAN");
     EXPECT_EQ(bytes(scan.at("start")), "key0000000000004");
-    EXPECT_EQ(scan.at("end").as<std::string>(), "l");
+    EXPECT_EQ(bytes(scan.at("end")), "key:");
     EXPECT_EQ(scan.at("limit").as<int>(), 7);
     EXPECT_EQ(scan.size(), 6u);
 }

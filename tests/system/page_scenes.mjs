@@ -156,7 +156,7 @@ const scenes = {
     await sees("#messages", "Heartbeat");
     assert.equal(await page.locator("#actions:visible, .keys:visible").count(), 0);
     await until("the chart shows the load", async () => {
-      raftbus("bench", "--seconds", "2s", "--rate", "2000");
+      raftbus("bench", "--keep", "--seconds", "2s", "--rate", "2000");
       return /^[\d,]{3,}/.test(await page.textContent("#rate"));
     });
     await sees("#hidden", /^[1-9][\d,]+ not shown/);
