@@ -53,6 +53,7 @@ if(RAFTBUS_SIM)
     add_subdirectory(sim)   # 4
 endif()
 add_subdirectory(cli)       # 5
+include(cmake/install.cmake)
 if(RAFTBUS_LIBRARY)
     add_subdirectory(clients/cpp)
 endif()

@@ -122,7 +122,6 @@ endif()
 add_executable(raftbus main.cpp)
 target_link_libraries(raftbus PRIVATE raftbus_cli)
 set_target_properties(raftbus PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-install(TARGETS raftbus)
 
 # The same program with hooks for tests/system, which no release contains (docs/hacking.md). Its
 # test_hooks.cpp comes before the library's, which is compiled alone so that it is not linked.

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <sstream>
 
 #include "client/display.hpp"
 
@@ -12,6 +13,18 @@ namespace {
 
 constexpr std::size_t kOptionColumns = 26;
 constexpr std::size_t kLineColumns = 100;
+constexpr std::string_view kCommonTitle = "Options of every command that talks to a cluster";
+constexpr std::string_view kOverviewNotes =
+    "\nThese options can also be set in the environment (RAFTBUS_ENDPOINTS, RAFTBUS_TIMEOUT, "
+    "…) or in\n"
+    "~/.config/raftbus/config (endpoints = …).\n"
+    "\nExit codes: 0 done, 1 answered no (not found, condition failed), 2 refused, 3 no node "
+    "reachable,\n"
+    "4 not executed (no leader, busy, no space), 5 outcome unknown, 6 unauthorized, 130 "
+    "interrupted.\n"
+    "A simulation that fails: 10 wrong answer, 11 no progress, 12 crash, 13 undecided.\n"
+    "\nraftbus help COMMAND explains a command; raftbus cheat shows examples of all "
+    "commands.\n";
 
 // Breaks the text between words; lines after the first begin with `indent` blanks.
 std::string wrapped(std::string_view text, std::size_t indent) {
@@ -82,35 +95,73 @@ std::string verb_line(const Verb& verb) {
                        wrapped(verb.summary, kIndent));
 }
 
+std::vector<std::string_view> verb_groups() {
+    std::vector<std::string_view> groups;
+    for (const Verb& verb : all_verbs()) {
+        if (std::find(groups.begin(), groups.end(), verb.group) == groups.end())
+            groups.push_back(verb.group);
+    }
+    return groups;
+}
+
+// One line of text for roff, which takes a backslash, and a dot or quote in front, for commands.
+std::string roff_line(std::string_view text) {
+    std::string line = "\\&";
+    for (const char c : text) {
+        if (c == '\\')
+            line += "\\e";
+        else if (c == '\'' || c == '`')
+            line += c == '`' ? "\\(ga" : "\\(aq";
+        else
+            line += c == '-' ? "\\-" : std::string(1, c);
+    }
+    return line + "\n";
+}
+
+// Each line is a paragraph; lines that begin with a blank are examples.
+std::string roff_paragraphs(std::string_view text) {
+    std::string roff;
+    for (const std::string& line : split(text, '\n'))
+        roff +=
+            line.starts_with(' ') ? ".EX\n" + roff_line(line) + ".EE\n" : ".PP\n" + roff_line(line);
+    return roff;
+}
+
+std::string roff_item(std::string_view head, std::string_view text) {
+    return ".TP\n.B " + roff_line(head) + roff_line(text);
+}
+
+std::string roff_options(std::string_view title, const std::vector<OptionSpec>& specs) {
+    std::string roff = specs.empty() ? "" : fmt::format(".SH {}\n", title);
+    for (const OptionSpec& spec : specs) {
+        const std::string letter = spec.letter != 0 ? fmt::format("-{}, ", spec.letter) : "";
+        roff += roff_item(fmt::format("{}--{} {}", letter, spec.name, spec.value), spec.help);
+    }
+    return roff;
+}
+
+// Neither hyphenated nor justified: options and addresses must stay whole.
+std::string roff_head(std::string_view name, std::string_view summary, std::string_view usage) {
+    return fmt::format(".TH {} 1 \"\" \"raftbus {}\"\n.nr HY 0\n.nh\n.ad l\n", name,
+                       RAFTBUS_VERSION) +
+           fmt::format(".SH NAME\n{} \\- {}", name, roff_line(summary)) + ".SH SYNOPSIS\n" +
+           roff_line(usage);
+}
+
 }  // namespace
 
 std::string overview() {
     std::string text =
         "raftbus: a replicated key-value store\n\n"
         "Usage: raftbus COMMAND [options]        On a terminal, raftbus alone opens the shell.\n";
-    std::vector<std::string_view> groups;
-    for (const Verb& verb : all_verbs()) {
-        if (std::find(groups.begin(), groups.end(), verb.group) == groups.end())
-            groups.push_back(verb.group);
-    }
-    for (const std::string_view group : groups) {
+    for (const std::string_view group : verb_groups()) {
         text += fmt::format("\n{}:\n", group);
         for (const Verb& verb : all_verbs()) {
             if (verb.group == group) text += verb_line(verb);
         }
     }
-    text += options_text("Options of every command that talks to a cluster", common_options());
-    text +=
-        "\nThese options can also be set in the environment (RAFTBUS_ENDPOINTS, RAFTBUS_TIMEOUT, "
-        "…) or in\n"
-        "~/.config/raftbus/config (endpoints = …).\n"
-        "\nExit codes: 0 done, 1 answered no (not found, condition failed), 2 refused, 3 no node "
-        "reachable,\n"
-        "4 not executed (no leader, busy, no space), 5 outcome unknown, 6 unauthorized, 130 "
-        "interrupted.\n"
-        "A simulation that fails: 10 wrong answer, 11 no progress, 12 crash, 13 undecided.\n"
-        "\nraftbus help COMMAND explains a command; raftbus cheat shows examples of all "
-        "commands.\n";
+    text += options_text(kCommonTitle, common_options());
+    text += kOverviewNotes;
     return text;
 }
 
@@ -121,7 +172,7 @@ std::string help_for(const Verb& verb) {
     if (!verb.details.empty()) text += "\n" + paragraphs(verb.details);
     text += options_text("Options", verb.options);
     if (verb.speaks_to_cluster) {
-        text += options_text("Options of every command that talks to a cluster", common_options());
+        text += options_text(kCommonTitle, common_options());
     }
     text += "\nExamples:\n";
     for (const Example& example : verb.examples) {
@@ -136,6 +187,34 @@ std::string cheat_sheet(const Verb& verb) {
         text += fmt::format("  # {}\n  {}\n", example.says, example.command);
     }
     return text;
+}
+
+std::string manual_overview() {
+    std::string roff =
+        roff_head("raftbus", "a replicated key-value store", "raftbus COMMAND [options]");
+    roff += ".SH COMMANDS\n";
+    for (const std::string_view group : verb_groups()) {
+        roff += fmt::format(".SS {}\n", group);
+        for (const Verb& verb : all_verbs())
+            if (verb.group == group)
+                roff += roff_item(fmt::format("raftbus-{}(1)", verb.name), verb.summary);
+    }
+    roff += roff_options("COMMON OPTIONS", common_options()) + ".SH NOTES\n";
+    std::istringstream notes{std::string(kOverviewNotes)};
+    for (std::string line; std::getline(notes, line);)
+        roff += line.empty() ? ".PP\n" : roff_line(line);
+    return roff;
+}
+
+std::string manual_for(const Verb& verb) {
+    std::string roff =
+        roff_head(fmt::format("raftbus-{}", verb.name), verb.summary, usage_of(verb));
+    if (!verb.details.empty()) roff += ".SH DESCRIPTION\n" + roff_paragraphs(verb.details);
+    roff += roff_options("OPTIONS", verb.options);
+    if (verb.speaks_to_cluster) roff += roff_options("COMMON OPTIONS", common_options());
+    roff += ".SH EXAMPLES\n";
+    for (const Example& example : verb.examples) roff += roff_item(example.command, example.says);
+    return roff + ".SH SEE ALSO\n.BR raftbus (1)\n";
 }
 
 }  // namespace raftbus::cli

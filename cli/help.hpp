@@ -13,4 +13,8 @@ std::string help_for(const Verb& verb);
 // The verb's three examples.
 std::string cheat_sheet(const Verb& verb);
 
+// The same texts as manual pages, in roff: raftbus(1), and raftbus-VERB(1).
+std::string manual_overview();
+std::string manual_for(const Verb& verb);
+
 }  // namespace raftbus::cli

@@ -13,6 +13,8 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh pauses [N]
        tests/soak.sh permissions [N]
        tests/soak.sh clients [KILLS]
+       tests/soak.sh library
+       tests/soak.sh packages
        tests/soak.sh upgrade [REVISION]
        tests/soak.sh fuzz [MINUTES]
        tests/soak.sh clang-tidy
@@ -20,8 +22,11 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   power-cuts  cuts the power of real nodes' disks, ROUNDS times for each file system (default 20)
   pauses      pauses and resumes real followers, N times (default 500)
   permissions sends N drawn requests under drawn roles to real nodes (default 10000000)
-  clients     kills the leader under the Python and the JavaScript client, KILLS times for each
+  clients     kills the leader under the Python, JavaScript, C++ and C clients, KILLS times for each
               (default 1000)
+  library     tests the C++ and C library under ASan and UBSan, and under TSan
+  packages    builds the Debian packages in a bare Debian; installs, upgrades and purges them under
+              systemd; plays the Dockerfile and the compose file. Needs root
   upgrade     builds an earlier revision (default af685d7, which speaks version 1), and replaces the
               nodes of its cluster by those of build/raftbus, one by one, under load
   fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5); does nothing if
@@ -66,7 +71,17 @@ fi
 if [[ ${1:-} == clients ]]; then
     cd "$(dirname "${BASH_SOURCE[0]}")/.."
     RAFTBUS_CLIENT_KILLS=${2:-1000} exec "$python" tests/system/run.py \
-        clients_test.{Python,JavaScript}.test_torture
+        clients_test.{Python,JavaScript}.test_torture library_test.{Cpp,C}.test_torture
+fi
+
+if [[ ${1:-} == library ]]; then
+    cd "$(dirname "${BASH_SOURCE[0]}")/.."
+    RAFTBUS_SANITIZE=address,undefined "$python" tests/system/run.py library_test
+    RAFTBUS_SANITIZE=thread exec "$python" tests/system/run.py library_test
+fi
+
+if [[ ${1:-} == packages ]]; then
+    exec "$(dirname "${BASH_SOURCE[0]}")/packages/run.sh"
 fi
 
 if [[ ${1:-} == upgrade ]]; then

@@ -26,7 +26,8 @@ _raftbus() {
     candidates=("${(@f)$(raftbus __complete -- "${words[@]:1:$((CURRENT - 1))}" 2>/dev/null)}")
     compadd -- $candidates
 }
-compdef _raftbus raftbus
+# From a file in $fpath, this script is itself the first call of the function.
+if [[ $funcstack[1] == _raftbus ]]; then _raftbus; else compdef _raftbus raftbus; fi
 )";
 
 constexpr std::string_view kFish = R"(# fish completion of raftbus: raftbus completion fish | source

@@ -4,6 +4,10 @@
 
 #include <fmt/format.h>
 
+#include <cerrno>
+#include <fstream>
+
+#include "cli/files.hpp"
 #include "client/display.hpp"
 #include "client/suggest.hpp"
 
@@ -18,8 +22,29 @@ const Verb& verb_named(const std::string& name) {
         meant.empty() ? "raftbus help lists the commands" : fmt::format("did you mean {}?", meant));
 }
 
+void write_manual_page(const std::string& folder, const std::string& name,
+                       const std::string& roff) {
+    const std::string path = folder + "/" + name + ".1";
+    errno = 0;
+    if (!(std::ofstream(path) << roff << std::flush))
+        throw Failure(Exit::refused, with_reason("cannot write " + in_quotes(path)),
+                      "--man takes a directory that exists");
+}
+
+void write_manual(const std::string& folder, const std::vector<std::string>& words) {
+    if (words.empty()) write_manual_page(folder, "raftbus", manual_overview());
+    for (const std::string& name : words.empty() ? verb_names() : words) {
+        const Verb& verb = verb_named(name);
+        write_manual_page(folder, fmt::format("raftbus-{}", verb.name), manual_for(verb));
+    }
+}
+
 Exit run_help(Session& session) {
     const auto& words = session.options.words;
+    if (session.options.given("man")) {
+        write_manual(session.options.text("man"), words);
+        return Exit::done;
+    }
     session.output.out << (words.empty() ? overview() : help_for(verb_named(words[0])));
     return Exit::done;
 }
@@ -46,7 +71,9 @@ Verb help_verb() {
             .synopsis = "[COMMAND]",
             .summary = "list the commands, or explain one",
             .details = "",
-            .options = {},
+            .options = {{.name = "man",
+                         .value = "DIR",
+                         .help = "write the help as manual pages into this directory"}},
             .examples = {{{"raftbus help", "list all commands"},
                           {"raftbus help set", "explain one of them"},
                           {"raftbus set --help", "the same"}}},

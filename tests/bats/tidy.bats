@@ -53,6 +53,10 @@ floors=(messages process storage client load actors bus sim cli)
     done | none
 }
 
+@test "libraftbus knows the protocol, and neither nodes nor actors" {
+    grep -rnE '#include "(storage|actors|bus|sim|load|cli)/' clients/cpp | none
+}
+
 @test "the bus includes no single actor, only their common interface" {
     grep -rnE '#include "actors/' bus --include='*.?pp' |
         grep -vE 'actors/(actor|context|dispatch)\.hpp' | none

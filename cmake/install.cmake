@@ -1,0 +1,20 @@
+# install: what `cmake --install` puts where for the program (docs/install.md). The library's part is
+# in clients/cpp.
+include(GNUInstallDirs)
+set(RAFTBUS_UNIT_DIR lib/systemd/system CACHE STRING "where the systemd unit is installed")
+
+install(TARGETS raftbus COMPONENT program)
+install(FILES launch/raftbus.sysusers DESTINATION lib/sysusers.d RENAME raftbus.conf COMPONENT program)
+install(FILES launch/raftbus.tmpfiles DESTINATION lib/tmpfiles.d RENAME raftbus.conf COMPONENT program)
+install(FILES README.md CHANGELOG.md SECURITY.md TYPE DOC COMPONENT program)
+install(DIRECTORY docs TYPE DOC COMPONENT program)
+install(FILES launch/raftbus.conf.example launch/alerts.yml launch/grafana.json
+    DESTINATION ${CMAKE_INSTALL_DOCDIR}/launch COMPONENT program)
+install(CODE "
+    set(program \"$<TARGET_FILE:raftbus>\")
+    set(scratch \"${CMAKE_BINARY_DIR}/generated\")
+    set(bin_dir \"${CMAKE_INSTALL_BINDIR}\")
+    set(data_dir \"${CMAKE_INSTALL_DATADIR}\")
+    set(man_dir \"${CMAKE_INSTALL_MANDIR}\")
+    set(unit_dir \"${RAFTBUS_UNIT_DIR}\")
+    include(\"${CMAKE_CURRENT_LIST_DIR}/install_generated.cmake\")" COMPONENT program)

@@ -1,0 +1,37 @@
+# install_generated: runs during `cmake --install`, with the variables that install.cmake sets. It
+# installs what the program prints about itself, and the files that name the prefix.
+cmake_path(ABSOLUTE_PATH CMAKE_INSTALL_PREFIX OUTPUT_VARIABLE prefix)
+foreach(dir bin_dir data_dir man_dir unit_dir)
+    cmake_path(ABSOLUTE_PATH ${dir} BASE_DIRECTORY "${prefix}")
+endforeach()
+set(config_dir "${prefix}/etc/raftbus")
+if(prefix MATCHES "^/usr/?$")
+    set(config_dir /etc/raftbus)
+endif()
+
+file(REMOVE_RECURSE "${scratch}")
+file(MAKE_DIRECTORY "${scratch}/man1")
+execute_process(COMMAND "${program}" help --man "${scratch}/man1" COMMAND_ERROR_IS_FATAL ANY)
+file(INSTALL "${scratch}/man1" DESTINATION "${man_dir}")
+
+set(shells bash zsh fish)
+set(folders bash-completion/completions zsh/site-functions fish/vendor_completions.d)
+set(names raftbus _raftbus raftbus.fish)
+foreach(shell folder name IN ZIP_LISTS shells folders names)
+    execute_process(COMMAND "${program}" completion ${shell} OUTPUT_FILE "${scratch}/${name}"
+        COMMAND_ERROR_IS_FATAL ANY)
+    file(INSTALL "${scratch}/${name}" DESTINATION "${data_dir}/${folder}")
+endforeach()
+
+foreach(name raftbus.service raftbus.conf)
+    file(READ "${CMAKE_CURRENT_LIST_DIR}/../launch/${name}" text)
+    string(REPLACE /etc/raftbus "${config_dir}" text "${text}")
+    string(REPLACE /usr/bin/raftbus "${bin_dir}/raftbus" text "${text}")
+    file(WRITE "${scratch}/${name}" "${text}")
+endforeach()
+file(INSTALL "${scratch}/raftbus.service" DESTINATION "${unit_dir}")
+if(EXISTS "$ENV{DESTDIR}${config_dir}/raftbus.conf")
+    message(STATUS "Keeping: $ENV{DESTDIR}${config_dir}/raftbus.conf")
+else()
+    file(INSTALL "${scratch}/raftbus.conf" DESTINATION "${config_dir}")
+endif()

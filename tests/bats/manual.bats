@@ -1,0 +1,55 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MPL-2.0
+# What `cmake --install` makes of the program. `tests/soak.sh packages` tries the whole packages.
+
+load helpers
+
+setup_file() { new_home; }
+
+# install_to PREFIX: the part of the installation that runs the program, below this test's folder.
+install_to() {
+    DESTDIR=$BATS_TEST_TMPDIR cmake "-DCMAKE_INSTALL_PREFIX=$1" "-Dprogram=$RAFTBUS_BIN" \
+        "-Dscratch=$BATS_TEST_TMPDIR/scratch" -Dbin_dir=bin -Ddata_dir=share -Dman_dir=share/man \
+        -Dunit_dir=lib/systemd/system -P "$top/cmake/install_generated.cmake"
+}
+
+words() { grep -oE '[[:alnum:]-]+' | sort -u; }
+
+@test "each command has a manual page with all words of its help, which groff reads cleanly" {
+    run -0 raftbus help --man "$BATS_TEST_TMPDIR"
+    local verbs verb page
+    verbs=$(raftbus cheat | sed -n 's/^\([a-z-]*\): .*/\1/p')
+    [[ $verbs == *completion ]]
+    for verb in $verbs; do
+        run -0 --separate-stderr groff -k -ww -man -Tutf8 -P-cbou "$BATS_TEST_TMPDIR/raftbus-$verb.1"
+        [ -z "$stderr" ]
+        page=$output
+        run -0 comm -23 <(raftbus help "$verb" | sed -E 's/^(Usage|Options.*|Examples)://' | words) \
+            <(words <<<"$page")
+        [ -z "$output" ]
+        grep -qF "raftbus\\-${verb//-/\\-}(1)" "$BATS_TEST_TMPDIR/raftbus.1"
+    done
+}
+
+@test "manual pages need a directory" {
+    run -2 raftbus help --man "$BATS_TEST_TMPDIR/missing"
+    says "cannot write" "No such file" "a directory that exists"
+}
+
+@test "the unit names the installed program and configuration, which a node accepts" {
+    install_to /opt/x
+    cd "$BATS_TEST_TMPDIR/opt/x"
+    grep -q '^ExecStart=/opt/x/bin/raftbus node --config /opt/x/etc/raftbus/raftbus.conf ' \
+        lib/systemd/system/raftbus.service
+    run -0 raftbus node --config etc/raftbus/raftbus.conf --print-config
+    [ -s share/man/man1/raftbus.1 ]
+    [ -s share/bash-completion/completions/raftbus ]
+}
+
+@test "a second installation keeps the operator's configuration" {
+    install_to /usr
+    [ -s "$BATS_TEST_TMPDIR/etc/raftbus/raftbus.conf" ]
+    echo 'id = 2' >"$BATS_TEST_TMPDIR/etc/raftbus/raftbus.conf"
+    install_to /usr
+    [ "$(cat "$BATS_TEST_TMPDIR/etc/raftbus/raftbus.conf")" = 'id = 2' ]
+}

@@ -1,0 +1,72 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MPL-2.0
+# life.sh: the packages from installation to purge. run.sh runs it in a throwaway Debian under
+# systemd, with the packages in /trial/first and a later version in /trial/later.
+#
+# Owns: what an operator and a programmer may expect of the packages.
+set -euxo pipefail
+exec >/trial/life.log 2>&1
+export DEBIAN_FRONTEND=noninteractive HOME=/root
+cd /trial
+packages=(raftbus libraftbus1 libraftbus-dev python3-raftbus)
+
+not() { if "$@"; then return 1; fi; }
+property() { systemctl show --value --property "$1" raftbus; }
+
+# ---- install: nothing starts by itself
+apt-get install -y --no-install-recommends ./first/*.deb
+not systemctl is-active raftbus
+not systemctl is-enabled raftbus
+[[ $(stat -c %U:%a /var/lib/raftbus) == raftbus:750 ]]
+[[ -z $(systemd-analyze verify raftbus.service 2>&1) ]]
+man raftbus-set | grep -e --if-absent
+
+systemctl enable --now raftbus
+[[ $(stat -c %U "/proc/$(property MainPID)") == raftbus ]]
+raftbus set before upgrade
+
+# ---- each shell finds its completion
+[[ $(fish -c 'complete --do-complete "raftbus hear"') == heartbeat ]]
+[[ $(zsh -fc 'autoload compinit; compinit -D; echo $_comps[raftbus]') == _raftbus ]]
+[[ $(bash -c '. /usr/share/bash-completion/bash_completion; __load_completion raftbus
+              COMP_WORDS=(raftbus hear) COMP_CWORD=1; _raftbus; echo $COMPREPLY') == heartbeat ]]
+
+# ---- a stranger's programs, without ZeroMQ's or msgpack's headers
+[[ ! -e /usr/include/zmq.h ]]
+time { cmake -S stranger -B made && cmake --build made; }
+[[ $(made/stranger) == hello ]]
+[[ $(python3 -c 'import raftbus
+with raftbus.SyncClient() as client: print(client.get("greeting").value)') == "b'hello'" ]]
+
+# ---- upgrade: the node restarts, with its data and the operator's configuration
+echo 'log-level = debug' >>/etc/raftbus/raftbus.conf
+before=$(property MainPID)
+apt-get install -y ./later/raftbus_*.deb
+systemctl is-active raftbus
+[[ $(property MainPID) != "$before" ]]
+grep -x 'log-level = debug' /etc/raftbus/raftbus.conf
+[[ $(raftbus get before) == upgrade ]]
+
+# ---- a node that has lost its data does not begin anew
+systemctl stop raftbus
+mv /var/lib/raftbus /var/lib/away
+not systemctl start raftbus
+[[ $(property ExecMainStatus) == 2 ]]
+rm -r /var/lib/raftbus
+mv /var/lib/away /var/lib/raftbus
+systemctl start raftbus
+
+# ---- remove: the node stops, and the configuration stays
+mapfile -t files < <(dpkg-query --listfiles "${packages[@]}" | grep raftbus)
+apt-get remove -y "${packages[@]}"
+not systemctl is-active raftbus
+[[ ! -e /usr/bin/raftbus && -f /etc/raftbus/raftbus.conf ]]
+
+# ---- purge: only the data stays, and a new installation finds it
+dpkg --purge "${packages[@]}"
+[[ ${files[*]} == */etc/raftbus* ]]
+[[ -z $(ls -d "${files[@]}" /etc/systemd/system/*/raftbus.service 2>/dev/null) ]]
+apt-get install -y ./later/raftbus_*.deb
+systemctl start raftbus
+[[ $(raftbus get before) == upgrade ]]
+touch /trial/passed
