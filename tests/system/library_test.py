@@ -48,7 +48,8 @@ class Library(Package):
         cls.libraries = next(cls.prefix.glob("**/libraftbus.a")).parent
         cls.environment["PKG_CONFIG_PATH"] = str(cls.libraries / "pkgconfig")
         # libzmq is not built with TSan, which therefore misses the order that its queues make.
-        (cls.app / "tsan.txt").write_text("called_from_lib:libzmq.so\n")
+        # libsodium decrypts replies on libzmq's thread.
+        (cls.app / "tsan.txt").write_text("called_from_lib:libzmq.so\ncalled_from_lib:libsodium.so\n")
         cls.environment["TSAN_OPTIONS"] = f"suppressions={cls.app / 'tsan.txt'}"
         cls.environment["ASAN_OPTIONS"] = "quarantine_size_mb=16"  # the torture watches memory
         cls.environment["LD_LIBRARY_PATH"] = str(cls.libraries)
