@@ -24,7 +24,7 @@ from cluster import PATIENCE, PROGRAM, ROOT, eventually
 ALONE = ["unshare", "--map-root-user", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
 # Ports stay: they have four digits.
 VARYING = re.compile(r"\b[0-9a-f]{16}\b|n\d-\w+-\d+|\d+\.\d+(?![.\d:])|(?<![\d.])\d{1,3}(?![.\d])"
-                     r"|\b(leader|follower)\b")
+                     r"|\d+\.\.\d+|\b(leader|follower)\b")
 
 
 def steps():
