@@ -4,8 +4,10 @@ include(GNUInstallDirs)
 set(RAFTBUS_UNIT_DIR lib/systemd/system CACHE STRING "where the systemd unit is installed")
 
 install(TARGETS raftbus COMPONENT program)
-install(FILES launch/raftbus.sysusers DESTINATION lib/sysusers.d RENAME raftbus.conf COMPONENT program)
-install(FILES launch/raftbus.tmpfiles DESTINATION lib/tmpfiles.d RENAME raftbus.conf COMPONENT program)
+install(FILES launch/raftbus.sysusers DESTINATION lib/sysusers.d
+    RENAME raftbus.conf COMPONENT program)
+install(FILES launch/raftbus.tmpfiles DESTINATION lib/tmpfiles.d
+    RENAME raftbus.conf COMPONENT program)
 install(FILES README.md CHANGELOG.md SECURITY.md TYPE DOC COMPONENT program)
 install(DIRECTORY docs TYPE DOC COMPONENT program)
 install(FILES launch/raftbus.conf.example launch/alerts.yml launch/grafana.json

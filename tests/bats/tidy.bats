@@ -196,3 +196,7 @@ takes_what_it_says() {
         grep -qw "${file##*/}" "${file%/*}/CMakeLists.txt" || echo "$file is in no CMakeLists.txt"
     done | none
 }
+
+@test "the Debian packages name each library that the build needs" {
+    grep -e '-dev$' cmake/packages.txt | grep -vxFf <(tr -d ' ,' <debian/control) | none
+}

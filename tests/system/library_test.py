@@ -49,7 +49,8 @@ class Library(Package):
         cls.environment["PKG_CONFIG_PATH"] = str(cls.libraries / "pkgconfig")
         # libzmq is not built with TSan, which therefore misses the order that its queues make.
         # libsodium decrypts replies on libzmq's thread.
-        (cls.app / "tsan.txt").write_text("called_from_lib:libzmq.so\ncalled_from_lib:libsodium.so\n")
+        (cls.app / "tsan.txt").write_text("called_from_lib:libzmq.so\n"
+                                          "called_from_lib:libsodium.so\n")
         cls.environment["TSAN_OPTIONS"] = f"suppressions={cls.app / 'tsan.txt'}"
         cls.environment["ASAN_OPTIONS"] = "quarantine_size_mb=16"  # the torture watches memory
         cls.environment["LD_LIBRARY_PATH"] = str(cls.libraries)
@@ -131,7 +132,8 @@ class C(Library, unittest.TestCase):
 
 def shorter(symbol):
     """Without the library's version, and with the usual names of strings."""
-    text = r"std::(__cxx11::)?basic_(string\w*)<char, std::char_traits<char>(, std::allocator<char>)? >"
+    text = (r"std::(__cxx11::)?basic_(string\w*)"
+            r"<char, std::char_traits<char>(, std::allocator<char>)? >")
     return re.sub(text, r"std::\2", symbol.removesuffix("@@RAFTBUS_1"))
 
 

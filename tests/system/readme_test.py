@@ -31,7 +31,8 @@ def steps():
     """(command, the lines that it shows) of all console blocks."""
     for block in re.findall(r"```console\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL):
         for step in re.split(r"^\$ ", block, flags=re.MULTILINE)[1:]:
-            command, shown = re.fullmatch(r"([^\n]*<<'END'.*?\nEND|[^\n]*)\n(.*)", step, re.S).groups()
+            parts = re.fullmatch(r"([^\n]*<<'END'.*?\nEND|[^\n]*)\n(.*)", step, re.DOTALL)
+            command, shown = parts.groups()
             yield command, [line for line in shown.splitlines() if line.strip() != "…"]
 
 
@@ -80,7 +81,8 @@ def replay(command, shown):
         eventually(lambda: not missing(shown, output_of(command, (0, 1))),
                    lambda: output_of(command, (0, 1)))
         return
-    printed = output_until_ctrl_c(command, len(shown)) if " watch " in command else output_of(command)
+    endless = " watch " in command
+    printed = output_until_ctrl_c(command, len(shown)) if endless else output_of(command)
     if command.endswith("--trace"):
         lacking = missing(skeleton("\n".join(shown)).splitlines(), skeleton(printed), in_order=False)
     else:

@@ -25,8 +25,7 @@ class Engine;
 struct Settings {
     // One node or more, "host:port,…". Empty: $RAFTBUS_ENDPOINTS, or "127.0.0.1:7238,7248,7258".
     std::string endpoints = {};
-    // The path of a key file, or "none". Empty: $RAFTBUS_KEY, or ~/.config/raftbus/key if it
-    // exists.
+    // The path of a key file, or "none". Empty: $RAFTBUS_KEY, or ~/.config/raftbus/key.
     std::string key_file = {};
     Milliseconds timeout{10'000};  // for a call with all its attempts, unless it names another
     bool discover = true;          // also use the members that the nodes name; not behind a proxy
@@ -102,8 +101,7 @@ public:
     // Carries out a transaction.
     Call<TxnResult> txn(const Txn& txn, Timeout timeout = {}) const;
 
-    // The keys with a prefix, or from `start` to before `end`, in order. Pages are fetched on
-    // demand.
+    // The keys with a prefix, or from `start` to before `end`, in order. Page by page.
     Stream<KeyValue> scan(std::string_view prefix, const ScanOptions& options = {}) const;
     Stream<KeyValue> scan_range(std::string_view start, std::string_view end,
                                 const ScanOptions& options = {}) const;
