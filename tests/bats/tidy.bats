@@ -54,6 +54,10 @@ floors=(messages process storage client load actors bus recording sim cli)
     done | none
 }
 
+@test "libraftbus knows the protocol, and neither nodes nor actors" {
+    grep -rnE '#include "(storage|actors|bus|sim|load|cli)/' clients/cpp | none
+}
+
 @test "the bus includes no single actor, only their common interface" {
     grep -rnE '#include "actors/' bus --include='*.?pp' |
         grep -vE 'actors/(actor|context|dispatch)\.hpp' | none
@@ -192,4 +196,8 @@ takes_what_it_says() {
     for file in tests/*/*_test.cpp; do
         grep -qw "${file##*/}" "${file%/*}/CMakeLists.txt" || echo "$file is in no CMakeLists.txt"
     done | none
+}
+
+@test "the Debian packages name each library that the build needs" {
+    grep -e '-dev$' cmake/packages.txt | grep -vxFf <(tr -d ' ,' <debian/control) | none
 }
