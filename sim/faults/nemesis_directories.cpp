@@ -17,7 +17,7 @@ bool known_by_their_disks(const Configuration& now) {
 }
 
 // A first start on a full disk leaves none. Only its file `identity` says whose such a directory
-// is, and simulated nodes do not look at that.
+// is, if even that was written, and simulated nodes do not look at it.
 bool has_log(SimDisk& disk) {
     return std::ranges::any_of(disk.copy(), [](const auto& file) {
         const auto header = decode_segment_header(file.second);
@@ -65,8 +65,7 @@ void Nemesis::mix_up(const Strike& strike, Random& random) {
     if (nodes.size() < 2) return;
     const std::uint32_t a = nodes[0], b = nodes[1];
     for (const std::uint32_t node : {a, b})
-        if (cluster_.node(node).disk().has("identity") && !has_log(cluster_.node(node).disk()))
-            return;
+        if (!has_log(cluster_.node(node).disk())) return;
     const bool both = random.below(2) == 0;
     note(strike, to_text(NodeId(a)) + (both ? " and " : " has a copy of the data of ") +
                      to_text(NodeId(b)) + (both ? " have each other's data" : ""));

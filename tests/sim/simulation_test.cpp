@@ -143,7 +143,7 @@ TEST(Simulation, SeedsOfSmallClusters) {
 // A change that left the majority to a voter that had never run; reads that stalled after all
 // faults had healed.
 TEST(Simulation, SeedsWithANewNodeThatIsNeeded) {
-    for (const std::uint64_t seed : {3'001'728u, 3'002'518u}) {
+    for (const std::uint64_t seed : {3'001'728u, 3'002'518u, 6'000'967u}) {
         const RunResult result = replayed(run_of(seed, 60s));
         EXPECT_FALSE(result.failed()) << "seed " << seed << ": " << result.what;
     }
