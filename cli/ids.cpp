@@ -20,9 +20,9 @@ const std::string& build_id() {
     const auto find = [](dl_phdr_info* program, std::size_t, void* id) {
         for (const ElfW(Phdr) & part : std::span(program->dlpi_phdr, program->dlpi_phnum)) {
             if (part.p_type != PT_NOTE) continue;
+            const std::uintptr_t address = program->dlpi_addr + part.p_vaddr;
             // NOLINTNEXTLINE(performance-no-int-to-ptr): the loader gives addresses as numbers
-            const auto* at =
-                reinterpret_cast<const unsigned char*>(program->dlpi_addr + part.p_vaddr);
+            const auto* at = reinterpret_cast<const unsigned char*>(address);
             for (const unsigned char* const end = at + part.p_memsz; at < end;) {
                 const auto* note = reinterpret_cast<const ElfW(Nhdr)*>(at);
                 at += sizeof *note + (note->n_namesz + 3) / 4 * std::size_t{4};

@@ -37,8 +37,8 @@ std::uint64_t number_within(const Options& options, std::string_view name, std::
     return number;
 }
 
-std::chrono::milliseconds time_of(const Options& options, std::string_view name,
-                                  std::chrono::microseconds fallback) {
+std::chrono::milliseconds milliseconds_of(const Options& options, std::string_view name,
+                                          std::chrono::microseconds fallback) {
     return std::chrono::duration_cast<std::chrono::milliseconds>(
         options.duration(name, 1s).value_or(fallback));
 }
@@ -88,9 +88,9 @@ LoadOptions load_options(const Options& options) {
     if (op == "scan") load.mix = {0, 0, 1};
     if (op == "mixed") load.mix = {100 - reads, reads, 0};
     load.count = options.number("count").value_or(0);
-    load.warm_up = time_of(options, "warm-up", load.count > 0 ? 0s : 1s);
+    load.warm_up = milliseconds_of(options, "warm-up", load.count > 0 ? 0s : 1s);
     if (load.count == 0 || options.given("seconds"))
-        load.time = std::max(time_of(options, "seconds", 10s), 1ms);
+        load.time = std::max(milliseconds_of(options, "seconds", 10s), 1ms);
     return load;
 }
 

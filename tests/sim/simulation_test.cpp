@@ -141,7 +141,7 @@ TEST(Simulation, SeedsOfSmallClusters) {
 }
 
 // A change that left the majority to a voter that had never run; reads that stalled after all
-// faults had healed.
+// faults had healed; an empty directory that was mixed up with another.
 TEST(Simulation, SeedsWithANewNodeThatIsNeeded) {
     for (const std::uint64_t seed : {3'001'728u, 3'002'518u, 6'000'967u}) {
         const RunResult result = replayed(run_of(seed, 60s));
