@@ -46,9 +46,14 @@ def trace(*words):
     return lambda ports: [PROGRAM, "trace", "--for", "1h", *words]
 
 
+def unrecorded(ports):
+    return ["sleep", "1h"]
+
+
 LOOKERS = {  # given the HTTP ports, the leader's first
     "alone": lambda ports: ["sleep", "1h"],
     "alone again": lambda ports: ["sleep", "1h"],
+    "nothing is recorded for replay": unrecorded,
     "scraped each second": lambda ports: [__file__, "visit", "1", "/metrics", *ports],
     "100 tabs at the leader": lambda ports: [__file__, "visit", "0.5", "/events", *ports[:1] * 100],
     "`trace --actor election`": trace("--actor", "election"),
@@ -61,7 +66,7 @@ def measure(looker):
     """Processor time and throughput. On new nodes, since a page goes on gathering for a minute."""
     cluster = Cluster()
     for node in cluster.nodes.values():
-        node.options = ["--http", node.http]
+        node.options = ["--http", node.http, *(["--recording-bytes", "0"] if looker is unrecorded else [])]
     os.environ.update(RAFTBUS_KEY="none", RAFTBUS_ENDPOINTS=",".join(n.client for n in cluster.nodes.values()))
     bench = [PROGRAM, "bench", "--keep", "--to", "leader", "--clients", "1", "--in-flight", "64", "--keys", "1000", "--warm-up", "0", "--count"]
     with cluster:
