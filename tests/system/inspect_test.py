@@ -41,6 +41,21 @@ class Logs(unittest.TestCase):
             self.assertNotRegex(node.log.read_text(), "actor=(?!election)")
             self.assertEqual(cluster.node(2).log.read_text(), "")
 
+    def test_every_line_of_a_log_in_json_is_an_object(self):
+        cluster = Cluster(1)
+        node = cluster.node(1)
+        node.options += ["--log-format", "json"]
+        with cluster:
+            cluster.wait_until_ready()
+            node.terminate()
+            self.assertEqual(node.process.wait(), 0)
+            lines = [json.loads(line) for line in node.log.read_text().splitlines()]
+        for line in lines:
+            self.assertRegex(line["ts"], r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$")
+        elected = next(line for line in lines if "leader of term" in line["msg"])
+        self.assertEqual([elected[field] for field in ("level", "node", "actor")], ["info", "1", "election"])
+        self.assertEqual(lines[-1]["msg"], "stopped")
+
     def test_sighup_rereads_and_a_slow_request_shows_its_path(self):
         cluster = Cluster(1)
         node, config = cluster.node(1), cluster.directory / "conf"
