@@ -95,10 +95,14 @@ std::string Zap::next_routing_id_property() {
     return property;
 }
 
+// libzmq is the answer's reader, so it makes the copy: no memory of ours passes to its thread. A
+// ROUTER that is not mandatory takes every frame, and drops what is for an asker who has gone.
 void Zap::hand_in(const Frames& answer) {
-    Frames copy;
-    for (const zmq::message_t& frame : answer) copy.push_back(copied_frame(view_of(frame)));
-    send_frames(questions_.socket(), copy);
+    for (const zmq::message_t& frame : answer) {
+        const auto more =
+            &frame == &answer.back() ? zmq::send_flags::none : zmq::send_flags::sndmore;
+        questions_.socket().send(zmq::buffer(view_of(frame)), more | zmq::send_flags::dontwait);
+    }
     questions_.set_ready(true);
 }
 
