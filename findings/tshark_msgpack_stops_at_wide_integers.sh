@@ -17,8 +17,8 @@ version=4.0.17-0+deb12u3
 mapfile -t missing < <(apt-get -s install --no-install-recommends "tshark=$version" | awk '/^Inst/ { print $2 }' |
     grep -vE 'shark|libwiretap|libwsutil' || true)
 apt-get -qq download {tshark,libwireshark16,libwireshark-data,libwiretap13,libwsutil14}="$version" "${missing[@]}" 2>/dev/null
-for package in *.deb; do dpkg-deb -x "$package" root; done
-LD_LIBRARY_PATH=$(echo "$dir"/root/usr/lib/*-linux-gnu)
+for package in *.deb; do dpkg-deb -x "$package" unpacked; done
+LD_LIBRARY_PATH=$(echo "$dir"/unpacked/usr/lib/*-linux-gnu)
 export LD_LIBRARY_PATH HOME=$dir
 
 # show NAME HEX: a capture of one frame, of the link type for private use.
@@ -27,7 +27,7 @@ show() {
     size=$(printf '%02x000000' $((${#body} / 2)))
     # shellcheck disable=SC2001
     said=$(printf '%b' "$(sed 's/../\\x&/g' <<<"d4c3b2a1020004000000000000000000ffff0000930000000000000000000000$size$size$body")" |
-        timeout 60 root/usr/bin/tshark -r - -V -o 'uat:user_dlts:"User 0 (DLT=147)","msgpack","0","","0",""' 2>/dev/null)
+        timeout 60 unpacked/usr/bin/tshark -r - -V -o 'uat:user_dlts:"User 0 (DLT=147)","msgpack","0","","0",""' 2>/dev/null)
     grep -q 'MsgPack Array 2 elements' <<<"$said"
     echo "$1: $(grep -c 'MsgPack String: end' <<<"$said") $(grep -c 'Expert Info' <<<"$said")"
 }

@@ -20,7 +20,7 @@ Recordings recordings_of_nodes(const Session& session);
 
 // "14:02:11.048123 n2.replicator turn=812 <- n1.replicator Heartbeat term=7 …"
 std::string turn_line(NodeId node, const recording::Replay& replay);
-// What went wrong, in which turn, and how to look at it. `path`: of the file; empty: there is none.
+// Says what went wrong, in which turn, and how to look at it. `path` is empty without a file.
 Failure replay_failure(NodeId node, const Recording& recording, const recording::Replay& replay,
                        const recording::ReplayFault& fault, const std::string& path);
 

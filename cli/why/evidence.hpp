@@ -33,7 +33,7 @@ struct Evidence {
     // Adds a node's answer to `journal`, which came at that moment.
     void add(NodeId node, const Value& journal, Moment came);
 
-    // The newest such clue that is not after `until`; null if there is none. `node`: 0 for any.
+    // Finds the newest such clue up to `until`, or null. A `node` of 0 stands for any node.
     const Clue* last(NodeId node, Kinds kinds, Moment until = Moment::max(),
                      const Test& test = {}) const;
     // The oldest that is not before `from`.
