@@ -16,14 +16,14 @@ constexpr Duration kResolveAfter = Milliseconds(500);
 constexpr int kPingMs = 500, kPingTimeoutMs = 2000, kConnectTimeoutMs = 2000;
 constexpr int kRepliesPerTurn = 1024;
 
-// The last frame of the next message. False if there is none.
+// Reads the next message and keeps its last frame. Returns false if no message waits.
 bool receive_body(zmq::socket_t& socket, zmq::message_t& frame) {
     if (!socket || !socket.recv(frame, zmq::recv_flags::dontwait)) return false;
     while (frame.more()) (void)socket.recv(frame);
     return true;
 }
 
-// The next event of a monitor; 0 if there is none.
+// Returns the next event of a monitor, or 0 if no event waits.
 std::uint16_t receive_event(zmq::socket_t& monitor) {
     zmq::message_t head, address;
     if (!monitor || !monitor.recv(head, zmq::recv_flags::dontwait)) return 0;
