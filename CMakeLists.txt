@@ -45,6 +45,7 @@ include_directories(${CMAKE_SOURCE_DIR})
 add_subdirectory(messages)  # 1
 add_subdirectory(process)   # 2
 add_subdirectory(storage)   # 2
+add_subdirectory(clients/cpp/core)  # 3, below client
 add_subdirectory(client)    # 3
 add_subdirectory(load)      # 3
 add_subdirectory(actors)    # 3

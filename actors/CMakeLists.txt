@@ -15,15 +15,17 @@ add_library(raftbus_actors STATIC
     gateway/elections.cpp
     gateway/gateway.cpp
     gateway/gateway_access.cpp
+    gateway/gateway_requests.cpp
     gateway/log_reads.cpp
     gateway/members.cpp
     gateway/proposals.cpp
     gateway/reads.cpp
+    gateway/renewals.cpp
     gateway/status.cpp
-    gateway/transactions.cpp
-    gateway/watch_failures.cpp
-    gateway/watch_news.cpp
-    gateway/watches.cpp
+    gateway/translation.cpp
+    gateway/watching/watch_failures.cpp
+    gateway/watching/watch_news.cpp
+    gateway/watching/watches.cpp
     gateway/writes.cpp
     leader/digest_check.cpp
     leader/heartbeat_rounds.cpp
@@ -45,11 +47,13 @@ add_library(raftbus_actors STATIC
     state_machine/audit_trail.cpp
     state_machine/backup_reader.cpp
     state_machine/open_snapshot.cpp
+    state_machine/queries.cpp
     state_machine/snapshot_reader.cpp
     state_machine/state_machine.cpp
     state_machine/state_machine_damage.cpp
     state_machine/state_machine_reads.cpp
     state_machine/state_machine_snapshots.cpp
+    state_machine/trail_writer.cpp
     state_machine/value_collector.cpp
     state_machine/value_reader.cpp
     state_machine/watch_index.cpp

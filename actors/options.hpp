@@ -10,9 +10,10 @@
 #include "messages/access/key_files.hpp"
 #include "messages/local/local.hpp"
 #include "messages/raft/versions.hpp"
+#include "messages/settings.hpp"
 #include "messages/types.hpp"
-#include "storage/commands/sessions.hpp"
 #include "storage/option_fault.hpp"
+#include "storage/parts/sessions.hpp"
 
 namespace raftbus {
 
@@ -126,8 +127,8 @@ struct GatewayOptions {
     std::uint64_t batch_bytes_max = 1 << 20;  // of one batch's body; one command may exceed it
     std::uint64_t scan_items_max = 10'000;    // of one SCAN reply, whatever `limit` says
     std::uint64_t scan_bytes_max = 4 << 20;   // of one SCAN or LOG reply
-    // How long a SESSION in a cluster that was just formed waits for version 2, in which no other
-    // cluster gives out the same id.
+    // How long a request waits for a cluster that was just formed to speak the version that it
+    // needs; a SESSION for version 2, in which no other cluster gives out the same id.
     Duration session_patience = 2s;
     std::uint64_t session_life_ms = kSessionLifeMs;  // how long unused sessions live
     std::uint64_t watches_max = 10'000;
@@ -144,6 +145,9 @@ struct GatewayOptions {
     PieceOptions pieces;
     Duration timeout_default = 5s;
     Duration timeout_max = 10min;
+    // The state's options, for STATUS.
+    HistoryLimits history;
+    std::uint64_t collect_rate = 0;
 };
 // nullopt if a gateway can work with them, which it CHECKs.
 std::optional<OptionFault> fault_in(const GatewayOptions& options);

@@ -201,6 +201,8 @@ write_settings() {
 
 declare -A best=() # of this round and contestant: the highest throughput of each work
 
+half_of_best() { echo $((${best[$1]:-2} / 2)); }
+
 # measure CONTESTANT WORK CONCURRENCY VALUE_BYTES: one load, into the results and on stderr.
 measure() {
     local value metrics=(ops p50 p90 p99 max) i

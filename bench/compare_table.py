@@ -131,11 +131,22 @@ def beside_the_leader(results, work, where, concurrency):
 
 
 def tail_of_half(results, label, work):
-    p50, p99 = (results.at("raftbus", f"{work}-half", part, 1024, VALUE_BYTES)
-                for part in ("p50", "p99"))
-    if not p50 or not p99:
+    cells = {}
+    for column in COLUMNS:
+        p50, p99 = (results.at(column, f"{work}-half", part, 1024, VALUE_BYTES)
+                    for part in ("p50", "p99"))
+        if p50 and p99:
+            cells[column] = f"{latency(p99)} = {short(p99 / p50)}× the median"
+    return [label, cells]
+
+
+def beside_large(results):
+    label = "small GETs while large ones are read: p99"
+    alone, beside = (results.at("raftbus", work, "p99", 256, VALUE_BYTES)
+                     for work in ("get-calm", "get-beside-large"))
+    if not alone or not beside:
         return [label, {}]
-    return [label, {"raftbus": f"{latency(p99)} = {short(p99 / p50)}× the median"}]
+    return [label, {"raftbus": f"{latency(beside)} = {ratio(beside / alone)} that of them alone"}]
 
 
 def connections(results):
@@ -208,6 +219,7 @@ def work_rows(results):
                  64, 65536, scale=65536),
         compared(results, "linearizable GET of 64 KiB, 64 in flight", megabytes_a_second, "get",
                  "ops", 64, 65536, scale=65536),
+        beside_large(results),
         *overwriting(results),
         tail_of_half(results, "SET at half of the top throughput: p99", "set"),
         tail_of_half(results, "GET at half of the top throughput: p99", "get"),

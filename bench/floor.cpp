@@ -29,7 +29,7 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "messages/msgpack_reader.hpp"
+#include "messages/msgpack/reader.hpp"
 
 namespace {
 

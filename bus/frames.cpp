@@ -61,7 +61,7 @@ bool has_room(zmq::socket_t& socket) {
 }
 
 bool send_one(zmq::socket_t& socket, zmq::message_t& frame, bool more) {
-    handed_over(frame.data());
+    if (kThreadSanitizer) handed_over(frame.data());
     return zmq_msg_send(frame.handle(), socket.handle(), ZMQ_DONTWAIT | (more ? ZMQ_SNDMORE : 0)) >=
            0;
 }
@@ -84,6 +84,15 @@ zmq::message_t copied_frame(std::string_view bytes) {
     // address to tell ThreadSanitizer.
     if (kThreadSanitizer) return frame_around(SharedBytes::copy(bytes));
     return {bytes.data(), bytes.size()};
+}
+
+void append_copy(Frames& frames, std::string_view bytes) {
+    if (kThreadSanitizer)
+        frames.push_back(copied_frame(bytes));
+    else if (bytes.empty())
+        frames.emplace_back();
+    else
+        frames.emplace_back(bytes.data(), bytes.size());
 }
 
 zmq::message_t shared_frame(const SharedBytes& bytes) {
@@ -110,7 +119,7 @@ std::string_view view_of(const zmq::message_t& frame) {
 }
 
 void append_frames(Frames& frames, const EncodedMessage& message) {
-    frames.push_back(copied_frame(message.head));
+    append_copy(frames, message.head);
     for (const SharedBytes& body : message.bodies) frames.push_back(shared_frame(body));
 }
 
@@ -134,14 +143,18 @@ Receipt receive_frames(zmq::socket_t& socket, Frames& frames, FrameLimits limits
     std::size_t bytes = 0;
     Receipt receipt = Receipt::whole;
     for (;;) {
-        zmq::message_t frame;
-        if (!socket.recv(frame, zmq::recv_flags::dontwait)) return Receipt::nothing;
-        taken_over(frame.data());
+        zmq::message_t& frame = frames.emplace_back();
+        const zmq::recv_result_t size = socket.recv(frame, zmq::recv_flags::dontwait);
+        if (!size) {
+            frames.pop_back();
+            return Receipt::nothing;
+        }
+        if (kThreadSanitizer) taken_over(frame.data());
         const bool more = frame.more();
-        bytes += frame.size();
-        if (frames.size() == limits.frames_max || bytes > limits.bytes_max)
+        bytes += *size;
+        if (frames.size() > limits.frames_max || bytes > limits.bytes_max)
             receipt = Receipt::oversized;
-        if (receipt == Receipt::whole) frames.push_back(std::move(frame));
+        if (receipt != Receipt::whole) frames.pop_back();
         if (!more) return receipt;
     }
 }

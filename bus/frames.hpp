@@ -22,6 +22,8 @@ using Frames = std::vector<zmq::message_t>;
 
 // A frame that holds a copy of `bytes`.
 zmq::message_t copied_frame(std::string_view bytes);
+// Makes that frame in its place: each move of a frame is two calls into libzmq.
+void append_copy(Frames& frames, std::string_view bytes);
 // A frame that shares the memory of `bytes` when they are large, and copies them when they are not.
 zmq::message_t shared_frame(const SharedBytes& bytes);
 // A frame that shares the memory of `bytes`, or copies them if they are few, since they may keep

@@ -22,19 +22,23 @@ add_library(raftbus_cli STATIC
     commands/export.cpp
     commands/help.cpp
     commands/keys.cpp
+    commands/data/lease.cpp
+    commands/data/limits.cpp
     commands/lock.cpp
     commands/log.cpp
     commands/members.cpp
     commands/node.cpp
-    commands/read.cpp
+    commands/data/past.cpp
+    commands/data/read.cpp
     commands/recover.cpp
     commands/repair.cpp
+    commands/data/requests.cpp
     commands/shell.cpp
     commands/state_copy.cpp
     commands/trace.cpp
-    commands/txn.cpp
-    commands/watch.cpp
-    commands/write.cpp
+    commands/data/txn.cpp
+    commands/data/watch.cpp
+    commands/data/write.cpp
     commands/watching/debug.cpp
     commands/watching/demo.cpp
     commands/watching/log_level.cpp
@@ -52,6 +56,15 @@ add_library(raftbus_cli STATIC
     keys/files.cpp
     keys/listing.cpp
     keys/offline.cpp
+    moving/import_verb.cpp
+    moving/intake.cpp
+    moving/json_dumps.cpp
+    moving/lanes.cpp
+    moving/mirror.cpp
+    moving/mirror_verb.cpp
+    moving/notes.cpp
+    moving/rdb_input.cpp
+    moving/redis_dump.cpp
     node/inspector.cpp
     node/join.cpp
     node/logger.cpp
@@ -63,6 +76,7 @@ add_library(raftbus_cli STATIC
     node/sd_notify.cpp
     node/signals.cpp
     node/test_hooks.cpp
+    node/value_recording.cpp
     page/client_page.cpp
     page/faults.cpp
     page/feed.cpp
@@ -86,6 +100,7 @@ add_library(raftbus_cli STATIC
     trace/sink.cpp
     trace/source.cpp
     trace/traced_request.cpp
+    trace/values.cpp
     why/causes.cpp
     why/evidence.cpp
     why/leaders.cpp

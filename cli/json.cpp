@@ -2,7 +2,6 @@
 #include "cli/json.hpp"
 
 #include <nlohmann/json.hpp>
-#include <optional>
 
 #include "client/display.hpp"
 
@@ -37,24 +36,6 @@ Json json_of(const Value& value) {
             }
         },
         value.data);
-}
-
-// nullopt if the text is not base64.
-std::optional<std::string> from_base64(std::string_view text) {
-    while (text.ends_with('=')) text.remove_suffix(1);
-    std::string bytes;
-    std::uint32_t bits = 0;
-    int have = 0;
-    for (const char c : text) {
-        const std::size_t digit = kBase64.find(c);
-        if (digit == std::string_view::npos) return std::nullopt;
-        bits = bits << 6 | static_cast<std::uint32_t>(digit);
-        have += 6;
-        if (have < 8) continue;
-        have -= 8;
-        bytes += static_cast<char>(bits >> have & 0xff);
-    }
-    return bytes;
 }
 
 Value value_of(const Json& json) {
@@ -111,6 +92,23 @@ std::string base64(std::string_view bytes) {
         }
     }
     return text;
+}
+
+std::optional<std::string> from_base64(std::string_view text) {
+    while (text.ends_with('=')) text.remove_suffix(1);
+    std::string bytes;
+    std::uint32_t bits = 0;
+    int have = 0;
+    for (const char c : text) {
+        const std::size_t digit = kBase64.find(c);
+        if (digit == std::string_view::npos) return std::nullopt;
+        bits = bits << 6 | static_cast<std::uint32_t>(digit);
+        have += 6;
+        if (have < 8) continue;
+        have -= 8;
+        bytes += static_cast<char>(bits >> have & 0xff);
+    }
+    return bytes;
 }
 
 }  // namespace raftbus::cli

@@ -3,6 +3,7 @@
 // {"base64": "…"}.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -18,5 +19,7 @@ std::string to_json(const Value& value);
 Result<Value> from_json(std::string_view text);
 
 std::string base64(std::string_view bytes);
+// nullopt if the text is not base64.
+std::optional<std::string> from_base64(std::string_view text);
 
 }  // namespace raftbus::cli

@@ -1,8 +1,8 @@
-# The client: a library that knows the protocol's page, and neither nodes nor actors.
+# The command's client: the core of libraftbus, with the command's words and exit codes.
 add_library(raftbus_client STATIC
     bulk.cpp
     client.cpp
-    connection.cpp
+    core.cpp
     display.cpp
     endpoints.cpp
     held_lock.cpp
@@ -15,4 +15,4 @@ add_library(raftbus_client STATIC
 )
 target_link_libraries(raftbus_client
     PUBLIC raftbus_messages raftbus_process cppzmq
-    PRIVATE Boost::program_options spdlog::spdlog)
+    PRIVATE raftbus_core Boost::program_options spdlog::spdlog)

@@ -4,11 +4,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
-#include "client/display.hpp"
+#include "client/core.hpp"
 #include "client/endpoints.hpp"
-#include "client/interrupt.hpp"
-#include "messages/client/value_codec.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -16,120 +15,113 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t kWindowMax = 1'024;  // of one session
-constexpr std::uint64_t kRequestMs = 5'000;
-constexpr auto kLostAfter = 8s;  // the gateway answers long before this
+constexpr auto kCallTimeout = 5s;
 constexpr auto kPause = 50ms;
+constexpr auto kTurnEvery = 20ms;
 constexpr auto kPatience = 30s;
 
 std::uint64_t open_session(Client& client) {
     return succeeded(client.call({{"op", "SESSION"}}, Effect::reads)).body["session"].number();
 }
 
+std::vector<std::string> preferred_first(const Client& client) {
+    std::vector<std::string> endpoints = client.endpoints();
+    std::rotate(endpoints.begin(), std::ranges::find(endpoints, client.preferred()),
+                endpoints.end());
+    return endpoints;
+}
+
 }  // namespace
+
+struct BulkWriter::Write {
+    Write(core::Loop& loop, Value::Map request, OnReply on_reply)
+        : body(std::move(request)), on_reply(std::move(on_reply)), again(loop) {}
+
+    core::Body body;
+    OnReply on_reply;
+    core::Attempt last;
+    core::Timer again;
+};
 
 BulkWriter::BulkWriter(Client& client, std::uint64_t window)
     : client_(client),
       window_(std::clamp<std::uint64_t>(window, 1, kWindowMax)),
       session_(open_session(client)),
-      progressed_at_(Clock::now()) {
-    const auto& endpoints = client_.endpoints();
-    const auto at = std::ranges::find(endpoints, client_.preferred());
-    endpoint_ = static_cast<std::size_t>(at - endpoints.begin());
-}
+      core_(std::make_unique<Core>(preferred_first(client), link_rules(client))),
+      progressed_at_(Clock::now()) {}
 
-void BulkWriter::write(Value::Map request) {
+BulkWriter::~BulkWriter() = default;
+
+void BulkWriter::write(Value::Map request, OnReply on_reply) {
     const std::uint64_t seq = ++last_seq_;
-    request.emplace_back("id", seq);
     request.emplace_back("session", session_);
     request.emplace_back("seq", seq);
-    request.emplace_back("timeout_ms", kRequestMs);
     if (under_way_.empty()) progressed_at_ = Clock::now();
-    under_way_[seq].body = pack(request);
-    // The session forgets a number that is too far behind the newest one, so none may get that far
-    // ahead.
-    do pump();
-    while (under_way_.size() >= window_ ||
-           (!under_way_.empty() && last_seq_ - under_way_.begin()->first >= window_));
+    under_way_[seq] = std::make_unique<Write>(core_->loop, std::move(request), std::move(on_reply));
+    send(seq);
+    // A turn costs more than a write.
+    if (core_->nodes.pick() == nullptr || Clock::now() - turned_at_ >= kTurnEvery) pump(false);
+    while (full()) pump(true);
+}
+
+void BulkWriter::wait_until(const std::function<bool()>& done) {
+    while (!done()) pump(true);
 }
 
 void BulkWriter::finish() {
-    while (!under_way_.empty()) pump();
+    while (!under_way_.empty()) pump(true);
 }
 
-void BulkWriter::pump() {
-    throw_if_interrupted("interrupted: some of the keys are written");
-    const auto now = Clock::now();
-    if (now - progressed_at_ > std::max<std::chrono::microseconds>(kPatience, client_.timeout()))
+// The session forgets a number that is too far behind the newest one, so the window begins at the
+// oldest write without a reply.
+bool BulkWriter::full() const {
+    return !under_way_.empty() && last_seq_ + 1 - under_way_.begin()->first >= window_;
+}
+
+// Under its number a write may be repeated for ever.
+void BulkWriter::send(std::uint64_t seq) {
+    Write& write = *under_way_.at(seq);
+    core::Request request(core::Request::Kind::repeatable, write.body, kCallTimeout);
+    request.last = &write.last;
+    core_->calls.start(std::move(request), [this, seq, &write](const Outcome<core::Reply>& reply) {
+        if (!reply && reply.failure().reply.empty()) obstacle_ = reply.failure().message;
+        ended_.push_back({seq, {body_of(reply), write.last.endpoint}});
+    });
+}
+
+void BulkWriter::pump(bool wait) {
+    turn(core_->loop, wait && ended_.empty() ? Duration::max() : Duration(),
+         "interrupted: some of the keys are written");
+    turned_at_ = Clock::now();
+    while (!ended_.empty()) {
+        const Ended ended = std::move(ended_.front());
+        ended_.pop_front();
+        settle(ended);
+    }
+    if (turned_at_ - progressed_at_ > std::max<Duration>(kPatience, client_.timeout()))
         throw Failure(Exit::unknown,
                       fmt::format("no write was answered for too long: {}",
                                   obstacle_.empty() ? "no node answers" : obstacle_),
                       "see `raftbus status`; the command can be repeated");
-    connect();
-    const bool sends = connection_->ready() && now >= paused_until_ &&
-                       std::ranges::any_of(under_way_, [](const auto& entry) {
-                           return entry.second.sent == Clock::time_point();
-                       });
-    if (connection_->ready() && now >= paused_until_) send_due();
-    std::vector<zmq::pollitem_t> items{connection_->incoming(), connection_->events()};
-    const bool wait = !sends || under_way_.size() >= window_;
-    try {
-        zmq::poll(items, std::chrono::milliseconds(wait ? 20 : 0));
-    } catch (const zmq::error_t& interrupted) {
-        if (interrupted.num() != EINTR) throw;
-    }
-    connection_->update();
-    take_replies();
 }
 
-// Writes that were in flight on a broken connection are sent again.
-void BulkWriter::connect() {
-    if (connection_ && !connection_->failed()) return;
-    if (connection_) {
-        obstacle_ = short_form(connection_->endpoint()) + ": " + connection_->reason();
-        endpoint_ = (endpoint_ + 1) % client_.endpoints().size();
-        paused_until_ = Clock::now() + kPause;
-        for (auto& [seq, write] : under_way_) write.sent = {};
-    }
-    connection_ =
-        std::make_unique<Connection>(context_, client_.endpoints()[endpoint_], client_.key());
-}
-
-void BulkWriter::send_due() {
-    const auto now = Clock::now();
-    for (auto& [seq, write] : under_way_) {
-        if (write.sent != Clock::time_point() && now - write.sent < kLostAfter) continue;
-        if (!connection_->send(write.body)) return;
-        write.sent = now;
-    }
-}
-
-void BulkWriter::take_replies() {
-    while (const auto bytes = connection_->receive()) {
-        const auto reply = unpack(*bytes);
-        if (!reply) continue;
-        const std::uint64_t seq = (*reply)["id"].number();
-        if (under_way_.contains(seq)) settle(seq, *reply);
-    }
-}
-
-void BulkWriter::settle(std::uint64_t seq, const Value& reply) {
-    const std::string_view error = reply["error"].text();
+void BulkWriter::settle(const Ended& ended) {
+    const auto& [seq, reply] = ended;
+    const std::string_view error = reply.error();
     const bool condition = error == "CONDITION_FAILED";
-    if (reply["ok"].is_true() || condition) {
+    if (reply.ok() || condition) {
         conditions_failed_ += condition;
-        under_way_.erase(seq);
         progressed_at_ = Clock::now();
+        const auto write = std::move(under_way_.extract(seq).mapped());
+        if (write->on_reply) write->on_reply(reply.body);
         return;
     }
     if (error == "NO_LEADER" || error == "BUSY" || error == "TIMEOUT" || error == "NO_SPACE" ||
         error == "DAMAGED")
-        return send_again_later(seq);
-    succeeded(Reply{reply, connection_->endpoint(), {}});
-}
-
-void BulkWriter::send_again_later(std::uint64_t seq) {
-    under_way_[seq].sent = {};
-    paused_until_ = Clock::now() + kPause;
+        obstacle_ = fmt::format("{}: {}", short_form(reply.endpoint), error);
+    else if (!reply.body.empty())
+        succeeded(reply);
+    under_way_.at(seq)->again.start(kPause, [this, seq = seq] { send(seq); });
 }
 
 }  // namespace raftbus::cli

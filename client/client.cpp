@@ -4,111 +4,95 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <list>
 
+#include "client/core.hpp"
 #include "client/display.hpp"
 #include "client/endpoints.hpp"
 #include "client/interrupt.hpp"
-#include "messages/client/value_codec.hpp"
 #include "messages/duration.hpp"
-#include "process/clock.hpp"
 
 namespace raftbus::cli {
 namespace {
 
 using namespace std::chrono_literals;
-using Clock = std::chrono::steady_clock;
 
-// If a node has not accepted the connection by then, the next one is tried as well.
-constexpr auto kNextEndpointAfter = 50ms;
-constexpr auto kReadPatience = 1500ms;  // then another node is asked the same
-constexpr auto kRetryPause = 30ms;
-constexpr auto kReplySlack = 250ms;  // the gateway's timeout ends before ours
+static_assert(kMessageBytesMax == core::kMessageBytesMax);
 
-void set_field(Value::Map& map, std::string_view name, Value value) {
-    for (auto& [field, present] : map) {
-        if (field == name) {
-            present = std::move(value);
-            return;
-        }
-    }
-    map.emplace_back(std::string(name), std::move(value));
+constexpr const char* kReadFirst = "read the key before you write it again";
+constexpr const char* kMoreTime = "see `raftbus status`, or allow more time with --timeout";
+
+core::Request::Kind kind_of(Effect effect) {
+    if (effect == Effect::reads) return core::Request::Kind::read;
+    return effect == Effect::writes ? core::Request::Kind::once : core::Request::Kind::write;
 }
 
-std::uint64_t milliseconds_until(Clock::time_point deadline) {
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now());
-    return static_cast<std::uint64_t>(std::max<std::int64_t>(left.count(), 1));
+// Leaves out the fields that the core adds.
+core::Body body_for(Value::Map request, Effect effect) {
+    std::erase_if(request, [effect](const auto& field) {
+        const std::string& name = field.first;
+        return name == "id" || name == "timeout_ms" ||
+               (effect == Effect::writes_once && (name == "session" || name == "seq"));
+    });
+    return core::Body(std::move(request));
 }
 
-// Waits until any of the connections has a reply or a change of its state.
-void wait_for_news(const std::vector<Connection*>& connections, Clock::time_point deadline) {
-    std::vector<zmq::pollitem_t> items;
-    for (Connection* connection : connections) {
-        items.push_back(connection->incoming());
-        items.push_back(connection->events());
-    }
-    try {
-        zmq::poll(items, std::chrono::milliseconds(milliseconds_until(deadline)));
-    } catch (const zmq::error_t& interrupted) {
-        if (interrupted.num() != EINTR) throw;
-    }
-    for (Connection* connection : connections) connection->update();
-}
-
-// The reply to request `id`, if it has arrived. Replies to older requests are dropped.
-std::optional<Value> take_reply(Connection& connection, std::uint64_t id) {
-    while (const auto bytes = connection.receive()) {
-        auto body = unpack(*bytes);
-        if (body && ((*body)["id"].number() == id || (*body)["id"].empty())) return *body;
-    }
-    return std::nullopt;
-}
-
-[[noreturn]] void throw_unreachable(const std::vector<std::unique_ptr<Connection>>& connections) {
-    std::string tried;
-    for (const auto& connection : connections) {
-        if (!connection) continue;
-        if (!tried.empty()) tried += ", ";
-        tried += fmt::format("{} ({})", short_form(connection->endpoint()),
-                             connection->failed() ? connection->reason() : "no answer");
-    }
-    if (std::ranges::any_of(connections,
-                            [](const auto& one) { return one && one->unauthorized(); }))
-        throw Failure(Exit::unauthorized, "no node lets this client in: " + tried,
-                      kAdviceAboutKeys);
-    throw Failure(Exit::unreachable, "no node is reachable: " + tried, advice_when_unreachable());
-}
-
-// True if asking again is harmless and may help.
-bool worth_repeating(const Value& reply, Effect effect) {
-    // A node may be too busy to answer what it has carried out.
-    if (effect == Effect::writes && reply["executed"].text() == "unknown") return false;
-    const std::string_view error = reply["error"].text();
-    return error == "NO_LEADER" || error == "BUSY" || error == "DAMAGED" ||
-           (error == "TIMEOUT" && effect != Effect::writes);
-}
-
-// True if the reply settles the outcome of a write that an earlier attempt may have executed: it
-// comes from the session, not from a node that never reached it.
-bool settles(const Reply& reply) {
-    return reply.ok() || reply.error() == "CONDITION_FAILED" || reply.error() == "TOO_LARGE";
-}
-
-// What is added to a request before it is sent: id, timeout_ms, session and seq.
-constexpr std::size_t kFieldsAdded = 100;
-
-void refuse_too_large(const Value::Map& request) {
-    const std::size_t size = pack(request).size() + kFieldsAdded;
-    if (size <= kMessageBytesMax) return;
+[[noreturn]] void throw_too_large(std::size_t bytes) {
     throw Failure(Exit::refused,
                   fmt::format("the request is {:.1f} MiB long; nodes accept {} MiB at most",
-                              static_cast<double>(size) / (1 << 20), kMessageBytesMax >> 20),
+                              static_cast<double>(bytes) / (1 << 20), kMessageBytesMax >> 20),
                   "nothing was sent; a value may be 1 MiB long, unless the nodes have another "
                   "--value-bytes-max");
 }
 
-constexpr const char* kReadFirst = "read the key before you write it again";
+// One request to one node, on a connection of its own.
+class Question {
+public:
+    Question(core::Loop& loop, const core::LinkRules& rules, const std::string& endpoint)
+        : link_(loop, rules, endpoint),
+          exchange_(loop, core::Exchange::Replies::one, [this](const Outcome<core::Reply>& reply) {
+              if (Value body = body_of(reply); !body.empty())
+                  reply_ = Reply{std::move(body), link_.endpoint(), steady_now() - began_};
+          }) {
+        link_.open();
+    }
+
+    // Sends the request as soon as it can. False once nothing can follow.
+    bool pursue(core::Body request, Moment began, Duration timeout) {
+        if (reply_ || link_.down()) return false;
+        began_ = began;
+        if (link_.up() && !exchange_.open()) exchange_.begin(link_, request, timeout);
+        return true;
+    }
+
+    Answer answer() {
+        if (reply_) return {link_.endpoint(), std::move(reply_)};
+        return {link_.endpoint(), std::nullopt, link_.trouble().reason, link_.trouble().about_keys};
+    }
+
+private:
+    core::Link link_;
+    core::Exchange exchange_;
+    Moment began_;
+    std::optional<Reply> reply_;
+};
 
 }  // namespace
+
+// How a call has ended.
+struct Client::Fate {
+    Value body;               // of the last reply; empty: there was none
+    core::Attempt last;       // no endpoint: nothing was sent
+    bool doubtful = false;    // an attempt may have been executed
+    Code code = Code::other;  // of a failure,
+    std::string why;          // and the core's words for it
+};
+
+SharedContext started_context() {
+    auto context = std::make_shared<zmq::context_t>();
+    zmq::socket_t(*context, zmq::socket_type::pair).close();
+    return context;
+}
 
 Client::Client(std::vector<std::string> endpoints, std::chrono::microseconds timeout,
                auth::ClientKey key, SharedContext context)
@@ -116,215 +100,115 @@ Client::Client(std::vector<std::string> endpoints, std::chrono::microseconds tim
       timeout_(timeout),
       key_(std::move(key)),
       context_(std::move(context)),
-      connections_(endpoints_.size()) {}
+      core_(std::make_unique<Core>(endpoints_, link_rules(*this))) {}
+
+Client::~Client() = default;
+
+const std::string& Client::preferred() const {
+    return core_->nodes.preferred();
+}
 
 Reply Client::call(Value::Map request, Effect effect) {
-    const auto deadline = Clock::now() + timeout_;
-    if (effect == Effect::writes_once) return write_once(std::move(request), deadline);
-    return try_until(request, effect, deadline).reply;
-}
-
-// An expired session may be replaced only if no attempt under it can have been executed.
-Reply Client::write_once(Value::Map request, Clock::time_point deadline) {
-    for (;;) {
-        if (!session_ && knows_sessions_)
-            if (std::optional<Reply> refusal = open_session(deadline)) return *refusal;
-        if (!knows_sessions_) return try_until(request, Effect::writes, deadline).reply;
-        set_field(request, "session", *session_);
-        set_field(request, "seq", ++last_seq_);
-        const Fate fate = try_until(request, Effect::writes_once, deadline);
-        const bool gone = fate.reply.error() == "SESSION_EXPIRED";
-        if (gone) session_.reset();
-        if (fate.doubtful && !settles(fate.reply))
-            throw Failure(
-                Exit::unknown,
-                fmt::format("{}: {}, and an earlier attempt was not answered; whether it was "
-                            "executed is unknown",
-                            short_form(fate.reply.endpoint), fate.reply.error()),
-                kReadFirst);
-        if (!gone || Clock::now() >= deadline) return fate.reply;
-    }
-}
-
-// Returns the refusal if the cluster refuses a session. The write itself has not been sent yet.
-std::optional<Reply> Client::open_session(Clock::time_point deadline) {
-    const Reply reply = [&] {
-        try {
-            return try_until({{"op", "SESSION"}}, Effect::reads, deadline).reply;
-        } catch (const Failure& failure) {
-            if (failure.exit != Exit::unknown) throw;
-            throw Failure(Exit::not_executed,
-                          fmt::format("{}: the write was not sent", failure.what()), failure.next);
-        }
-    }();
-    last_seq_ = 0;
-    if (reply.ok()) {
-        session_ = reply.body["session"].number();
-        return std::nullopt;
-    }
-    if (reply.error() == "TIMEOUT")
+    if (effect == Effect::writes_once && !knows_sessions_) effect = Effect::writes;
+    Fate fate = fate_of(request, effect);
+    if (fate.body.empty()) throw_unanswered(fate, effect);
+    Reply reply{std::move(fate.body), fate.last.endpoint, fate.last.took};
+    if (fate.last.for_session && reply.error() == "TIMEOUT")
         throw Failure(Exit::not_executed,
                       "TIMEOUT: no session could be opened, and the write was not sent",
                       "try again; `raftbus status` shows the nodes");
-    knows_sessions_ = reply.error() != "UNSUPPORTED" && reply.error() != "BAD_REQUEST";
-    return knows_sessions_ ? std::optional(reply) : std::nullopt;
+    if (fate.last.for_session &&
+        (reply.error() == "UNSUPPORTED" || reply.error() == "BAD_REQUEST")) {
+        knows_sessions_ = false;
+        return call(std::move(request), effect);
+    }
+    if (fate.doubtful && reply.body["executed"].text() == "no")
+        throw Failure(Exit::unknown,
+                      fmt::format("{}: {}, and an earlier attempt was not answered; whether it was "
+                                  "executed is unknown",
+                                  short_form(reply.endpoint), reply.error()),
+                      kReadFirst);
+    return reply;
 }
 
-Client::Fate Client::try_until(const Value::Map& request, Effect effect,
-                               Clock::time_point deadline) {
-    refuse_too_large(request);
-    bool doubtful = false;
-    for (;;) {
-        Connection& connection = reach(deadline);
-        const auto patience =
-            effect == Effect::writes ? deadline : std::min(deadline, Clock::now() + kReadPatience);
-        const std::optional<Reply> reply = ask(connection, request, patience);
-        const bool last_try = Clock::now() + kRetryPause >= deadline;
-        if (reply && (last_try || !worth_repeating(reply->body, effect))) return {*reply, doubtful};
-        if (!reply && effect == Effect::writes) {
-            throw Failure(
-                Exit::unknown,
-                fmt::format("{}: {}; whether it was executed is unknown",
-                            short_form(connection.endpoint()),
-                            connection.failed() ? "the connection broke before the answer came"
-                                                : "no answer within " + in_words(timeout_)),
-                kReadFirst);
-        }
-        doubtful = doubtful || !reply || reply->error() == "TIMEOUT" ||
-                   reply->body["executed"].text() == "unknown";
-        if (!reply && last_try) {
-            throw Failure(Exit::unknown, "no answer within " + in_words(timeout_),
-                          effect == Effect::reads
-                              ? "see `raftbus status`, or allow more time with --timeout"
-                              : kReadFirst);
-        }
-        give_up_on_preferred();
-        pause(Clock::now() + kRetryPause);
+Client::Fate Client::fate_of(Value::Map fields, Effect effect) {
+    Fate fate;
+    core::Request request(kind_of(effect), body_for(std::move(fields), effect), timeout_);
+    const std::size_t bytes = request.body.bytes().size();
+    request.last = &fate.last;
+    core_->loop.turn({});  // connections may have broken since the last call
+    bool ended = false;
+    core_->calls.start(std::move(request), [&](const Outcome<core::Reply>& outcome) {
+        ended = true;
+        fate.body = body_of(outcome);
+        if (outcome) return;
+        fate.code = outcome.failure().code;
+        fate.why = outcome.failure().message;
+        fate.doubtful = outcome.failure().executed == Executed::unknown;
+    });
+    try {
+        while (!ended)
+            turn(core_->loop, timeout_,
+                 core_->calls.in_doubt()
+                     ? "interrupted before the answer came: a write may still happen"
+                     : "interrupted");
+    } catch (...) {
+        core_->calls.close();
+        throw;
     }
+    if (fate.code == Code::too_large && fate.body.empty()) throw_too_large(bytes);
+    return fate;
 }
 
-Connection& Client::reach(Clock::time_point deadline) {
-    for (auto& connection : connections_) {
-        if (connection) connection->update();
-        if (connection && connection->failed()) connection.reset();
-    }
-    const std::size_t count = endpoints_.size();
-    std::size_t tried = 0;
-    auto next_try = Clock::now();
-    for (;;) {
-        bool hoping = false;
-        std::vector<Connection*> open;
-        for (std::size_t k = 0; k < tried; ++k) {
-            const std::size_t i = (preferred_ + k) % count;
-            Connection* connection = connections_[i].get();
-            if (connection == nullptr || connection->failed()) continue;
-            if (connection->ready()) {
-                preferred_ = i;
-                return *connection;
-            }
-            hoping = true;
-            open.push_back(connection);
-        }
-        if ((tried == count && !hoping) || Clock::now() >= deadline)
-            throw_unreachable(connections_);
-        if (tried < count && (!hoping || Clock::now() >= next_try)) {
-            const std::size_t i = (preferred_ + tried++) % count;
-            if (!connections_[i]) {
-                connections_[i] = std::make_unique<Connection>(*context_, endpoints_[i], key_);
-            }
-            next_try = Clock::now() + kNextEndpointAfter;
-            continue;
-        }
-        wait_for_news(open, tried < count ? std::min(deadline, next_try) : deadline);
-        throw_if_interrupted();
-    }
-}
-
-// nullopt if the connection broke, or no reply came before the deadline.
-std::optional<Reply> Client::ask(Connection& connection, Value::Map request,
-                                 Clock::time_point deadline) {
-    const std::uint64_t id = ++last_id_;
-    set_field(request, "id", id);
-    set_field(request, "timeout_ms", milliseconds_until(deadline));
-    const auto start = Clock::now();
-    if (!connection.send(pack(request))) {
-        connection.update();
-        return Reply{Value::Map{{"ok", false},
-                                {"error", "BUSY"},
-                                {"message", "the node accepts no requests"},
-                                {"executed", "no"}},
-                     connection.endpoint(),
-                     {}};
-    }
-    while (Clock::now() < deadline + kReplySlack) {
-        wait_for_news({&connection}, deadline + kReplySlack);
-        if (auto body = take_reply(connection, id)) {
-            const auto took =
-                std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - start);
-            return Reply{std::move(*body), connection.endpoint(), took};
-        }
-        if (connection.failed()) break;
-        throw_if_interrupted("interrupted before the answer came: a write may still happen");
-    }
-    return std::nullopt;
-}
-
-void Client::give_up_on_preferred() {
-    preferred_ = (preferred_ + 1) % endpoints_.size();
-}
-
-void Client::pause(Clock::time_point until) {
-    while (Clock::now() < until) {
-        wait_for_news({}, until);
-        throw_if_interrupted();
-    }
+void Client::throw_unanswered(const Fate& fate, Effect effect) const {
+    const bool unreachable = fate.code == Code::unreachable || fate.code == Code::unauthorized;
+    if (unreachable && !fate.doubtful) core_->throw_unreachable();
+    if (fate.code == Code::other && fate.last.for_session)
+        throw Failure(Exit::not_executed, fate.why + ": the write was not sent",
+                      "is " + short_form(fate.last.endpoint) + " a raftbus node?");
+    const std::string late = "no answer within " + in_words(timeout_);
+    if (fate.last.for_session)
+        throw Failure(Exit::not_executed, late + ": the write was not sent", kMoreTime);
+    if (effect == Effect::reads) throw Failure(Exit::unknown, late, kMoreTime);
+    if (effect == Effect::writes_once && !unreachable)
+        throw Failure(Exit::unknown, late, kReadFirst);
+    throw Failure(
+        Exit::unknown,
+        fmt::format("{}: {}; whether it was executed is unknown", short_form(fate.last.endpoint),
+                    fate.last.broke ? "the connection broke before the answer came" : late),
+        kReadFirst);
 }
 
 std::vector<Answer> Client::ask_each(const std::vector<std::string>& endpoints, Value::Map request,
                                      std::chrono::microseconds timeout) {
-    struct Ask {
-        std::unique_ptr<Connection> connection;
-        bool sent = false;
-    };
-    std::vector<Ask> asks;
+    core::Loop loop;
+    const core::LinkRules rules = link_rules(*this);
+    std::list<Question> questions;
+    for (const std::string& endpoint : endpoints) questions.emplace_back(loop, rules, endpoint);
+    const Moment began = steady_now();  // lookups do not count for the timeout
+    core::Body body = body_for(std::move(request), Effect::reads);
+    body.add("timeout_ms", core::to_ms(timeout));
+    for (Duration left = timeout; left > 0s; left = began + timeout - steady_now()) {
+        bool hoping = false;
+        for (Question& question : questions) hoping |= question.pursue(body, began, timeout);
+        if (!hoping) break;
+        turn(loop, left);
+    }
     std::vector<Answer> answers;
-    for (const std::string& endpoint : endpoints) {  // lookups do not count for the timeout
-        asks.push_back({std::make_unique<Connection>(*context_, endpoint, key_)});
-        answers.push_back({endpoint, std::nullopt, "no answer"});
-    }
-    const auto start = Clock::now();
-    const auto deadline = start + timeout;
-    const std::uint64_t id = ++last_id_;
-    set_field(request, "id", id);
-    set_field(request, "timeout_ms", milliseconds_until(deadline));
-    const std::string body = pack(request);
+    for (Question& question : questions) answers.push_back(question.answer());
+    return answers;
+}
 
-    for (;;) {
-        std::vector<Connection*> waiting;
-        for (std::size_t i = 0; i < asks.size(); ++i) {
-            Connection& connection = *asks[i].connection;
-            if (answers[i].reply) continue;
-            if (connection.ready() && !asks[i].sent) asks[i].sent = connection.send(body);
-            if (auto reply = take_reply(connection, id)) {
-                const auto took =
-                    std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - start);
-                answers[i].reply = Reply{std::move(*reply), endpoints[i], took};
-            } else if (connection.failed()) {
-                answers[i].reason = connection.reason();
-                answers[i].unauthorized = connection.unauthorized();
-            } else {
-                waiting.push_back(&connection);
-            }
-        }
-        if (waiting.empty() || Clock::now() >= deadline) return answers;
-        wait_for_news(waiting, deadline);
-        throw_if_interrupted();
-    }
+void throw_no_node(const std::string& tried, bool about_keys) {
+    if (about_keys)
+        throw Failure(Exit::unauthorized, "no node lets this client in: " + tried,
+                      kAdviceAboutKeys);
+    throw Failure(Exit::unreachable, "no node is reachable: " + tried, advice_when_unreachable());
 }
 
 Exit exit_of(const Value& reply) {
     const std::string_view error = reply["error"].text();
-    if (error == "CONDITION_FAILED") return Exit::answered_no;
+    if (error == "CONDITION_FAILED" || error == "LEASE_EXPIRED") return Exit::answered_no;
     if (reply["executed"].text() == "unknown") return Exit::unknown;
     if (error == "NO_LEADER" || error == "BUSY" || error == "DAMAGED" || error == "NO_SPACE" ||
         error == "SESSION_EXPIRED")
@@ -361,7 +245,7 @@ std::string advice_for(const Value& reply) {
     if (error == "BUSY") return "nothing was executed, try again in a moment";
     if (error == "DAMAGED")
         return "nothing was executed; `raftbus status` shows the nodes, try another one";
-    if (error == "NO_SPACE") return "nothing was executed; free space on the nodes' disks";
+    if (error == "NO_SPACE") return "nothing was executed; delete keys, or free space on the disks";
     if (error == "TIMEOUT") return "it may still happen: read the key before writing again";
     if (error == "SESSION_EXPIRED") return "nothing was executed, try again";
     if (error == "UNAUTHORIZED") return advice_when_unauthorized(reply);

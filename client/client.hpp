@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 // client: sends requests to a cluster, through whichever node answers.
 //
-// Owns: one connection per endpoint, the choice among them, the session for writes, and the rules
-// for retries. Reads, and requests that a node did not execute, are repeated until the timeout; a
-// write whose outcome is unknown is repeated only in a session, under its number. Must not know:
-// Raft, output, verbs.
+// Owns: what a call's failure means to a user: its words, and its exit code. Connections, the
+// session and retries are the core's (clients/cpp/core). Reads, and requests that a node did not
+// execute, are repeated until the timeout; a write whose outcome is unknown is repeated only in a
+// session, under its number. Must not know: Raft, output, verbs.
 //
 // Not for use from several threads at once.
 #pragma once
@@ -14,12 +14,20 @@
 #include <optional>
 #include <string>
 #include <vector>
+#include <zmq.hpp>
 
-#include "client/connection.hpp"
 #include "client/failure.hpp"
+#include "messages/access/key_files.hpp"
 #include "messages/client/value.hpp"
 
 namespace raftbus::cli {
+
+struct Core;
+
+using SharedContext = std::shared_ptr<zmq::context_t>;
+// With its threads running. libzmq ends the process if it lacks files for those, so a node does
+// this only at its start.
+SharedContext started_context();
 
 enum class Effect {  // may it be asked twice?
     reads,           // yes
@@ -49,6 +57,7 @@ public:
     // `endpoints` as tcp://host:port, at least one.
     Client(std::vector<std::string> endpoints, std::chrono::microseconds timeout,
            auth::ClientKey key = {}, SharedContext context = std::make_shared<zmq::context_t>());
+    ~Client();
 
     // Sends a request: the field `op` and the fields that belong to it. Returns the reply, which
     // may be a refusal. Throws Failure: unreachable, unknown (no reply in time, or the connection
@@ -62,43 +71,29 @@ public:
 
     const std::vector<std::string>& endpoints() const { return endpoints_; }
     // The endpoint that is asked first: the last that answered.
-    const std::string& preferred() const { return endpoints_[preferred_]; }
+    const std::string& preferred() const;
     std::chrono::microseconds timeout() const { return timeout_; }
     const auth::ClientKey& key() const { return key_; }
     const SharedContext& context() const { return context_; }
 
 private:
-    using Clock = std::chrono::steady_clock;
-
-    // The outcome of a request: the last reply, and whether an earlier attempt got none.
-    struct Fate {
-        Reply reply;
-        bool doubtful = false;
-    };
-
-    Reply write_once(Value::Map request, Clock::time_point deadline);
-    std::optional<Reply> open_session(Clock::time_point deadline);
-    Fate try_until(const Value::Map& request, Effect effect, Clock::time_point deadline);
-    Connection& reach(Clock::time_point deadline);
-    std::optional<Reply> ask(Connection& connection, Value::Map request,
-                             Clock::time_point deadline);
-    void give_up_on_preferred();
-    void pause(Clock::time_point until);
+    struct Fate;
+    Fate fate_of(Value::Map request, Effect effect);
+    [[noreturn]] void throw_unanswered(const Fate& fate, Effect effect) const;
 
     std::vector<std::string> endpoints_;
     std::chrono::microseconds timeout_;
     auth::ClientKey key_;
     SharedContext context_;
-    std::vector<std::unique_ptr<Connection>> connections_;  // one per endpoint; null: not opened
-    std::size_t preferred_ = 0;
-    std::uint64_t last_id_ = 0;
-    std::optional<std::uint64_t> session_;  // nullopt: not opened yet, or expired
-    std::uint64_t last_seq_ = 0;            // the last number used in it
-    bool knows_sessions_ = true;            // whether the cluster has sessions, as far as is known
+    std::unique_ptr<Core> core_;
+    bool knows_sessions_ = true;  // whether the cluster has sessions, as far as is known
 };
 
 // A node closes the connection on a longer message (docs/protocol.md, Limits).
 inline constexpr std::size_t kMessageBytesMax = 16 << 20;
+
+// `tried` names each endpoint, and why it is of no use.
+[[noreturn]] void throw_no_node(const std::string& tried, bool about_keys);
 
 // The exit code for a refusal.
 Exit exit_of(const Value& reply);

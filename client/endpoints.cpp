@@ -10,6 +10,7 @@ namespace raftbus::cli {
 namespace {
 
 constexpr std::string_view kScheme = "tcp://";
+constexpr std::size_t kIpcBytesMax = 6 + 107;  // "ipc://", and what a sockaddr_un holds
 
 bool all_digits(std::string_view text) {
     return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
@@ -41,6 +42,8 @@ Result<std::vector<std::string>> parse_endpoints(std::string_view text) {
         item.erase(0, item.find_first_not_of(' '));
         item.erase(item.find_last_not_of(' ') + 1);
         if (is_ipc(item)) {
+            if (item.size() > kIpcBytesMax)
+                return Error{"the path of a socket has 107 bytes at most"};
             endpoints.push_back(item);
             continue;
         }

@@ -64,10 +64,8 @@ std::vector<std::string> unasked_members(const Answers& answers) {
             "{} ({})", short_form(endpoint),
             answer.reply ? escaped(answer.reply->body["message"].text()) : answer.reason);
     }
-    if (std::ranges::any_of(answers, [](const auto& one) { return one.second.unauthorized; }))
-        throw Failure(Exit::unauthorized, "no node lets this client in: " + tried,
-                      kAdviceAboutKeys);
-    throw Failure(Exit::unreachable, "no node is reachable: " + tried, advice_when_unreachable());
+    throw_no_node(tried, std::ranges::any_of(
+                             answers, [](const auto& one) { return one.second.unauthorized; }));
 }
 
 }  // namespace

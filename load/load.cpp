@@ -240,15 +240,22 @@ private:
     // ---- once a second
 
     bool on_tick(Clock::time_point now, const Tick& tick) {
-        if (heard_ == start_ && now - start_ >= options_.patience)
-            throw LoadFailed("no answer within " + std::to_string(options_.patience.count()) +
-                             " ms");
+        if (heard_ == start_ && now - start_ >= options_.patience) fail_silent(options_.patience);
         give_up(now);
+        // Against a cluster that is gone, each few requests would take the whole patience.
+        if (const auto limit = 3 * options_.patience; now - heard_ >= limit && !all_sent(now)) {
+            if (end_ == Clock::time_point()) fail_silent(limit);
+            if (now >= end_) return false;
+        }
         const double seconds = std::chrono::duration<double>(now - last_tick_).count();
         const bool go_on = tick(lately_, seconds);
         lately_ = Histogram();
         last_tick_ = now;
         return go_on;
+    }
+
+    [[noreturn]] static void fail_silent(std::chrono::milliseconds time) {
+        throw LoadFailed("no answer within " + std::to_string(time.count()) + " ms");
     }
 
     // Requests to a node that has died are never answered.

@@ -65,7 +65,8 @@ public:
     // Called about once a second with the latencies since the last call, and how long ago that was.
     // False: stop.
     using Tick = std::function<bool(const Histogram& lately, double seconds)>;
-    // Blocks until all is done and answered. Throws LoadFailed.
+    // Blocks until all is done and answered, or nothing was for three times the patience and the
+    // time is over. Throws LoadFailed.
     LoadResult run(const Tick& tick);
 
 private:

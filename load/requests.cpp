@@ -4,7 +4,7 @@
 #include <charconv>
 
 #include "messages/client/value_codec.hpp"
-#include "messages/msgpack_reader.hpp"
+#include "messages/msgpack/reader.hpp"
 
 namespace raftbus::bench {
 namespace {

@@ -4,7 +4,6 @@ add_library(raftbus_messages STATIC
     codec.cpp
     crc32c.cpp
     endpoint.cpp
-    msgpack_reader.cpp
     text.cpp
     trace.cpp
     access/gate.cpp
@@ -16,8 +15,11 @@ add_library(raftbus_messages STATIC
     client/protocol.cpp
     client/replies.cpp
     client/route.cpp
+    client/store_ops.cpp
+    client/store_replies.cpp
     client/txn.cpp
     client/value_codec.cpp
+    msgpack/reader.cpp
     peers/admission.cpp
     peers/places.cpp
     peers/preamble.cpp

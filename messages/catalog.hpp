@@ -16,6 +16,7 @@
 #include "messages/local/local.hpp"
 #include "messages/local/watches.hpp"
 #include "messages/raft/raft.hpp"
+#include "messages/settings.hpp"
 
 namespace raftbus {
 
@@ -63,7 +64,7 @@ using LocalMessages =
              WatchEnded, LogCompacted, StreamReplies, StreamsTaken, ReadBackup, BackupRead,
              StateJudged, RepliesTaken, ClientsConnected, PeerSpeaks, LongestTurn, PeersUnreachable,
              KeptOut, ClusterChanged, Sideload, Sideloaded, KeyringChanged, KeysInForce, ReadAudit,
-             AuditRead, GatewayReport>;
+             AuditRead, GatewayReport, SettingsChanged, LogRoom>;
 
 using AllMessages = decltype(PeerMessages() + LocalMessages());
 inline constexpr MessageType kPeerMessageCount = PeerMessages::kCount;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "messages/codec.hpp"
 
-#include "messages/msgpack_fields.hpp"
+#include "messages/msgpack/fields.hpp"
 
 namespace raftbus {
 
@@ -10,9 +10,7 @@ EncodedMessage encode(const Envelope& envelope, const AnyMessage& message) {
     out.head.reserve(128);
     wire::Packer packer(out);
     packer.array(4);
-    packer.put(kWireVersion);
-    packer.put(message.type());
-    packer.put(envelope);
+    packer.put(kWireVersion, message.type(), envelope);
     message.visit([&](const auto& m) { packer.put(m); });
     return out;
 }

@@ -32,17 +32,14 @@ public:
     void value(ReadMode v) { text += v == ReadMode::lease ? "lease" : "confirm"; }
     void value(BatchKind v) { text += to_string(v); }
     void value(ChangeKind v) {
-        constexpr std::string_view names[] = {"add",       "remove", "promote", "demote",
-                                              "incarnate", "update", "moved"};
-        text += names[std::min<std::size_t>(static_cast<std::size_t>(v), std::size(names) - 1)];
+        one_of(v, {"add", "remove", "promote", "demote", "incarnate", "update", "moved"});
     }
-    void value(WatchEnd v) {
-        text += v == WatchEnd::compacted ? "compacted" : v == WatchEnd::ahead ? "ahead" : "other";
-    }
-    void value(Incarnation::Cause v) {
-        constexpr std::string_view names[] = {"formed", "restored", "recovered"};
-        text += names[std::min<std::size_t>(static_cast<std::size_t>(v), std::size(names) - 1)];
-    }
+    void value(WatchEnd v) { one_of(v, {"compacted", "ahead", "other", "forgotten"}); }
+    void value(WatchOnly v) { one_of(v, {"all", "sets", "deletes"}); }
+    void value(KeyEvent v) { one_of(v, {"set", "delete", "expire"}); }
+    void value(LeaseForm v) { one_of(v, {"list", "renewed_one", "renewed_many"}); }
+    void value(Obstacle v) { one_of(v, {"lease_expired", "quota", "not_a_number", "too_large"}); }
+    void value(Incarnation::Cause v) { one_of(v, {"formed", "restored", "recovered"}); }
     void value(ClientFault v) { text += std::to_string(static_cast<int>(v)); }
     void value(BackupFault v) {
         text += v == BackupFault::busy ? "busy" : v == BackupFault::gone ? "gone" : "no_room";
@@ -102,6 +99,10 @@ public:
     }
 
 private:
+    template <class Enum>
+    void one_of(Enum v, std::initializer_list<std::string_view> names) {
+        text += names.begin()[std::min(static_cast<std::size_t>(v), names.size() - 1)];
+    }
     // Removes the first name from "a, b, c".
     static std::string_view take_name(std::string_view& names) {
         constexpr std::string_view kBetween = ", ";
@@ -115,11 +116,13 @@ private:
         if constexpr (std::is_same_v<F, std::uint64_t>)
             if (name == "disk" && f == 0) return;
         if constexpr (std::is_same_v<F, LogIndex>)
-            if (name == "state_wanted" && !f) return;
+            if ((name == "state_wanted" || name == "as_of") && !f) return;
         if constexpr (std::is_same_v<F, Duration>)
             if (name == "promised" && f == Duration()) return;
         if constexpr (std::is_same_v<F, bool>)
-            if (name == "overloaded" && !f) return;
+            if (!f && (name == "overloaded" || name == "nearly_full" || name == "reverse" ||
+                       name == "previous"))
+                return;
         if constexpr (std::is_same_v<F, std::string> || std::is_same_v<F, SharedBytes>)
             if ((name == "by" || name == "public_key") && f.empty()) return;
         if (text.size() > begin) text += ' ';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "messages/trace.hpp"
 
-#include "messages/msgpack_fields.hpp"
+#include "messages/msgpack/fields.hpp"
 
 namespace raftbus {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <deque>
 
-#include "recording/recorder.hpp"
+#include "recording/tape.hpp"
 
 namespace raftbus::recording {
 

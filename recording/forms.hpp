@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MPL-2.0
-// forms: how messages and the states of actors become msgpack, and come back. Used by steps.cpp
-// alone.
+// forms: how messages and the states of actors become msgpack, and come back. Only sources of
+// this floor include it.
 //
-// The forms are those of messages/msgpack_fields.hpp. Besides: a container is an array, a moment a
-// number, a message [type, fields], and a body only its size, unless it is a configuration.
+// The forms are those of messages/msgpack/fields.hpp. Besides: a container is an array, a moment a
+// number, a message [type, fields], and a body its bytes or only its size (Form).
 #pragma once
 
 #include "actors/replicator/replicator.hpp"
-#include "messages/msgpack_fields.hpp"
+#include "messages/msgpack/fields.hpp"
 
 namespace raftbus {
 
@@ -36,6 +36,10 @@ concept Plain = wire::Number<T> || wire::Enumerator<T> || wire::StrongNumber<T> 
     std::same_as<T, Duration> || std::same_as<T, std::string>;
 using BodyMemory = std::shared_ptr<char[]>;
 
+// For plain structs of lower floors, which know nothing of recordings: see data/forms.hpp.
+template <class T>
+struct PartsOf {};
+
 // Calls use(names, member, member, …).
 template <class T, class Use>
 void with_members(T& v, Use use) {
@@ -53,14 +57,22 @@ void with_members(T& v, Use use) {
         use("message, request", v.message, v.request);
     else if constexpr (std::same_as<T, Delivery>)
         use("envelope, message", v.envelope, v.message);
+    else if constexpr (requires { PartsOf<T>::kKnown; })
+        PartsOf<T>::visit(v, use);
     else
         StateOf::visit(v, use);
 }
 
+enum class Form : std::uint8_t {
+    sizes,   // of bodies; only a configuration is kept
+    named,   // the same, and structs become maps
+    bodies,  // are kept
+};
+
 class Writer {
 public:
-    // `named`: structs become maps.
-    explicit Writer(std::string& to, bool named = false) : sink_{to}, named_(named) {}
+    Writer(std::string& to, Form form)
+        : sink_{to}, named_(form == Form::named), keeps_all_(form == Form::bodies) {}
 
     void array(std::size_t size) { packer_.pack_array(static_cast<std::uint32_t>(size)); }
     template <class T>
@@ -77,10 +89,10 @@ public:
             put(v.count());
         } else if constexpr (std::same_as<T, Moment>) {
             put(v.time_since_epoch());
-        } else if constexpr (std::same_as<T, std::string>) {
+        } else if constexpr (std::same_as<T, std::string> || std::same_as<T, std::string_view>) {
             text(v);
         } else if constexpr (std::same_as<T, SharedBytes>) {
-            keeps_bodies_ ? bytes(v.view()) : number(v.size());
+            keeps_bodies_ || keeps_all_ ? bytes(v.view()) : number(v.size());
         } else if constexpr (std::same_as<T, BodyMemory>) {
             packer_.pack_nil();
         } else if constexpr (kIsA<T, std::optional>) {
@@ -128,7 +140,7 @@ private:
     };
     Sink sink_;
     msgpack::packer<Sink> packer_{sink_};
-    const bool named_;
+    const bool named_, keeps_all_;
     bool keeps_bodies_ = false;
 };
 

@@ -1,29 +1,19 @@
 // SPDX-License-Identifier: MPL-2.0
-// recorder: makes a node's election and replicator, and sits between them and their contexts, so
-// that all that goes in and out is written to a tape.
+// recorder: makes a node's election and replicator, so that all that goes in and out of them is
+// written to one tape.
 //
-// Owns: the moments at which pictures are taken. A turn is written before it is taken, so the tape
-// has the one in which the node crashes. Both actors have to run on one thread. Must not know:
-// whether the world is real, simulated or replayed.
+// Owns: the moments at which pictures are taken. Both actors have to run on one thread. Must not
+// know: whether the world is real, simulated or replayed.
 #pragma once
 
 #include <memory>
 
 #include "actors/actor.hpp"
 #include "actors/options.hpp"
-#include "recording/steps.hpp"
+#include "recording/recorded.hpp"
 #include "storage/log/log.hpp"
 
 namespace raftbus::recording {
-
-class Tape {
-public:
-    virtual ~Tape() = default;
-    // Asked before each turn but the first, which always gets one.
-    virtual bool wants_picture() = 0;
-    virtual void add_picture(std::string_view step) = 0;
-    virtual void add(std::string_view step) = 0;
-};
 
 class Recorder {
 public:
@@ -41,7 +31,6 @@ public:
     Replicator& replicator() const { return *replicator_; }
 
 private:
-    class Recorded;
     template <class Inside, class... Arguments>
     std::unique_ptr<Actor> make(Inside*& inside, Context& world, const Arguments&... arguments);
     void maybe_take_picture(const Context& context);
@@ -51,7 +40,6 @@ private:
     Election* election_ = nullptr;
     Replicator* replicator_ = nullptr;
     bool begun_ = false;
-    std::string step_;  // only for its memory
 };
 
 }  // namespace raftbus::recording

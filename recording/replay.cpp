@@ -3,7 +3,9 @@
 
 #include "actors/election/election.hpp"
 #include "actors/replicator/replicator.hpp"
+#include "messages/msgpack/fields.hpp"
 #include "messages/text.hpp"
+#include "recording/data/recorder.hpp"
 #include "recording/one_piece_node.hpp"
 #include "recording/recorder.hpp"
 
@@ -53,13 +55,19 @@ struct CutOff {};
 
 // What is left of the turn that is being played. As a tape it compares instead of keeping.
 struct Script final : Tape {
-    bool wants_picture() override { return false; }
     void add_picture(std::string_view) override {}
     void add(std::string_view step) override {
         if (!playing) return;
         if (!rest.starts_with(step)) differs(step);
         rest.remove_prefix(step.size());
         if (watch && !begins_a_turn(step)) watch(step);
+    }
+    bool replays() const override { return true; }
+    std::optional<Asked> next_asked() const override {
+        if (rest.empty()) return std::nullopt;
+        Step next = decoded(first_step(rest));
+        if (!std::holds_alternative<Asked>(next)) return std::nullopt;
+        return std::get<Asked>(std::move(next));
     }
     // The recorded answer to the question that the actor asks now.
     std::uint64_t draw() const {
@@ -110,32 +118,39 @@ private:
     Script& script_;
 };
 
-// The two actors, from one picture to the next.
+// Election and replicator from one picture to the next, or a data actor for its life.
 class Replay::Node {
 public:
-    explicit Node(const Picture& picture)
-        : id(picture.node),
-          election_world_({id, ActorName::election}, script),
-          replicator_world_({id, ActorName::replicator}, script) {
-        demand_readable(restore(options, picture.options));
+    explicit Node(NodeId node) : id(node) {}
+
+    void make_of(const Picture& picture) {
+        demand_readable(restore(options_, picture.options));
         script.now = picture.now;
-        election_ = recorder.make_election(election_world_, {});
-        replicator_ = recorder.make_replicator(replicator_world_, {}, {}, {}, {});
+        actors[ActorName::election] = recorder.make_election(world(ActorName::election), {});
+        actors[ActorName::replicator] =
+            recorder.make_replicator(world(ActorName::replicator), {}, {}, {}, {});
         demand_readable(restore(recorder.election(), picture.election));
         demand_readable(restore(recorder.replicator(), picture.replicator));
-        script.playing = true;
     }
 
     void give(const Turn& turn) {
-        Actor& actor = turn.actor == ActorName::election ? *election_ : *replicator_;
+        script.playing = true;
         script.now = turn.now;
         script.cause = {};
         script.sent.clear();
+        if (const auto* made = std::get_if<Made>(&turn.given)) {
+            actors.emplace(turn.actor, data_.make_again(world(turn.actor), *made));
+            return;
+        }
+        if (!actors.contains(turn.actor)) throw wire::Malformed{"a turn of another actor"};
+        Actor& actor = *actors[turn.actor];
         if (const auto* delivery = std::get_if<Delivery>(&turn.given)) {
             script.cause = delivery->envelope.as_cause();
             actor.receive(delivery->envelope, delivery->message);
         } else if (const auto* fired = std::get_if<TimerFired>(&turn.given)) {
             actor.on_timer(fired->timer);
+        } else if (const auto* done = std::get_if<JobDone>(&turn.given)) {
+            actor.on_job_done(done->job);
         } else if (const auto* drained = std::get_if<Drained>(&turn.given)) {
             script.cause = drained->cause;
             actor.on_drained();
@@ -143,15 +158,21 @@ public:
             actor.start();
         }
     }
+    bool is_raft() const { return actors.contains(ActorName::election); }
 
     const NodeId id;
-    RaftOptions options;
     Script script;
-    Recorder recorder{&script, options};
 
 private:
-    Playback election_world_, replicator_world_;
-    std::unique_ptr<Actor> election_, replicator_;
+    Context& world(ActorName actor) { return worlds_.emplace_back(Address{id, actor}, script); }
+
+    RaftOptions options_;
+    std::deque<Playback> worlds_;
+    DataRecorder data_{[this](Part) { return &script; }};
+
+public:  // last, since they use all of the above
+    Recorder recorder{&script, options_};
+    std::map<ActorName, std::unique_ptr<Actor>> actors;
 };
 
 Replay::Replay(bool refines, Watch watch) : refines_(refines), watch_(std::move(watch)) {}
@@ -166,13 +187,15 @@ std::optional<ReplayFault> Replay::play(std::string_view steps, End end) try {
             steps.remove_prefix(step.size());
             continue;
         }
-        if (!node_ || !std::holds_alternative<Turn>(next))
+        const Turn* const turn = std::get_if<Turn>(&next);
+        if (!turn || (!node_ && !std::holds_alternative<Made>(turn->given)))
             return ReplayFault{ReplayFault::unreadable, "its steps are out of order"};
         std::size_t size = step.size();
         while (!(step = first_step(steps.substr(size))).empty() && !begins_a_turn(step))
             size += step.size();
         turn_ = std::get<Turn>(std::move(next));
         ++turns_;
+        if (const auto* made = std::get_if<Made>(&turn_.given)) take_made(*made);
         stopped_ = watch_.turn && !watch_.turn(turn_);
         if (stopped_) break;
         take_turn(steps.substr(0, size), step.empty() && end == End::anywhere);
@@ -183,6 +206,8 @@ std::optional<ReplayFault> Replay::play(std::string_view steps, End end) try {
     return std::nullopt;
 } catch (const ReplayFault& fault) {
     return fault;
+} catch (const wire::Malformed& malformed) {
+    return ReplayFault{ReplayFault::unreadable, malformed.what};
 } catch (const NotRaft& broken) {
     return ReplayFault{ReplayFault::not_raft, broken.what()};
 } catch (const std::logic_error& failed) {
@@ -190,6 +215,7 @@ std::optional<ReplayFault> Replay::play(std::string_view steps, End end) try {
 }
 
 void Replay::take_picture(const Picture& picture) {
+    if (node_ && !node_->is_raft()) throw wire::Malformed{"a picture of another actor"};
     if (node_ && !picture.at_start) {
         if (picture_of(election()) != picture.election)
             throw ReplayFault{ReplayFault::differs, "election's state is not the recorded one"};
@@ -197,7 +223,8 @@ void Replay::take_picture(const Picture& picture) {
             throw ReplayFault{ReplayFault::differs,
                               "the replicator's state is not the recorded one"};
     }
-    node_ = std::make_unique<Node>(picture);
+    node_ = std::make_unique<Node>(picture.node);
+    node_->make_of(picture);
     node_->script.watch = watch_.step;
     wall_ahead_ = Duration(picture.wall.value) - picture.now.time_since_epoch();
     if (refines_ && picture.at_start)
@@ -205,22 +232,47 @@ void Replay::take_picture(const Picture& picture) {
             outset_of(picture.node, election(), replicator(), true).value());
 }
 
+void Replay::take_made(const Made& made) {
+    node_ = std::make_unique<Node>(made.node);
+    node_->script.watch = watch_.step;
+    one_piece_.reset();
+    disk_failure_.clear();
+    wall_ahead_ = Duration(made.wall.value) - turn_.now.time_since_epoch();
+}
+
 void Replay::take_turn(std::string_view recorded, bool may_be_cut) {
+    if (!disk_failure_.empty()) return;  // a simulated process lives a moment longer
     Script& script = node_->script;
     script.rest = recorded;
     script.may_be_cut = may_be_cut;
-    node_->give(turn_);
+    try {
+        node_->give(turn_);
+    } catch (const DiskFailed& failed) {
+        disk_failure_ = failed.what();
+        return;
+    }
     if (!script.rest.empty()) script.differs({});
+    if (node_->is_raft()) judge_turn();
+}
+
+void Replay::judge_turn() {
     if (one_piece_) {
         ++judged_;
         if (const auto* delivery = std::get_if<Delivery>(&turn_.given))
             one_piece_->hears(delivery->envelope.from, delivery->message);
         if (turn_.actor == ActorName::replicator) one_piece_->becomes(observed(replicator()));
-        for (const Sent& sent : script.sent) one_piece_->says(sent.to, sent.message);
+        for (const Sent& sent : node_->script.sent) one_piece_->says(sent.to, sent.message);
     } else if (refines_) {
         if (const auto outset = outset_of(node_->id, election(), replicator(), false))
             one_piece_ = std::make_unique<OnePieceNode>(*outset);
     }
+}
+
+std::vector<std::pair<ActorName, std::string>> Replay::described() const {
+    std::vector<std::pair<ActorName, std::string>> all;
+    if (!node_) return all;
+    for (const auto& [name, actor] : node_->actors) all.emplace_back(name, actor->describe());
+    return all;
 }
 
 WallTime Replay::wall_time() const {

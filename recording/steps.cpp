@@ -18,7 +18,7 @@ constexpr std::size_t kStepNumber = place_in<T>(static_cast<Step*>(nullptr));
 template <class T>
 std::string written(const T& object, bool named) {
     std::string bytes;
-    Writer(bytes, named).put(object);
+    Writer(bytes, named ? Form::named : Form::sizes).put(object);
     return bytes;
 }
 
@@ -37,6 +37,9 @@ std::string text_of(const Turn& turn) {
                raftbus::to_text(delivery->message);
     if (const auto* fired = std::get_if<TimerFired>(&turn.given))
         return "timer " + std::to_string(fired->timer) + " fires";
+    if (const auto* done = std::get_if<JobDone>(&turn.given))
+        return "job " + std::to_string(done->job) + " is done";
+    if (std::holds_alternative<Made>(turn.given)) return "is made";
     return std::holds_alternative<Started>(turn.given) ? "starts" : "is drained";
 }
 std::string text_of(const Sent& sent) {
@@ -53,11 +56,49 @@ std::string text_of(const Drawn& drawn) {
 std::string text_of(const Logged& logged) {
     return "logs: " + logged.text;
 }
+std::string text_of(const Asked& asked) {
+    const std::string call = "asks " + asked.call + " #" + std::to_string(asked.arguments);
+    return asked.ending == Asked::returned
+               ? call + ": " + std::to_string(asked.answer.size()) + "B"
+               : call + ", which fails: " + std::string(asked.answer.view());
+}
 std::string text_of(const Picture&) {
     return "a picture";
 }
 
+Form form_for(ActorName actor) {
+    return part_of(actor) == Part::raft ? Form::sizes : Form::bodies;
+}
+
+template <class T>
+void gather_bodies(const T& v, std::vector<SharedBytes>& bodies) {
+    const auto gather = [&](const auto&... part) { (gather_bodies(part, bodies), ...); };
+    if constexpr (std::same_as<T, SharedBytes>) {
+        if (!v.empty()) bodies.push_back(v);
+    } else if constexpr (kIsA<T, std::optional>) {
+        if (v) gather(*v);
+    } else if constexpr (kIsA<T, std::variant>) {
+        std::visit(gather, v);
+    } else if constexpr (kIsA<T, std::vector>) {
+        for (const auto& item : v) gather(item);
+    } else if constexpr (wire::Fielded<T>) {
+        v.with_fields(gather);
+    }
+}
+
 }  // namespace
+
+Part part_of(ActorName actor) {
+    return actor == ActorName::storage         ? Part::storage
+           : actor == ActorName::state_machine ? Part::state_machine
+           : actor == ActorName::gateway       ? Part::gateway
+                                               : Part::raft;
+}
+
+std::string_view name_of_part(Part part) {
+    constexpr std::string_view kNames[] = {"raft", "storage", "state_machine", "gateway"};
+    return kNames[static_cast<std::size_t>(part)];
+}
 
 // ---- forms
 
@@ -118,19 +159,20 @@ SharedBytes Reader::body() {
 // ---- steps
 
 void append_step(std::string& to, const Step& step) {
-    Writer(to).put(step);
+    Writer(to, std::holds_alternative<Asked>(step) ? Form::bodies : Form::sizes).put(step);
 }
 
 void append_turn(std::string& to, Moment now, const Envelope& envelope, const AnyMessage& message) {
-    Writer out(to);
+    Writer out(to, form_for(envelope.to.actor));
     out.array(2), out.put(kStepNumber<Turn>);
     out.array(3), out.put(envelope.to.actor), out.put(now);
     out.array(2), out.put(place_in<Delivery>(static_cast<decltype(Turn::given)*>(nullptr)));
     out.array(2), out.put(envelope), out.put(message);
 }
 
-void append_sent(std::string& to, Address receiver, const Cause& cause, const AnyMessage& message) {
-    Writer out(to);
+void append_sent(std::string& to, ActorName sender, Address receiver, const Cause& cause,
+                 const AnyMessage& message) {
+    Writer out(to, form_for(sender));
     out.array(2), out.put(kStepNumber<Sent>);
     out.array(3), out.put(receiver), out.put(cause), out.put(message);
 }
@@ -148,13 +190,24 @@ Result<Step> decode_step(std::string_view step) {
     Step decoded;
     if (const Status read = read_into(decoded, step); !read) return read.error();
     const auto* turn = std::get_if<Turn>(&decoded);
-    if (turn && turn->actor != ActorName::election && turn->actor != ActorName::replicator)
+    if (turn && turn->actor >= ActorName::bus)
         return Error{"a turn of an actor that is not recorded"};
     return decoded;
 }
 
 std::string to_text(const Step& step) {
     return std::visit([](const auto& one) { return text_of(one); }, step);
+}
+
+std::vector<SharedBytes> bodies_in(const Step& step) {
+    if (const auto* asked = std::get_if<Asked>(&step)) return {asked->answer};
+    std::vector<SharedBytes> bodies;
+    const auto gather = [&](const auto& message) { gather_bodies(message, bodies); };
+    if (const auto* sent = std::get_if<Sent>(&step)) sent->message.visit(gather);
+    if (const auto* turn = std::get_if<Turn>(&step))
+        if (const auto* delivery = std::get_if<Delivery>(&turn->given))
+            delivery->message.visit(gather);
+    return bodies;
 }
 
 // ---- pictures

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
-// steps: what a recording is made of (docs/replay.md): a picture of election and replicator, then
-// each turn that one of them was given, each followed by what the actor did in it.
+// steps: what a recording is made of (docs/replay.md): a picture of election and replicator, or the
+// making of one other actor; then each turn that they were given, each followed by what the actor
+// did in it.
 //
-// Owns: the steps, and their msgpack form. Bodies are kept only as their sizes, so a recording
-// holds no key and no value. Must not know: where the bytes are kept.
+// Owns: the steps, and their msgpack form. Must not know: where the bytes are kept.
 #pragma once
 
+#include <array>
 #include <string>
 #include <variant>
 
@@ -20,7 +21,15 @@ struct RaftOptions;
 
 namespace raftbus::recording {
 
-// Both actors between two turns. A recording can be replayed from any of its pictures.
+// A node has up to four recordings, one for each part. Those of the data actors hold keys and
+// values; that of election and replicator has only the sizes of bodies.
+enum class Part : std::uint8_t { raft, storage, state_machine, gateway };
+inline constexpr std::array kParts{Part::raft, Part::storage, Part::state_machine, Part::gateway};
+Part part_of(ActorName actor);
+// "raft", or the name of its actor.
+std::string_view name_of_part(Part part);
+
+// Election and replicator between two turns. A replay can begin at any picture.
 struct Picture {
     NodeId node;
     bool at_start = false;  // of the process: the steps before it are of an earlier one
@@ -41,10 +50,22 @@ struct Drained {
     Cause cause;
     RAFTBUS_STATE(cause);
 };
+// The first turn of a data actor: its constructor runs.
+struct Made {
+    NodeId node;
+    WallTime wall;
+    std::string options;  // see data/forms.hpp
+    RAFTBUS_STATE(node, wall, options);
+};
+// What the job has asked on its thread comes first in this turn, and a replay runs the job here.
+struct JobDone {
+    JobId job = 0;
+    RAFTBUS_STATE(job);
+};
 struct Turn {
     ActorName actor = ActorName::election;
     Moment now;
-    std::variant<Started, Delivery, TimerFired, Drained> given;
+    std::variant<Started, Delivery, TimerFired, Drained, Made, JobDone> given;
     RAFTBUS_STATE(actor, now, given);
 };
 
@@ -71,23 +92,36 @@ struct Logged {
     std::string text;
     RAFTBUS_STATE(level, text);
 };
+// A call that reached the disk, or something that other threads change, and how it ended.
+struct Asked {
+    enum Ending : std::uint8_t { returned, state_damaged, disk_failed };
+    std::string call;             // "base.find"
+    std::uint32_t arguments = 0;  // their CRC32C
+    Ending ending = returned;
+    SharedBytes answer;  // the result as msgpack, or the text of the exception
+    RAFTBUS_STATE(call, arguments, ending, answer);
+};
 
-using Step = std::variant<Picture, Turn, Sent, TimerSet, Drawn, Logged>;
+using Step = std::variant<Picture, Turn, Sent, TimerSet, Drawn, Logged, Asked>;
 
 // Appends one msgpack value.
 void append_step(std::string& to, const Step& step);
-// The same for the two frequent steps, without a copy of the message.
+// The same for the two frequent steps, without a copy of the message. Whether bodies are kept
+// follows from the actor.
 void append_turn(std::string& to, Moment now, const Envelope& envelope, const AnyMessage& message);
-void append_sent(std::string& to, Address receiver, const Cause& cause, const AnyMessage& message);
+void append_sent(std::string& to, ActorName sender, Address receiver, const Cause& cause,
+                 const AnyMessage& message);
 
 // The first step of `steps`, as bytes; empty if there is no whole one.
 std::string_view first_step(std::string_view steps);
 // True for a picture or a turn, false for what an actor does.
 bool begins_a_turn(std::string_view step);
-// Bodies come back as zeros. Safe for any bytes.
+// Bodies that were not kept come back as zeros. Safe for any bytes.
 Result<Step> decode_step(std::string_view step);
 // "<- n1.replicator Heartbeat term=7 …", "-> n2.storage Append …", "timer 1 in 300000us"
 std::string to_text(const Step& step);
+// The bodies of its message, or the answer that it got.
+std::vector<SharedBytes> bodies_in(const Step& step);
 
 // ---- pictures
 

@@ -23,12 +23,15 @@ add_library(raftbus_sim STATIC
     checkers/revision_order.cpp
     checkers/role_model.cpp
     checkers/search_plan.cpp
+    clients/store_model.cpp
     checkers/value_rules.cpp
     checkers/visited_states.cpp
     clients/client_frames.cpp
     clients/key_clients.cpp
     clients/lock_clients.cpp
     clients/renewed_keys.cpp
+    clients/store_clients.cpp
+    clients/store_requests.cpp
     clients/timed_keys.cpp
     clients/watch_clients.cpp
     clients/workload.cpp

@@ -11,31 +11,35 @@ class SimBase::Cursor final : public KvCursor {
 public:
     Cursor(const SimBase& base, const ScanQuery& query)
         : base_(base),
-          at_(base.records_.lower_bound(query.start.view())),
-          end_(query.end ? base.records_.lower_bound(query.end->view()) : base.records_.end()) {
+          reverse_(query.reverse),
+          low_(base.records_.lower_bound(query.start.view())),
+          high_(query.end ? base.records_.lower_bound(query.end->view()) : base.records_.end()) {
         check();
     }
-    bool valid() const override { return at_ != end_; }
+    bool valid() const override { return low_ != high_; }
     void next() override {
-        ++at_;
+        step();
         check();
     }
-    void seek(std::string_view key) override {
-        while (valid() && at_->first < key) ++at_;
+    void seek(std::string_view to) override {
+        while (valid() && (key() >= to) == reverse_) step();
         check();
     }
-    std::string_view key() const override { return at_->first; }
+    std::string_view key() const override { return at()->first; }
     bool erased() const override { return false; }
-    std::string_view value() const override { return at_->second.value; }
-    std::uint64_t revision() const override { return at_->second.revision; }
+    std::string_view value() const override { return at()->second.value; }
+    std::uint64_t revision() const override { return at()->second.revision; }
 
 private:
+    Records::const_iterator at() const { return reverse_ ? std::prev(high_) : low_; }
+    void step() { reverse_ ? --high_ : ++low_; }
     void check() const {
-        if (valid()) base_.read(at_->first);
+        if (valid()) base_.read(key());
     }
 
     const SimBase& base_;
-    Records::const_iterator at_, end_;
+    const bool reverse_;
+    Records::const_iterator low_, high_;  // what is left
 };
 
 std::optional<KvFound> SimBase::find(std::string_view key) {

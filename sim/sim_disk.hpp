@@ -42,6 +42,7 @@ public:
     std::vector<std::string> list() override;
     std::unique_ptr<DiskFile> open(const std::string& name) override;
     std::unique_ptr<DiskFile> create_file(const std::string& name, std::uint64_t bytes) override;
+    bool has_room(std::uint64_t bytes) override { return hold_reserve() && bytes <= room_; }
     void prepare_file(std::uint64_t, Blocks) override {}
     bool replace(const std::string& name, std::string_view content) override;
     void remove(const std::string& name) override;
@@ -98,7 +99,6 @@ public:
     // Whether there is room for a flush of the state: on the disk, or in the reserve, which that
     // flush uses up.
     bool room_for_flush() { return room_ > 0 || release_reserve(); }
-    bool has_room(std::uint64_t bytes) { return hold_reserve() && bytes <= room_; }
     // Lets `good` more syncs succeed; the next one throws DiskFailed, and so does everything after
     // it until the process dies. For what that does to the file see SimFile::fail_sync.
     void fail_sync_after(std::uint64_t good) { good_syncs_ = good; }

@@ -70,13 +70,17 @@ void SimNode::open_process() {
         refusal_ = opened.error().message;
         return;
     }
-    auto process = std::make_unique<Process>();
+    auto process = std::make_unique<Process>(id_, options_.refines, world_.observer());
     process->log = std::move(*opened);
     process->owner = identity->node;
     process->raft = options_.raft;
     process->raft.disk = identity->disk;
     process->raft.rejoin_at = identity->rejoin_at;
-    process->state = std::make_unique<KvLayers>(base_, options_.state, options.values);
+    recording::DataRecorder& data = process->data;
+    data.open_state([&] {
+        process->state = std::make_unique<KvLayers>(data.witnessed(base_), options_.state,
+                                                    data.witnessed(options.values));
+    });
     if (Tamper* tamper = world_.tamper())
         process->state = tamper->wrap(id_, std::move(process->state));
     if (const Status together = bring_together(*process->log, *process->state); !together) {
@@ -93,25 +97,23 @@ void SimNode::open_process() {
 }
 
 void SimNode::make_actors() {
-    Observer* const observer = world_.observer();
-    if (options_.refines || (observer && observer->records()))
-        process_->refinement = std::make_unique<Refinement>(id_, options_.refines, observer);
-    recording::Recorder& recorder =
-        process_->recorder.emplace(process_->refinement.get(), process_->raft);
+    recording::Recorder& recorder = process_->recorder.emplace(
+        process_->new_tape(id_, recording::Part::raft, options_.refines, world_.observer()),
+        process_->raft);
+    recording::DataRecorder& data = process_->data;
     const RecoveredLog& recovered = process_->log->recovered();
     const auto context = [&](ActorName name) -> Context& { return slot(name).context; };
-    slot(ActorName::storage).actor =
-        std::make_unique<StorageActor>(context(ActorName::storage), *process_->log);
+    slot(ActorName::storage).actor = data.make_storage(context(ActorName::storage), *process_->log);
     slot(ActorName::replicator).actor = recorder.make_replicator(
         context(ActorName::replicator), recovered, process_->state->applied().index,
         process_->state->clock(), process_->state->configuration());
     slot(ActorName::election).actor =
         recorder.make_election(context(ActorName::election), recovered.hard_state);
-    slot(ActorName::state_machine).actor = std::make_unique<StateMachine>(
-        context(ActorName::state_machine), *process_->state, recovered.last,
-        options_.past_piece_bytes, options_.work_max);
+    slot(ActorName::state_machine).actor = data.make_state_machine(
+        context(ActorName::state_machine), *process_->state,
+        {options_.state, recovered.last, options_.past_piece_bytes, options_.work_max});
     slot(ActorName::gateway).actor =
-        std::make_unique<Gateway>(context(ActorName::gateway), process_->gateway);
+        data.make_gateway(context(ActorName::gateway), process_->gateway);
 }
 
 void SimNode::start_actors() {
@@ -423,7 +425,9 @@ bool SimNode::fire(ActorName actor, TimerId timer) {
 // ---- what can be seen
 
 std::optional<std::string> SimNode::refine() {
-    return process_->refinement ? process_->refinement->judge() : std::nullopt;
+    for (Refinement& refinement : process_->refinements)
+        if (auto wrong = refinement.judge()) return wrong;
+    return std::nullopt;
 }
 
 const Election& SimNode::election() const {
@@ -435,13 +439,11 @@ const Replicator& SimNode::replicator() const {
 }
 
 const Gateway& SimNode::gateway() const {
-    return static_cast<const Gateway&>(
-        *process_->slots[static_cast<std::size_t>(ActorName::gateway)]->actor);
+    return process_->data.gateway();
 }
 
 const StateMachine& SimNode::state_machine() const {
-    return static_cast<const StateMachine&>(
-        *process_->slots[static_cast<std::size_t>(ActorName::state_machine)]->actor);
+    return process_->data.state_machine();
 }
 
 const RaftOptions& SimNode::raft() const {

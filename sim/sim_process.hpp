@@ -4,6 +4,8 @@
 
 #include <deque>
 
+#include "recording/data/recorder.hpp"
+#include "recording/recorder.hpp"
 #include "sim/checkers/refinement.hpp"
 #include "sim/sim_context.hpp"
 #include "sim/sim_node.hpp"
@@ -23,12 +25,21 @@ struct SimNode::Slot {
 };
 
 struct SimNode::Process {
+    Process(NodeId node, bool refines, Observer* observer)
+        : data([&](recording::Part part) { return new_tape(node, part, refines, observer); }) {}
+    // Null if nothing is recorded.
+    recording::Tape* new_tape(NodeId node, recording::Part part, bool refines, Observer* observer) {
+        if (!refines && !(observer && observer->records())) return nullptr;
+        return &refinements.emplace_back(node, part, refines, observer);
+    }
+
+    std::deque<Refinement> refinements;
+    recording::DataRecorder data;
     RaftOptions raft;
     NodeId owner;
     std::unique_ptr<Log> log;
     std::unique_ptr<KvState> state;
     GatewayOptions gateway;
-    std::unique_ptr<Refinement> refinement;  // null: nothing is recorded
     std::optional<recording::Recorder> recorder;
     std::array<std::unique_ptr<Slot>, kActorCount> slots;
     std::array<std::deque<std::pair<JobId, std::function<void()>>>, 3> jobs;  // by thread

@@ -137,7 +137,7 @@ void Simulation::advance_to(Moment end) {
             if (cluster_.run_until([this] { return workload_->idle() && converged(); },
                                    end - cluster_.now()))
                 begin_reading();
-            else if (cluster_.now() >= phase_end_)
+            else if (cluster_.now() >= phase_end_ && !recovery_gets_time())
                 this->end(Ending::stuck, what_is_missing());
             return;
         case Phase::reading:
@@ -194,6 +194,23 @@ bool Simulation::converged() const {
     return true;
 }
 
+// True, once, if the recovery has as much time again. At the lowest rate, a large state takes
+// longer to reach several nodes. And a client may wait at a former member, which ends its watches
+// by a timer that was set while its clock was slow.
+bool Simulation::recovery_gets_time() {
+    const auto leader = cluster_.leader();
+    if (!leader || std::exchange(prolonged_, true)) return false;
+    const LogIndex first = cluster_.node(*leader).replicator().log().tail().first_on_disk();
+    const auto configuration = cluster_.configuration();
+    phase_end_ += kRecovery;
+    for (const NodeId former : configuration->removed)
+        if (cluster_.node(former).runs() && !workload_->idle()) return true;
+    return std::ranges::any_of(configuration->members, [&](const Member& member) {
+        const SimNode& node = cluster_.node(member.node);
+        return node.runs() && node.kv().applied().index.next() < first;
+    });
+}
+
 // The log has the address that the node has.
 bool Simulation::is_known(const Member& member) const {
     const Member& here = cluster_.places().at(member.node);
@@ -238,7 +255,7 @@ void Simulation::begin_ageing() {
 }
 
 // The leader's index of times decides when keys expire. Others may hold stale entries in theirs
-// (storage/commands/expiries.hpp): it depends on when a node has flushed.
+// (storage/parts/expiries.hpp): it depends on when a node has flushed.
 bool Simulation::nothing_is_due() const {
     const auto leader = cluster_.leader();
     return leader && !cluster_.node(*leader).kv().due();
@@ -275,7 +292,10 @@ std::optional<std::string> Simulation::what_outlasted() {
     const auto leader = cluster_.leader();
     if (!leader) return std::nullopt;
     KvState& state = cluster_.node(*leader).kv();
-    const auto there = [&](const std::string& key) { return state.get(key).has_value(); };
+    // Reading a large value would change the cache, which no replay could know.
+    const auto there = [&](const std::string& key) {
+        return state.values().index().find(key) || state.get(key);
+    };
     try {
         if (const auto wrong = workload_->renewed_keys().outlasted(there)) return wrong;
         return workload_->timed_keys().outlasted(there);

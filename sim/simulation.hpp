@@ -77,6 +77,7 @@ private:
     void begin_ageing();
     bool nothing_is_due() const;
     bool all_are_told() const;
+    bool recovery_gets_time();
     bool watchers_get_on();
     void end_ageing();
     std::optional<std::string> what_outlasted();
@@ -95,6 +96,7 @@ private:
     Moment converged_at_;
     LogIndex converged_commit_;
     Term converged_in_;
+    bool prolonged_ = false;     // the recovery was, for snapshots
     std::uint64_t watched_ = 0;  // WatchClients::progress when they last got more time
     bool aged_ = false;          // something was due when all was read
     RunResult result_;

@@ -11,6 +11,7 @@
 #include "actors/context.hpp"
 #include "messages/random.hpp"
 #include "messages/trace.hpp"
+#include "recording/steps.hpp"
 #include "sim/network/mail.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/kv/state.hpp"
@@ -27,9 +28,9 @@ public:
     // True: actors trace, and on_trace() is called.
     virtual bool traces() const { return false; }
     virtual void on_trace(const TraceEvent&) {}
-    // True: elections and replicators are recorded, and on_recorded() gets each step.
+    // True: all actors are recorded, and on_recorded() gets their steps.
     virtual bool records() const { return false; }
-    virtual void on_recorded(NodeId, std::string_view) {}
+    virtual void on_recorded(NodeId, recording::Part, std::string_view) {}
     // What an actor wrote to its node's log.
     virtual void on_log(Moment, Address, LogLevel, std::string_view) {}
     // What happened to the cluster: "n2 crashes".

@@ -1,20 +1,32 @@
 add_library(raftbus_storage STATIC
+    audit/changes.cpp
     audit/files.cpp
     audit/records.cpp
     commands/change_history.cpp
     commands/command.cpp
     commands/command_body.cpp
+    parts/deletions.cpp
     commands/execute.cpp
-    commands/expiries.cpp
+    parts/expiries.cpp
+    commands/key_writer.cpp
+    parts/leases.cpp
     commands/outcome_notes.cpp
+    parts/parts.cpp
     commands/permission.cpp
-    commands/sessions.cpp
+    parts/quotas.cpp
+    parts/sessions.cpp
+    commands/store_commands.cpp
     commands/transaction.cpp
+    commands/transaction_execution.cpp
+    commands/transaction_plan.cpp
     disk/direct_writes.cpp
     disk/posix_calls.cpp
     disk/posix_disk.cpp
     disk/read_only_disk.cpp
     kv/layers.cpp
+    kv/layers_scans.cpp
+    kv/past.cpp
+    kv/past_reads.cpp
     kv/records.cpp
     kv/scan.cpp
     kv/scan_gaps.cpp
@@ -34,6 +46,7 @@ add_library(raftbus_storage STATIC
     log/writer.cpp
     rocksdb/archive.cpp
     rocksdb/rocksdb_state.cpp
+    rocksdb/room_merge.cpp
     rocksdb/snapshot_files.cpp
     rocksdb/state_directory.cpp
     rocksdb/state_files.cpp

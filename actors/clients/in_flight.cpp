@@ -16,6 +16,7 @@ std::optional<std::string> InFlight::full(std::string_view route, std::uint64_t 
     if (bytes_ + bytes > limits_.bytes_max)
         return "the requests in flight on this node hold " + std::to_string(bytes_) +
                " bytes of at most " + std::to_string(limits_.bytes_max);
+    if (size() < limits_.requests_per_client_max) return std::nullopt;
     const auto client = clients_.find(client_of(route));
     if (client != clients_.end() && client->second >= limits_.requests_per_client_max)
         return "this client has " + std::to_string(client->second) +

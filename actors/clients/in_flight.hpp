@@ -62,6 +62,9 @@ class InFlight {
 public:
     explicit InFlight(const InFlightLimits& limits) : limits_(limits) {}
 
+    // Requests that are in flight stay so.
+    void limit(const InFlightLimits& limits) { limits_ = limits; }
+
     // Which limit one more request of this client and size would exceed, in words; nullopt if it
     // fits.
     std::optional<std::string> full(std::string_view route, std::uint64_t bytes) const;

@@ -56,6 +56,8 @@ public:
     template <class Reply>
     void give(RequestKey key, const Reply& reply) {
         const std::optional<InFlightRequest> request = in_flight_.take(key);
+        if constexpr (std::is_same_v<Reply, client::Failure>)
+            if (request && request->internal && on_own_failure_) on_own_failure_(key, reply);
         if (!request || request->internal) return;
         const std::string name = request->trace ? to_text(request->request) : std::string();
         const std::size_t size = append(request->route, {request->id, name}, reply);
@@ -80,6 +82,10 @@ public:
     // Is told the size of each reply to a client that has a name.
     using Charge = std::function<void(auth::Caller, std::uint64_t bytes)>;
     void charge_by(Charge charge) { charge_ = std::move(charge); }
+
+    // Is told when a request of the gateway's own fails. It must not answer requests.
+    using OwnFailure = std::function<void(RequestKey, const client::Failure&)>;
+    void on_own_failure(OwnFailure listener) { on_own_failure_ = std::move(listener); }
 
     void on_slow(SlowRequest::Listener listener) { on_slow_ = std::move(listener); }
     const RequestTally& tally() const { return tally_; }
@@ -130,6 +136,7 @@ private:
     std::vector<Frame> frames_;
     UnreadReplies unread_;
     Charge charge_;
+    OwnFailure on_own_failure_;
     SlowRequest::Listener on_slow_;
     RequestTally tally_;
     std::map<client::ErrorCode, Moment> next_refusal_note_;

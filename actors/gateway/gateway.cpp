@@ -4,11 +4,10 @@
 #include <algorithm>
 
 #include "actors/dispatch.hpp"
-#include "actors/gateway/transactions.hpp"
+#include "actors/gateway/settings.hpp"
 #include "actors/gateway/write_failures.hpp"
 #include "messages/check.hpp"
 #include "messages/client/op_kinds.hpp"
-#include "storage/commands/sessions.hpp"
 
 namespace raftbus {
 
@@ -28,12 +27,13 @@ enum GatewayTimer : TimerId {
     kRetryMembers,
     kRetryStreams,
     kProgress,
-    kSessions,
+    kEarly,
     kMoreAnswers,
     kMoreNews,
     kLeaderless,
     kPieces,
-    kConfirm
+    kConfirm,
+    kRenewals
 };
 
 // Requests that are answered at their deadlines in one turn, which then takes some milliseconds.
@@ -41,16 +41,6 @@ constexpr std::size_t kExpireAtOnce = 4'096;
 // How long requests in flight may continue when the node is told to stop.
 constexpr Duration kStopWithin = 500ms;
 
-Command command_of(const client::Set& set) {
-    Command command{CommandKind::set, set.key, set.value, set.condition.if_revision,
-                    set.condition.if_value};
-    command.ttl_ms = set.ttl_ms.value_or(0);
-    return command;
-}
-Command command_of(const client::Delete& erase) {
-    return {
-        CommandKind::erase, erase.key, {}, erase.condition.if_revision, erase.condition.if_value};
-}
 Failure not_served(const StateJudged& judged) {
     if (judged.damaged) return state_damaged();
     return {ErrorCode::busy,
@@ -60,22 +50,11 @@ Failure not_served(const StateJudged& judged) {
             {}};
 }
 
-// What a request counts against the limit: its id is stored a second time.
-std::uint64_t bytes_of(const ClientFrame& frame, std::string_view id) {
-    return frame.body->size() + frame.route.size() + id.size();
-}
-
-template <class... Functions>
-struct Overloaded : Functions... {
-    using Functions::operator()...;
-};
-template <class... Functions>
-Overloaded(Functions...) -> Overloaded<Functions...>;
-
 }  // namespace
 
 Gateway::Gateway(Context& context, const GatewayOptions& options)
     : context_(context),
+      own_options_(options),
       options_(options),
       limits_{options.key_bytes_max, options.value_bytes_max, options.leases},
       versions_(context.self().node, options.versions),
@@ -84,6 +63,9 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
                {options.unread_bytes_max, options.unread_bytes_per_client_max}),
       writes_(context, options_, in_flight_, replies_, {kRetryWrites, kMoreAnswers, kPieces}),
       reads_(context, in_flight_, replies_, kRetryReads),
+      renewals_(context,
+                {in_flight_, replies_, writes_, reads_, std::bind_front(&Gateway::author, this)},
+                kRenewals),
       status_(context, options_, in_flight_, replies_, versions_),
       log_(context, options_, in_flight_, replies_),
       elections_(context, in_flight_, replies_),
@@ -94,7 +76,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
       watches_(context, options_, in_flight_, replies_,
                {kRetryStreams, kProgress, kMoreNews, kLeaderless}),
       confirm_(context, kConfirm),
-      sessions_timer_(context, kSessions),
+      early_timer_(context, kEarly),
       deadline_(context, kDeadline),
       stop_(context, kStop) {
     const auto fault = fault_in(options);
@@ -102,171 +84,11 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
     CHECK(options.life <= UINT16_MAX, "numbers of requests have 16 bits for it");
     watches_.ask_newest_by([this](RequestKey key) { reads_.add_newest(key); });
     reads_.on_newest([this](RequestKey key, LogIndex newest) { watches_.on_newest(key, newest); });
+    const auto decided = std::bind_front(&GatewayRenewals::on_outcome, &renewals_);
+    writes_.on_renewed(decided);
+    replies_.on_own_failure(decided);
+    status_.on_settings(settings_in_force(options, {}));
     if (options.keys) set_up_access();
-}
-
-// ---- requests
-
-void Gateway::on(const ClientRequests& requests, const Envelope&) {
-    for (const ClientFrame& frame : requests.frames) take(frame);
-}
-
-// Refuses the request at once, or takes it in flight. `held_until`: its deadline, if it has waited
-// at the gate.
-void Gateway::take(const ClientFrame& frame, std::optional<Moment> held_until) {
-    if (!frame.body) return replies_.refuse(frame.route, {}, client::not_whole(frame.fault));
-    watches_.heard(frame.route.view());
-    const client::Decoded decoded = client::decode_request(frame.body->view(), limits_);
-    const Moment deadline = held_until ? *held_until : deadline_of(decoded);
-    auth::Caller caller;
-    if (!frame.public_key.empty() && !stopping_) {
-        caller = access_.value().pass({frame, decoded, deadline, held_until.has_value()});
-        if (!caller) return;
-    }
-    if (const auto* failure = std::get_if<Failure>(&decoded.outcome))
-        return replies_.refuse(frame.route, decoded.id, *failure);
-    if (stopping_)
-        return replies_.refuse(
-            frame.route, decoded.id,
-            {ErrorCode::busy, "this node is stopping: send the request to another one", {}});
-    if (const auto full = in_flight_.full(frame.route.view(), bytes_of(frame, decoded.id)))
-        return replies_.refuse(frame.route, decoded.id, {ErrorCode::busy, *full, {}});
-
-    const auto& request = std::get<client::Request>(decoded.outcome);
-    if (request.needs_version)
-        if (const auto refusal = versions_.refusal(*request.needs_version))
-            return replies_.refuse(frame.route, decoded.id, {ErrorCode::unsupported, *refusal, {}});
-    if (may_be_long(client::op_of(request.operation)) || decoded.id.size() >= kInlineBytesMax)
-        if (const auto full = replies_.unread().full(frame.route.view()))
-            return replies_.refuse(frame.route, decoded.id, {ErrorCode::busy, *full, {}});
-    const Op op = client::op_of(request.operation);
-    const bool damaged = unserved_ && unserved_->code == ErrorCode::damaged;
-    if (unserved_ && (needs_state(op) || (damaged && op == Op::snapshot)))
-        return replies_.refuse(frame.route, decoded.id, *unserved_);
-    begin(admit(frame, decoded, deadline, caller), request, author(caller));
-}
-
-Moment Gateway::deadline_of(const client::Decoded& decoded) const {
-    const auto* request = std::get_if<client::Request>(&decoded.outcome);
-    if (!request || !request->timeout_ms) return context_.now() + options_.timeout_default;
-    const auto max = static_cast<std::uint64_t>(options_.timeout_max / 1ms);
-    return context_.now() + std::chrono::milliseconds(std::min(*request->timeout_ms, max));
-}
-
-RequestKey Gateway::admit(const ClientFrame& frame, const client::Decoded& decoded, Moment deadline,
-                          auth::Caller caller) {
-    const auto& request = std::get<client::Request>(decoded.outcome);
-    const RequestId name = next_request();
-    // The mark names keys, and the tracer's own may have been revoked.
-    if (context_.traced() && (!access_ || access_->keys.recent()))
-        context_.mark(name, client::to_text(request.operation));
-    return in_flight_.add({
-        .route = frame.route,
-        .id = std::string(decoded.id),
-        .op = client::op_of(request.operation),
-        .trace = request.trace,
-        .local = is_local(request.operation),
-        .request = name,
-        .bytes = bytes_of(frame, decoded.id),
-        .deadline = deadline,
-        .caller = caller,
-        .taken = context_.now(),
-    });
-}
-
-RequestId Gateway::next_request() {
-    ++requests_taken_;
-    return {context_.self().node, options_.life << 32 | requests_taken_};
-}
-
-// Copies what is kept of the request: its frame may share the memory of a whole burst.
-void Gateway::begin(RequestKey key, const client::Request& request, const Author& by) {
-    const auto change = [&](MemberChange wanted) { members_.add(key, std::move(wanted), by.name); };
-    const auto write = [&](Command command) {
-        command.author = by;
-        command.traceparent = request.traceparent;
-        if (request.session) {
-            command.session = request.session->session;
-            command.seq = request.session->seq;
-        }
-        writes_.add(key, command);
-    };
-    std::visit(Overloaded{
-                   [&](const client::Set& set) { write(command_of(set)); },
-                   [&](const client::Delete& erase) { write(command_of(erase)); },
-                   [&](const client::NoOp&) { write(Command{}); },
-                   [&](const client::OpenSession&) { open_session(key); },
-                   [&](const client::Txn& txn) {
-                       const std::string body =
-                           pack_transaction(client::read_txn(txn, limits_), options_);
-                       Command command{.kind = CommandKind::transaction};
-                       command.value = body;
-                       write(command);
-                   },
-                   [&](const client::Get& get) {
-                       reads_.add(key, get.consistency, GetQuery{SharedBytes::copy(get.key)});
-                   },
-                   [&](const client::Scan& scan) { begin_scan(key, scan); },
-                   [&](const client::Heartbeat&) { reads_.add_heartbeat(key); },
-                   [&](const client::Status&) { status_.add(key); },
-                   [&](const client::Members&) { status_.add(key); },
-                   [&](const client::Log& log) { log_.add(key, log); },
-                   [&](const client::Elect& elect) { elections_.add(key, elect); },
-                   [&](const client::Snapshot&) { snapshots_.add(key); },
-                   [&](const client::Backup& backup) { backups_.add(key, backup); },
-                   [&](const client::Demote& demote) { change(change_of(demote)); },
-                   [&](const client::Add& add) { change(change_of(add)); },
-                   [&](const client::Update& update) { change(change_of(update)); },
-                   [&](const client::Remove& remove) {
-                       change(change_of(ChangeKind::remove, remove.node));
-                   },
-                   [&](const client::Promote& promote) {
-                       change(change_of(ChangeKind::promote, promote.node));
-                   },
-                   [&](const client::Audit& audit) { audits_.add(key, audit); },
-                   [&](const client::Keys&) { list_keys(key, by); },
-                   [&](const client::ChangeKey& wanted) { change_keys(key, wanted, by); },
-                   [&](const client::Watch& watch) { watches_.add(key, watch); },
-                   [&](const client::Cancel&) { watches_.cancel(key); },
-                   [&](const client::KeepAlive&) { watches_.keep_alive(key); },
-                   [&](const client::Incarnate& incarnate) {
-                       change(change_of(incarnate, context_.random(kIndexEnd)));
-                   },
-               },
-               request.operation);
-}
-
-void Gateway::open_session(RequestKey key) {
-    sessions_.push_back(key);
-    maybe_open_sessions();
-}
-
-// In version 1 a session's id may be used again in another cluster. So sessions wait for version 2,
-// but not for long, and not if some member is known not to speak it.
-void Gateway::maybe_open_sessions() {
-    const bool waits = versions_.cluster() < 2 && versions_.may_speak(2);
-    const Moment now = context_.now();
-    if (waits && (!leader_since_ || now < *leader_since_ + options_.session_patience)) {
-        if (leader_since_ && !sessions_timer_.running())
-            sessions_timer_.start(*leader_since_ + options_.session_patience - now);
-        return;
-    }
-    for (const RequestKey key : std::exchange(sessions_, {}))
-        if (const InFlightRequest* request = in_flight_.find(key))
-            writes_.add(key, {.kind = CommandKind::session,
-                              .ttl_ms = options_.session_life_ms,
-                              .author = author(request->caller)});
-}
-
-void Gateway::begin_scan(RequestKey key, const client::Scan& scan) {
-    KeyRange range = range_of(scan);
-    ScanQuery query;
-    query.start = SharedBytes::copy(range.start);
-    if (range.end) query.end = SharedBytes::own(std::move(*range.end));
-    query.limit = std::min(scan.limit, options_.scan_items_max);
-    query.bytes_max = options_.scan_bytes_max;
-    query.keys_only = scan.keys_only;
-    reads_.add(key, scan.consistency, std::move(query));
 }
 
 // ---- messages of other actors
@@ -276,7 +98,7 @@ void Gateway::on(const LeaderChanged& leader, const Envelope&) {
     leader_ = leader;
     if (leader.leader && !leader_since_) leader_since_ = context_.now();
     status_.on_leader_changed(leader);
-    if (!sessions_.empty()) maybe_open_sessions();
+    begin_early();
     writes_.on_leader_changed(leader);
     reads_.on_leader_changed(leader);
     elections_.on_leader_changed(leader);
@@ -289,6 +111,7 @@ void Gateway::on(const ProposeRefused& refused, const Envelope&) {
     writes_.on_refused(refused);
 }
 void Gateway::on(const OutcomesReady& ready, const Envelope&) {
+    applied_ = std::max(applied_, ready.index);
     writes_.on_outcomes(ready);
     watches_.on_news(ready.index);
     if (access_) access_->keys.on_applied(ready.index);
@@ -320,6 +143,7 @@ void Gateway::on(const StateReport& report, const Envelope&) {
 void Gateway::on(const ReplicatorReport& report, const Envelope&) {
     elections_.on_members(report);
     status_.on_report(report);
+    watches_.on_report(report);
 }
 void Gateway::on(const CampaignReply& reply, const Envelope& envelope) {
     elections_.on_campaign(reply, envelope.from.node);
@@ -395,13 +219,23 @@ void Gateway::on(const ClusterChanged& changed, const Envelope&) {
     versions_.cluster_speaks(changed.version);
     writes_.cluster_speaks(versions_.cluster());
     writes_.belongs_to(changed.incarnation);
-    maybe_open_sessions();
+    begin_early();
     if (changed.expelled) watches_.expelled();
+}
+
+void Gateway::on(const SettingsChanged& changed, const Envelope&) {
+    std::vector<SettingValue> in_force = settings_in_force(own_options_, changed.settings);
+    for (const SettingValue& setting : in_force)
+        option_named(setting.name, options_) = setting.value;
+    limits_ = {options_.key_bytes_max, options_.value_bytes_max, options_.leases};
+    in_flight_.limit({options_.requests_max, options_.requests_per_client_max, options_.bytes_max});
+    writes_.limit(options_.batch_bytes_max);
+    status_.on_settings(std::move(in_force));
 }
 
 void Gateway::on(const PeerSpeaks& speaks, const Envelope&) {
     versions_.peer_speaks(speaks.peer, {speaks.oldest, speaks.newest});
-    maybe_open_sessions();
+    begin_early();
 }
 
 void Gateway::on(const RepliesTaken& taken, const Envelope&) {
@@ -425,7 +259,7 @@ void Gateway::on(const LongestTurn& turn, const Envelope&) {
 
 void Gateway::on_timer(TimerId id) {
     if (confirm_.fired(id)) confirm_keys();
-    if (sessions_timer_.fired(id)) maybe_open_sessions();
+    if (early_timer_.fired(id)) begin_early();
     if (deadline_.fired(id)) expire(in_flight_.due(context_.now(), kExpireAtOnce));
     if (stop_.fired(id)) {
         expire(in_flight_.all());
@@ -433,6 +267,7 @@ void Gateway::on_timer(TimerId id) {
     }
     writes_.on_timer(id);
     reads_.on_timer(id);
+    renewals_.on_timer(id);
     members_.on_timer(id);
     watches_.on_timer(id);
 }
@@ -449,7 +284,11 @@ void Gateway::expire(const std::vector<RequestKey>& keys) {
 
 Failure Gateway::expired(RequestKey key, const InFlightRequest& request) {
     if (request.held) return access_->expired(request);
-    if (std::erase(sessions_, key) > 0) return write_failures::not_taken();
+    if (early_keys_.erase(key) > 0) return write_failures::not_taken();
+    if (request.op == Op::renew)
+        return {leader_.leader ? ErrorCode::timeout : ErrorCode::no_leader,
+                "the lease was not renewed in time: send the request again",
+                {}};
     if (is_write(request.op)) return writes_.expired(request);
     if (is_read(request.op)) {
         const Failure failure = reads_.expired(request.local);
@@ -476,6 +315,7 @@ void Gateway::restart_deadlines() {
 
 void Gateway::on_drained() {
     if (access_) access_->keys.send_waiting();
+    renewals_.send_waiting();
     writes_.send_waiting();
     reads_.send_waiting();
     status_.send_waiting();

@@ -12,8 +12,8 @@
 //   CampaignReply (elections of all nodes); ReplicatorReport, StateFlushed, ClusterChanged
 //   (replicator); ProposeRefused, BodyPieceReply, ReadIndexReply, ReadRefused, MembersChanged,
 //   ChangeRefused (the leader's replicator); StateRead, OutcomesReady, StateReport, StateJudged,
-//   BackupRead, AuditRead, KeyringChanged, Watching, WatchEvents, WatchEnded (state machine);
-//   LogRead (storage); Introduction, NodeKeys (peers' gateways).
+//   BackupRead, AuditRead, KeyringChanged, SettingsChanged, Watching, WatchEvents, WatchEnded
+//   (state machine); LogRead (storage); Introduction, NodeKeys (peers' gateways).
 // Sends: ClientReplies, StreamReplies, KeysInForce, GatewayReport, Stopped (bus);
 //   Campaign (elections of all nodes);
 //   Propose, BodyPiece, ReadIndex, ChangeMembers (the leader's replicator); AskReport
@@ -22,6 +22,7 @@
 //   gateways).
 #pragma once
 
+#include <set>
 #include <string>
 #include <variant>
 
@@ -36,13 +37,15 @@
 #include "actors/gateway/log_reads.hpp"
 #include "actors/gateway/members.hpp"
 #include "actors/gateway/reads.hpp"
+#include "actors/gateway/renewals.hpp"
 #include "actors/gateway/snapshots.hpp"
 #include "actors/gateway/status.hpp"
-#include "actors/gateway/watches.hpp"
+#include "actors/gateway/watching/watches.hpp"
 #include "actors/gateway/writes.hpp"
 #include "actors/options.hpp"
 #include "actors/timer.hpp"
 #include "messages/client/codec.hpp"
+#include "messages/short_copies.hpp"
 
 namespace raftbus {
 
@@ -52,7 +55,8 @@ using GatewayInbox =
              CampaignReply, Introduction, PeerUp, PeerLost, Stop, StateFlushed, MembersChanged,
              ChangeRefused, BackupRead, StateJudged, RepliesTaken, ClientsConnected, LongestTurn,
              PeersUnreachable, ClusterChanged, PeerSpeaks, Watching, WatchEvents, WatchEnded,
-             StreamsTaken, BodyPieceReply, KeyringChanged, NodeKeys, AuditRead, AskReport>;
+             StreamsTaken, BodyPieceReply, KeyringChanged, NodeKeys, AuditRead, AskReport,
+             SettingsChanged>;
 
 class Gateway : public ActorOf<Gateway, GatewayInbox> {
 public:
@@ -83,6 +87,7 @@ public:
     void on(const BackupRead& read, const Envelope& envelope);
     void on(const StateJudged& judged, const Envelope& envelope);
     void on(const ClusterChanged& changed, const Envelope& envelope);
+    void on(const SettingsChanged& changed, const Envelope& envelope);
     void on(const PeerSpeaks& speaks, const Envelope& envelope);
     void on(const RepliesTaken& taken, const Envelope& envelope);
     void on(const ClientsConnected& connected, const Envelope& envelope);
@@ -112,18 +117,23 @@ public:
     std::size_t proposals_outstanding() const { return writes_.outstanding_count(); }
 
 private:
+    void expire(const std::vector<RequestKey>& keys);
+    client::Failure expired(RequestKey key, const InFlightRequest& request);
+    void restart_deadlines();
+
+    // gateway_requests.cpp
     void take(const ClientFrame& frame, std::optional<Moment> held_until = {});
     Moment deadline_of(const client::Decoded& decoded) const;
     RequestKey admit(const ClientFrame& frame, const client::Decoded& decoded, Moment deadline,
                      auth::Caller caller);
-    void begin(RequestKey key, const client::Request& request, const Author& by);
-    void begin_scan(RequestKey key, const client::Scan& scan);
-    void expire(const std::vector<RequestKey>& keys);
-    client::Failure expired(RequestKey key, const InFlightRequest& request);
-    void restart_deadlines();
-    void open_session(RequestKey key);
-    void maybe_open_sessions();
     RequestId next_request();
+    client::Consistency consistency_of(const client::Operation& operation) const;
+    std::uint32_t lease_user_of(auth::Caller caller) const;
+    void begin(RequestKey key, const client::Request& request, auth::Caller caller);
+    void begin_other(RequestKey key, const client::Operation& operation, auth::Caller caller);
+    bool awaits_version(const client::Request& request) const;
+    void wake_early();
+    void begin_early();
 
     // gateway_access.cpp
     void set_up_access();
@@ -136,10 +146,12 @@ private:
     void change_keys(RequestKey key, const client::ChangeKey& wanted, const Author& by);
 
     Context& context_;
-    GatewayOptions options_;
+    const GatewayOptions own_options_;
+    GatewayOptions options_;  // with the cluster's settings
     client::Limits limits_;
     std::uint32_t requests_taken_ = 0;  // it may wrap: it only names requests in traces
     LeaderChanged leader_;
+    LogIndex applied_;
     // Set while the state is damaged, or differs from the other nodes': the reply to every request
     // that needs it.
     std::optional<client::Failure> unserved_;
@@ -151,6 +163,8 @@ private:
     Replies replies_;
     GatewayWrites writes_;
     GatewayReads reads_;
+    ShortCopies read_keys_;
+    GatewayRenewals renewals_;
     GatewayStatus status_;
     GatewayLogReads log_;
     GatewayElections elections_;
@@ -163,10 +177,12 @@ private:
     std::optional<RequestKey> own_change_;  // of the keyring, from this node's key file
     Timer confirm_;
 
-    // SESSIONs that wait for version 2, see GatewayOptions::session_patience.
-    std::vector<RequestKey> sessions_;
+    // Requests that wait for the cluster's version, as they came; and those still unanswered.
+    std::vector<std::pair<RequestKey, SharedBytes>> early_;
+    std::set<RequestKey> early_keys_;
+    std::size_t prune_early_at_ = InFlight::kPruneFrom;
     std::optional<Moment> leader_since_;  // when a leader was first known
-    Timer sessions_timer_;
+    Timer early_timer_;
 
     Timer deadline_;
     Moment deadline_at_;  // when it fires, if it runs

@@ -6,12 +6,26 @@
 #include "messages/check.hpp"
 #include "messages/text.hpp"
 #include "storage/commands/command_body.hpp"
+#include "storage/commands/transaction.hpp"
 
 namespace raftbus {
 namespace {
 
 // Of one ReadLog: small, so that storage soon returns to the writes that wait for it.
 constexpr std::uint64_t kPieceBytes = 256 << 10;
+
+// A write that is a transaction only to the state is shown as its client has sent it.
+client::LogEntry entry_of(const Transaction& transaction) {
+    if (!transaction.alone) return {.kind = "txn"};
+    const TransactionStep& step = transaction.then.at(0);
+    if (step.kind == StepKind::set) return {.kind = "set", .key = step.key, .value = step.value};
+    if (step.kind == StepKind::append)
+        return {.kind = "append", .key = step.key, .value = step.value};
+    return {.kind = step.kind == StepKind::erase       ? "delete"
+                    : step.kind == StepKind::increment ? "increment"
+                                                       : "delete-range",
+            .key = step.key};
+}
 
 client::LogEntry entry_of(const Command& command) {
     switch (command.kind) {
@@ -24,7 +38,17 @@ client::LogEntry entry_of(const Command& command) {
         case CommandKind::session:
             return {.kind = "session"};
         case CommandKind::transaction:
-            return {.kind = "txn"};
+            return entry_of(read_transaction(command.value).value());
+        case CommandKind::lease:
+            return {.kind = "lease"};
+        case CommandKind::renew:
+            return {.kind = "renew"};
+        case CommandKind::revoke:
+            return {.kind = "revoke"};
+        case CommandKind::quota:
+            return {.kind = "quota", .key = command.key};
+        case CommandKind::setting:
+            return {.kind = "setting", .key = command.key};
         case CommandKind::keys:
             return {.kind = "keys"};
     }

@@ -6,6 +6,7 @@
 
 #include "messages/check.hpp"
 #include "messages/crc32c.hpp"
+#include "storage/commands/command_body.hpp"
 
 namespace raftbus {
 namespace {
@@ -139,6 +140,21 @@ std::vector<RequestKey> Proposals::give_up(ProposalNumber proposal) {
     if (const std::optional<Batch> batch = take(proposal))
         for (const Entry& entry : batch->commands) keys.push_back(entry.key);
     return keys;
+}
+
+std::vector<RequestKey> Proposals::give_up_all_but_deletions(ProposalNumber proposal) {
+    if (!outstanding(proposal)) return {};
+    Batch& batch = batches_.at(proposed_.at(proposal));
+    if (all_may_use_last_room(batch.body.view())) return give_up(proposal);
+    std::vector<RequestKey> refused;
+    CommandReader reader(batch.body.view());
+    for (const Entry& entry : batch.commands)
+        if (!may_use_last_room(*reader.next()) && in_flight_.has(entry.key))
+            refused.push_back(entry.key);
+    if (refused.size() == batch.unanswered) return give_up(proposal);
+    batch.unanswered -= refused.size();
+    wait_again(proposal);
+    return refused;
 }
 
 std::vector<std::pair<RequestKey, const CommandOutcome*>> Proposals::applied(

@@ -31,6 +31,8 @@ public:
     Proposals(const InFlight& in_flight, std::uint64_t batch_bytes_max, ProposalNumber before)
         : in_flight_(in_flight), batch_bytes_max_(batch_bytes_max), last_proposal_(before) {}
 
+    void limit(std::uint64_t batch_bytes_max) { batch_bytes_max_ = batch_bytes_max; }
+
     // Adds a request's command to the batch that is being gathered. Copies the command's bytes.
     // Returns the batch, for expired() and proposed().
     BatchNumber add(RequestKey key, const Command& command);
@@ -54,6 +56,9 @@ public:
     void wait_again(ProposalNumber proposal);
     // The proposal was refused for good: drops it, and returns its requests.
     std::vector<RequestKey> give_up(ProposalNumber proposal);
+    // The same, for want of room. But deletions that were refused only for their company wait
+    // again, and are not returned. The caller answers the others before the next propose().
+    std::vector<RequestKey> give_up_all_but_deletions(ProposalNumber proposal);
 
     // The state machine has applied entries: returns the requests in them with their outcomes,
     // which point into `ready`. Proposals that are certainly not in the log wait again.

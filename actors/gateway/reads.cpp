@@ -5,7 +5,9 @@
 #include <iterator>
 #include <utility>
 
+#include "actors/gateway/write_failures.hpp"
 #include "messages/check.hpp"
+#include "storage/commands/transaction_plan.hpp"
 
 namespace raftbus {
 namespace {
@@ -22,6 +24,23 @@ constexpr ReadMode kModes[] = {ReadMode::confirm, ReadMode::lease};
 // Numbers of reads start at a random point, so that a late answer to a question from before a
 // restart is not mistaken for one to a later question.
 constexpr std::uint64_t kNumbersFrom = std::uint64_t{1} << 62;
+
+client::Failure out_of_reach(const OutOfReach& reach) {
+    const auto text = [](LogIndex revision) { return std::to_string(revision.value); };
+    if (reach.asked > reach.newest)
+        return {.code = ErrorCode::bad_revision,
+                .message = "revision " + text(reach.asked) +
+                           " is ahead of the newest revision of this cluster, " +
+                           text(reach.newest),
+                .told = reach.newest};
+    return {.code = ErrorCode::compacted,
+            .message = "revision " + text(reach.asked) + " is no longer kept here; the oldest is " +
+                       text(reach.first) +
+                       (reach.history ? ": read a later one, or keep a longer history"
+                                      : ": read without 'at', or keep a history") +
+                       " (raftbus config set history 1h)",
+            .first = reach.first};
+}
 
 }  // namespace
 
@@ -282,12 +301,30 @@ void GatewayReads::on_answers(const StateRead& state) {
 void GatewayReads::give(RequestKey key, const StateRead& state, const Answer& answer,
                         ReadKind kind) {
     const auto applied = kind == ReadKind::local ? std::optional(state.applied) : std::nullopt;
-    if (const auto* none = std::get_if<NoAnswer>(&answer))
-        replies_.give(key, state_damaged(none->what));
-    else if (const auto* get = std::get_if<GetAnswer>(&answer))
-        replies_.give(key, client::GetReply{*get, applied});
+    const auto at = [&](LogIndex as_of) { return as_of ? as_of : state.applied; };
+    if (const auto* get = std::get_if<GetAnswer>(&answer))
+        replies_.give(key, client::GetReply{*get, applied, at(get->as_of)});
+    else if (const auto* scan = std::get_if<ScanAnswer>(&answer))
+        replies_.give(key, client::ScanReply{*scan, applied, at(scan->as_of)});
+    else if (const auto* count = std::get_if<CountAnswer>(&answer))
+        replies_.give(key, client::CountReply{*count, applied});
+    else if (const auto* history = std::get_if<HistoryAnswer>(&answer))
+        replies_.give(key, client::HistoryReply{*history});
+    else if (const auto* leases = std::get_if<LeaseAnswer>(&answer))
+        give_leases(key, *leases);
+    else if (const auto* quotas = std::get_if<QuotaAnswer>(&answer))
+        replies_.give(key, client::QuotasReply{*quotas});
+    else if (const auto* reach = std::get_if<OutOfReach>(&answer))
+        replies_.give(key, out_of_reach(*reach));
     else
-        replies_.give(key, client::ScanReply{std::get<ScanAnswer>(answer), applied});
+        replies_.give(key, state_damaged(std::get<NoAnswer>(answer).what));
+}
+
+void GatewayReads::give_leases(RequestKey key, const LeaseAnswer& answer) {
+    if (answer.form == LeaseForm::renewed_one && answer.leases.at(0).ttl_ms == 0)
+        replies_.give(key, write_failures::not_done(lease_is_gone(answer.leases[0].lease)));
+    else
+        replies_.give(key, client::LeasesReply{answer});
 }
 
 // Drops the reads that were answered at their deadlines.

@@ -48,6 +48,9 @@ public:
     void on_room();
     void on_timer(TimerId id);
 
+    // Answers LEASES, or a RENEW.
+    void give_leases(RequestKey key, const LeaseAnswer& answer);
+
     // A read's deadline has passed. Returns the failure, with which the caller answers. `local`: it
     // did not have to be confirmed.
     client::Failure expired(bool local);

@@ -124,6 +124,8 @@ void GatewayStatus::answer(const Asked& asked) {
         .behind = std::max({asked.replicator->leader_commit, asked.replicator->commit,
                             asked.state->applied})
                       .distance_from(asked.state->applied),
+        .counts = asked.state->counts,
+        .settings = settings_,
     };
     if (asked.for_bus) tell_bus(asked, status);
     for (const RequestKey key : asked.keys) {
@@ -140,6 +142,7 @@ client::StatusReply GatewayStatus::shown_to(auth::Caller caller, client::StatusR
     if (!caller || auth::Needs(access_->holder(caller).grant).inspect().met()) return status;
     status.keys = 0;
     status.values = {};
+    status.counts.leases = status.counts.history_bytes = 0;
     return without_digests(std::move(status));
 }
 

@@ -41,6 +41,7 @@ public:
     void on_leader_changed(const LeaderChanged& changed);
     void guarded_by(const GatewayAccess& access) { access_ = &access; }
     void on_connected(const ClientsConnected& connected) { connected_ = connected; }
+    void on_settings(std::vector<SettingValue> in_force) { settings_ = std::move(in_force); }
     void on_turn(const LongestTurn& turn) { turn_ = turn; }
     void on_unreachable(const PeersUnreachable& unreachable) { unreachable_ = unreachable; }
     // The members, with the endpoints and versions that are known here.
@@ -77,6 +78,7 @@ private:
     std::map<NodeId, Moment> introduced_;  // when this node last told each peer where it is
     ClientsConnected connected_;
     LongestTurn turn_;
+    std::vector<SettingValue> settings_;
     PeersUnreachable unreachable_;
     std::vector<RequestKey> waiting_;
     std::optional<GatewayReport> for_bus_;

@@ -46,8 +46,8 @@ inline std::optional<Failure> refused(Refusal why) {
             return not_executed(ErrorCode::busy, "too much is waiting to be committed");
         case Refusal::no_space:
             return not_executed(ErrorCode::no_space,
-                                "no disk space for the write: reads still work; free space on the "
-                                "nodes, then send the write again");
+                                "no disk space for the write: reads still work; delete keys or "
+                                "free space on the nodes, then send the write again");
         case Refusal::unsupported:
         case Refusal::invalid:
             break;
@@ -74,6 +74,14 @@ inline Failure not_done(const AnswerTooLarge& large) {
 
 inline Failure not_done(const Rejected& rejected) {
     return not_executed(ErrorCode::bad_request, std::string(rejected.why.view()));
+}
+
+inline Failure not_done(const Obstructed& obstructed) {
+    const ErrorCode code = obstructed.by == Obstacle::lease_expired ? ErrorCode::lease_expired
+                           : obstructed.by == Obstacle::quota       ? ErrorCode::quota_exceeded
+                           : obstructed.by == Obstacle::too_large   ? ErrorCode::too_large
+                                                                    : ErrorCode::bad_request;
+    return not_executed(code, std::string(obstructed.why.view()));
 }
 
 // A new incarnation of the cluster explains why the session is gone.

@@ -127,7 +127,9 @@ void GatewayWrites::on_leader_changed(const LeaderChanged& leader) {
 
 void GatewayWrites::on_refused(const ProposeRefused& refused) {
     if (const auto failure = write_failures::refused(refused.why)) {
-        for (const RequestKey key : proposals_.give_up(refused.proposal))
+        for (const RequestKey key : refused.why == Refusal::no_space
+                                        ? proposals_.give_up_all_but_deletions(refused.proposal)
+                                        : proposals_.give_up(refused.proposal))
             replies_.give(key, *failure);
     } else {
         proposals_.wait_again(refused.proposal);
@@ -179,6 +181,8 @@ void GatewayWrites::give(RequestKey key, client::Op op, const CommandOutcome& ou
         [&]<class O>(const O& what) {
             if constexpr (std::is_same_v<O, Transacted>)
                 give_answer(key, what);
+            else if constexpr (std::is_same_v<O, Renewed>)
+                give_renewed(key, what);
             else if constexpr (std::is_same_v<O, Denied>)
                 give_denial(key, what);
             else if constexpr (std::is_same_v<O, SessionExpired>)
@@ -200,6 +204,10 @@ void GatewayWrites::give_denial(RequestKey key, const Denied& denied) {
     if (request == nullptr) return;
     replies_.give(key, access_ ? access_->unauthorized(request->caller, denied.needs.view())
                                : write_failures::not_done(SessionExpired{}, {}));
+}
+
+void GatewayWrites::give_renewed(RequestKey key, const Renewed& renewed) {
+    if (in_flight_.take(key)) renewed_(key, renewed);
 }
 
 void GatewayWrites::give_answer(RequestKey key, const Transacted& transacted) {

@@ -39,6 +39,11 @@ public:
     void on_peer_up(NodeId peer);
     void on_pieces(const BodyPieceReply& reply);
     void cluster_speaks(std::uint32_t version) { version_ = version; }
+    void limit(std::uint64_t batch_bytes_max) { proposals_.limit(batch_bytes_max); }
+    // Is told the outcome of each renewal. It must not answer requests.
+    void on_renewed(std::function<void(RequestKey, const Renewed&)> listener) {
+        renewed_ = std::move(listener);
+    }
     void guarded_by(GatewayAccess& access) { access_ = &access; }
     void on_timer(TimerId id);
     std::size_t outstanding_count() const { return proposals_.outstanding_count(); }
@@ -65,12 +70,14 @@ private:
     void give_late();
     void give(RequestKey key, client::Op op, const CommandOutcome& outcome);
     void give_denial(RequestKey key, const Denied& denied);
+    void give_renewed(RequestKey key, const Renewed& renewed);
     void give_answer(RequestKey key, const Transacted& transacted);
 
     Context& context_;
     InFlight& in_flight_;
     Replies& replies_;
     GatewayAccess* access_ = nullptr;  // null: this node has no keys
+    std::function<void(RequestKey, const Renewed&)> renewed_;
     Proposals proposals_;
     LeaderChanged leader_;
     Term applied_term_;          // of the last entry that this node has applied

@@ -94,7 +94,7 @@ void Leader::on_heartbeat_timer() {
 // Neither an operator who asks nor a full disk waits for slow followers.
 LogIndex Leader::compact_to(const Flushed& flushed) {
     const Moment since = context_.now() - options_.election_timeout_min;
-    if (log_.out_of_space()) return flushed.index;
+    if (log_.short_of_space()) return flushed.index;
     const LogIndex to =
         flushed.ask ? flushed.index : slow_.compact_to(flushed.index, peers_, since);
     return std::min(to, snapshots_.holds_log_at().value_or(to));
@@ -135,16 +135,32 @@ void Leader::advance_commit() {
 
 // ---- replication
 
+namespace {
+
+// The entry that began the newest committed incarnation; 0: it began with the log. That of `raftbus
+// recover` was committed by its only voter, even if a node that has just started cannot tell yet.
+LogIndex incarnated_at(const RaftLog& log) {
+    LogIndex since = log.committed_configuration().configuration.incarnation.since;
+    for (const Configurations::Entry* entry : log.configurations().from(log.commit())) {
+        const Incarnation& incarnation = entry->configuration.incarnation;
+        if (incarnation.cause == Incarnation::Cause::recovered)
+            since = std::max(since, incarnation.since);
+    }
+    return since;
+}
+
+}  // namespace
+
 // A node with an empty log gets the state if the log goes back to an earlier incarnation: after
 // `raftbus recover` its first entries name another cluster, to which the node would belong as soon
 // as it had them.
 void Leader::replicate_to(NodeId node, PeerProgress& peer) {
-    const LogIndex since = log_.committed_configuration().configuration.incarnation.since;
     while (peer.connected && (peer.next() <= log_.last().index || peer.probing())) {
         if (snapshots_.sending_to(node)) return;
-        const bool too_old = since && peer.next() == LogIndex(1);
+        const bool too_old = peer.next() == LogIndex(1) && incarnated_at(log_);
         if (too_old || peer.next() < log_.tail().first())
-            return snapshots_.begin(node, std::max(since, log_.tail().first().previous()));
+            return snapshots_.begin(node,
+                                    std::max(incarnated_at(log_), log_.tail().first().previous()));
         if (peer.huge_batch) {
             if (!send_huge_batch(node, peer)) return;
             continue;
@@ -235,6 +251,7 @@ void Leader::on(const AppendEntriesReply& reply, NodeId from) {
     PeerProgress& peer = found->second;
     answered_with(from, peer, reply.disk);
     peer.heard_at(context_.now());
+    peer.nearly_full = reply.nearly_full;
     if (auto* matched = std::get_if<Matched>(&reply.outcome)) {
         acknowledged(from, peer, matched->index);
     } else {
@@ -304,6 +321,7 @@ void Leader::on(const HeartbeatReply& reply, NodeId from) {
     peer.heard_at(context_.now());
     peer.priority = reply.priority;
     peer.overloaded = reply.overloaded;
+    peer.nearly_full = reply.nearly_full;
     peer.state_damaged = bool(reply.state_wanted);
     if (options_.lease && reply.promised >= *options_.lease)
         peer.promised = std::max(peer.promised, reply.round);
@@ -315,10 +333,12 @@ void Leader::on(const HeartbeatReply& reply, NodeId from) {
     }
 }
 
+Moment Leader::quorum_heard() const {
+    return reached_by_quorum(context_.now(), [](const PeerProgress& peer) { return peer.heard(); });
+}
+
 bool Leader::hears_quorum() const {
-    const Moment heard =
-        reached_by_quorum(context_.now(), [](const PeerProgress& peer) { return peer.heard(); });
-    return context_.now() - heard <= options_.election_timeout_min;
+    return context_.now() - quorum_heard() <= options_.election_timeout_min;
 }
 
 void Leader::on(const ReadIndex& read, const Envelope& envelope) {

@@ -65,6 +65,8 @@ public:
 
     // Once every heartbeat interval.
     void on_heartbeat_timer();
+    // Also whenever entries are applied, while more is left to expire.
+    void append_tick_if_due();
     // After every burst: commits, and sends peers what their credit allows.
     void drained();
     // Before it is destroyed: refuses the reads and changes that wait.
@@ -78,6 +80,8 @@ public:
     LogIndex compact_to(const Flushed& flushed);
     // Reads may be answered without asking the peers (Diss. §6.4.1); false without leases.
     bool lease_holds() const;
+    // When a majority was last heard.
+    Moment quorum_heard() const;
     // All nodes that are sent entries: the members, and those that were removed a moment ago.
     const std::map<NodeId, PeerProgress>& peers() const { return peers_; }
 
@@ -106,7 +110,6 @@ private:
     // `header` says what the batch is; its place, term, leader and time are filled in.
     void append(BatchHeader header, SharedBytes body = {}, RequestId request = {});
     void append_configuration(Configuration configuration, const std::string& by = {});
-    void append_tick_if_due();
     void follow_configuration();
     void forget_demoted(const Configuration& configuration);
 
@@ -116,6 +119,7 @@ private:
     Accepted release_first(std::deque<Accepted>& waiting);
     void append_waiting();
     bool something_is_behind() const;
+    bool only_room_to_delete() const;
     bool huge(const Batch& batch) const;
     bool body_has_arrived();
     bool send_body(NodeId node, PeerProgress& peer, const Batch& batch);

@@ -22,7 +22,9 @@ std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& e
         return Refusal::unsupported;
     }
     if (transfer_.under_way()) return Refusal::transferring;
-    if (log_.out_of_space()) return Refusal::no_space;
+    if (log_.out_of_space() ||
+        (only_room_to_delete() && !context_.found(all_may_use_last_room(body))))
+        return Refusal::no_space;
     const BatchHeader header{.kind = BatchKind::commands,
                              .count = propose.count,
                              .origin = envelope.from.node,
@@ -42,6 +44,15 @@ std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& e
     else
         append(accepted);
     return std::nullopt;
+}
+
+// No majority has room to spare. Once their logs are full, nothing could be deleted either.
+bool Leader::only_room_to_delete() const {
+    const auto nearly_full = [](const auto& one) { return one.second.nearly_full; };
+    if (!log_.nearly_full() && std::ranges::none_of(peers_, nearly_full)) return false;
+    return !reached_by_quorum(int{!log_.nearly_full()}, [](const PeerProgress& peer) {
+        return peer.connected && peer.disk && !peer.nearly_full;
+    });
 }
 
 void Leader::append(const Accepted& accepted) {

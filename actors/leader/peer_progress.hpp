@@ -84,6 +84,7 @@ public:
     Round promised;  // the last round after which it promised to vote for nobody for a lease
     bool state_damaged = false;            // as it said last
     bool overloaded = false;               // likewise
+    bool nearly_full = false;              // likewise
     std::optional<Moment> advanced;        // when its match last rose
     std::optional<BodyTransfer> body;      // the huge one that it is being sent
     std::optional<Batch> huge_batch;       // its next one, which waits for that
@@ -112,7 +113,7 @@ private:
     LogIndex sent_before_it_;  // the last of them; 0: none to look for
     RAFTBUS_STATE(connected, disk, priority, promised, state_damaged, overloaded, advanced, body,
                   huge_batch, reading, commit_told, commit_wanted, match_, next_, probing_, probe_,
-                  in_flight_, heard_, round_acked_, round_watched_, sent_before_it_);
+                  in_flight_, heard_, round_acked_, round_watched_, sent_before_it_, nearly_full);
 };
 
 }  // namespace raftbus

@@ -40,8 +40,9 @@ bool Follower::on(const AppendEntries& append, const Envelope& envelope) {
 
 void Follower::refuse(EntryId previous) {
     CHECK(previous.index > log_.commit(), "committed entries match those of any leader");
-    reply(AppendEntriesReply{
-        term_, Conflict{previous.index, log_.tail().newest_not_after(previous)}, disk_});
+    reply(AppendEntriesReply{term_,
+                             Conflict{previous.index, log_.tail().newest_not_after(previous)},
+                             disk_, log_.nearly_full()});
 }
 
 // Raft Figure 2, steps 3 and 4. Entries that the log has already are kept, and so is what follows
@@ -70,7 +71,8 @@ void Follower::on(const Heartbeat& heartbeat, NodeId leader, std::uint32_t prior
     commit_to(heartbeat.commit);
     if (std::exchange(answered_, heartbeat.round) == heartbeat.round) return;
     reply(HeartbeatReply{term_, heartbeat.round, matched_, acknowledged(), priority, disk_,
-                         log_.state_wanted(), promised, log_.state_overloaded()});
+                         log_.state_wanted(), promised, log_.state_overloaded(),
+                         log_.nearly_full()});
 }
 
 // ---- snapshots
@@ -129,8 +131,8 @@ void Follower::acknowledge() {
     const Cause cause = log_.cause_for(told_, safe);
     told_ = std::max(told_, safe);
     if (owes_reply) owed_.reset();
-    context_.send({leader_, ActorName::replicator}, AppendEntriesReply{term_, Matched{safe}, disk_},
-                  cause);
+    context_.send({leader_, ActorName::replicator},
+                  AppendEntriesReply{term_, Matched{safe}, disk_, log_.nearly_full()}, cause);
 }
 
 }  // namespace raftbus

@@ -111,6 +111,15 @@ void RaftLog::on(const AppendRefused& refused) {
     make_room();
 }
 
+void RaftLog::on(const LogRoom& room) {
+    nearly_full_ = room.nearly_full;
+    if (!nearly_full_)
+        return context_.log(LogLevel::info, "the disk has room for another log segment again");
+    context_.report(LogLevel::warning, {Incident::log_full},
+                    "no room on the disk for another log segment: free some, or delete keys");
+    make_room();
+}
+
 // The log can be compacted up to what is flushed. Asked for again from time to time, since more is
 // applied by then.
 void RaftLog::make_room() {
@@ -121,9 +130,8 @@ void RaftLog::make_room() {
 // Waits until no request is outstanding: those that were sent before the refusal arrived will be
 // refused, too.
 void RaftLog::retry_after_refusal() {
-    if (!out_of_space_) return;
-    if (context_.now() - asked_for_room_ >= kMakeRoomEvery) make_room();
-    if (!on_disk_.idle()) return;
+    if (short_of_space() && context_.now() - asked_for_room_ >= kMakeRoomEvery) make_room();
+    if (!out_of_space_ || !on_disk_.idle()) return;
     if (unsent_from_ <= last().index)
         send_unsent();
     else

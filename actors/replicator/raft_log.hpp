@@ -40,7 +40,10 @@ public:
     LogEndReport end_report() const;
     LogIndex commit() const { return commit_; }
     std::uint64_t uncommitted_bytes() const { return uncommitted_.bytes(); }
+    // Storage has refused entries, and they are not written yet.
     bool out_of_space() const { return out_of_space_; }
+    bool nearly_full() const { return nearly_full_; }  // as in LogRoom
+    bool short_of_space() const { return out_of_space_ || nearly_full_; }
     // No storage request has been waiting for longer than `limit`.
     bool storage_answers(Duration limit) const;
 
@@ -80,6 +83,7 @@ public:
 
     void on(const Appended& done);
     void on(const AppendRefused& refused);
+    void on(const LogRoom& room);
     void on(const Applied& applied);
     // False if the read was not for the state machine, but for a peer.
     bool on(const LogRead& read);
@@ -108,7 +112,7 @@ public:
     // snapshot's last entry, it is dropped as a whole.
     void on(const StateInstalled& installed);
 
-    // Once every heartbeat interval: tries to write what there was no room for.
+    // Once every heartbeat interval: tries to make room, and to write what there was none for.
     void retry_after_refusal();
 
 private:
@@ -129,6 +133,7 @@ private:
     DurableIndex on_disk_;
     LogIndex unsent_from_;  // storage was not given the entries from here on
     bool out_of_space_ = false;
+    bool nearly_full_ = false;
     Moment asked_for_room_;
     LogIndex commit_;
     ByteWindow uncommitted_;
@@ -147,7 +152,7 @@ private:
     RAFTBUS_STATE(last_request_, tail_, requests_, configurations_, on_disk_, unsent_from_,
                   out_of_space_, asked_for_room_, commit_, uncommitted_, clock_, due_, state_,
                   overloaded_, newest_time_, state_wanted_, handed_, applying_, installing_,
-                  reading_);
+                  reading_, nearly_full_);
 };
 
 }  // namespace raftbus

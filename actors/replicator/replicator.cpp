@@ -351,6 +351,8 @@ void Replicator::on(const LogRead& read, const Envelope&) {
 
 void Replicator::on(const Applied& applied, const Envelope&) {
     log_.on(applied);
+    if (auto* leader = std::get_if<Leader>(&role_); leader && log_.overdue())
+        leader->append_tick_if_due();
 }
 
 void Replicator::on(const CompareDigestReply& reply, const Envelope& envelope) {
@@ -456,17 +458,21 @@ void Replicator::on(const AskReport& ask, const Envelope& envelope) {
     const Configuration& committed = log_.committed_configuration().configuration;
     const std::uint64_t cluster = configuration.formed ? configuration.cluster : committed.cluster;
     std::vector<FollowerReport> followers;
-    if (const auto* leader = std::get_if<Leader>(&role_))
+    std::optional<Moment> heard = leader_heard_;
+    if (const auto* leader = std::get_if<Leader>(&role_)) {
+        heard = leader->quorum_heard();
         for (const auto& [node, peer] : leader->peers())
             followers.push_back({node, peer.match(), peer.credit(options_.in_flight_bytes_max)});
+    }
     context_.send(
         envelope.from,
         ReplicatorReport{ask.ask, log_.tail().first_on_disk(), log_.last().index, log_.commit(),
                          configuration.everybody(), log_.storage_answers(options_.storage_stall),
                          member, log_.committed_configuration().configuration.version,
-                         log_.out_of_space(), cluster, committed.incarnation.id,
+                         log_.short_of_space(), cluster, committed.incarnation.id,
                          !removed_ && has_wrong_directory(), leader_commit_, std::move(followers),
-                         log_.end_report()});
+                         log_.end_report(),
+                         heard ? std::optional(context_.now() - *heard) : std::nullopt});
 }
 
 LogIndex Replicator::matched() const {

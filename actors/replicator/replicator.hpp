@@ -5,13 +5,13 @@
 // role in this term: Follower or Leader. Must not know: votes. It leads when election says so and
 // the fence allows it.
 //
-// Takes: Fence, TermSaved, Lead (election); Appended, AppendRefused, LogRead, Compacted, Sideloaded
-//   (storage); Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled, StateJudged (state
-//   machine); CompareDigestReply (state machines of all nodes); AppendEntries, AppendEntriesReply,
-//   Heartbeat, HeartbeatReply, InstallSnapshot, InstallSnapshotReply, NewerTerm,
-//   TransferLeadership, BodyPiece, BodyPieceReply (network); Propose, ReadIndex, ChangeMembers
-//   (gateways of all nodes); AskReport (gateway); PeerUp, PeerLost, PeerSpeaks, RemovalTold,
-//   KeptOut (bus).
+// Takes: Fence, TermSaved, Lead (election); Appended, AppendRefused, LogRoom, LogRead, Compacted,
+//   Sideloaded (storage); Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled,
+//   StateJudged (state machine); CompareDigestReply (state machines of all nodes); AppendEntries,
+//   AppendEntriesReply, Heartbeat, HeartbeatReply, InstallSnapshot, InstallSnapshotReply,
+//   NewerTerm, TransferLeadership, BodyPiece, BodyPieceReply (network); Propose, ReadIndex,
+//   ChangeMembers (gateways of all nodes); AskReport (gateway); PeerUp, PeerLost, PeerSpeaks,
+//   RemovalTold, KeptOut (bus).
 // Sends: Fenced, TermSeen, LeaderHeard (election); NewerTerm (peers); ProposeRefused, ReadRefused,
 //   ChangeRefused (gateways of all nodes); ReplicatorReport, StateFlushed (gateway); LogCompacted
 //   (state machine); and what Follower, Leader, RaftLog and ConfigurationNews send.
@@ -44,7 +44,7 @@ using ReplicatorInbox =
              ReadIndex, AskReport, PeerUp, PeerLost, InstallSnapshot, InstallSnapshotReply,
              SnapshotRead, SnapshotWritten, StateInstalled, Flushed, Compacted, ChangeMembers,
              RemovalTold, CompareDigestReply, StateJudged, PeerSpeaks, KeptOut, BodyPiece,
-             BodyPieceReply, Sideloaded>;
+             BodyPieceReply, Sideloaded, LogRoom>;
 
 class Replicator : public ActorOf<Replicator, ReplicatorInbox> {
 public:
@@ -63,6 +63,7 @@ public:
     void on(const Lead&, const Envelope&);
     void on(const Appended&, const Envelope&);
     void on(const AppendRefused&, const Envelope&);
+    void on(const LogRoom& room, const Envelope&) { log_.on(room); }
     void on(const LogRead&, const Envelope&);
     void on(const Applied&, const Envelope&);
     void on(const AppendEntries&, const Envelope&);

@@ -7,6 +7,7 @@
 #include "actors/dispatch.hpp"
 #include "messages/check.hpp"
 #include "storage/disk/disk.hpp"
+#include "storage/parts/parts.hpp"
 
 namespace raftbus {
 
@@ -26,6 +27,7 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
     : context_(context),
       state_(state),
       audit_(context, {kWriteAudit, kReadAudit, kGatherAudit}),
+      archive_(context, kWriteArchive, kGatherArchive),
       values_(state.values()),
       reader_(context, values_, kFetch),
       collector_(context, values_, {kCollect, kSweep, kCollectTick, kCollectPause}),
@@ -42,12 +44,15 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
       incoming_(context, [&state] { return state.receive_snapshot(); }),
       past_piece_bytes_(past_piece_bytes) {
     CHECK(work_max > 0, "a burst without work gets nowhere");
+    watches_.look_back_in(state.past());
 }
 
 void StateMachine::start() {
     digests_.begin(state_.applied().index, state_.digest());
     maybe_another_incarnation();
     maybe_tell_keyring();
+    maybe_tell_settings();
+    queries_.applied();
     damaged(state_.damage());
     if (state_.flushed().index) tell_flushed(0);
     maybe_settle();
@@ -69,6 +74,8 @@ void StateMachine::on_timer(TimerId timer) {
     snapshots_.on_timer(timer);
     backups_.on_timer(timer);
     audit_.on_timer(timer);
+    archive_.writer.on_timer(timer);
+    queries_.on_timer(timer, readable());
     collector_.on_timer(timer);
     flush_again_.fired(timer);
 }
@@ -79,7 +86,7 @@ void StateMachine::on_job_done(JobId job) {
     if (collector_.on_job_done(job)) return collector_found(collector_.take_damage());
     if (job == kFetch) return fetched();
     if (job == kInstall) return installed();
-    if (job == kLeftovers || audit_.on_job_done(job)) return;
+    if (job == kLeftovers || audit_.on_job_done(job) || archive_.writer.on_job_done(job)) return;
     if (job == kExplore) return explored();
     CHECK(job == kFlush, "there are no other jobs");
     flushed();
@@ -128,7 +135,8 @@ void StateMachine::apply_batches() {
             const std::uint64_t weight = 1 + watches_.size() / kWatchesForOne;
             const std::uint64_t noted = watches_.noted();
             Work part((work_max_ - std::min(work_max_, work_.spent())) / weight + 1);
-            state_.tell_changes_to(watches_.sink());  // the first watch may have just begun
+            // The first watch may have just begun.
+            state_.tell_changes_to(archive_.sink(batch.header, !mid_batch_, watches_.sink()));
             mid_batch_ = !state_.apply_some(batch, ours ? &outcomes_ : nullptr, part);
             work_.spend(part.spent() +
                         (watches_.noted() - noted) * Work::kCommand / kWatchesForOne);
@@ -142,6 +150,7 @@ void StateMachine::apply_batches() {
                 done_.batches.push_back({batch.header.proposal, std::exchange(outcomes_, {})});
             digests_.applied(state_.applied().index, state_.digest());
             audit_.applied(batch, state_.outcome_notes());
+            archive_.applied(batch.header, state_.parts().incarnation.id);
         }
         const bool configures = batch.header.kind == BatchKind::config;
         to_apply_.pop_front();
@@ -178,6 +187,8 @@ void StateMachine::tell_applied() {
         Applied{ready.index, state_.clock(), state_.due(), state_.digest(), values_.overloaded()},
         cause);
     maybe_tell_keyring();
+    maybe_tell_settings();
+    queries_.applied();
     tell(watches_.applied(ready.index));
     if (maybe_another_incarnation()) tell(watches_.jumped(ready.index));
     context_.tell(ActorName::gateway, std::move(ready), cause);
@@ -190,6 +201,12 @@ void StateMachine::maybe_tell_keyring() {
     keyring_told_ = keyring.changed();
     context_.tell(ActorName::gateway,
                   KeyringChanged{state_.applied().index, SharedBytes::own(keyring.encode())});
+}
+
+void StateMachine::maybe_tell_settings() {
+    if (state_.parts().settings == settings_told_) return;
+    settings_told_ = state_.parts().settings;
+    context_.tell(ActorName::gateway, SettingsChanged{settings_told_});
 }
 
 // Takes up the requests that waited for this index, for the end of a batch or for an install.
@@ -261,8 +278,15 @@ StateReport StateMachine::report() const {
     report.most_work = most_work_;
     report.damaged = damage_;
     report.values = values_.usage();
-    report.counts = {state_.open_sessions(), state_.expiring_keys(), state_.flushed().index,
-                     incoming_.size(), incoming_.received()};
+    const KvParts& parts = state_.parts();
+    report.counts = {parts.sessions.size(),
+                     parts.expiries.size(),
+                     state_.flushed().index,
+                     incoming_.size(),
+                     incoming_.received(),
+                     parts.leases.ids().size(),
+                     parts.past.first({}, report.applied),
+                     parts.past.bytes()};
     return report;
 }
 
@@ -292,6 +316,7 @@ void StateMachine::on(const Watch& watch, const Envelope& envelope) {
 
 void StateMachine::begin_watch(const Watch& watch) {
     CHECK(at_one_index(), "a watch begins between two batches");
+    if (watch.previous) queries_.pin_for({std::string(watch.key.view()), watch.prefix}, watch.from);
     tell(watches_.add(watch, state_.applied().index, state_.outcome_notes().first()));
 }
 

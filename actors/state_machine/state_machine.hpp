@@ -6,9 +6,9 @@
 //   (gateway, replicator); ReadState, AskReport, ReadBackup, ReadAudit, Watch, Unwatch, WatchCredit
 //   (gateway); LogRead (storage); CompareDigest, DigestVerdict (the leader's replicator).
 // Sends: Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled (replicator);
-//   OutcomesReady, StateRead, StateReport, BackupRead, AuditRead, KeyringChanged, Watching,
-//   WatchEvents, WatchEnded (gateway); ReadLog (storage); CompareDigestReply (the leader's
-//   replicator); StateJudged (replicator, gateway).
+//   OutcomesReady, StateRead, StateReport, BackupRead, AuditRead, KeyringChanged, SettingsChanged,
+//   Watching, WatchEvents, WatchEnded (gateway); ReadLog (storage); CompareDigestReply (the
+//   leader's replicator); StateJudged (replicator, gateway).
 // Owns: how far the state is applied, which reads wait for which index, when the state is flushed,
 //   and when another node's replaces it. Sends what watches are told; watch_registry.hpp decides
 //   what that is.
@@ -26,9 +26,11 @@
 
 #include "actors/actor.hpp"
 #include "actors/options.hpp"
+#include "actors/state_machine/archive_trail.hpp"
 #include "actors/state_machine/audit_trail.hpp"
 #include "actors/state_machine/backup_reader.hpp"
 #include "actors/state_machine/digest_history.hpp"
+#include "actors/state_machine/queries.hpp"
 #include "actors/state_machine/snapshot_reader.hpp"
 #include "actors/state_machine/snapshot_receiver.hpp"
 #include "actors/state_machine/value_collector.hpp"
@@ -58,8 +60,9 @@ public:
                  std::uint64_t past_piece_bytes = kPastPieceBytes,
                  std::uint64_t work_max = kStateWorkMax,
                  std::uint64_t txn_answer_bytes_max = kTxnAnswerBytesMax);
-    // Call it before start(). The files must outlive the node's jobs.
-    void keep_audit_in(AuditFiles& files) { audit_.keep_in(files); }
+    // Call these before start(). The files must outlive the node's jobs.
+    void keep_audit_in(TrailFiles& files) { audit_.keep_in(files); }
+    void keep_archive_in(TrailFiles& files) { archive_.writer.keep_in(files); }
 
     // Skips batches that are applied already: after a start the replicator sends the log again from
     // an earlier index. They are answered all the same, with Applied and OutcomesReady.
@@ -121,7 +124,8 @@ private:
         kCollect,
         kSweep,
         kWriteAudit,
-        kReadAudit
+        kReadAudit,
+        kWriteArchive
     };
     enum TimerName : TimerId {
         kSnapshotIdle = 1,
@@ -130,7 +134,9 @@ private:
         kNextTurn,
         kCollectTick,
         kCollectPause,
-        kGatherAudit
+        kGatherAudit,
+        kGatherArchive,
+        kLookAtPins
     };
 
     struct WaitingRead {
@@ -175,6 +181,7 @@ private:
     void bound_answers(std::size_t first);
     void tell_applied();
     void maybe_tell_keyring();
+    void maybe_tell_settings();
     void take_up_waiting();
     bool explore();
     void explored();
@@ -198,8 +205,8 @@ private:
 
     void answer_waiting();
     void answer_or_hold(const ReadState& read, const Envelope& envelope);
-    bool answer(const ReadState& read, const Envelope& envelope);
-    std::optional<Answer> answer_to(const Query& query);
+    std::optional<ReadState> answer(const ReadState& read, const Envelope& envelope);
+    ReadState unfinished(ReadState read, std::optional<Query> rest);
     bool waits_for_reader(const Query& query) const;
     void expect(std::span<const Query> queries);
     bool settled() const;
@@ -221,7 +228,9 @@ private:
     Context& context_;
     KvState& state_;
     AuditTrail audit_;
+    ArchiveTrail archive_;
     LogIndex keyring_told_;  // its last change that the gateway knows
+    std::vector<SettingValue> settings_told_;
 
     // ---- large values
     LargeValues& values_;
@@ -274,6 +283,7 @@ private:
     // ---- watches
     const std::uint64_t past_piece_bytes_;
     WatchRegistry watches_;
+    Queries queries_{context_, state_, watches_, kLookAtPins};
     std::multimap<LogIndex, Watch> watches_due_;  // by the index they wait for
     std::unique_ptr<LogRead> log_read_due_;       // came while a batch was half done
     StorageNumber last_request_;                  // of reading the log for watches

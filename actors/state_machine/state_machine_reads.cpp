@@ -14,6 +14,8 @@ namespace {
 
 // Bytes of answers in one burst. The rest waits until the gateway has had its turn.
 constexpr std::uint64_t kAnswersAtOnce = 32 << 20;
+// A burst of requests. Of more queries than that, few may fit into one turn.
+constexpr std::size_t kAnswersExpected = 512;
 // Queries that are announced to the state together, see expect().
 constexpr std::size_t kReadAhead = 16;
 static_assert(kReadAhead > 0, "every kReadAhead-th query announces the next ones");
@@ -24,9 +26,15 @@ std::uint64_t bytes_of(const Item& item) {
 std::uint64_t bytes_of(const Answer& answer) {
     if (const auto* get = std::get_if<GetAnswer>(&answer))
         return get->item ? bytes_of(*get->item) : 0;
-    if (!std::holds_alternative<ScanAnswer>(answer)) return 0;
+    constexpr std::uint64_t kLeaseBytes = 48;
+    if (const auto* leases = std::get_if<LeaseAnswer>(&answer))
+        return leases->leases.size() * kLeaseBytes;
     std::uint64_t bytes = 0;
-    for (const Item& item : std::get<ScanAnswer>(answer).items) bytes += bytes_of(item);
+    if (const auto* scan = std::get_if<ScanAnswer>(&answer))
+        for (const Item& item : scan->items) bytes += bytes_of(item);
+    if (const auto* history = std::get_if<HistoryAnswer>(&answer))
+        for (const KeyVersion& version : history->versions)
+            bytes += history->key.size() + version.value.size();
     return bytes;
 }
 
@@ -57,8 +65,13 @@ bool StateMachine::may_answer() const {
 
 bool StateMachine::waits_for_reader(const Query& query) const {
     if (!reader_.full()) return false;
-    const auto* get = std::get_if<GetQuery>(&query);
-    return get ? values_.on_disk_only(get->key.view()) : !std::get<ScanQuery>(query).keys_only;
+    if (const auto* get = std::get_if<GetQuery>(&query))
+        return values_.on_disk_only(get->key.view());
+    if (const auto* key = std::get_if<HistoryQuery>(&query))
+        return values_.on_disk_only(key->key.view());
+    const auto* range = std::get_if<RangeQuery>(&query);
+    const ScanQuery* scan = range ? &range->scan : std::get_if<ScanQuery>(&query);
+    return scan && !scan->keys_only;
 }
 
 void StateMachine::on(const ReadState& read, const Envelope& envelope) {
@@ -77,7 +90,8 @@ void StateMachine::answer_waiting() {
     if (!long_reads_.empty() && !reads_explore_ && may_answer() && work_.fresh()) {
         const WaitingRead first = std::move(long_reads_.front());
         long_reads_.pop_front();
-        if (!answer(first.read, first.envelope)) long_reads_.push_front(first);
+        if (auto rest = answer(first.read, first.envelope))
+            long_reads_.push_front({first.envelope, *std::move(rest)});
     }
     while (!disk_reads_.empty() && !reader_.full() && may_answer()) {
         const WaitingRead first = std::move(disk_reads_.front());
@@ -97,26 +111,28 @@ void StateMachine::answer_waiting() {
 }
 
 void StateMachine::answer_or_hold(const ReadState& read, const Envelope& envelope) {
-    if (answer(read, envelope)) return;
-    long_reads_.push_back({envelope, read});
+    std::optional<ReadState> rest = answer(read, envelope);
+    if (!rest) return;
+    long_reads_.push_back({envelope, *std::move(rest)});
     go_on_later();
 }
 
-// Answers at least the first query, unless all of them wait for the reader. False: that needs more
-// turns.
-bool StateMachine::answer(const ReadState& read, const Envelope& envelope) {
+// Answers at least the first query, unless all of them wait for the reader. If that needs more
+// turns, returns what is left to do.
+std::optional<ReadState> StateMachine::answer(const ReadState& read, const Envelope& envelope) {
     CHECK(at_one_index(), "a half-done batch is shown to nobody");
     CHECK(!damage_, "a damaged state answers nothing");
     CHECK(read.at <= state_.applied().index, "a read waits for its index");
     if (std::ranges::all_of(read.queries,
                             [&](const Query& one) { return waits_for_reader(one); })) {
         disk_reads_.push_back({envelope, read});
-        return true;
+        return std::nullopt;
     }
     StateRead reply;
     reply.read = read.read;
     reply.applied = state_.applied().index;
     StateRead later = reply;
+    reply.answers.reserve(std::min(read.queries.size(), kAnswersExpected));
     std::uint64_t bytes = 0;
     std::string damage;
     for (std::size_t i = 0; i < read.queries.size() && bytes < read.bytes_max; ++i) {
@@ -124,11 +140,12 @@ bool StateMachine::answer(const ReadState& read, const Envelope& envelope) {
         if (i % kReadAhead == 0) expect(std::span(read.queries).subspan(i));
         std::optional<Answer> answer = NoAnswer{};
         const std::size_t wanted = values_.wanted();
-        damage = damage_in([&] { answer = answer_to(read.queries[i]); });
-        if (!answer && i == 0) {
-            reads_explore_ = explore();
-            return false;
-        }
+        std::optional<Query> rest;
+        damage = damage_in([&] {
+            const Query& query = read.queries[i];
+            answer = waits_for_reader(query) ? AskAgain{} : queries_.answer(query, rest, work_);
+        });
+        if (!answer && i == 0) return unfinished(read, std::move(rest));
         if (!answer) break;
         bytes += bytes_of(*answer);
         if (values_.wanted() > wanted)
@@ -141,7 +158,14 @@ bool StateMachine::answer(const ReadState& read, const Envelope& envelope) {
     context_.reply(envelope, std::move(reply));
     reader_.fetch(std::move(later), envelope);
     damaged(damage);
-    return true;
+    return std::nullopt;
+}
+
+ReadState StateMachine::unfinished(ReadState read, std::optional<Query> rest) {
+    if (rest) read.queries.front() = *std::move(rest);
+    reader_.fetch();  // what it has passed over is wanted, and would be taken for another's
+    reads_explore_ = explore();
+    return read;
 }
 
 // Has the state fetch what the next queries need in one go instead of one by one.
@@ -151,19 +175,6 @@ void StateMachine::expect(std::span<const Query> queries) {
     for (const Query& query : queries.first(std::min(queries.size(), kReadAhead)))
         if (const auto* get = std::get_if<GetQuery>(&query)) keys[count++] = get->key.view();
     state_.expect({keys.data(), count});
-}
-
-// Nullopt: a scan that is not done yet.
-std::optional<Answer> StateMachine::answer_to(const Query& query) {
-    if (waits_for_reader(query)) return AskAgain{};
-    if (const auto* get = std::get_if<GetQuery>(&query)) {
-        GetAnswer answer{state_.get_some(get->key.view(), work_)};
-        work_.spend_find(answer.item ? answer.item->value.size() : 0);
-        return answer;
-    }
-    auto answer = state_.scan_some(std::get<ScanQuery>(query), work_);
-    if (!answer) return std::nullopt;
-    return std::move(*answer);
 }
 
 }  // namespace raftbus

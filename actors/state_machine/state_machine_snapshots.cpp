@@ -49,6 +49,7 @@ void StateMachine::prepare_flush() {
     const auto damage = std::make_shared<std::string>();
     phase_ = Flushing{damage};
     audit_.write();
+    archive_.writer.write();
     context_.run_in_background(kFlush,
                                [damage, work = std::move(work)] { *damage = damage_in(work); });
 }
@@ -137,6 +138,7 @@ void StateMachine::maybe_install() {
     const auto result = std::make_shared<Status>(Done{});
     phase_ = Installing{snapshot, result, report()};
     audit_.write();
+    archive_.writer.write();
     context_.run_in_background(
         kInstall, [result, work = state_.begin_install(std::move(whole), snapshot.last,
                                                        digests_.sound_at(snapshot.last.index))] {
@@ -167,7 +169,10 @@ void StateMachine::begin_with_installed(const SnapshotName& snapshot) {
     forget_put_off_flush();
     maybe_another_incarnation();
     maybe_tell_keyring();
+    maybe_tell_settings();
     tell(watches_.jumped(applied.index));
+    queries_.applied();
+    queries_.pin_watched();
     // The gateway must know that it will not hear the outcomes of the entries in between.
     context_.tell(ActorName::gateway, OutcomesReady{applied.index, applied.term, {}, true});
     const bool was_judged = digests_.diverged() || damage_;

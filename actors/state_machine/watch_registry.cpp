@@ -12,6 +12,30 @@ namespace {
 // Watches that are served by one piece of the past: each change is noted for each of them.
 constexpr std::size_t kReadersAtOnce = 32;
 static_assert(kReadersAtOnce > 0, "the watch whose turn it is reads");
+
+// Finds what the changes of a piece of the past have replaced. It is shown them all, in order.
+class LookBack {
+public:
+    LookBack(const Past& past, LogIndex applied) : past_(past), applied_(applied) {}
+
+    // Null if that is not known. Valid until the next call.
+    const std::optional<KvFound>* before(const Change& change) {
+        if (std::exchange(revision_, change.revision) != change.revision) times_.clear();
+        const LogIndex earlier = LogIndex(change.revision).previous();
+        if (earlier < past_.first(KeyInterval::of_key(change.key), applied_)) return nullptr;
+        before_ =
+            past_.after(change.key, earlier, times_[std::string(change.key)]++).value().before;
+        return &before_;
+    }
+
+private:
+    const Past& past_;
+    const LogIndex applied_;
+    std::uint64_t revision_ = 0;
+    absl::btree_map<std::string, std::size_t, std::less<>> times_;  // that it has changed each key
+    std::optional<KvFound> before_;
+};
+
 }  // namespace
 
 // ---- beginning and end
@@ -32,6 +56,8 @@ WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, Log
     State& state = watches_[watch.watch];
     state.key = {std::string(watch.key.view()), watch.prefix};
     state.next = from;
+    state.only = watch.only;
+    state.previous = watch.previous;
     if (from <= applied) {
         state.where = Where::past;
         turns_.push_back(watch.watch);
@@ -74,22 +100,48 @@ void WatchRegistry::on_change(const Change& change) {
     gather(change, present_);
 }
 
-// A change is encoded once, however many watches are on its key.
+// A change is encoded once or twice, however many watches are on its key.
 void WatchRegistry::gather(const Change& change, const WatchIndex& index) {
-    bool written = false;
+    const WatchOnly unwanted = change.event == KeyEvent::set ? WatchOnly::deletes : WatchOnly::sets;
+    std::optional<std::uint32_t> plain, with_previous;
     index.each(change.key, [&](WatchNumber number) {
         State& state = watches_.at(number);
-        if (LogIndex(change.revision) < state.next) return;
-        if (!std::exchange(written, true)) {
-            std::string pairs;
-            client::append_event(pairs, change.event, change.key, change.value, change.revision,
-                                 change.traceparent);
-            gathered_.push_back({change.revision, SharedBytes::own(std::move(pairs))});
+        if (LogIndex(change.revision) < state.next || state.only == unwanted) return;
+        if (state.previous && !change.before) return void(forgotten_.insert(number));
+        std::optional<std::uint32_t>& place = state.previous ? with_previous : plain;
+        if (!place) {
+            const KvFound before = state.previous ? change.before->value_or(KvFound()) : KvFound();
+            place = add_event(change, {state.previous, before.value, before.revision});
         }
         if (state.events.empty()) sharers_.push_back(number);
-        state.events.push_back(static_cast<std::uint32_t>(gathered_.size() - 1));
+        state.events.push_back(*place);
         ++noted_;
     });
+}
+
+std::uint32_t WatchRegistry::add_event(const Change& change, const client::Previous& previous) {
+    std::string pairs;
+    client::append_event(pairs, change.event, change.key, change.value, change.revision,
+                         change.traceparent, previous);
+    gathered_.push_back({change.revision, SharedBytes::own(std::move(pairs)), previous.asked});
+    return static_cast<std::uint32_t>(gathered_.size() - 1);
+}
+
+// They are told nothing of what was gathered.
+void WatchRegistry::end_forgotten(LogIndex applied, News& news) {
+    for (const WatchNumber number : std::exchange(forgotten_, {})) {
+        const auto at = watches_.find(number);
+        if (at == watches_.end()) continue;
+        const LogIndex first = past_ ? past_->first(interval_of(at->second.key), applied) : applied;
+        news.ended.push_back({number, first.next(), WatchEnd::forgotten, incarnation_});
+        remove(number);
+    }
+}
+
+void WatchRegistry::each_telling_previous(
+    const std::function<void(const WatchedKey&, LogIndex)>& use) const {
+    for (const auto& [number, state] : watches_)
+        if (state.previous) use(state.key, state.where == Where::present ? LogIndex() : state.next);
 }
 
 WatchEvents WatchRegistry::take_gathered(LogIndex up_to) {
@@ -105,6 +157,7 @@ WatchEvents WatchRegistry::take_gathered(LogIndex up_to) {
 
 WatchRegistry::News WatchRegistry::applied(LogIndex applied) {
     News news;
+    end_forgotten(applied, news);
     news.events = take_gathered(applied);
     return news;
 }
@@ -128,8 +181,10 @@ WatchRegistry::News WatchRegistry::read(const LogRead& read, const OutcomeNotes&
     CHECK(bool(asked), "one piece is read at a time");
     if (std::exchange(stale_, false)) return news;
     const Piece piece = piece_of(read, asked, std::max(read.first, notes.first()), applied);
-    const std::vector<WatchNumber> readers = choose_readers(piece, applied, news);
-    gather_past(read, piece, notes, readers);
+    std::vector<WatchNumber> readers = choose_readers(piece, applied, news);
+    gather_past(read, piece, notes, readers, applied);
+    std::erase_if(readers, [&](WatchNumber number) { return forgotten_.contains(number); });
+    end_forgotten(applied, news);
     news.events = take_gathered(piece.end);
     advance(readers, piece.end, applied, news);
     return news;
@@ -172,11 +227,18 @@ std::vector<WatchNumber> WatchRegistry::choose_readers(const Piece& piece, LogIn
 }
 
 void WatchRegistry::gather_past(const LogRead& read, const Piece& piece, const OutcomeNotes& notes,
-                                const std::vector<WatchNumber>& readers) {
+                                const std::vector<WatchNumber>& readers, LogIndex applied) {
     if (readers.empty()) return;
     WatchIndex index;
-    for (const WatchNumber number : readers) index.add(watches_.at(number).key, number);
-    ChangeSinkOf sink([&](const Change& change) { gather(change, index); });
+    std::optional<LookBack> look_back;
+    for (const WatchNumber number : readers) {
+        index.add(watches_.at(number).key, number);
+        if (past_ && watches_.at(number).previous) look_back.emplace(*past_, applied);
+    }
+    ChangeSinkOf sink([&](Change change) {
+        if (look_back) change.before = look_back->before(change);
+        gather(change, index);
+    });
     for (const Batch& batch : read.batches)
         if (piece.begin <= batch.header.first && batch.header.last() <= piece.end)
             tell_changes(batch, notes, sink);

@@ -21,8 +21,13 @@
 #include "messages/local/watches.hpp"
 #include "storage/commands/changes.hpp"
 #include "storage/commands/outcome_notes.hpp"
+#include "storage/kv/past.hpp"
 
 namespace raftbus {
+
+inline KeyInterval interval_of(const WatchedKey& key) {
+    return key.prefix ? KeyInterval::of_prefix(key.key) : KeyInterval::of_key(key.key);
+}
 
 class WatchRegistry final : private ChangeSink {
 public:
@@ -62,6 +67,11 @@ public:
     // Sets the incarnation of the state. To end watches of the old one, call jumped().
     void belongs_to(const Incarnation& incarnation) { incarnation_ = incarnation; }
 
+    // Watches that tell previous values find those of the past here. Its owner has to pin them.
+    void look_back_in(const Past& past) { past_ = &past; }
+    // Calls use(key, from) for each of these; `from` is 0 for those in the present.
+    void each_telling_previous(const std::function<void(const WatchedKey&, LogIndex)>& use) const;
+
     std::size_t size() const { return watches_.size(); }
     // How often a change was noted for a watch, since the beginning.
     std::uint64_t noted() const { return noted_; }
@@ -78,6 +88,8 @@ private:
         Where where = Where::present;
         bool begun = false;
         std::vector<std::uint32_t> events = {};  // its share of gathered_
+        WatchOnly only = WatchOnly::all;
+        bool previous = false;
     };
     // A piece of the past that was read from the log.
     struct Piece {
@@ -91,10 +103,12 @@ private:
 
     void on_change(const Change& change) override;
     void gather(const Change& change, const WatchIndex& index);
+    std::uint32_t add_event(const Change& change, const client::Previous& previous);
+    void end_forgotten(LogIndex applied, News& news);
     WatchEvents take_gathered(LogIndex up_to);
     std::vector<WatchNumber> choose_readers(const Piece& piece, LogIndex applied, News& news);
     void gather_past(const LogRead& read, const Piece& piece, const OutcomeNotes& notes,
-                     const std::vector<WatchNumber>& readers);
+                     const std::vector<WatchNumber>& readers, LogIndex applied);
     void advance(const std::vector<WatchNumber>& readers, LogIndex end, LogIndex applied,
                  News& news);
     void follow_present(WatchNumber number, State& state);
@@ -107,6 +121,8 @@ private:
     LogIndex asked_;                 // the log is being read from here; 0: it is not
     bool stale_ = false;             // the result of that read will be useless
 
+    const Past* past_ = nullptr;
+    absl::btree_set<WatchNumber> forgotten_;  // they have met a change whose previous value is gone
     std::uint64_t noted_ = 0;
     std::vector<WatchEvent> gathered_;
     std::vector<WatchNumber> sharers_;  // watches with a share of them, in the order of the first

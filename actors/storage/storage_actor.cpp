@@ -172,6 +172,7 @@ void StorageActor::on_timer(TimerId id) {
     if (retry_timer_.fired(id)) {
         stage_saves();
         take_waiting_changes();
+        look_ahead();
     }
     if (idle_timer_.fired(id)) {
         CHECK(activity_ == Activity::active || activity_ == Activity::idle,
@@ -205,6 +206,7 @@ void StorageActor::on_drained() {
 void StorageActor::write_burst() {
     if (std::exchange(staged_, false)) {
         sync_(log_);
+        look_ahead();
         activity_ = Activity::active;
         trim_timer_.stop();
         if (!idle_timer_.running()) idle_timer_.start(kIdleAfter);
@@ -231,7 +233,7 @@ LogRead StorageActor::read(const ReadLog& read) {
 }
 
 Compacted StorageActor::compact(const Compact& compact) {
-    const bool keep = compact.keep_for_followers && room_;
+    const bool keep = compact.keep_for_followers && room_ && !nearly_full_;
     // An installed snapshot may reach beyond entries that a refused request has yet to replace.
     const LogIndex settled = refused_from_ ? refused_from_->previous() : log_.last().index;
     log_.compact(std::min(compact.flushed, settled), keep ? Log::Keep::tail : Log::Keep::nothing);
@@ -249,6 +251,14 @@ void StorageActor::note_room(bool room) {
         context_.log(
             LogLevel::error,
             "no room on the disk for another log segment: the log takes no writes until there is");
+}
+
+// Nobody says when there is room again, so it keeps looking.
+void StorageActor::look_ahead() {
+    const bool nearly_full = log_.nearly_full();
+    if (std::exchange(nearly_full_, nearly_full) != nearly_full)
+        context_.tell(ActorName::replicator, LogRoom{nearly_full});
+    if (nearly_full && !retry_timer_.running()) retry_timer_.start(kRetryAfter);
 }
 
 std::string StorageActor::describe() const {

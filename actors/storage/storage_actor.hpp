@@ -6,8 +6,8 @@
 // Must not know: roles, what a term means, files.
 // Takes: SaveHardState (election); Append, RestartLog, Compact, Sideload (replicator); ReadLog
 //   (replicator, gateway, state machine).
-// Sends: HardStateSaved (election); Appended, AppendRefused, Compacted, Sideloaded (replicator);
-//   LogRead (replicator, gateway, state machine).
+// Sends: HardStateSaved (election); Appended, AppendRefused, LogRoom, Compacted, Sideloaded
+//   (replicator); LogRead (replicator, gateway, state machine).
 //
 // A burst costs one sync. Its changes are staged as they come, written together when the burst is
 // drained, and only then answered, in the order of the requests. If the disk fails, DiskFailed is
@@ -85,6 +85,7 @@ private:
     Compacted compact(const Compact& compact);
     void begin_sideload();
     void note_room(bool room);
+    void look_ahead();
 
     Context& context_;
     Log& log_;
@@ -102,10 +103,11 @@ private:
     std::optional<LogIndex> refused_from_;
     // A RestartLog that the disk has no room for, then the changes that were requested after it.
     std::deque<WaitingChange> waiting_changes_;
-    bool room_ = true;  // for appends and restarts, as last logged
+    bool room_ = true;          // for appends and restarts, as last logged
+    bool nearly_full_ = false;  // as the replicator was told
 
     Activity activity_ = Activity::sealed;
-    Timer retry_timer_;  // runs while saves or changes wait for room
+    Timer retry_timer_;  // runs while saves or changes wait for room, or room is running out
     Timer idle_timer_;   // runs while the log is active or idle
     Timer trim_timer_;   // runs while the log is sealed and keeps more files than it needs
 

@@ -32,16 +32,19 @@ floor_stop() {
 
 floor_works() {
     usual_works set get
+    printf '%s\n' {set,get}-half\ 1024\ 64
     printf '%s\n' {set,get}-spread\ 256\ 64 'set 256 1024' 'set 64 16384' 'set 64 65536' \
         'get 64 65536'
 }
 
 # floor_load WORK CONCURRENCY VALUE_BYTES
 floor_load() {
+    local rate=()
+    [[ $1 != *-half ]] || rate=(--rate "$(half_of_best "${1%%-*}")")
     spread_as "${1#*-}" "$2"
     await "$bin" bench -e "127.0.0.1:$port" -o json --prefix key --keep \
         --op "${1%%-*}" --clients "$clients" \
         --in-flight "$each" --value-bytes "$3" --keys "$keys" --seconds "$seconds" \
-        --warm-up "$warm_up" --prepare off --to endpoints || return 1
+        --warm-up "$warm_up" --prepare off --to endpoints "${rate[@]}" || return 1
     read_json
 }

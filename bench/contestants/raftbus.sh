@@ -35,7 +35,7 @@ raftbus_works() {
     printf '%s\n' {set,get}-half\ 1024\ 64 {set,get}-{followers,all}\ {256,1024}\ 64
     # Last, because they leave large values at some of the keys.
     printf '%s\n' {set,get}-spread\ 256\ 64 'set 256 1024' 'set 64 16384' 'set 64 65536' \
-        'get 64 65536'
+        'get 64 65536' 'get-calm 256 64' 'get-beside-large 256 64'
 }
 
 # raftbus_load WORK CONCURRENCY VALUE_BYTES. A '-half' load runs at half of the best throughput so
@@ -44,7 +44,11 @@ raftbus_load() {
     local op=${1%%-*} how=${1#*-} options=(--to leader) drawn=$keys
     case $how in
     followers | all) options=(--to "$how") ;;
-    half) options+=(--rate $((${best[$op]:-2} / 2))) ;;
+    half) options+=(--rate "$(half_of_best "$op")") ;;
+    calm | beside-large)
+        raftbus_calm_gets "$how"
+        return
+        ;;
     esac
     (($3 < 16384)) || drawn=$((65536000 / $3)) # measures the log, not the growth of the state
     spread_as "$how" "$2"
@@ -52,6 +56,18 @@ raftbus_load() {
         --op "$op" --clients "$clients" \
         --in-flight "$each" --value-bytes "$3" --keys "$drawn" --seconds "$seconds" \
         --warm-up "$warm_up" --prepare off "${options[@]}" || return 1
+    read_json
+}
+
+# raftbus_calm_gets calm|beside-large: 5,000 small GETs a second, alone, or while 1,000 values of
+# 64 KiB a second are read, half of them from their files.
+raftbus_calm_gets() {
+    local gets=("$bin" bench -e "$(raftbus_endpoints)" -o json --keep --op get --to leader --keys 1000)
+    [[ $1 == calm ]] || launch large-gets "${gets[@]}" --prefix key --prepare off --in-flight 64 \
+        --rate 1000 --seconds $((seconds + warm_up + 60))
+    await "${gets[@]}" --prefix small --in-flight 256 --rate 5000 --seconds "$seconds" \
+        --warm-up "$warm_up" || return 1
+    [[ $1 == calm ]] || halt large-gets
     read_json
 }
 

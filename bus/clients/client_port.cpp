@@ -84,8 +84,9 @@ void ClientPort::add_request(std::vector<ClientFrame>& requests, bool whole) {
     std::size_t next = 1;  // the frame after the delimiter
     bool delimited = false;
     while (next < incoming_.size() && !delimited) {
-        append_frame(packed_, view_of(incoming_[next]));
-        delimited = incoming_[next++].empty();
+        const std::string_view frame = view_of(incoming_[next++]);
+        append_frame(packed_, frame);
+        delimited = frame.empty();
     }
     if (!delimited) {
         packed_.resize(connection);
@@ -98,9 +99,9 @@ void ClientPort::add_request(std::vector<ClientFrame>& requests, bool whole) {
         if (!zap_.gave(view_of(incoming_[0]))) request.fault = ClientFault::routing_id;
     }
     if (request.fault != ClientFault::none) return shared_.counters.client_malformed.add();
-    if (incoming_[next].size() < kInlineBytesMax) {
+    if (const std::string_view body = view_of(incoming_[next]); body.size() < kInlineBytesMax) {
         short_bodies_.push_back({requests.size() - 1, short_bytes_.size()});
-        short_bytes_ += view_of(incoming_[next]);
+        short_bytes_ += body;
     } else {
         request.body = bytes_of(std::move(incoming_[next]));
     }
@@ -203,7 +204,7 @@ SendResult ClientPort::send(const SharedBytes& to, zmq::message_t body) {
     while (!route.empty()) {
         const auto frame = take_frame(route);
         CHECK(frame, "a reply goes back along the route it came by");
-        outgoing_.push_back(copied_frame(*frame));
+        append_copy(outgoing_, *frame);
     }
     outgoing_.push_back(std::move(body));
     return send_frames(socket_, outgoing_);

@@ -62,7 +62,7 @@ public:
     }
 
     // Some connections may or may not be served: heard() helps to tell.
-    bool wonders() const { return !young_.empty(); }
+    bool wonders() const { return open_.size() > served_; }
     std::size_t all_served() const { return served_; }
     bool served(int fd) const {
         const auto found = open_.find(fd);

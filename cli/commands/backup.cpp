@@ -26,14 +26,16 @@ constexpr auto kVersionPatience = 6s;
 constexpr auto kVersionPause = 100ms;
 
 Value::Map record_of(const BackupHead& head) {
-    return {{"cluster", head.cluster}, {"node", head.node},     {"revision", head.revision},
-            {"term", head.term},       {"digest", head.digest}, {"time_us", head.time_us},
-            {"made_ms", head.made_ms}, {"size", head.size},     {"version", head.version}};
+    return {{"cluster", head.cluster},   {"node", head.node},
+            {"revision", head.revision}, {"term", head.term},
+            {"digest", head.digest},     {"time_us", head.time_us},
+            {"made_ms", head.made_ms},   {"size", head.size},
+            {"version", head.version},   {"at", head.at ? head.at : head.revision}};
 }
 
 std::string line_of(const BackupHead& head) {
     return fmt::format("cluster {} up to revision {}, {}, made {}", in_quotes(head.cluster),
-                       head.revision, bytes_text(head.size),
+                       head.at ? head.at : head.revision, bytes_text(head.size),
                        auth::date_text(WallTime(static_cast<std::int64_t>(head.made_ms * 1000))));
 }
 
@@ -59,13 +61,13 @@ Exit run_backup(Session& session) {
                       "name another file, or replace this one with --force");
     BackupWriter writer(path, session.output.out);
     BackupHead kept;
-    fetch_backup(
-        session,
-        [&](const BackupHead& head) {
-            kept = head;
-            writer.begin(head);
-        },
-        [&](std::string_view bytes) { writer.add(bytes); });
+    if (const auto at =
+            session.options.number("at"))  // only the state tells how far back it reaches
+        kept = StateCopy::fetched(session, *at, &writer).head();
+    else
+        fetch_backup(
+            session, [&](const BackupHead& head) { writer.begin(kept = head); },
+            [&](std::string_view bytes) { writer.add(bytes); });
     writer.finish();
     if (path == "-") {
         session.output.note(line_of(kept));
@@ -165,10 +167,14 @@ Exit run_restore(Session& session) {
     const StateCopy copy = StateCopy::unpacked(session, session.options.words[0]);
     refuse_unless_empty(session);
     keys::revoke_as_in(copy.counts().keyring, session);
-    if (const std::string why = begin_incarnation(session, copy.head().revision); !why.empty())
+    if (const std::string why =
+            begin_incarnation(session, std::max(copy.head().revision, copy.revision()));
+        !why.empty())
         session.output.note(
             "warning: revisions and fencing tokens may be smaller than those of the old cluster: " +
             why);
+    if (copy.revision() != copy.head().revision)
+        session.output.note(fmt::format("the keys are those of revision {}", copy.revision()));
     const WallTime clock = copy.archive().progress().clock;
     std::uint64_t written = 0, timed = 0, gone = 0;
     std::size_t longest = 0;
@@ -189,7 +195,9 @@ Exit run_restore(Session& session) {
                 timed += ttl.has_value();
                 longest = std::max(longest, key.size());
                 bulk.write(std::move(set));
-                progress.count("restoring", ++written, copy.counts().keys, "keys");
+                progress.count("restoring", written + 1, std::max(written + 1, copy.counts().keys),
+                               "keys");
+                ++written;
                 return true;
             });
         if (!read) throw Failure(Exit::refused, read.error().message, "use another backup");
@@ -202,7 +210,11 @@ Exit run_restore(Session& session) {
                       fmt::format("{} keys were written, but the cluster holds {}", written, there),
                       "check whether another client writes to this cluster");
     print_record(session.output,
-                 {{"written", written}, {"with_ttl", timed}, {"expired", gone}, {"keys", there}},
+                 {{"written", written},
+                  {"with_ttl", timed},
+                  {"expired", gone},
+                  {"keys", there},
+                  {"at", copy.revision()}},
                  fmt::format("restored {} keys, {} of them with their remaining time to live; the "
                              "cluster holds {} keys",
                              written, timed, there));
@@ -221,11 +233,15 @@ Verb backup_verb() {
                 "cluster keeps serving. FILE appears once it is complete and on disk; - means "
                 "stdout. --verify checks every byte, block and record of an existing backup.\n"
                 "The file includes revisions and sessions, but a restore gives keys new revisions "
-                "and leaves sessions out.",
+                "and leaves sessions out. A key of a lease comes back with the time that the lease "
+                "had left. With a history the file holds that too, and a restore goes back in it.",
             .options = {{.name = "verify",
                          .value = "",
                          .help = "check an existing FILE and write nothing"},
                         {.name = "force", .value = "", .help = "replace FILE if it exists"},
+                        {.name = "at",
+                         .value = "REVISION",
+                         .help = "back up the keys as they were then; needs a history"},
                         kTmpOption},
             .examples = {{{"raftbus backup monday.rbb", "write a backup"},
                           {"raftbus backup - | ssh safe 'cat > monday.rbb'",
@@ -251,21 +267,35 @@ Verb restore_verb() {
             "If all nodes run on data directories that were restored from copies of their volumes, "
             "run raftbus restore --volumes once, before clients return: revisions continue far "
             "above all that were used, and old sessions and watches end.",
-        .options = {{.name = "volumes",
-                     .value = "",
-                     .help = "the running nodes' directories are restored copies: take no FILE"},
-                    {.name = "force",
-                     .value = "",
-                     .help = "restore into a cluster that holds keys, and overwrite those that are "
-                             "in the backup"},
-                    {.name = "window",
-                     .value = "N",
-                     .help = "number of writes in flight (default 256, at most 1024)"},
-                    kTmpOption},
-        .examples = {{{"raftbus restore monday.rbb -e 10.0.0.1:7238", "restore into a new cluster"},
-                      {"raftbus restore --volumes", "after all volumes were put back"},
-                      {"raftbus restore big.rbb --tmp /var/tmp",
-                       "unpack the state in another directory"}}},
+        .options =
+            {{.name = "volumes",
+              .value = "",
+              .help = "the running nodes' directories are restored copies: take no FILE"},
+             {.name = "force",
+              .value = "",
+              .help = "restore into a cluster that holds keys, and overwrite those that are "
+                      "in the backup"},
+             {.name = "at",
+              .value = "REVISION",
+              .help = "restore the keys as they were then: earlier than the backup by its history, "
+                      "later by --archive"},
+             {.name = "archive",
+              .value = "DIR",
+              .help = "go on from the backup with the changes in a node's archive, to their end or "
+                      "to --at or --until"},
+             {.name = "until",
+              .value = "MOMENT",
+              .help =
+                  "the last moment whose changes are restored, for example '2026-12-25 14:02:11'"},
+             {.name = "window",
+              .value = "N",
+              .help = "number of writes in flight (default 256, at most 1024)"},
+             kTmpOption},
+        .examples =
+            {{{"raftbus restore monday.rbb -e 10.0.0.1:7238", "restore into a new cluster"},
+              {"raftbus restore --volumes", "after all volumes were put back"},
+              {"raftbus restore monday.rbb --archive /var/archive --until '2026-12-25 14:02:11'",
+               "as it was just before the mistake"}}},
         .words_min = 0,
         .words_max = 1,
         .in_shell = false,

@@ -43,9 +43,11 @@ std::string encode(const BackupHead& head) {
                                             {"time_us", head.time_us},
                                             {"made_ms", head.made_ms},
                                             {"size", head.size},
-                                            {"version", head.version}});
+                                            {"version", head.version},
+                                            {"at", head.at}});
     std::string bytes(kMagic);
-    bytes += le32(kBackupVersion) + le32(static_cast<std::uint32_t>(map.size())) + map;
+    bytes += le32(head.at ? kBackupVersion : kBackupVersion - 1) +
+             le32(static_cast<std::uint32_t>(map.size())) + map;
     return bytes + le32(crc32c(bytes));
 }
 
@@ -75,9 +77,9 @@ public:
         if (!value) return wrong("its header is damaged");
         const auto text = [&](const char* name) { return std::string((*value)[name].text()); };
         const auto number = [&](const char* name) { return (*value)[name].number(); };
-        head_ = {text("cluster"),   number("node"), number("revision"),
-                 number("term"),    text("digest"), number("time_us"),
-                 number("made_ms"), number("size"), text("version")};
+        head_ = {text("cluster"), number("node"),    number("revision"), number("term"),
+                 text("digest"),  number("time_us"), number("made_ms"),  number("size"),
+                 text("version"), number("at")};
         left_ = head_.size;
         return head_;
     }

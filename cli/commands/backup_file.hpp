@@ -27,9 +27,11 @@ struct BackupHead {
     std::uint64_t made_ms = 0;   // when the backup was made: milliseconds since 1970
     std::uint64_t size = 0;      // bytes of the state
     std::string version;         // of the program that made it
+    std::uint64_t at = 0;        // it stands for this earlier revision; 0: for `revision`
 };
 
-inline constexpr std::uint32_t kBackupVersion = 2;  // in version 1 the state has no attachments
+// In version 1 the state has no attachments. Only a backup with `at` is of version 3.
+inline constexpr std::uint32_t kBackupVersion = 3;
 
 // Writes FILE.part, and renames it once it is complete and durable; "-" is stdout. The destructor
 // removes an unfinished part. Throws Failure.

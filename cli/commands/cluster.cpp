@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "cli/trouble.hpp"
 #include "cli/verb.hpp"
@@ -67,6 +68,53 @@ bool leader_known(const std::vector<NodeView>& views) {
     });
 }
 
+// Those of the cluster, which explain why a node does not do what its options say.
+void note_settings(const Output& output, const std::vector<NodeView>& views) {
+    const auto view =
+        std::ranges::find_if(views, [](const NodeView& one) { return one.status.has_value(); });
+    if (view == views.end()) return;
+    for (const Value& setting : (*view->status)["settings"].list())
+        if (setting["revision"].number() > 0 && setting["value"].number() > 0)
+            output.note(fmt::format(
+                "{} is {} on all nodes: raftbus config has set it at revision {}",
+                setting["name"].text(), setting["value"].number(), setting["revision"].number()));
+}
+
+// The width of the records as aligned text.
+std::size_t width_as_text(const Records& records) {
+    std::size_t sum = 0;
+    for (std::size_t i = 0; i < records.columns.size(); ++i) {
+        std::size_t widest = width(records.columns[i]);
+        for (const auto& row : records.rows) widest = std::max(widest, width(cell_text(row[i])));
+        sum += widest + (i == 0 ? 0 : 2);
+    }
+    return sum;
+}
+
+// For a terminal that is too narrow for the whole table. Each node keeps its one line, and numbers
+// and troubles keep all their characters. Boxes go first, then half of the digest, then columns.
+void print_narrow_status(const Output& output, Records records,
+                         const std::vector<std::string>& troubles) {
+    constexpr std::size_t kDigestDigits = 8;
+    const auto column = [&](std::string_view name) {
+        return std::ranges::find(records.columns, name) - records.columns.begin();
+    };
+    if (width_as_text(records) > output.columns)
+        for (auto& row : records.rows)
+            if (Value& digest = row.begin()[column("digest")]; !digest.empty())
+                digest = std::string(digest.text().substr(0, kDigestDigits));
+    for (const std::string_view name : {"first", "commit", "last", "keys", "speaks"}) {
+        if (width_as_text(records) <= output.columns) break;
+        const auto at = column(name);
+        records.columns.erase(records.columns.begin() + at);
+        for (auto& row : records.rows) row.erase(row.begin() + at);
+    }
+    output.out << aligned(records, output.columns);
+    for (std::size_t i = 0; i < troubles.size(); ++i)
+        if (!troubles[i].empty())
+            output.out << node_name(records.rows[i][0].number()) << ": " << troubles[i] << '\n';
+}
+
 void print_status(const Output& output, const std::vector<NodeView>& views) {
     if (output.list_format() == Format::json) {
         Value::List items;
@@ -89,18 +137,51 @@ void print_status(const Output& output, const std::vector<NodeView>& views) {
     }
     const bool any = std::any_of(troubles.begin(), troubles.end(),
                                  [](const std::string& trouble) { return !trouble.empty(); });
+    Records whole = records;
     if (any) {
-        records.columns.emplace_back("trouble");
+        whole.columns.emplace_back("trouble");
         for (std::size_t i = 0; i < troubles.size(); ++i)
-            records.rows[i].push_back(troubles[i].empty() ? Value() : Value(troubles[i]));
+            whole.rows[i].push_back(troubles[i].empty() ? Value() : Value(troubles[i]));
     }
-    print_list(output, records);
+    const std::size_t needed = output.list_format() == Format::table
+                                   ? boxed(whole, false).find('\n')
+                                   : width_as_text(whole);
+    if (output.columns > 0 && needed > output.columns)
+        print_narrow_status(output, std::move(records), troubles);
+    else
+        print_list(output, whole);
+    note_settings(output, views);
+}
+
+// While some members know a newer version than the cluster speaks: how long they can go back to
+// their old release. Otherwise empty.
+std::string way_back_text(const std::vector<NodeView>& views) {
+    std::uint64_t spoken = 0;
+    std::map<std::uint64_t, std::uint64_t> newest;  // by node: its own word, or else another's
+    for (const NodeView& view : views) {
+        if (!view.status) continue;
+        spoken = std::max(spoken, (*view.status)["cluster_version"].number());
+        newest[view.node] = (*view.status)["speaks"][1].number();
+        for (const Value& member : (*view.status)["members"].list())
+            if (!member["speaks"].list().empty())
+                newest.emplace(member["node"].number(), member["speaks"][1].number());
+    }
+    std::vector<std::string> old;
+    for (const auto& [node, version] : newest)
+        if (version == spoken) old.push_back(node_name(node));
+    if (old.empty() || old.size() == newest.size()) return {};
+    return fmt::format(
+        "the cluster speaks version {}: each node can go back to a release that knows it\n"
+        "the last safe point is before {}{} is upgraded",
+        spoken, old.size() > 1 ? "the last of " : "", fmt::join(old, ", "));
 }
 
 Exit run_status(Session& session) {
     const auto views =
         survey(*session.client, std::min<std::chrono::microseconds>(session.client->timeout(), 1s));
     print_status(session.output, views);
+    if (const std::string way_back = way_back_text(views); !way_back.empty())
+        session.output.note(way_back);
     if (leader_known(views)) return Exit::done;
     session.output.note(
         "no leader: writes and linearizable reads fail until a majority of the voters can reach "
@@ -161,7 +242,9 @@ Verb status_verb() {
             "Nodes with equal digests at equal applied indexes have equal states. Nodes that do "
             "not answer are listed as unreachable. If anything is wrong, there is one more column, "
             "trouble: why a node is unreachable, that it was removed, that its disk does not "
-            "answer or is full, that its state differs, or which members it cannot reach.\n"
+            "answer or is full, that its state differs, or which members it cannot reach. A "
+            "narrow terminal gets fewer columns, and the troubles below the table.\n"
+            "During an upgrade, it says until when nodes can go back to their old release.\n"
             "Exit 3: no node answers. Exit 4: no node that answers knows a leader.",
         .options = {},
         .examples = {{{"raftbus status", "see all nodes at a glance"},

@@ -49,8 +49,8 @@ public:
           ttl_(ttl_from(session.options)),
           deadline_(deadline_from(session.options)),
           words_(session.options.words.begin() + 1, session.options.words.end()),
-          renewing_(session.client->endpoints(), ttl_ / 8),
-          releasing_(session.client->endpoints(), kReleasePatience),
+          renewing_(session.client->endpoints(), ttl_ / 8, session.client->key()),
+          releasing_(session.client->endpoints(), kReleasePatience, session.client->key()),
           lock_(session.options.words[0], ttl_) {}
 
     Exit run() {

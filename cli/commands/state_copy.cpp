@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <ctime>
 #include <filesystem>
 #include <random>
 
@@ -12,6 +13,7 @@
 #include "client/endpoints.hpp"
 #include "messages/crc32c.hpp"
 #include "messages/types.hpp"
+#include "storage/audit/changes.hpp"
 #include "storage/disk/disk.hpp"
 
 namespace raftbus::cli {
@@ -57,6 +59,26 @@ BackupHead head_of(const Value& piece, const Value& status) {
     return head;
 }
 
+// "2026-12-25 14:02:11.048", in local time or, with a Z, in UTC; the T of ISO 8601 may stand for
+// the blank.
+std::optional<WallTime> moment_from(const Options& options, std::string_view name) {
+    if (!options.given(name)) return std::nullopt;
+    const std::string text = options.text(name);
+    std::tm date{.tm_isdst = -1};
+    const char* end =
+        ::strptime(text.c_str(), text.find('T') != std::string::npos ? "%FT%T" : "%F %T", &date);
+    std::string_view rest = end ? end : "?";
+    const bool utc = rest.ends_with('Z');
+    rest.remove_suffix(utc);
+    const auto us =
+        rest.empty() ? 0 : number_from((std::string(rest.substr(1)) + "000000").substr(0, 6));
+    if (!us || (!rest.empty() && (!rest.starts_with('.') || rest.size() > 7)))
+        refuse(options.find(name)->where, text, "is not a moment",
+               "write '2026-12-25 14:02:11' for local time, or 2026-12-25T14:02:11.048Z");
+    return WallTime((utc ? ::timegm(&date) : std::mktime(&date)) * 1'000'000 +
+                    static_cast<std::int64_t>(*us));
+}
+
 }  // namespace
 
 const OptionSpec kTmpOption{
@@ -68,9 +90,8 @@ const OptionSpec kTmpOption{
 // everything that was acknowledged before.
 void fetch_backup(Session& session, const std::function<void(const BackupHead&)>& begin,
                   const std::function<void(std::string_view)>& add) {
-    const Reply read = session.client->call(
-        {{"op", "SCAN"}, {"prefix", ""}, {"limit", std::uint64_t(1)}, {"keys_only", true}},
-        Effect::reads);
+    const Reply read =
+        session.client->call({{"op", "SCAN"}, {"start", ""}, {"end", ""}}, Effect::reads);
     succeeded(read);
     Client node({read.endpoint}, session.client->timeout(), session.client->key());
     const Value status = succeeded(node.call({{"op", "STATUS"}}, Effect::reads)).body;
@@ -106,11 +127,17 @@ void fetch_backup(Session& session, const std::function<void(const BackupHead&)>
 StateCopy::StateCopy(Session& session)
     : files_(std::make_unique<DirectoryIntake>(fresh_directory(session.options))) {}
 
-StateCopy StateCopy::fetched(Session& session) {
+StateCopy StateCopy::fetched(Session& session, std::uint64_t at, BackupWriter* also) {
     StateCopy copy(session);
     fetch_backup(
-        session, [&](const BackupHead& head) { copy.head_ = head; },
+        session,
+        [&](const BackupHead& head) {
+            copy.head_ = head;
+            copy.head_.at = at;
+            if (also) also->begin(copy.head_);
+        },
         [&](std::string_view bytes) {
+            if (also) also->add(bytes);
             if (!copy.files_->append(bytes))
                 throw Failure(Exit::refused, "no room in " + copy.files_->directory(),
                               "name another directory with --tmp");
@@ -157,6 +184,52 @@ void StateCopy::open(Session& session, const std::string& what) {
         progress_of.applied.term.value != head_.term ||
         fmt::format("{:016x}", progress_of.digest) != head_.digest)
         refuse("its header does not match the state in it");
+    revision_ = move_as_asked(session.options);
+}
+
+void StateCopy::go_back_to(std::uint64_t revision) {
+    if (revision > head_.revision)
+        throw Failure(
+            Exit::refused,
+            fmt::format("the backup ends with revision {}, before {}", head_.revision, revision),
+            "restore reaches later revisions with the --archive of a node");
+    if (const Status there = archive_->go_back_to(LogIndex(revision)); !there)
+        throw Failure(Exit::refused,
+                      fmt::format("the state of revision {} cannot go back to {}: {}",
+                                  head_.revision, revision, there.error().message),
+                      "restore an older backup with the --archive of a node; for the future: "
+                      "raftbus config set history 1h");
+}
+
+std::uint64_t StateCopy::move_as_asked(const Options& options) {
+    std::optional<std::uint64_t> at = options.number("at");
+    const auto until = moment_from(options, "until");
+    if (at && until)
+        throw Failure(Exit::refused, "--at and --until cannot be used together",
+                      "name either a revision or a moment");
+    if (until && !options.given("archive"))
+        throw Failure(Exit::refused, "--until needs --archive",
+                      "only the archive of a node knows when keys were changed");
+    if (until && until->value < static_cast<std::int64_t>(head_.made_ms * 1000))
+        throw Failure(Exit::refused, "the backup was made after that moment",
+                      "use an older backup");
+    if (!at && head_.at && !options.given("archive")) at = head_.at;
+    if (!options.given("archive") || (at && *at <= head_.revision)) {
+        if (at) go_back_to(*at);
+        return at.value_or(head_.revision);
+    }
+    const auto configuration = decode_configuration(archive_->progress().configuration.body.view());
+    ArchiveSpan span{
+        configuration ? configuration->incarnation.id : 0, LogIndex(head_.revision), {}, until};
+    if (at) span.up_to = LogIndex(*at);
+    ChangeSinkOf amend([&](const Change& change) { archive_->amend(change); });
+    const Result<LogIndex> reached = read_archive(options.text("archive"), span, amend);
+    if (!reached)
+        throw Failure(Exit::refused,
+                      fmt::format("the archive in {} cannot be used: {}", options.text("archive"),
+                                  reached.error().message),
+                      "use the archive of another node, another backup, or an earlier revision");
+    return reached->value;
 }
 
 }  // namespace raftbus::cli

@@ -24,10 +24,14 @@ void fetch_backup(Session& session, const std::function<void(const BackupHead&)>
 class StateCopy {
 public:
     // Both show progress, and throw Failure. The files go to the directory of --tmp.
-    static StateCopy fetched(Session& session);
+    // `at`: see BackupHead. `also`, unless null, is given all that arrives.
+    static StateCopy fetched(Session& session, std::uint64_t at = 0, BackupWriter* also = nullptr);
     // Checks the file as a whole: bytes, blocks, records.
     static StateCopy unpacked(Session& session, const std::string& path);
 
+    // That archive() shows: the one that --at, --until and --archive lead to, where the verb has
+    // them.
+    std::uint64_t revision() const { return revision_; }
     const BackupHead& head() const { return head_; }
     const ArchiveCounts& counts() const { return counts_; }
     KvArchive& archive() const { return *archive_; }
@@ -35,11 +39,14 @@ public:
 private:
     explicit StateCopy(Session& session);
     void open(Session& session, const std::string& what);
+    std::uint64_t move_as_asked(const Options& options);
+    void go_back_to(std::uint64_t revision);
 
     std::unique_ptr<DirectoryIntake> files_;
     BackupHead head_;
     std::unique_ptr<KvArchive> archive_;  // over files_
     ArchiveCounts counts_;
+    std::uint64_t revision_ = 0;
 };
 
 extern const OptionSpec kTmpOption;

@@ -89,8 +89,8 @@ private:
 // With --write, for raftbus replay. The events are worth keeping without them.
 void add_recordings(const Session& session, TraceSink& sink) try {
     if (!sink.file()) return;
-    for (const auto& [node, recording] : recordings_of_nodes(session))
-        sink.file()->add_steps(node, recording.build, recording.steps);
+    for (const auto& [whose, recording] : recordings_of_nodes(session))
+        sink.file()->add_steps(whose, recording.build, recording.steps);
     sink.flush();
 } catch (const Failure& failure) {
     if (failure.exit != Exit::unreachable) throw;
@@ -219,6 +219,9 @@ void trace_diff(Session& session) {
     while (a = one.next(), b = other.next(), a && b && essence(*a) == essence(*b)) ++same;
     if (one.file.broke_off() && !a) output.note(words[1] + " breaks off");
     if (other.file.broke_off() && !b) output.note(words[2] + " breaks off");
+    if (!a && !b && same == 0)
+        throw Failure(Exit::refused, "neither file has an event to compare",
+                      "raftbus trace read FILE shows what the filters leave");
     if (!a && !b)
         return print_record(output, {{"same", same}},
                             fmt::format("all {} events are the same", same));
@@ -237,14 +240,14 @@ struct TraceAction {
     void (*run)(Session&);
 };
 constexpr std::string_view kOnlyNodes =
-    "for rate count view write actor type term key request heartbeats";
+    "for rate count view write actor type term key request heartbeats values";
 constexpr TraceAction kTraceActions[] = {
     {"live", "", "", trace_live},
     {"record", "", "", trace_live},
-    {"last", "[TIME]", "for rate key", trace_last},
-    {"around", "REQUEST", "for rate key", trace_around},
-    {"read", "FILE", "for rate", trace_read},
-    {"diff", "FILE FILE", "for rate count view write", trace_diff},
+    {"last", "[TIME]", "for rate key values", trace_last},
+    {"around", "REQUEST", "for rate key values", trace_around},
+    {"read", "FILE", "for rate values", trace_read},
+    {"diff", "FILE FILE", "for rate count view write values", trace_diff},
     {"check", "[FILE]", kOnlyNodes, trace_check},
     {"why", "leader|term|commit|refused|slow [REQUEST]", kOnlyNodes, trace_why}};
 
@@ -305,6 +308,10 @@ std::vector<OptionSpec> trace_options() {
           .help = "text; ladder: a column for each node; tree: by cause; path: where one --request "
                   "spent its time; for other tools: mermaid, perfetto, shiviz, otlp",
           .choices = "text|ladder|tree|path|mermaid|perfetto|shiviz|otlp"},
+         {.name = "values",
+          .value = "",
+          .help = "live: add keys and values to the lines that name entries; they are read from "
+                  "the log, with your key"},
          {.name = "write",
           .value = "FILE",
           .help = "write the events to a new file",
@@ -323,7 +330,8 @@ Verb trace_verb() {
                 "Prints one line per event: time, node, actor, -> sent or <- handled (* for an "
                 "actor's remark), the other side, the message, and the request that it serves. "
                 "Causes come before effects; only unrelated events are ordered by the clocks. Keys "
-                "and values appear as their sizes, except in the gateway's remarks.\n"
+                "and values appear as their sizes, except in the gateway's remarks, and with "
+                "--values.\n"
                 "live (the default): events as they happen. The nodes make only those that the "
                 "filters let through, except for --key.\n"
                 "last [TIME]: what running nodes have recorded of the last 5s, or that time. They "

@@ -96,6 +96,15 @@ std::jthread Inspector::start(const http::Observed& observed) {
     });
 }
 
+recording::Tape* Inspector::tape(recording::Part part) {
+    recording::Tape* const ring = settings_.recording_bytes ? &black_box_ : nullptr;
+    if (!settings_.record_values) return part == recording::Part::raft ? ring : nullptr;
+    if (!values_)
+        values_.emplace(settings_.id, settings_.data, settings_.record_values, ring,
+                        *log_.logger());
+    return &values_->tape(part);
+}
+
 // ---- in other threads
 
 bool Inspector::on_question(const TraceQuery& query) {
@@ -194,7 +203,8 @@ Value Inspector::answer(const http::Observed& observed, const Value& question) {
     if (ask == "options") return printed_config(options_);
     if (ask == "journal") return journal_answer(*journal_);
     if (ask == "recording") {
-        if (!tape()) throw Failure(Exit::refused, "it runs with --recording-bytes 0");
+        if (!settings_.recording_bytes)
+            throw Failure(Exit::refused, "it runs with --recording-bytes 0");
         return Value::Map{{"build", build_id()}, {"steps", Blob{black_box_.steps()}}};
     }
     if (ask == "log") return log_.end();
@@ -220,13 +230,14 @@ void Inspector::cause_faults(Node& node, const Value& faults) {
 }
 
 void Inspector::dump(const Node& node, const std::string& name) try {
+    if (values_) values_->flush();
     const std::string path = settings_.data + "/" + name, steps = black_box_.steps();
     const Recorded recorded =
         node.recorded([](const FlightEvent& event) { return event.kind <= FlightKind::handled; });
     const Duration wall_ahead = Duration(wall_now().value) - steady_now().time_since_epoch();
     std::filesystem::remove(path);
     TraceWriter file(path);
-    if (!steps.empty()) file.add_steps(settings_.id, build_id(), steps);
+    if (!steps.empty()) file.add_steps({settings_.id}, build_id(), steps);
     file.flush();  // first, in case time or room runs out
     std::uint64_t sequence = 0;
     for (const FlightEvent& event : recorded.events)

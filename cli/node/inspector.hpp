@@ -16,6 +16,7 @@
 #include "cli/node/black_box.hpp"
 #include "cli/node/logger.hpp"
 #include "cli/node/process.hpp"
+#include "cli/node/value_recording.hpp"
 
 namespace raftbus::cli {
 
@@ -29,8 +30,8 @@ public:
     // Works until the result is destroyed, which must happen before the node is.
     [[nodiscard]] std::jthread start(const http::Observed& observed);
 
-    // For election and replicator; null if they are not recorded.
-    recording::Tape* tape() { return settings_.recording_bytes ? &black_box_ : nullptr; }
+    // Null if that part is not recorded. Call it once the data directory is locked. Throws Failure.
+    recording::Tape* tape(recording::Part part);
     // For the gateway.
     void on_slow(const SlowRequest& request);
     // For the storage actor: syncs, and measures that.
@@ -58,6 +59,7 @@ private:
     TimeMeter syncs_;
     std::atomic<Duration> slow_from_, sync_delay_{Duration()};
     BlackBox black_box_;
+    std::optional<ValueRecording> values_;
     Journal* journal_ = nullptr;  // from the start on
     std::atomic<bool> reload_{false}, dump_{false}, crashed_{false};
     Moment next_slow_line_;  // these two belong to the gateway's thread

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "cli/http/server.hpp"
+#include "cli/node/history_option.hpp"
 #include "client/endpoints.hpp"
 #include "client/failure.hpp"
 
@@ -232,6 +233,9 @@ void read_storage(const Options& options, NodeSettings& settings) {
     values.cache_bytes = options.bytes("value-cache-bytes").value_or(values.cache_bytes);
     values.index_bytes_max = options.bytes("value-index-bytes").value_or(values.index_bytes_max);
     values.collect_rate = options.bytes("collect-rate").value_or(values.collect_rate);
+    if (const Setting* history = options.find("history")) state.history = history_from(*history);
+    settings.gateway.history = state.history;
+    settings.gateway.collect_rate = values.collect_rate;
     refuse_fault(options, fault_in(state));
     LogOptions& log = settings.log;
     log.segment_bytes = options.bytes("segment-bytes").value_or(log.segment_bytes);
@@ -308,6 +312,8 @@ NodeSettings node_settings(const Options& options) {
     read_join(options, settings);
     read_security(options, settings);
     read_audit(options, settings.audit);
+    settings.archive.directory = options.text("archive");
+    settings.archive.keep = options.duration("archive-keep", 1s).value_or(settings.archive.keep);
     read_raft(options, settings.raft);
     settings.gateway.leases = settings.raft.lease.has_value();
     read_limits(options, settings.gateway);
@@ -325,6 +331,7 @@ NodeSettings node_settings(const Options& options) {
     settings.recording_bytes = options.bytes("recording-bytes").value_or(settings.recording_bytes);
     if (settings.recording_bytes > kRecordingBytesMax)
         refuse_option(options, "recording-bytes", "must be at most 64MiB", "");
+    settings.record_values = options.bytes("record-values").value_or(0);
     settings.allow_faults = options.on("allow-faults");
     return settings;
 }

@@ -14,7 +14,7 @@
 #include "client/options.hpp"
 #include "messages/endpoint.hpp"
 #include "process/thread_options.hpp"
-#include "storage/audit/files.hpp"
+#include "storage/audit/changes.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/kv/layers.hpp"
 #include "storage/log/log.hpp"
@@ -45,6 +45,7 @@ struct NodeSettings {
     std::uint64_t connections_per_address_max = 2'500;
     std::uint64_t handshakes_per_second = 1'000;
     AuditOptions audit;
+    AuditOptions archive{.bytes_max = UINT64_MAX, .name = std::string(kArchiveName)};
     RaftOptions raft;  // without members
     std::uint64_t connections_max = ClientPortOptions().connections_max;
     GatewayOptions gateway;  // only limits and leases
@@ -58,6 +59,7 @@ struct NodeSettings {
     std::optional<Endpoint> http;
     Duration slow_request{};                  // 0: none are logged
     std::uint64_t recording_bytes = 8 << 20;  // 0: election and replicator are not recorded
+    std::uint64_t record_values = 0;          // bytes of values.rbt; 0: there is no such file
     bool allow_faults = false;
 };
 

@@ -96,6 +96,13 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
             "size of those files; the oldest are removed" + default_size(defaults.audit.bytes_max)),
         spec("audit-keep", "TIME",
              "age at which they are removed, for example 90d (default: none)"),
+        spec("history", "LIMITS",
+             "how far back keys can be read: a time (1h), revisions (100000), memory (512MiB), or "
+             "several of these (default off)"),
+        spec("archive", "DIR",
+             "directory for files of all changes, by which a backup is restored to a later moment"),
+        spec("archive-keep", "TIME",
+             "age at which they are removed, for example 30d (default: none)"),
         spec("insecure-bind", "", "listen beyond loopback, without encryption or authentication"),
         spec("heartbeat", "TIME",
              "interval between a leader's heartbeats" + default_time(raft.heartbeat)),
@@ -219,6 +226,9 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
         spec("recording-bytes", "SIZE",
              "memory for the recent past of election and replicator, for raftbus replay; 0: none "
              "(default 8MiB)"),
+        spec("record-values", "SIZE",
+             "record all actors from the start, with keys and values, in values.rbt of --data, "
+             "until it has this size; for raftbus replay; 0: none (default 0)"),
         spec("allow-faults", "",
              "let tracers cut this node's links and slow its disk, as raftbus demo does"),
         spec("config", "FILE", "INI file with any of these options, as name = value"),

@@ -7,7 +7,6 @@
 #include <random>
 
 #include "actors/gateway/gateway.hpp"
-#include "actors/state_machine/state_machine.hpp"
 #include "actors/storage/storage_actor.hpp"
 #include "bus/node.hpp"
 #include "bus/open_files.hpp"
@@ -24,6 +23,8 @@
 #include "client/display.hpp"
 #include "client/endpoints.hpp"
 #include "process/scheduling.hpp"
+#include "recording/data/recorder.hpp"
+#include "recording/recorder.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/log/identity.hpp"
 #include "storage/log/log.hpp"
@@ -159,12 +160,13 @@ struct Parts {
     std::unique_ptr<Disk> disk;
     Identity identity;
     OwnAddress address;
+    std::unique_ptr<recording::DataRecorder> recorder;
     std::unique_ptr<Log> log;
     std::unique_ptr<KvState> state;
     RaftOptions raft;
     GatewayOptions gateway;
     std::optional<KeyOptions> keys;
-    std::optional<AuditFiles> audit;
+    std::optional<AuditFiles> audit, archive;
 };
 
 std::string first_peer_endpoint(const Identity& identity) {
@@ -258,6 +260,20 @@ std::optional<KeyOptions> keys_for(const NodeSettings& settings) {
                       settings.peer_encryption};
 }
 
+std::optional<AuditFiles> open_trail(const AuditOptions& options, const Parts& parts,
+                                     spdlog::logger& log) {
+    if (options.directory.empty()) return std::nullopt;
+    AuditFiles files = opened(AuditFiles::open(
+        options,
+        fmt::format("node {} of cluster {}", parts.identity.node.value, parts.identity.cluster)));
+    const LogIndex end = std::max(parts.log->recovered().last.index, parts.identity.rejoin_at);
+    if (const std::string aside = opened(files.set_aside_beyond(end)); !aside.empty())
+        log.warn(
+            "the {} went beyond revision {}, where this node's data ends: moved those files to {}",
+            options.name, end.value, aside);
+    return files;
+}
+
 // The state knows what has changed since the key file was written.
 void open_security(Parts& parts, const NodeSettings& settings, spdlog::logger& log) {
     const auth::Keyring& keyring = parts.state->keyring();
@@ -271,32 +287,14 @@ void open_security(Parts& parts, const NodeSettings& settings, spdlog::logger& l
             "this cluster has keys, but this node runs without --keys: it serves its data to every "
             "client that reaches it");
     }
-    if (settings.audit.directory.empty()) return;
-    parts.audit = opened(AuditFiles::open(
-        settings.audit,
-        fmt::format("node {} of cluster {}", settings.id.value, parts.identity.cluster)));
-    const LogIndex end = std::max(parts.log->recovered().last.index, parts.identity.rejoin_at);
-    if (const std::string aside = opened(parts.audit->set_aside_beyond(end)); !aside.empty())
-        log.warn(
-            "the audit went beyond revision {}, where this node's data ends: moved those files to "
-            "{}",
-            end.value, aside);
+    parts.audit = open_trail(settings.audit, parts, log);
+    parts.archive = open_trail(settings.archive, parts, log);
 }
 
-Parts open_parts(const NodeSettings& settings, spdlog::logger& log) {
-    Parts parts;
-    parts.keys = keys_for(settings);
-    parts.disk = opened(open_posix_disk(settings.data, settings.disk));
-    parts.identity = identity_for(*parts.disk, settings, parts.keys, log);
-    give_id(*parts.disk, parts.identity, settings.data);
-    LogOptions log_options = settings.log;
-    log_options.align_bodies = settings.disk.direct_appends;
-    log_options.values =
-        std::make_shared<ValueFiles>(open_posix_value_disk(settings.data, parts.disk.get()),
-                                     settings.log.segment_bytes, settings.state.values.threshold);
-    parts.log = opened(open_log(*parts.disk, parts.identity, log_options));
+void open_state(Parts& parts, const NodeSettings& settings, std::shared_ptr<ValueFiles> values,
+                spdlog::logger& log) {
     KvRocksdbOptions state_options;
-    state_options.values = log_options.values;
+    state_options.values = parts.recorder->witnessed(std::move(values));
     state_options.open_files_max = static_cast<int>(tables_open_max(open_files_limit()));
     state_options.layers = settings.state;
     state_options.make_room = [disk = parts.disk.get()](bool start) {
@@ -310,7 +308,26 @@ Parts open_parts(const NodeSettings& settings, spdlog::logger& log) {
         log.flush();
         std::_Exit(static_cast<int>(Exit::fatal));
     };
-    parts.state = opened(KvRocksdb::open(settings.data + "/state", state_options));
+    state_options.wrap_base = [&](auto base) { return parts.recorder->witnessed(base); };
+    parts.recorder->open_state(
+        [&] { parts.state = opened(KvRocksdb::open(settings.data + "/state", state_options)); });
+}
+
+Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::logger& log) {
+    Parts parts;
+    parts.keys = keys_for(settings);
+    parts.disk = opened(open_posix_disk(settings.data, settings.disk));
+    parts.identity = identity_for(*parts.disk, settings, parts.keys, log);
+    give_id(*parts.disk, parts.identity, settings.data);
+    LogOptions log_options = settings.log;
+    log_options.align_bodies = settings.disk.direct_appends;
+    log_options.values =
+        std::make_shared<ValueFiles>(open_posix_value_disk(settings.data, parts.disk.get()),
+                                     settings.log.segment_bytes, settings.state.values.threshold);
+    parts.log = opened(open_log(*parts.disk, parts.identity, log_options));
+    parts.recorder =
+        std::make_unique<recording::DataRecorder>(std::bind_front(&Inspector::tape, &inspector));
+    open_state(parts, settings, log_options.values, log);
     parts.disk->hold_reserve();  // again, as far as there is room
     parts.state = with_faults(std::move(parts.state), log);
     if (const Status together = bring_together(*parts.log, *parts.state); !together)
@@ -368,8 +385,10 @@ NodeConfig config_for(const NodeSettings& settings, const Parts& parts,
 }
 
 std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts,
-                                  Inspector& inspector, recording::Recorder& recorder) {
+                                  const NodeSettings& settings, Inspector& inspector,
+                                  recording::Recorder& recorder) {
     const RecoveredLog& recovered = parts.log->recovered();
+    recording::DataRecorder& data = *parts.recorder;
     switch (name) {
         case ActorName::election:
             return recorder.make_election(context, recovered.hard_state);
@@ -377,18 +396,17 @@ std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts
             return recorder.make_replicator(context, recovered, parts.state->applied().index,
                                             parts.state->clock(), parts.state->configuration());
         case ActorName::storage: {
-            auto storage = std::make_unique<StorageActor>(context, *parts.log);
-            storage->sync_by(std::bind_front(&Inspector::sync, &inspector));
+            auto storage = data.make_storage(context, *parts.log);
+            data.storage().sync_by(std::bind_front(&Inspector::sync, &inspector));
             return storage;
         }
-        case ActorName::state_machine: {
-            auto machine = std::make_unique<StateMachine>(context, *parts.state, recovered.last);
-            if (parts.audit) machine->keep_audit_in(*parts.audit);
-            return machine;
-        }
+        case ActorName::state_machine:
+            return data.make_state_machine(context, *parts.state, {settings.state, recovered.last},
+                                           parts.audit ? &*parts.audit : nullptr,
+                                           parts.archive ? &*parts.archive : nullptr);
         case ActorName::gateway: {
-            auto gateway = std::make_unique<Gateway>(context, parts.gateway);
-            gateway->on_slow_request(std::bind_front(&Inspector::on_slow, &inspector));
+            auto gateway = data.make_gateway(context, parts.gateway);
+            data.gateway().on_slow_request(std::bind_front(&Inspector::on_slow, &inspector));
             return gateway;
         }
         case ActorName::bus:
@@ -448,16 +466,16 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
     if (!ThreadScheduling(settings.threads.scheduling).begin())
         log->warn(
             "this process may not use SCHED_BATCH: it runs with the system's default scheduling");
-    Parts parts = open_parts(settings, *log);
+    Parts parts = open_parts(settings, inspector, *log);
     NodeConfig config = config_for(settings, parts, log);
     config.on_fatal = [&](const std::string&) {
         inspector.dump_crash();
         std::_Exit(static_cast<int>(Exit::fatal));
     };
-    recording::Recorder recorder(inspector.tape(), parts.raft);
+    recording::Recorder recorder(inspector.tape(recording::Part::raft), parts.raft);
     parts.gateway.security = config.security();
     auto node = opened(Node::open(config, [&](ActorName name, Context& context) {
-        return make_actor(name, context, parts, inspector, recorder);
+        return make_actor(name, context, parts, settings, inspector, recorder);
     }));
     const bool clean = run_until_stopped(*node, inspector, settings, parts, *log);
     node.reset();

@@ -4,6 +4,8 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "process/thread.hpp"
+
 namespace raftbus::cli {
 namespace {
 
@@ -37,7 +39,7 @@ extern "C" void on_reload_signal(int) {
 void handle(int signal, void (*handler)(int)) {
     struct sigaction action = {};
     action.sa_handler = handler;
-    action.sa_flags = SA_RESTART;
+    action.sa_flags = SA_RESTART | SA_ONSTACK;
     sigemptyset(&action.sa_mask);
     sigaction(signal, &action, nullptr);
 }
@@ -54,8 +56,9 @@ NodeSignals::NodeSignals(Node& node, Inspector& inspector) {
     g_node = &node;
     g_inspector = &inspector;
     for (const int signal : {SIGINT, SIGTERM, SIGQUIT}) handle(signal, on_stop_signal);
-    for (const int signal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT})
-        handle(signal, on_crash_signal);
+    use_signal_stack();
+    for (const int signal : kFaultSignals) handle(signal, on_crash_signal);
+    handle(SIGABRT, on_crash_signal);
 }
 
 NodeSignals::~NodeSignals() {

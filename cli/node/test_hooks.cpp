@@ -30,6 +30,15 @@ std::unique_ptr<KvState> with_faults(std::unique_ptr<KvState> state, spdlog::log
 #include "storage/kv/forgetful.hpp"
 
 namespace raftbus::cli {
+namespace {
+
+// The volatile frame keeps the compiler from making a loop of it.
+bool overflow_stack(const volatile char* outer) {
+    const volatile char frame[256] = {*outer};
+    return frame[1] != 0 || (overflow_stack(frame) && frame[2] != 0);
+}
+
+}  // namespace
 
 Versions spoken_versions(spdlog::logger& log) {
     const std::string fake = process_environment()("RAFTBUS_FAKE_VERSIONS").value_or("");
@@ -51,11 +60,14 @@ std::unique_ptr<KvState> with_faults(std::unique_ptr<KvState> state, spdlog::log
     constexpr std::string_view kForget = "forget-writes@";
     const std::string fault = process_environment()("RAFTBUS_FAULT").value_or("");
     if (fault.empty()) return state;
+    if (fault == "overflow-stack")  // at the first write
+        return std::make_unique<KvForgetful>(std::move(state),
+                                             [](const Batch&) { return overflow_stack(""); });
     const auto index =
         fault.starts_with(kForget) ? number_from(fault.substr(kForget.size())) : std::nullopt;
     if (!index)
         throw Failure(Exit::refused, fmt::format("RAFTBUS_FAULT={} is not a fault", fault),
-                      "write RAFTBUS_FAULT=forget-writes@INDEX, or unset it");
+                      "write RAFTBUS_FAULT=forget-writes@INDEX or overflow-stack, or unset it");
     log.warn("RAFTBUS_FAULT: the first writes from index {} on will be forgotten here", *index);
     return std::make_unique<KvForgetful>(
         std::move(state), [from = LogIndex(*index), done = false](const Batch& batch) mutable {

@@ -18,6 +18,7 @@ namespace raftbus::cli {
 Versions spoken_versions(spdlog::logger& log);
 
 // RAFTBUS_FAULT=forget-writes@INDEX: the state skips the first batch of writes that reaches INDEX.
+// RAFTBUS_FAULT=overflow-stack: the first batch of writes overflows the stack of its thread.
 std::unique_ptr<KvState> with_faults(std::unique_ptr<KvState> state, spdlog::logger& log);
 
 }  // namespace raftbus::cli

@@ -19,10 +19,10 @@ Recordings recordings_in(const Session& session, const std::string& path) {
     TraceReader file(path);
     Recordings all{file.recordings()};
     all.whole = !file.broke_off();
-    for (const auto& [node, recording] : all) {
+    for (const auto& [whose, recording] : all) {
         if (!recording.damaged) continue;
         session.output.note(
-            fmt::format("the recording of {} breaks off at a wrong checksum", to_text(node)));
+            fmt::format("the recording of {} breaks off at a wrong checksum", whose_text(whose)));
         all.whole = false;
     }
     if (file.broke_off()) session.output.note(path + " breaks off: the rest cannot be read");
@@ -32,12 +32,13 @@ Recordings recordings_in(const Session& session, const std::string& path) {
     if (!session.options.given("node")) return all;
     Recordings named{{}, all.whole};
     for (const std::string& name : split(session.options.text("node"), ',')) {
-        const auto found = std::ranges::find_if(
-            all, [&](const auto& one) { return one.first.value == node_from(name); });
-        if (found == all.end())
+        const auto is_named = [&](const auto& one) {
+            return one.first.node.value == node_from(name);
+        };
+        if (std::ranges::none_of(all, is_named))
             refuse("--node", name, "has no recording in " + path,
                    "raftbus trace check " + path + " lists those that it has");
-        named.insert(*found);
+        std::ranges::copy_if(all, std::inserter(named, named.end()), is_named);
     }
     if (named.empty()) refuse("--node", session.options.text("node"), "names no node", "write 2");
     return named;
@@ -54,8 +55,8 @@ Recordings recordings_of_nodes(const Session& session) {
          ask_nodes(client, nodes, {{"ask", "recording"}}, 2 * client.timeout())) {
         all.whole = all.whole && answer.error.empty();
         if (answer.error.empty())
-            all[NodeId(NodeId::rep(node))] = {escaped(answer.value["build"].text()),
-                                              std::string(answer.value["steps"].text())};
+            all[{NodeId(NodeId::rep(node))}] = {escaped(answer.value["build"].text()),
+                                                std::string(answer.value["steps"].text())};
         else
             session.output.note(fmt::format("n{}: no recording: {}", node, answer.error));
     }
@@ -68,7 +69,7 @@ std::string turn_line(NodeId node, const Replay& replay) {
                        escaped(recording::to_text(replay.last_turn())));
 }
 
-Failure replay_failure(NodeId node, const Recording& recording, const Replay& replay,
+Failure replay_failure(Whose whose, const Recording& recording, const Replay& replay,
                        const ReplayFault& fault, const std::string& path) {
     std::string what, next;
     for (const std::string& line : split(fault.what, '\n')) what += "\n  " + escaped(line);
@@ -77,26 +78,33 @@ Failure replay_failure(NodeId node, const Recording& recording, const Replay& re
             fmt::format("it was recorded by build {}, and this is {}", recording.build, build_id());
     if (fault.kind == ReplayFault::unreadable || replay.turns() == 0)
         return {Exit::refused,
-                fmt::format("the recording of {} cannot be read:{}", to_text(node), what), next};
+                fmt::format("the recording of {} cannot be read:{}", whose_text(whose), what),
+                next};
     next += next.empty() ? "" : "; ";
     next += path.empty()
                 ? "raftbus trace last -w FILE keeps the recording, if you are quick"
-                : fmt::format("to stop there: raftbus replay {} --node {} --break turn={} --gdb",
-                              path, node.value, replay.turns());
+                : fmt::format(
+                      "to stop there: raftbus replay {} --node {} --actor {} --break turn={} --gdb",
+                      path, whose.node.value, to_string(replay.last_turn().actor), replay.turns());
     const std::string_view verdict =
         fault.kind == ReplayFault::differs   ? "does something else than was recorded"
         : fault.kind == ReplayFault::crashes ? "fails a check"
                                              : "does what no Raft node may do";
     return {Exit::answered_no,
-            fmt::format("{} {}:\n  {}{}", to_text(node), verdict, turn_line(node, replay), what),
+            fmt::format("{} {}:\n  {}{}", whose_text(whose), verdict, turn_line(whose.node, replay),
+                        what),
             next};
 }
 
-void demand_recorded(std::string_view actor) {
-    if (!actor.empty() && actor != "election" && actor != "replicator")
-        refuse("--actor", actor, "is not recorded",
-               "write election or replicator; the other actors work on keys and values, which no "
-               "recording holds");
+std::string whose_text(Whose whose) {
+    if (whose.part == recording::Part::raft) return to_text(whose.node);
+    return fmt::format("{}.{}", to_text(whose.node), name_of_part(whose.part));
+}
+
+recording::Part part_wanted(const Options& options) {
+    for (const recording::Part part : recording::kParts)
+        if (options.text("actor") == name_of_part(part)) return part;
+    return recording::Part::raft;
 }
 
 Value replayed_state(const Replay& replay, std::string_view actor) {
@@ -115,17 +123,21 @@ void trace_check(Session& session) {
     const std::string path = session.options.words.size() > 1 ? session.options.words[1] : "";
     const auto all = path.empty() ? recordings_of_nodes(session) : recordings_in(session, path);
     if (all.empty()) throw Failure(Exit::unreachable, "no node gives its recording");
-    for (const auto& [node, recording] : all) {
+    for (const auto& [whose, recording] : all) {
         Replay replay(true);
         if (const auto fault = replay.play(recording.steps, Replay::End::anywhere))
-            throw replay_failure(node, recording, replay, *fault, path);
+            throw replay_failure(whose, recording, replay, *fault, path);
+        std::string text =
+            fmt::format("{}: {} turns replay exactly", whose_text(whose), grouped(replay.turns()));
+        if (whose.part == recording::Part::raft)
+            text += fmt::format("; a Raft node in one piece may do the {} that could be judged",
+                                grouped(replay.judged()));
         print_record(session.output,
-                     {{"node", std::uint64_t{node.value}},
+                     {{"node", std::uint64_t{whose.node.value}},
+                      {"part", name_of_part(whose.part)},
                       {"turns", replay.turns()},
                       {"judged", replay.judged()}},
-                     fmt::format("{}: {} turns replay exactly; a Raft node in one piece may do the "
-                                 "{} that could be judged",
-                                 to_text(node), grouped(replay.turns()), grouped(replay.judged())));
+                     text);
     }
     if (!all.whole)
         throw Failure(Exit::unreachable, "not everything could be checked", "--node chooses nodes");

@@ -9,7 +9,7 @@
 
 namespace raftbus::cli {
 
-struct Recordings : std::map<NodeId, Recording> {
+struct Recordings : std::map<Whose, Recording> {
     bool whole = true;  // false: something is missing, and a note has said what
 };
 
@@ -21,12 +21,14 @@ Recordings recordings_of_nodes(const Session& session);
 // "14:02:11.048123 n2.replicator turn=812 <- n1.replicator Heartbeat term=7 …"
 std::string turn_line(NodeId node, const recording::Replay& replay);
 // Says what went wrong, in which turn, and how to look at it. `path` is empty without a file.
-Failure replay_failure(NodeId node, const Recording& recording, const recording::Replay& replay,
+Failure replay_failure(Whose whose, const Recording& recording, const recording::Replay& replay,
                        const recording::ReplayFault& fault, const std::string& path);
 
-// Refuses an --actor that is not recorded; none at all is fine.
-void demand_recorded(std::string_view actor);
-// All members of that actor, or of both if it is empty, by their names.
+// "n2" for election and replicator, else "n2.gateway".
+std::string whose_text(Whose whose);
+// The part that --actor belongs to; without one, election and replicator.
+recording::Part part_wanted(const Options& options);
+// All members of election or replicator, or of both if `actor` is empty, by their names.
 Value replayed_state(const recording::Replay& replay, std::string_view actor);
 
 // `raftbus trace check [FILE]`.

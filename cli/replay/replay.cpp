@@ -6,8 +6,6 @@
 #include <csignal>
 #include <filesystem>
 
-#include "actors/election/election.hpp"
-#include "actors/replicator/replicator.hpp"
 #include "cli/files.hpp"
 #include "cli/replay/recordings.hpp"
 #include "cli/trace/draw.hpp"
@@ -27,8 +25,13 @@ bool under_a_debugger() {
 
 // As gdb spells it.
 std::string handler_of(const Turn& turn) {
-    const std::string actor =
-        turn.actor == ActorName::election ? "raftbus::Election::" : "raftbus::Replicator::";
+    constexpr const char* kClasses[] = {"Election", "Replicator", "StorageActor", "StateMachine",
+                                        "Gateway"};
+    const std::string name = kClasses[static_cast<std::size_t>(turn.actor)];
+    const std::string actor = "raftbus::" + name + "::";
+    if (std::holds_alternative<recording::Made>(turn.given)) return actor + name;
+    if (std::holds_alternative<recording::JobDone>(turn.given))
+        return actor + "on_job_done(unsigned int)";
     if (const auto* delivery = std::get_if<Delivery>(&turn.given))
         return fmt::format("{}on(raftbus::{} const&, raftbus::Envelope const&)", actor,
                            name_of(delivery->message.type()));
@@ -91,12 +94,13 @@ public:
           until_(until_from(session.options)),
           break_(split(session.options.text("break"), ' ')),
           verbose_(session.options.on("verbose")),
+          values_(session.options.on("values")),
           debugged_(under_a_debugger()) {}
 
     recording::Replay replay{false,
                              {[this](const Turn& turn) { return before(turn); },
                               [this](std::string_view step) { show(step); }}};
-    bool broke = false;  // a turn has matched
+    std::string broke;  // the line of the turn that has matched
 
 private:
     bool before(const Turn& turn) {
@@ -104,10 +108,10 @@ private:
         if (until_ && is_after(replay.wall_time(), *until_)) return false;
         chosen_ = actor_.empty() || actor_ == to_string(turn.actor);
         if (!chosen_ || (!verbose_ && break_.empty())) return true;
-        const std::string line = turn_line(node_, replay);
+        const std::string line = turn_line(node_, replay) + bodies_text(turn);
         if (verbose_) output_.out << line << '\n';
         if (break_.empty() || !turn_matches(break_, line)) return true;
-        broke = true;
+        broke = line;
         if (!debugged_) return false;
         output_.note(line);
         output_.note("its handler comes next: " + breakpoint_for(turn));
@@ -115,9 +119,18 @@ private:
         return true;
     }
     void show(std::string_view step) {
-        if (verbose_ && chosen_)
-            output_.out << "    " << escaped(recording::to_text(*recording::decode_step(step)))
-                        << '\n';
+        if (!verbose_ || !chosen_) return;
+        const recording::Step done = *recording::decode_step(step);
+        output_.out << "    " << escaped(recording::to_text(done)) << bodies_text(done) << '\n';
+    }
+    std::string bodies_text(const recording::Step& step) const {
+        constexpr std::size_t kBytesMax = 4 << 10;  // of each
+        std::string text;
+        if (!values_) return text;
+        for (const SharedBytes& body : recording::bodies_in(step))
+            text += " | " + escaped(body.view().substr(0, kBytesMax)) +
+                    (body.size() > kBytesMax ? "…" : "");
+        return text;
     }
 
     const Output& output_;
@@ -125,7 +138,7 @@ private:
     const std::string actor_;
     const std::optional<Duration> until_;
     const std::vector<std::string> break_;
-    const bool verbose_, debugged_;
+    const bool verbose_, values_, debugged_;
     bool chosen_ = false;  // the actor of this turn
 };
 
@@ -152,6 +165,8 @@ private:
                                       "replay",
                                       "--node",
                                       std::to_string(node.value),
+                                      "--actor",
+                                      std::string(to_string(replay.last_turn().actor)),
                                       "--break",
                                       fmt::format("turn={}", replay.turns()),
                                       "--",
@@ -169,42 +184,61 @@ void print_end(const Session& session, NodeId node, const Player& player) {
     if (session.options.on("state"))
         return print_json(session.output, replayed_state(replay, session.options.text("actor")));
     const std::uint64_t turns = replay.turns() - (replay.stopped() ? 1 : 0);
-    const std::string election = replay.election().describe(),
-                      replicator = replay.replicator().describe();
-    const std::string next = replay.stopped() ? turn_line(node, replay) : "";
-    print_record(session.output,
-                 {{"node", std::uint64_t{node.value}},
-                  {"turns", turns},
-                  {"election", election},
-                  {"replicator", replicator},
-                  {"next", replay.stopped() ? Value(next) : Value()}},
-                 fmt::format("{}: {} turns replay exactly\n  election    {}\n  replicator  {}{}",
-                             to_text(node), grouped(turns), election, replicator,
-                             replay.stopped() ? "\nstopped before " + next : ""));
+    Value::Map record{{"node", std::uint64_t{node.value}}, {"turns", turns}};
+    std::string text = fmt::format("{}: {} turns replay exactly", to_text(node), grouped(turns));
+    for (const auto& [actor, state] : replay.described()) {
+        record.emplace_back(to_string(actor), state);
+        text += fmt::format("\n  {:<10}  {}", to_string(actor), state);
+    }
+    std::string next = player.broke;
+    if (next.empty() && replay.stopped()) next = turn_line(node, replay);
+    record.emplace_back("next", replay.stopped() ? Value(next) : Value());
+    if (replay.stopped()) text += "\nstopped before " + next;
+    if (!replay.disk_failure().empty())
+        session.output.note("its disk failed in the end: " + escaped(replay.disk_failure()));
+    print_record(session.output, record, text);
+}
+
+// The one that --node and --actor name.
+std::pair<Whose, Recording> recording_wanted(const Session& session, const std::string& path) {
+    Recordings all = recordings_in(session, path);
+    const Whose whose{all.begin()->first.node, part_wanted(session.options)};
+    if (all.rbegin()->first.node != whose.node)
+        throw Failure(Exit::refused, "one node is replayed at a time",
+                      fmt::format("choose one: --node {}", whose.node.value));
+    if (!all.contains(whose))
+        throw Failure(Exit::refused,
+                      fmt::format("{} is not recorded in {}", whose_text(whose), path),
+                      "storage, state_machine and gateway work on keys and values: start the node "
+                      "with --record-values SIZE, and replay values.rbt of its data directory");
+    return {whose, std::move(all[whose])};
 }
 
 Exit run_replay(Session& session) {
     const Options& options = session.options;
     const std::string& path = options.words[0];
-    demand_recorded(options.text("actor"));
+    const bool raft = part_wanted(options) == recording::Part::raft;
+    if (options.on("state") && !raft)
+        throw Failure(Exit::refused, "--state is for election and replicator",
+                      "look at the others with --break and --gdb");
+    if (options.on("values") && raft)
+        throw Failure(Exit::refused, "election and replicator are recorded without values",
+                      "add --actor storage, state_machine or gateway");
     if (options.on("gdb") && !options.given("break"))
         throw Failure(Exit::refused, "--gdb needs --break", "say where to stop: --break 'term=7'");
     if (options.on("verbose") && session.output.format == Format::json)
         throw Failure(Exit::refused, "--verbose prints text", "leave out -o json");
-    const Recordings all = recordings_in(session, path);
-    if (all.size() > 1)
-        throw Failure(Exit::refused, "one node is replayed at a time",
-                      fmt::format("choose one: --node {}", all.begin()->first.value));
-    const auto& [node, recording] = *all.begin();
+    const auto [whose, recording] = recording_wanted(session, path);
+    const NodeId node = whose.node;
     Player player(session, node);
     if (const auto fault = player.replay.play(recording.steps, recording::Replay::End::anywhere))
-        throw replay_failure(node, recording, player.replay, *fault, path);
+        throw replay_failure(whose, recording, player.replay, *fault, path);
     if (player.replay.turns() == 0)
         throw Failure(Exit::refused,
                       fmt::format("the recording of {} has no whole turn", to_text(node)));
-    if (player.broke && options.on("gdb")) become_gdb(session, node, player.replay);
+    if (!player.broke.empty() && options.on("gdb")) become_gdb(session, node, player.replay);
     print_end(session, node, player);
-    if (options.given("break") && !player.broke)
+    if (options.given("break") && player.broke.empty())
         throw Failure(Exit::answered_no,
                       "no turn matches --break " + in_quotes(options.text("break")),
                       "--verbose lists them all");
@@ -218,19 +252,25 @@ Verb replay_verb() {
         .name = "replay",
         .group = "Watching",
         .synopsis = "FILE",
-        .summary = "run a node's election and replicator again, from a recording",
+        .summary = "run a node's actors again, from a recording",
         .details =
             "Gives the real classes the recorded messages, timers, clock and random numbers, and "
             "compares all that they do with the recording, byte for byte. Exits with 1 at the "
             "first difference, or where a check fails.\n"
-            "Nodes always record their recent past. raftbus trace last -w FILE fetches it; a node "
+            "Nodes always record the recent past of election and replicator. raftbus trace last -w "
+            "FILE fetches it; a node "
             "that crashes leaves crash.rbt in its data directory, and SIGUSR1 makes dump.rbt "
-            "there; raftbus sim -w FILE records a whole run (docs/replay.md).",
+            "there. The other actors are in values.rbt of a node with --record-values, and in the "
+            "file of raftbus sim -w FILE (docs/replay.md).",
         .options =
             {{.name = "node", .value = "N", .help = "whose recording, if the file has several"},
              {.name = "actor",
               .value = "ACTOR",
-              .help = "show and stop only this one: election or replicator"},
+              .help = "replay, show and stop this one (default: election and replicator)",
+              .choices = "election|replicator|storage|state_machine|gateway"},
+             {.name = "values",
+              .value = "",
+              .help = "lines also show the bodies of messages, and what the disk answers"},
              {.name = "until",
               .value = "TIME",
               .help = "stop after this time of day, such as 14:02:11.048"},
@@ -241,7 +281,7 @@ Verb replay_verb() {
              {.name = "gdb", .value = "", .help = "start gdb, stopped in the handler of that turn"},
              {.name = "state",
               .value = "",
-              .help = "print all members of the actors at the end, as JSON"},
+              .help = "print all members of election and replicator at the end, as JSON"},
              {.name = "verbose",
               .value = "",
               .help = "print each turn, and what the actor does in it",

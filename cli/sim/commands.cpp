@@ -37,6 +37,13 @@ std::string text_of(const Command& command) {
             return "txn";
         case CommandKind::keys:
             return "keys";
+        case CommandKind::lease:
+        case CommandKind::renew:
+        case CommandKind::revoke:
+            return "lease";
+        case CommandKind::quota:
+        case CommandKind::setting:
+            return fmt::format("limit {}", escaped(command.key));
         case CommandKind::no_op:
             break;
     }

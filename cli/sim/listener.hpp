@@ -19,13 +19,14 @@ struct SimNews {
 
 class SimListener final : public sim::Observer {
 public:
-    std::function<void(const SimNews&)> news;             // empty: not wanted
-    std::function<void(const TraceEvent&)> messages;      // empty: actors do not trace
-    std::function<void(NodeId, std::string_view)> steps;  // empty: nothing is recorded
+    std::function<void(const SimNews&)> news;         // empty: not wanted
+    std::function<void(const TraceEvent&)> messages;  // empty: actors do not trace
+    std::function<void(NodeId, recording::Part, std::string_view)>
+        steps;  // empty: nothing is recorded
 
     bool records() const override { return steps != nullptr; }
-    void on_recorded(NodeId node, std::string_view step) override {
-        if (steps) steps(node, step);
+    void on_recorded(NodeId node, recording::Part part, std::string_view step) override {
+        if (steps) steps(node, part, step);
     }
     bool traces() const override { return messages != nullptr; }
     void on_trace(const TraceEvent& event) override { messages(event); }

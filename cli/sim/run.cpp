@@ -83,8 +83,8 @@ private:
             listener_.news = [this](const SimNews& news) { on_news(news); };
         if (session_.options.given("write")) file_.emplace(session_.options.text("write"));
         if (file_)
-            listener_.steps = [this](NodeId node, std::string_view step) {
-                file_->add_steps(node, build_id(), step);
+            listener_.steps = [this](NodeId node, recording::Part part, std::string_view step) {
+                file_->add_steps({node, part}, build_id(), step);
             };
         if (settings_.trace || page_ || file_)
             listener_.messages = [this](const TraceEvent& event) { on_message(event); };

@@ -139,8 +139,8 @@ std::vector<OptionSpec> make_option_specs() {
          .help = "use only these strikes of the seed's plan, by number, or none"},
         {.name = "refine",
          .value = "",
-         .help = "also replay each turn of elections and replicators, and check it against a Raft "
-                 "node in one piece"},
+         .help = "also replay each turn of each actor, and check elections and replicators against "
+                 "a Raft node in one piece"},
         {.name = "jobs",
          .value = "N",
          .help = "number of seeds to play at a time (default: one per core)",

@@ -11,15 +11,16 @@
 #include "client/failure.hpp"
 #include "messages/client/value_codec.hpp"
 #include "messages/crc32c.hpp"
-#include "messages/msgpack_reader.hpp"
+#include "messages/msgpack/reader.hpp"
 #include "storage/disk/posix_calls.hpp"
 
 namespace raftbus::cli {
 namespace {
 
 constexpr std::string_view kTraceFormat = "raftbus-trace";
-constexpr std::uint64_t kTraceVersion = 2;  // version 1 has no recordings
-constexpr std::size_t kPieceBytes = 256 << 10;
+// cli/page/web/recording.js reads these files, too.
+constexpr std::uint64_t kTraceVersion = 3;  // 1 has no recordings, 2 none of data actors
+constexpr std::size_t kRecordingPieceBytes = 256 << 10;
 
 }  // namespace
 
@@ -37,27 +38,29 @@ TraceWriter::TraceWriter(std::string path) : path_(std::move(path)) {
     flush();
 }
 
-void TraceWriter::add_steps(NodeId node, std::string_view build, std::string_view steps) {
-    Recording& recording = unwritten_[node];
+void TraceWriter::add_steps(Whose whose, std::string_view build, std::string_view steps) {
+    Recording& recording = unwritten_[whose];
     recording.build = build;
     while (!steps.empty()) {
-        const std::string_view fits = steps.substr(0, kPieceBytes - recording.steps.size());
+        const std::string_view fits =
+            steps.substr(0, kRecordingPieceBytes - recording.steps.size());
         recording.steps += fits;
         steps.remove_prefix(fits.size());
-        if (recording.steps.size() == kPieceBytes) write_piece(node, recording);
+        if (recording.steps.size() == kRecordingPieceBytes) write_piece(whose, recording);
     }
 }
 
-void TraceWriter::write_piece(NodeId node, Recording& recording) {
+void TraceWriter::write_piece(Whose whose, Recording& recording) {
     const std::uint64_t crc = crc32c(recording.steps);
-    file_ << pack(Value::Map{{"node", std::uint64_t{node.value}},
+    file_ << pack(Value::Map{{"node", std::uint64_t{whose.node.value}},
+                             {"part", name_of_part(whose.part)},
                              {"build", recording.build},
                              {"crc32c", crc},
                              {"steps", Blob{std::exchange(recording.steps, {})}}});
 }
 
 void TraceWriter::flush() {
-    for (auto& [node, recording] : std::exchange(unwritten_, {})) write_piece(node, recording);
+    for (auto& [whose, recording] : std::exchange(unwritten_, {})) write_piece(whose, recording);
     if (!file_.flush())
         throw Failure(Exit::refused, with_reason("cannot write " + path_),
                       "what was written so far can be read");
@@ -91,14 +94,17 @@ bool TraceReader::take_piece(std::string_view bytes) {
     if (!recordings_) return true;
     const Result<Value> piece = unpack(bytes);
     if (!piece) return false;
-    Recording& recording = (*recordings_)[NodeId(NodeId::rep((*piece)["node"].number()))];
+    Whose whose{NodeId(NodeId::rep((*piece)["node"].number()))};
+    for (const recording::Part part : recording::kParts)
+        if ((*piece)["part"].text() == name_of_part(part)) whose.part = part;
+    Recording& recording = (*recordings_)[whose];
     recording.build = escaped((*piece)["build"].text());
     if (crc32c((*piece)["steps"].text()) != (*piece)["crc32c"].number()) recording.damaged = true;
     if (!recording.damaged) recording.steps += (*piece)["steps"].text();
     return true;
 }
 
-std::map<NodeId, Recording> TraceReader::recordings() {
+std::map<Whose, Recording> TraceReader::recordings() {
     recordings_.emplace();
     while (next()) continue;
     return *std::exchange(recordings_, std::nullopt);

@@ -9,10 +9,18 @@
 #include <optional>
 
 #include "messages/trace.hpp"
+#include "recording/steps.hpp"
 
 namespace raftbus::cli {
 
-// Of one node (recording/steps.hpp).
+// Whose recording it is.
+struct Whose {
+    NodeId node;
+    recording::Part part = recording::Part::raft;
+    auto operator<=>(const Whose&) const = default;
+};
+
+// See recording/steps.hpp.
 struct Recording {
     std::string build;  // of the program that has recorded it
     std::string steps;
@@ -24,15 +32,15 @@ public:
     // Refuses a file that exists. Only its owner may read it, since marks name keys.
     explicit TraceWriter(std::string path);
     void add(const TraceEvent& event) { file_ << encode_trace(event); }
-    // Continues the node's recording.
-    void add_steps(NodeId node, std::string_view build, std::string_view steps);
+    // Continues that recording.
+    void add_steps(Whose whose, std::string_view build, std::string_view steps);
     void flush();
 
 private:
-    void write_piece(NodeId node, Recording& recording);
+    void write_piece(Whose whose, Recording& recording);
 
     const std::string path_;
-    std::map<NodeId, Recording> unwritten_;
+    std::map<Whose, Recording> unwritten_;
     std::ofstream file_;
 };
 
@@ -42,7 +50,7 @@ public:
     // Nullopt at the end, or where the file breaks off.
     std::optional<TraceEvent> next();
     // Reads all that is left, and returns its recordings.
-    std::map<NodeId, Recording> recordings();
+    std::map<Whose, Recording> recordings();
     bool broke_off() const { return taken_ < buffer_.size(); }
 
 private:
@@ -51,8 +59,8 @@ private:
 
     std::ifstream file_;
     std::string buffer_;
-    std::size_t taken_ = 0;                                  // of it
-    std::optional<std::map<NodeId, Recording>> recordings_;  // nullopt: they are skipped
+    std::size_t taken_ = 0;                                 // of it
+    std::optional<std::map<Whose, Recording>> recordings_;  // nullopt: they are skipped
 };
 
 }  // namespace raftbus::cli

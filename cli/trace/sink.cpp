@@ -18,6 +18,7 @@ TraceSink::TraceSink(Session& session, std::uint64_t most)
       view_(session.options.text("view", "text")),
       request_(request_from_text(session.options.text("request")).value_or(RequestId())),
       left_(session.options.number("count").value_or(most)) {
+    if (session.options.on("values")) values_.emplace(*session.client);
     if (session.options.given("write")) file_.emplace(session.options.text("write"));
     if (filter_.hides_heartbeats() && !session.options.given("type"))
         output_.note("heartbeats are left out; --heartbeats shows them");
@@ -39,6 +40,13 @@ void TraceSink::add(const OrderedEvent& ordered) {
     // A path needs the causes, too, which may serve other requests.
     if (view_ != "path" && !filter_.wants(event)) return;
     --left_;
+    if (!values_) return show(event);
+    TraceEvent with_values = event;
+    with_values.text += values_->of(event);
+    show(with_values);
+}
+
+void TraceSink::show(const TraceEvent& event) {
     if (file_)
         file_->add(event);
     else if (view_ != "text")

@@ -8,6 +8,7 @@
 #include "cli/trace/file.hpp"
 #include "cli/trace/filter.hpp"
 #include "cli/trace/merge.hpp"
+#include "cli/trace/values.hpp"
 #include "cli/verb.hpp"
 
 namespace raftbus::cli {
@@ -31,6 +32,7 @@ public:
     void finish(std::uint64_t rate = 0);
 
 private:
+    void show(const TraceEvent& event);
     void note_gap(const TraceEvent& at, const std::string& text);
 
     const Output& output_;
@@ -38,6 +40,7 @@ private:
     const std::string view_;
     const RequestId request_;
     std::uint64_t left_;
+    std::optional<EntryValues> values_;
     std::optional<TraceWriter> file_;
     std::vector<TraceEvent> to_draw_;
     std::set<NodeId> fell_short_;

@@ -5,6 +5,7 @@
 #include "client/failure.hpp"
 #include "messages/endpoint.hpp"
 #include "process/curve.hpp"
+#include "process/monitor.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -12,6 +12,7 @@ if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
     find_package(Threads REQUIRED)
     find_package(cppzmq REQUIRED)
     include(${top}/cmake/msgpack.cmake)
+    add_subdirectory(core)
 endif()
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
@@ -20,14 +21,14 @@ include(CMakePackageConfigHelpers)
 # name of the Debian package.
 set(abi 1)
 
-set(own c_client c_values calls client engine link lock loop nodes scan txn watch wire)
+set(own c_client c_values client engine lease lock scan threads txn watch wire)
 list(TRANSFORM own REPLACE ".+" "src/\\0.cpp")
 # Compiled once more, as code for a shared library and with hidden symbols.
 set(borrowed
     client/endpoints client/user_files
     messages/access/key_files messages/check messages/client/value_codec messages/endpoint
-    messages/msgpack_reader
-    process/curve process/resolver process/wakeup)
+    messages/msgpack/reader
+    process/curve process/monitor process/resolver process/wakeup)
 list(TRANSFORM borrowed REPLACE ".+" "${top}/\\0.cpp")
 
 add_library(raftbus_library OBJECT ${own} ${borrowed})
@@ -47,7 +48,7 @@ target_link_libraries(raftbus_library PRIVATE cppzmq ${MSGPACK_TARGET})
 
 foreach(kind SHARED STATIC)
     string(TOLOWER raftbus_${kind} target)
-    add_library(${target} ${kind} $<TARGET_OBJECTS:raftbus_library>)
+    add_library(${target} ${kind} $<TARGET_OBJECTS:raftbus_library> $<TARGET_OBJECTS:raftbus_core>)
     set_target_properties(${target} PROPERTIES OUTPUT_NAME raftbus)
     target_compile_features(${target} INTERFACE cxx_std_20)
     target_include_directories(${target} INTERFACE

@@ -27,6 +27,8 @@ struct Gate {
             needs.read_prefix(std::get<client::Prefix>(scan.keys).prefix);
         return of(scan.consistency);
     }
+    Certainty operator()(const client::Count& count) { return (*this)(count.scan); }
+    Certainty operator()(const client::History& history) { return (*this)(history.get); }
     Certainty operator()(const client::Watch& watch) {
         watch.prefix ? needs.read_prefix(watch.key) : needs.read(watch.key);
         return recent;
@@ -34,13 +36,32 @@ struct Gate {
 
     Certainty operator()(const client::Set& set) { return write(set.key); }
     Certainty operator()(const client::Delete& erase) { return write(erase.key); }
+    Certainty operator()(const client::Increment& increment) { return write(increment.key); }
+    Certainty operator()(const client::Append& append) { return write(append.key); }
+    Certainty operator()(const client::DeleteRange& erase) {
+        if (const auto* range = std::get_if<client::Range>(&erase.keys)) {
+            needs.write_range(range->start, range->end);
+        } else {
+            const std::string_view prefix = std::get<client::Prefix>(erase.keys).prefix;
+            needs.write_range(prefix, client::end_of_prefix(prefix));
+        }
+        return at_apply;
+    }
+    // Whose a lease is, is looked at where it is kept.
+    Certainty operator()(const client::GrantLease&) { return role(Role::app, at_apply); }
+    Certainty operator()(const client::Renew&) { return role(Role::app, at_apply); }
+    Certainty operator()(const client::Revoke&) { return role(Role::app, at_apply); }
+    Certainty operator()(const client::ListLeases&) { return role(Role::app, at_apply); }
+    Certainty operator()(const client::SetQuota&) { return inspect(at_apply); }
+    Certainty operator()(const client::ListQuotas&) { return inspect(at_apply); }
+    Certainty operator()(const client::Configure&) { return role(Role::operator_, at_apply); }
     Certainty operator()(const client::NoOp&) { return role(Role::app, at_apply); }
     Certainty operator()(const client::OpenSession&) { return role(Role::app, at_apply); }
     // Both branches count: a refusal must not tell which one would have been taken.
     Certainty operator()(const client::Txn& txn) {
         needs.role(Role::app);
         const client::TxnParts parts = client::read_txn(txn, limits);
-        for (const client::TxnCondition& condition : parts.conditions) needs.read(condition.key);
+        for (const client::TxnCondition& condition : parts.conditions) add_needs(condition, needs);
         for (const auto* steps : {&parts.then, &parts.otherwise})
             for (const client::TxnStep& step : *steps) std::visit(*this, step);
         return at_apply;
@@ -80,6 +101,11 @@ struct Gate {
 };
 
 }  // namespace
+
+void add_needs(const client::TxnCondition& condition, Needs& needs) {
+    if (condition.on_key()) needs.read(condition.key);
+    if (condition.on_prefix()) needs.read_prefix(condition.key);
+}
 
 Certainty gate(const client::Operation& operation, const client::Limits& limits, Needs& needs) {
     return std::visit(Gate{limits, needs}, operation);

@@ -20,5 +20,7 @@ enum class Certainty : std::uint8_t {
 
 // Tells `needs` what the operation needs. `limits` are those under which it was decoded.
 Certainty gate(const client::Operation& operation, const client::Limits& limits, Needs& needs);
+// The same for one condition of a transaction.
+void add_needs(const client::TxnCondition& condition, Needs& needs);
 
 }  // namespace raftbus::auth

@@ -6,7 +6,7 @@
 #include <charconv>
 #include <ctime>
 
-#include "messages/msgpack_fields.hpp"
+#include "messages/msgpack/fields.hpp"
 
 namespace raftbus::auth {
 namespace {

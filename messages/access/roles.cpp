@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 
 #include "messages/client/protocol.hpp"
 
@@ -15,6 +16,17 @@ const std::string* prefix_of(std::string_view key, const std::vector<std::string
     for (const std::string& prefix : prefixes)
         if (key.starts_with(prefix)) return &prefix;
     return nullptr;
+}
+
+// Hops from the end of one prefix to the end of the next.
+template <class PrefixOf>
+bool covered(std::string_view start, std::optional<std::string_view> end, PrefixOf prefix_of_key) {
+    for (std::optional<std::string> at(start); at && (!end || at->compare(*end) < 0);) {
+        const std::string* const prefix = prefix_of_key(*at);
+        if (prefix == nullptr) return false;
+        at = client::end_of_prefix(*prefix);
+    }
+    return true;
 }
 
 }  // namespace
@@ -46,30 +58,29 @@ Needs& Needs::read(std::string_view key) {
 }
 
 Needs& Needs::read_prefix(std::string_view prefix) {
-    if (!decided() && !readable(prefix, client::end_of_prefix(prefix)))
+    const auto readable = std::bind_front(&Needs::readable_prefix_of, this);
+    if (!decided() && !covered(prefix, client::end_of_prefix(prefix), readable))
         missing_ = "read " + client::printable(prefix) + "*";
     return *this;
 }
 
 Needs& Needs::read_range(std::string_view start, std::optional<std::string_view> end) {
-    if (!decided() && !readable(start, end))
+    if (!decided() && !covered(start, end, std::bind_front(&Needs::readable_prefix_of, this)))
         missing_ = "read " + client::printable(start) + ".." + client::printable(end.value_or(""));
+    return *this;
+}
+
+Needs& Needs::write_range(std::string_view start, std::optional<std::string_view> end) {
+    role(Role::app);
+    const auto writable = [&](std::string_view key) { return prefix_of(key, grant_.write); };
+    if (!decided() && !covered(start, end, writable))
+        missing_ = "write " + client::printable(start) + ".." + client::printable(end.value_or(""));
     return *this;
 }
 
 const std::string* Needs::readable_prefix_of(std::string_view key) const {
     const std::string* const prefix = prefix_of(key, grant_.read);
     return prefix ? prefix : prefix_of(key, grant_.write);
-}
-
-// Hops from the end of one prefix to the end of the next.
-bool Needs::readable(std::string_view start, std::optional<std::string_view> end) const {
-    for (std::optional<std::string> at(start); at && (!end || *at < *end);) {
-        const std::string* const prefix = readable_prefix_of(*at);
-        if (prefix == nullptr) return false;
-        at = client::end_of_prefix(*prefix);
-    }
-    return true;
 }
 
 bool shows_as_much(const Grant& now, const Grant& before) {

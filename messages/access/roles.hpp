@@ -42,6 +42,7 @@ public:
     Needs& read_prefix(std::string_view prefix);
     // `end` is exclusive; nullopt: to the last key. Adjacent prefixes may cover a range together.
     Needs& read_range(std::string_view start, std::optional<std::string_view> end);
+    Needs& write_range(std::string_view start, std::optional<std::string_view> end);
     // For what shows all keys at once: the log, backups, the audit, traces, digests.
     Needs& inspect() { return role(Role::operator_).read_prefix({}); }
 
@@ -51,7 +52,6 @@ public:
 
 private:
     const std::string* readable_prefix_of(std::string_view key) const;
-    bool readable(std::string_view start, std::optional<std::string_view> end) const;
     bool decided() const { return !met() || grant_.role == Role::admin; }
 
     const Grant& grant_;

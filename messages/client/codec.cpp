@@ -4,9 +4,10 @@
 #include <algorithm>
 #include <limits>
 
-#include "messages/client/fields.hpp"
+#include "messages/client/op_kinds.hpp"
 #include "messages/client/route.hpp"
-#include "messages/client/txn.hpp"
+#include "messages/client/store_ops.hpp"
+#include "messages/raft/versions.hpp"
 
 namespace raftbus::client {
 namespace {
@@ -14,7 +15,8 @@ namespace {
 constexpr std::string_view kOps =
     "SET, GET, DELETE, NO-OP, TXN, SESSION, SCAN, STATUS, HEARTBEAT, LOG, ELECT, MEMBERS, ADD, "
     "REMOVE, PROMOTE, DEMOTE, UPDATE, SNAPSHOT, BACKUP, WATCH, CANCEL, KEEPALIVE, INCARNATE, "
-    "KEYS, CHANGE-KEY, AUDIT";
+    "KEYS, CHANGE-KEY, AUDIT, COUNT, HISTORY, INCREMENT, APPEND, LEASE, RENEW, REVOKE, LEASES, "
+    "QUOTA, QUOTAS, CONFIG";
 constexpr std::uint64_t kProgressMinMs = 100;
 constexpr std::uint64_t kKeepaliveMinMs = 1'000;
 constexpr std::uint64_t kAddressesChangeSince = 2;             // version of the cluster
@@ -22,18 +24,13 @@ constexpr std::uint64_t kNumbersEnd = std::uint64_t{1} << 53;  // for JavaScript
 
 // Reads the fields of one op. Every function returns what it finds and leaves errors in the fields'
 // failure(), which is checked once, at the end.
-class Ops {
+class Ops : public StoreOps {
 public:
-    // `fields` were found in `body`.
-    Ops(std::string_view body, Fields& fields, const Limits& limits)
-        : body_(body), fields_(fields), limits_(limits) {}
+    using StoreOps::StoreOps;
 
-    std::optional<Operation> read(std::string_view op) {
-        if (op == "SET") return set(op);
-        if (op == "GET") return Get{key(op), consistency()};
-        if (op == "DELETE") return erase(op);
+    std::optional<Operation> read_any(std::string_view op) {
+        if (auto operation = read(op)) return operation;
         if (op == "NO-OP" || op == "NOOP") return NoOp{};
-        if (op == "SCAN") return scan();
         if (op == "STATUS") return Status{};
         if (op == "HEARTBEAT") return Heartbeat{};
         if (op == "LOG") return log();
@@ -43,8 +40,6 @@ public:
         if (op == "ADD") return add();
         if (op == "REMOVE") return Remove{member(op)};
         if (op == "PROMOTE") return Promote{member(op)};
-        if (op == "SESSION") return OpenSession{};
-        if (op == "TXN") return txn();
         if (op == "WATCH") return watch();
         if (op == "CANCEL") return cancel();
         if (op == "DEMOTE")
@@ -59,22 +54,6 @@ public:
         if (op == "AUDIT") return audit();
         unknown(op);
         return std::nullopt;
-    }
-
-    TxnParts txn_parts() {
-        return decode_txn(body_, fields_, limits_, [this](std::string_view map, Fields& fields) {
-            const auto op = fields.text(Field::op);
-            std::optional<Operation> step;
-            if (op == "SET" || op == "DELETE" || op == "GET" || op == "SCAN")
-                step = Ops(map, fields, limits_).read(*op);
-            else
-                fields.fail(ErrorCode::bad_request,
-                            "the field 'op' (str) must be SET, DELETE, GET or SCAN");
-            if (fields.has(Field::if_revision) || fields.has(Field::if_value))
-                fields.fail(ErrorCode::bad_request,
-                            "a transaction's conditions belong in its field 'if'");
-            return step;
-        });
     }
 
     auth::KeyChange key_change() {
@@ -112,50 +91,6 @@ public:
     }
 
 private:
-    Operation set(std::string_view op) {
-        Set set{key(op), {}, condition(), ttl()};
-        if (const auto value = fields_.bytes(Field::value, limits_.value_bytes_max))
-            set.value = *value;
-        else
-            missing(op, "'value' (bin or str)");
-        return set;
-    }
-    std::optional<std::uint64_t> ttl() {
-        const auto ttl_ms = fields_.number(Field::ttl_ms);
-        if (ttl_ms && (*ttl_ms == 0 || *ttl_ms >= kNumbersEnd))
-            bad("field 'ttl_ms' must be from 1 and below 2^53");
-        return ttl_ms;
-    }
-    Operation erase(std::string_view op) { return Delete{key(op), condition()}; }
-    Operation txn() {
-        const TxnParts parts = txn_parts();
-        return Txn{body_, static_cast<std::uint32_t>(parts.conditions.size()),
-                   static_cast<std::uint32_t>(parts.then.size()),
-                   static_cast<std::uint32_t>(parts.otherwise.size())};
-    }
-    Operation scan() {
-        Scan scan;
-        const auto prefix = fields_.bytes(Field::prefix, limits_.key_bytes_max);
-        // One byte more than a key, so that the last key and a zero byte make the next start.
-        const auto start = fields_.bytes(Field::start, limits_.key_bytes_max + 1);
-        const auto end = fields_.bytes(Field::end, limits_.key_bytes_max + 1);
-        if (prefix && (start || end))
-            bad("SCAN takes either 'prefix' or 'start' and 'end', not both");
-        else if (prefix)
-            scan.keys = Prefix{*prefix};
-        else if (start && end)
-            scan.keys = Range{*start, *end};
-        else if (start)
-            missing("SCAN", "'end' (bin or str) along with 'start'");
-        else if (end)
-            missing("SCAN", "'start' (bin or str) along with 'end'");
-        else
-            missing("SCAN", "'prefix', or 'start' and 'end' (bin or str)");
-        scan.limit = limit(scan.limit);
-        scan.keys_only = fields_.boolean(Field::keys_only).value_or(false);
-        scan.consistency = consistency();
-        return scan;
-    }
     Operation watch() {
         Watch watch;
         if (!fields_.has(Field::id)) missing("WATCH", "'id', which all its replies carry");
@@ -183,7 +118,15 @@ private:
         if (watch.from_part > 0 && !watch.from)
             missing("WATCH", "'from' (uint) along with 'from_part': the revision it counts in");
         watch.incarnation = fields_.number(Field::incarnation).value_or(0);
+        watch.previous = flag(Field::prev);
+        watch.only = only();
         return watch;
+    }
+    WatchOnly only() {
+        const auto name = fields_.text(Field::only);
+        if (!name) return WatchOnly::all;
+        if (*name != "set" && *name != "delete") bad("field 'only' must be 'set' or 'delete'");
+        return *name == "set" ? WatchOnly::sets : WatchOnly::deletes;
     }
     auth::Action action() {
         using enum auth::Action;
@@ -259,48 +202,9 @@ private:
         return node_id(number.value_or(0));
     }
 
-    std::string_view key(std::string_view op) {
-        const auto key = fields_.bytes(Field::key, limits_.key_bytes_max);
-        if (!key)
-            missing(op, "'key' (bin or str)");
-        else if (key->empty())
-            bad("field 'key' must not be empty");
-        return key.value_or(std::string_view());
-    }
-    Condition condition() {
-        return {fields_.number(Field::if_revision),
-                fields_.bytes(Field::if_value, limits_.value_bytes_max)};
-    }
-    std::uint64_t limit(std::uint64_t otherwise) {
-        const std::uint64_t limit = fields_.number(Field::limit).value_or(otherwise);
-        if (limit == 0) bad("field 'limit' must be at least 1");
-        return limit;
-    }
-    Consistency consistency() {
-        const auto name = fields_.text(Field::consistency);
-        if (!name || *name == "linearizable") return Consistency::linearizable;
-        if (*name == "local") return Consistency::local;
-        if (*name != "lease")
-            bad("field 'consistency' must be 'linearizable', 'lease' or 'local', not '" +
-                printable(*name) + "'");
-        else if (!limits_.leases)
-            fields_.fail(ErrorCode::unsupported,
-                         "consistency 'lease' needs a cluster that runs with leader leases (node "
-                         "option lease-duration)");
-        return Consistency::lease;
-    }
-
-    void bad(std::string message) { fields_.fail(ErrorCode::bad_request, std::move(message)); }
-    void missing(std::string_view op, std::string_view what) {
-        if (!fields_.failure()) bad(std::string(op) + " needs the field " + std::string(what));
-    }
     void unknown(std::string_view op) {
         bad("unknown op '" + printable(op) + "'; the ops, in upper case, are " + std::string(kOps));
     }
-
-    std::string_view body_;
-    Fields& fields_;
-    const Limits& limits_;
 };
 
 // W3C Trace Context §3.2. Later versions may add parts.
@@ -326,9 +230,10 @@ std::string_view traceparent_in(Fields& fields) {
     return given;
 }
 
-bool takes_session(const Operation& operation) {
-    const Op op = op_of(operation);
-    return op == Op::set || op == Op::erase || op == Op::no_op || op == Op::txn;
+// The oldest version of the cluster that can carry it out.
+std::uint64_t version_for(const Operation& operation) {
+    if (op_of(operation) == Op::update) return kAddressesChangeSince;
+    return is_plain(operation) ? 0 : kKnowsLeases;
 }
 
 }  // namespace
@@ -340,8 +245,8 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
     if (!fields.failure()) {
         if (const auto op = fields.text(Field::op)) {
             Ops ops(body, fields, limits);
-            if (const auto operation = ops.read(*op)) request.operation = *operation;
-            if (takes_session(request.operation)) request.session = ops.session();
+            if (const auto operation = ops.read_any(*op)) request.operation = *operation;
+            if (takes_session(op_of(request.operation))) request.session = ops.session();
         } else {
             fields.fail(ErrorCode::bad_request,
                         "the field 'op' (str) is missing; the ops are " + std::string(kOps));
@@ -350,9 +255,8 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
         if (request.timeout_ms && *request.timeout_ms == 0)
             fields.fail(ErrorCode::bad_request, "field 'timeout_ms' must be at least 1");
         request.needs_version = fields.number(Field::needs_version);
-        if (op_of(request.operation) == Op::update)
-            request.needs_version =
-                std::max(request.needs_version.value_or(0), kAddressesChangeSince);
+        if (const std::uint64_t version = version_for(request.operation))
+            request.needs_version = std::max(request.needs_version.value_or(0), version);
         request.trace = fields.boolean(Field::trace).value_or(false);
         if (fields.has(Field::traceparent)) request.traceparent = traceparent_in(fields);
     }
@@ -363,6 +267,11 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
 TxnParts read_txn(const Txn& txn, const Limits& limits) {
     Fields fields(txn.map);
     return Ops(txn.map, fields, limits).txn_parts();
+}
+
+std::vector<std::uint64_t> read_renewal(const Renew& renew) {
+    Fields fields(renew.map);
+    return StoreOps(renew.map, fields, {}).renewed();
 }
 
 auth::KeyChange read_change(const ChangeKey& change, const Limits& limits) {

@@ -30,6 +30,7 @@ Decoded decode_request(std::string_view body, const Limits& limits);
 
 // The parts of a request that was decoded under these limits; they point into it.
 TxnParts read_txn(const Txn& txn, const Limits& limits);
+std::vector<std::uint64_t> read_renewal(const Renew& renew);
 auth::KeyChange read_change(const ChangeKey& change, const Limits& limits);
 
 // What to tell a client whose message had no empty frame, or no body after it.

@@ -4,49 +4,40 @@
 namespace raftbus::client {
 namespace {
 
-constexpr std::array<std::string_view, kFieldCount> kNames = {"op",
-                                                              "id",
-                                                              "timeout_ms",
-                                                              "trace",
-                                                              "session",
-                                                              "seq",
-                                                              "key",
-                                                              "value",
-                                                              "if_revision",
-                                                              "if_value",
-                                                              "ttl_ms",
-                                                              "consistency",
-                                                              "prefix",
-                                                              "start",
-                                                              "end",
-                                                              "limit",
-                                                              "keys_only",
-                                                              "from",
-                                                              "node",
-                                                              "peer",
-                                                              "client",
-                                                              "learner",
-                                                              "progress_ms",
-                                                              "backup",
-                                                              "offset",
-                                                              "needs_version",
-                                                              "from_part",
-                                                              "incarnation",
-                                                              "keepalive_ms",
-                                                              "above",
-                                                              "disk",
-                                                              "action",
-                                                              "name",
-                                                              "public_key",
-                                                              "role",
-                                                              "read",
-                                                              "write",
-                                                              "expires_ms",
-                                                              "grace_ms",
-                                                              "rate",
-                                                              "bytes_per_second",
-                                                              "by",
-                                                              "traceparent"};
+// clang-format off
+constexpr std::string_view kNames[] = {
+    "op", "id", "timeout_ms", "trace", "session", "seq", "key", "value", "if_revision", "if_value",
+    "ttl_ms", "consistency", "prefix", "start", "end", "limit", "keys_only", "from", "node", "peer",
+    "client", "learner", "progress_ms", "backup", "offset", "needs_version", "from_part",
+    "incarnation", "keepalive_ms", "above", "disk", "action", "name", "public_key", "role", "read",
+    "write", "expires_ms", "grace_ms", "rate", "bytes_per_second", "by", "traceparent", "at",
+    "prev", "lease", "leases", "sequence", "ephemeral", "reverse", "min_revision", "max_revision",
+    "only", "after", "keys_max", "bytes_max"};
+// clang-format on
+static_assert(std::size(kNames) == kFieldCount);
+
+// An open-addressed table of the names: their places, from 1.
+constexpr std::size_t kSlots = 256;
+constexpr std::size_t first_slot(std::string_view name) {
+    const auto byte = [](char c) { return std::size_t{static_cast<unsigned char>(c)}; };
+    return (byte(name.front()) * 7 + byte(name.back()) * 19 + name.size()) % kSlots;
+}
+constexpr auto kBySlot = [] {
+    std::array<std::uint8_t, kSlots> places{};
+    for (std::size_t i = 0; i < kFieldCount; ++i) {
+        std::size_t slot = first_slot(kNames[i]);
+        while (places[slot] != 0) slot = (slot + 1) % kSlots;
+        places[slot] = static_cast<std::uint8_t>(i + 1);
+    }
+    return places;
+}();
+
+std::optional<Field> field_named(std::string_view name) {
+    if (name.empty()) return std::nullopt;
+    for (std::size_t slot = first_slot(name); kBySlot[slot] != 0; slot = (slot + 1) % kSlots)
+        if (name == kNames[kBySlot[slot] - 1]) return static_cast<Field>(kBySlot[slot] - 1);
+    return std::nullopt;
+}
 
 std::size_t place(Field field) {
     return static_cast<std::size_t>(field);
@@ -82,32 +73,28 @@ void Fields::walk(std::string_view body) {
                                                 (json ? " (it looks like JSON)" : ""));
     }
     for (std::uint64_t i = 0; i < map.number; ++i) {
-        MsgpackValue name;
+        MsgpackValue name{.kind = MsgpackKind::string};
         MsgpackValue value;
-        if (!reader.read(name) || !reader.read(value))
+        if (!(reader.take_fixstr(name.bytes) || reader.read(name)) || !reader.read(value))
             return fail(ErrorCode::bad_request, std::string(broken));
-        keep(name, value);
+        if (name.kind != MsgpackKind::string)
+            fail(ErrorCode::bad_request,
+                 "the names of fields must be str, not " + std::string(to_string(name.kind)));
+        else if (const auto field = field_named(name.bytes))
+            keep(*field, value);
     }
     if (!reader.done())
         fail(ErrorCode::bad_request, std::to_string(reader.left()) +
                                          " bytes follow the map: send exactly one map in a body");
 }
 
-void Fields::keep(const MsgpackValue& name, const MsgpackValue& value) {
-    if (name.kind != MsgpackKind::string)
-        return fail(ErrorCode::bad_request,
-                    "the names of fields must be str, not " + std::string(to_string(name.kind)));
-    for (std::size_t i = 0; i < kFieldCount; ++i) {
-        if (name.bytes != kNames[i]) continue;
-        if (places_[i] != 0)
-            return fail(ErrorCode::bad_request, quoted(static_cast<Field>(i)) + " appears twice");
-        if (given_ < kFew)
-            values_[given_] = value;
-        else
-            more_.push_back(value);
-        places_[i] = static_cast<std::uint8_t>(++given_);
-        return;
-    }
+void Fields::keep(Field field, const MsgpackValue& value) {
+    if (given(field)) return fail(ErrorCode::bad_request, quoted(field) + " appears twice");
+    if (given_ < kFew)
+        values_[given_] = value;
+    else
+        more_.push_back(value);
+    places_[place(field)] = static_cast<std::uint8_t>(++given_);
 }
 
 void Fields::fail(ErrorCode code, std::string message) {
@@ -160,6 +147,33 @@ std::optional<std::uint64_t> Fields::number(Field field) {
     if (value->kind == MsgpackKind::unsigned_integer) return value->number;
     mistyped(field, "an unsigned integer", *value);
     return std::nullopt;
+}
+
+std::optional<std::int64_t> Fields::integer(Field field) {
+    const MsgpackValue* value = find(field);
+    if (value == nullptr) return std::nullopt;
+    if (value->kind == MsgpackKind::negative_integer ||
+        (value->kind == MsgpackKind::unsigned_integer && value->number <= INT64_MAX))
+        return static_cast<std::int64_t>(value->number);
+    mistyped(field, "an integer below 2^63", *value);
+    return std::nullopt;
+}
+
+std::vector<std::uint64_t> Fields::numbers(Field field, std::size_t most) {
+    const MsgpackValue* value = find(field);
+    if (value == nullptr) return {};
+    MsgpackReader reader(value->raw);
+    MsgpackValue item;
+    bool valid = reader.enter(item) && item.kind == MsgpackKind::array && item.number <= most;
+    std::vector<std::uint64_t> numbers;
+    while (valid && !reader.done()) {
+        valid = reader.read(item) && item.kind == MsgpackKind::unsigned_integer;
+        numbers.push_back(item.number);
+    }
+    if (!valid)
+        fail(ErrorCode::bad_request, quoted(field) + " must be an array of at most " +
+                                         std::to_string(most) + " unsigned integers");
+    return numbers;
 }
 
 std::optional<bool> Fields::boolean(Field field) {

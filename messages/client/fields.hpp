@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "messages/client/protocol.hpp"
-#include "messages/msgpack_reader.hpp"
+#include "messages/msgpack/reader.hpp"
 
 namespace raftbus::client {
 
@@ -61,8 +61,21 @@ enum class Field : std::uint8_t {
     bytes_per_second,
     by,
     traceparent,
+    at,
+    prev,
+    lease,
+    leases,
+    sequence,
+    ephemeral,
+    reverse,
+    min_revision,
+    max_revision,
+    only,
+    after,
+    keys_max,
+    bytes_max,
 };
-inline constexpr std::size_t kFieldCount = 43;
+inline constexpr std::size_t kFieldCount = 56;
 std::string_view to_string(Field field);
 
 class Fields {
@@ -83,6 +96,9 @@ public:
     // Bytes of at most `bytes_max`, given as bin or str; fails with too_large beyond it.
     std::optional<std::string_view> bytes(Field field, std::uint64_t bytes_max);
     std::optional<std::uint64_t> number(Field field);
+    std::optional<std::int64_t> integer(Field field);
+    // An array of at most `most` unsigned integers; empty if the field is missing.
+    std::vector<std::uint64_t> numbers(Field field, std::size_t most);
     std::optional<bool> boolean(Field field);
     std::optional<std::string_view> text(Field field);
     // An array of such bytes; empty if the field is missing.
@@ -92,7 +108,7 @@ private:
     void walk(std::string_view body);
     const MsgpackValue* given(Field field) const;
     const MsgpackValue* find(Field field) const;
-    void keep(const MsgpackValue& name, const MsgpackValue& value);
+    void keep(Field field, const MsgpackValue& value);
     void mistyped(Field field, std::string_view expected, const MsgpackValue& value);
 
     static constexpr std::size_t kFew = 6;  // most requests have no more fields

@@ -21,7 +21,18 @@ static_assert(kNumbered<Set, Op::set> && kNumbered<Get, Op::get> && kNumbered<De
               kNumbered<Backup, Op::backup> && kNumbered<KeepAlive, Op::keep_alive> &&
               kNumbered<Incarnate, Op::incarnate> && kNumbered<Update, Op::update> &&
               kNumbered<Keys, Op::keys> && kNumbered<ChangeKey, Op::change_key> &&
-              kNumbered<Audit, Op::audit>);
+              kNumbered<Audit, Op::audit> && kNumbered<DeleteRange, Op::erase_range> &&
+              kNumbered<Count, Op::count> && kNumbered<History, Op::history> &&
+              kNumbered<Increment, Op::increment> && kNumbered<Append, Op::append> &&
+              kNumbered<GrantLease, Op::lease> && kNumbered<Renew, Op::renew> &&
+              kNumbered<Revoke, Op::revoke> && kNumbered<ListLeases, Op::leases> &&
+              kNumbered<SetQuota, Op::quota> && kNumbered<ListQuotas, Op::quotas> &&
+              kNumbered<Configure, Op::config>);
+
+std::string span_text(const KeySpan& keys) {
+    if (const auto* prefix = std::get_if<Prefix>(&keys)) return printable(prefix->prefix) + "*";
+    return printable(std::get<Range>(keys).start) + ".." + printable(std::get<Range>(keys).end);
+}
 
 struct Line {
     std::string operator()(const Set& set) const {
@@ -30,11 +41,33 @@ struct Line {
     std::string operator()(const Get& get) const { return "Get " + printable(get.key); }
     std::string operator()(const Delete& erase) const { return "Delete " + printable(erase.key); }
     std::string operator()(const NoOp&) const { return "NoOp"; }
-    std::string operator()(const Scan& scan) const {
-        if (const auto* prefix = std::get_if<Prefix>(&scan.keys))
-            return "Scan " + printable(prefix->prefix) + "*";
-        const auto& range = std::get<Range>(scan.keys);
-        return "Scan " + printable(range.start) + ".." + printable(range.end);
+    std::string operator()(const Scan& scan) const { return "Scan " + span_text(scan.keys); }
+    std::string operator()(const DeleteRange& erase) const {
+        return "Delete " + span_text(erase.keys);
+    }
+    std::string operator()(const Count& count) const {
+        return "Count " + span_text(count.scan.keys);
+    }
+    std::string operator()(const History& history) const {
+        return "History " + printable(history.get.key);
+    }
+    std::string operator()(const Increment& add) const { return "Increment " + printable(add.key); }
+    std::string operator()(const Append& append) const {
+        return "Append " + printable(append.key) + " (" + std::to_string(append.value.size()) +
+               " B)";
+    }
+    std::string operator()(const GrantLease& lease) const {
+        return "Lease of " + std::to_string(lease.ttl_ms) + " ms";
+    }
+    std::string operator()(const Renew&) const { return "Renew"; }
+    std::string operator()(const Revoke&) const { return "Revoke"; }
+    std::string operator()(const ListLeases&) const { return "Leases"; }
+    std::string operator()(const SetQuota& quota) const {
+        return "Quota " + printable(quota.prefix) + "*";
+    }
+    std::string operator()(const ListQuotas&) const { return "Quotas"; }
+    std::string operator()(const Configure& setting) const {
+        return "Config " + printable(setting.name);
     }
     std::string operator()(const Status&) const { return "Status"; }
     std::string operator()(const Heartbeat&) const { return "Heartbeat"; }
@@ -97,7 +130,7 @@ std::string_view to_string(ErrorCode code) {
     constexpr std::string_view names[] = {
         "BAD_REQUEST",  "TOO_LARGE", "CONDITION_FAILED", "NO_LEADER",       "BUSY",
         "NO_SPACE",     "TIMEOUT",   "UNSUPPORTED",      "SESSION_EXPIRED", "COMPACTED",
-        "BAD_REVISION", "DAMAGED",   "UNAUTHORIZED"};
+        "BAD_REVISION", "DAMAGED",   "UNAUTHORIZED",     "LEASE_EXPIRED",   "QUOTA_EXCEEDED"};
     return names[static_cast<std::size_t>(code)];
 }
 

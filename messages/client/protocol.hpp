@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// protocol: what clients ask of a node, and what it answers, as plain structs.
+// protocol: what clients ask of a node, and how that fails, as plain structs. answers.hpp has the
+// other replies.
 //
 // Owns: the vocabulary of the client protocol (docs/protocol.md). Requests are views into the frame
 // they came in. Must not know: msgpack, sockets, how requests are carried out.
@@ -17,6 +18,7 @@
 #include "messages/local/local.hpp"
 #include "messages/local/watches.hpp"
 #include "messages/raft/membership.hpp"
+#include "messages/settings.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus::client {
@@ -32,22 +34,6 @@ struct Condition {
 
 // ---- operations
 
-struct Set {
-    std::string_view key;
-    std::string_view value;
-    Condition condition;
-    std::optional<std::uint64_t> ttl_ms;  // the key expires after this time; from 1, below 2^53
-};
-struct Get {
-    std::string_view key;
-    Consistency consistency = Consistency::linearizable;
-};
-struct Delete {
-    std::string_view key;
-    Condition condition;
-};
-struct NoOp {};
-
 struct Prefix {
     std::string_view prefix;  // empty: every key
 };
@@ -57,11 +43,89 @@ struct Range {
     std::string_view start;  // inclusive
     std::string_view end;    // exclusive
 };
+using KeySpan = std::variant<Prefix, Range>;
+
+struct Set {
+    std::string_view key;
+    std::string_view value;
+    Condition condition;
+    std::optional<std::uint64_t> ttl_ms;  // the key expires after this time; from 1, below 2^53
+    std::uint64_t lease = 0;              // the key goes with it; 0: none
+    bool previous = false;                // the reply tells what the key held
+    bool sequence = false;                // the revision is appended to the key
+    bool plain() const { return !lease && !previous && !sequence; }
+};
+inline constexpr std::size_t kSequenceDigits = 16;
+struct Get {
+    std::string_view key;
+    Consistency consistency = Consistency::linearizable;
+    LogIndex as_of = {};  // 0: the newest revision
+};
+struct Delete {
+    std::string_view key;
+    Condition condition;
+    bool previous = false;
+};
+struct DeleteRange {
+    KeySpan keys;
+    std::uint64_t limit = 0;  // keys; 0: all
+};
+struct NoOp {};
+struct Increment {
+    std::string_view key;
+    std::int64_t by = 1;
+    Condition condition;
+};
+struct Append {
+    std::string_view key;
+    std::string_view value;
+    Condition condition;
+};
+
 struct Scan {
-    std::variant<Prefix, Range> keys;
+    KeySpan keys;
     std::uint64_t limit = 1000;  // items, from 1
     bool keys_only = false;
     Consistency consistency = Consistency::linearizable;
+    bool reverse = false;
+    LogIndex as_of = {};
+    std::uint64_t min_revision = 0, max_revision = UINT64_MAX;  // of the keys, inclusive
+    bool filters() const { return min_revision > 0 || max_revision < UINT64_MAX; }
+};
+struct Count {
+    Scan scan;  // whose limit is ignored
+};
+struct History {
+    Get get;
+    std::uint64_t limit = 1000;  // changes, from 1
+};
+
+struct GrantLease {
+    std::uint64_t ttl_ms = 0;
+};
+// A valid renewal, whose leases read_renewal() lists.
+struct Renew {
+    std::string_view map;  // the request
+    bool many = false;     // it has a list
+};
+inline constexpr std::size_t kRenewedMax = 100'000;  // leases in that list
+struct Revoke {
+    std::uint64_t lease = 0;
+};
+struct ListLeases {
+    std::uint64_t lease = 0;  // only this one; 0: all
+    std::uint64_t after = 0;
+    std::uint64_t limit = kRenewedMax;
+};
+
+struct SetQuota {
+    std::string_view prefix;
+    std::uint64_t keys_max = 0, bytes_max = 0;  // 0: no limit; both: the quota is removed
+};
+struct ListQuotas {};
+struct Configure {
+    std::string_view name;               // of a Tunable
+    std::optional<std::uint64_t> value;  // within its range; nullopt: the nodes' options count
 };
 
 struct Status {};
@@ -87,7 +151,9 @@ struct Remove {
 struct Promote {
     NodeId node;
 };
-struct OpenSession {};
+struct OpenSession {
+    std::uint64_t ttl_ms = 0;  // of a lease with the session's id, and its end; 0: it has none
+};
 struct Demote {
     NodeId node;
     bool learner = false;    // it stays a learner
@@ -98,15 +164,21 @@ struct Backup {
     std::uint64_t offset = 0;
 };
 
-// A condition on a key; exactly one of the three is set.
+// A condition on a key, on all keys with a prefix, or on a lease; exactly one test is set.
 struct TxnCondition {
-    std::string_view key;
+    std::string_view key;  // or the prefix
     std::optional<std::string_view> value;
     std::optional<std::uint64_t> revision;  // of its last write; 0: it is absent
     std::optional<bool> present;
+    std::optional<std::uint64_t> unchanged_since = {};  // prefix: no key was set or deleted later
+    std::optional<std::uint64_t> count = {};            // prefix: there are this many keys
+    std::optional<std::uint64_t> lease = {};            // is alive
+    bool on_prefix() const { return unchanged_since || count; }
+    bool on_key() const { return !on_prefix() && !lease; }
+    bool operator==(const TxnCondition&) const = default;
 };
 // Their conditions and consistency are ignored.
-using TxnStep = std::variant<Set, Delete, Get, Scan>;
+using TxnStep = std::variant<Set, Delete, Get, Scan, DeleteRange, Count, Increment, Append>;
 // If all conditions hold the steps of `then` are carried out, or else those of `otherwise`.
 struct TxnParts {
     std::vector<TxnCondition> conditions;
@@ -117,8 +189,11 @@ struct TxnParts {
 struct Txn {
     std::string_view map;  // the request
     std::uint32_t conditions = 0, then = 0, otherwise = 0;
+    bool plain = true;  // a cluster before kKnowsLeases can carry it out
 };
-inline constexpr std::size_t kTxnPartsMax = 128;  // conditions and steps of one transaction
+// Conditions and steps of one transaction; and of a plain one.
+inline constexpr std::size_t kTxnPartsMax = 1'024;
+inline constexpr std::size_t kPlainTxnPartsMax = 128;
 
 // Has an id, which all its replies carry.
 struct Watch {
@@ -131,6 +206,8 @@ struct Watch {
     // The client promises to send something at least this often: if it does not, it counts as gone.
     // nullopt: it promises nothing.
     std::optional<std::uint64_t> keepalive_ms;
+    WatchOnly only = WatchOnly::all;
+    bool previous = false;  // events tell what the key held before
 };
 struct Cancel {};
 // A sign of life for all watches of the client's route.
@@ -159,7 +236,8 @@ struct Audit {
 using Operation =
     std::variant<Set, Get, Delete, NoOp, Scan, Status, Heartbeat, Log, Elect, Members, Snapshot,
                  Add, Remove, Promote, OpenSession, Txn, Watch, Cancel, Demote, Backup, KeepAlive,
-                 Incarnate, Update, Keys, ChangeKey, Audit>;
+                 Incarnate, Update, Keys, ChangeKey, Audit, DeleteRange, Count, History, Increment,
+                 Append, GrantLease, Renew, Revoke, ListLeases, SetQuota, ListQuotas, Configure>;
 
 // An operation's number in Operation.
 enum class Op : std::uint8_t {
@@ -188,14 +266,28 @@ enum class Op : std::uint8_t {
     update,
     keys,
     change_key,
-    audit
+    audit,
+    erase_range,
+    count,
+    history,
+    increment,
+    append,
+    lease,
+    renew,
+    revoke,
+    leases,
+    quota,
+    quotas,
+    config
 };
-// As on the wire, in the order of Op.
+// As on the wire, in the order of Op; only a DELETE of a range has a name of its own here.
 inline constexpr std::string_view kOpNames[] = {
-    "SET",       "GET",    "DELETE",  "NO-OP",      "SCAN",   "STATUS", "HEARTBEAT",
-    "LOG",       "ELECT",  "MEMBERS", "SNAPSHOT",   "ADD",    "REMOVE", "PROMOTE",
-    "SESSION",   "TXN",    "WATCH",   "CANCEL",     "DEMOTE", "BACKUP", "KEEPALIVE",
-    "INCARNATE", "UPDATE", "KEYS",    "CHANGE-KEY", "AUDIT"};
+    "SET",       "GET",       "DELETE",  "NO-OP",      "SCAN",   "STATUS",       "HEARTBEAT",
+    "LOG",       "ELECT",     "MEMBERS", "SNAPSHOT",   "ADD",    "REMOVE",       "PROMOTE",
+    "SESSION",   "TXN",       "WATCH",   "CANCEL",     "DEMOTE", "BACKUP",       "KEEPALIVE",
+    "INCARNATE", "UPDATE",    "KEYS",    "CHANGE-KEY", "AUDIT",  "DELETE-RANGE", "COUNT",
+    "HISTORY",   "INCREMENT", "APPEND",  "LEASE",      "RENEW",  "REVOKE",       "LEASES",
+    "QUOTA",     "QUOTAS",    "CONFIG"};
 static_assert(std::size(kOpNames) == std::variant_size_v<Operation>);
 inline Op op_of(const Operation& operation) {
     return static_cast<Op>(operation.index());
@@ -232,6 +324,8 @@ enum class ErrorCode : std::uint8_t {
     bad_revision,
     damaged,
     unauthorized,
+    lease_expired,
+    quota_exceeded,
 };
 // As on the wire: "BAD_REQUEST".
 std::string_view to_string(ErrorCode code);
@@ -252,135 +346,6 @@ struct Failure {
     std::uint64_t incarnation = 0;  // of the revisions that are named; 0: not said
     std::string needs = {};         // unauthorized: the missing permission
     WallTime time = {};             // unauthorized: the node's clock, if a key is not honoured
-};
-
-// ---- replies
-
-struct WriteReply {
-    std::uint64_t revision = 0;
-    std::optional<bool> found;  // DELETE only
-};
-struct SessionReply {
-    std::uint64_t session = 0;
-};
-struct TxnReply {
-    const Transacted& answer;
-};
-struct GetReply {
-    const GetAnswer& answer;
-    std::optional<LogIndex> applied;  // local reads only
-};
-struct ScanReply {
-    const ScanAnswer& answer;
-    std::optional<LogIndex> applied;  // local reads only
-};
-struct HeartbeatReply {
-    NodeId leader;
-    Term term;
-    std::uint64_t round_trip_us = 0;
-};
-struct ElectReply {
-    NodeId leader;
-    Term term;
-};
-
-struct SnapshotReply {
-    LogIndex index;  // flushed up to here, and the log compacted if possible
-};
-
-struct BackupReply {
-    const BackupPiece& piece;
-};
-
-struct KeysReply {
-    const auth::Keyring& keyring;
-};
-struct AuditReply {
-    const AuditRead& page;
-};
-struct MemberInfo {
-    Member member;
-    std::string trace;                     // ZeroMQ endpoint; empty: none, or not known
-    std::uint32_t oldest = 0, newest = 0;  // wire versions that it speaks; 0: not known here
-};
-struct MembersReply {
-    const std::vector<MemberInfo>& members;
-};
-struct StatusReply {
-    NodeId node;
-    std::string_view cluster;
-    std::string_view role;
-    Term term;
-    NodeId leader;
-    LogIndex first, last, commit, applied;
-    std::uint64_t digest = 0;
-    const std::vector<MemberInfo>& members;
-    std::string_view version;
-    std::uint64_t uptime_ms = 0;
-    std::string_view client;
-    std::string_view trace;
-    bool storage_answers = true;
-    bool storage_full = false;  // no room on the disk for the log
-    std::uint64_t keys = 0;
-    bool member = true;
-    bool kept_out = false;  // not removed: the cluster knows it by another data directory
-    std::optional<Divergence> diverged;
-    std::string_view damaged;  // the part of the state that cannot be read; empty: none is known
-    // Requests in flight on this node, and their bytes; bytes of replies that clients have not read
-    // yet.
-    std::uint64_t in_flight = 0, in_flight_bytes = 0, unread_bytes = 0;
-    std::uint64_t clients = 0, clients_refused = 0;  // connections
-    std::uint32_t cluster_version = 1;               // that the cluster speaks
-    std::uint32_t oldest = 1, newest = 1;            // wire versions that this node speaks
-    std::uint64_t longest_turn_us = 0;               // of the main thread, in processor time
-    std::string_view longest_turn;                   // what the thread did
-    std::uint64_t most_work = 0;  // of the state machine in one burst (storage/kv/work.hpp)
-    ValueUsage values;
-    std::vector<UnreachablePeer> unreachable;  // members that this node cannot reach
-    std::string_view cluster_name;             // as files and peers know the cluster
-    std::uint64_t incarnation = 0;             // of the cluster; 0: it has none
-    std::string_view security = {};            // "keys", "transition", "loopback" or "insecure"
-    std::uint64_t unauthorized = 0;  // requests that were refused as such, since the start
-    std::uint64_t behind = 0;        // entries that are known to be committed, and not applied here
-};
-
-// A watch has begun: every change after the revision will be reported.
-struct WatchingReply {
-    LogIndex revision;
-    std::uint64_t incarnation = 0;  // 0: the cluster speaks version 1, which has none
-};
-// `seq`: its place in the stream, from 1, the first answer not counted.
-struct WatchEventReply {
-    const WatchEvent& event;
-    bool more = false;       // another change of the same revision follows
-    std::uint64_t part = 0;  // its place among those of its revision in this stream, from 0
-    std::uint64_t seq = 1;
-};
-struct ProgressReply {
-    LogIndex revision;  // every change up to it was reported
-    std::uint64_t seq = 1;
-};
-struct CancelledReply {};
-struct KeepAliveReply {
-    std::uint64_t watches = 0;  // of this route
-};
-struct IncarnateReply {
-    std::uint64_t incarnation = 0;
-    LogIndex revision;  // with which it began
-};
-
-struct LogEntry {
-    LogIndex index;
-    Term term;
-    NodeId leader;
-    std::string_view kind;                  // "set", "delete", "no-op", "config", "session", …
-    std::optional<std::string_view> key;    // set, delete
-    std::optional<std::string_view> value;  // set
-};
-struct LogReply {
-    const std::vector<LogEntry>& entries;
-    LogIndex first, last;  // of the whole log
-    bool more = false;     // entries are left between the last one here and `last`
 };
 
 // ---- words

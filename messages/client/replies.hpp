@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/client/protocol.hpp"
+#include "messages/client/answers.hpp"
 
 namespace raftbus::client {
 
@@ -19,27 +19,45 @@ struct ReplyHead {
     std::string_view request;  // the request's name in traces; empty: it did not ask for it
 };
 
+// What a key held before a write, for a client that asks.
+struct Previous {
+    bool asked = false;
+    std::string_view value = {};
+    std::uint64_t revision = 0;  // 0: it was absent
+};
+
 // Writes a transaction's reply (Transacted::reply) while its steps are carried out. Each step's
 // result reads as if it had been requested alone.
 class TxnReplyWriter {
 public:
-    // Exactly `steps` calls of set(), erased(), got() and scanned() must follow.
+    // Exactly `steps` results must follow.
     TxnReplyWriter(bool succeeded, std::uint64_t revision, std::size_t steps);
-    void set(std::uint64_t revision);
-    void erased(std::uint64_t revision, bool found);
+    // For a write that is no TXN to its client: one result must follow.
+    TxnReplyWriter() = default;
+
+    // `named`: the key, if the node has chosen it.
+    void set(std::uint64_t revision, const Previous& previous = {}, std::string_view named = {});
+    void erased(std::uint64_t revision, bool found, const Previous& previous = {});
+    // `more`: keys are left; nullopt: all were to go.
+    void erased_many(std::uint64_t revision, std::uint64_t keys, std::optional<bool> more = {});
     void got(std::optional<std::string_view> value, std::uint64_t revision);  // nullopt: not found
     void scanned(const ScanAnswer& answer);
+    void counted(std::uint64_t keys);
+    void incremented(std::uint64_t revision, std::string_view value);
+    void appended(std::uint64_t revision, std::uint64_t size);
+    void granted(std::uint64_t lease, std::uint64_t ttl_ms, bool with_session);
+    void limited(std::uint64_t revision, const Quota& quota);
     Transacted finish() { return {SharedBytes::own(std::move(bytes_))}; }
 
 private:
     std::string bytes_;
 };
 
-// What happened to a key.
-enum class KeyEvent : std::uint8_t { set, erase, expire };
-// Appends what every watch is told of it (WatchEvent::pairs); `value` is used for a set only.
+using raftbus::KeyEvent;
+// Appends what a watch is told of a change (WatchEvent::pairs); `value` is used for a set only.
 void append_event(std::string& out, KeyEvent event, std::string_view key, std::string_view value,
-                  std::uint64_t revision, std::string_view traceparent = {});
+                  std::uint64_t revision, std::string_view traceparent = {},
+                  const Previous& previous = {});
 
 // Each appends one map to `out`.
 void append_reply(std::string& out, const ReplyHead& head, const Failure& failure);
@@ -48,6 +66,10 @@ void append_reply(std::string& out, const ReplyHead& head, const SessionReply& r
 void append_reply(std::string& out, const ReplyHead& head, const TxnReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const GetReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const ScanReply& reply);
+void append_reply(std::string& out, const ReplyHead& head, const CountReply& reply);
+void append_reply(std::string& out, const ReplyHead& head, const HistoryReply& reply);
+void append_reply(std::string& out, const ReplyHead& head, const LeasesReply& reply);
+void append_reply(std::string& out, const ReplyHead& head, const QuotasReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const StatusReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const HeartbeatReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const LogReply& reply);

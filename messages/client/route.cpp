@@ -20,8 +20,10 @@ std::size_t length_at(std::string_view bytes) {
 
 void append_frame(std::string& route, std::string_view frame) {
     const auto size = static_cast<std::uint32_t>(frame.size());
-    for (int shift = 24; shift >= 0; shift -= 8) route.push_back(static_cast<char>(size >> shift));
-    route.append(frame);
+    const char length[kLengthBytes] = {static_cast<char>(size >> 24), static_cast<char>(size >> 16),
+                                       static_cast<char>(size >> 8), static_cast<char>(size)};
+    route.append(length, kLengthBytes);
+    if (!frame.empty()) route.append(frame);
 }
 
 std::string pack_route(std::span<const std::string_view> frames) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "messages/client/txn.hpp"
 
+#include <algorithm>
+
 namespace raftbus::client {
 namespace {
 
@@ -15,6 +17,14 @@ MsgpackValue find(std::string_view body, std::string_view wanted) {
         if (found) return value.kind == MsgpackKind::nil ? MsgpackValue() : value;
     }
     return {};
+}
+
+bool names_a_key_twice(const std::vector<TxnStep>& earlier, const Operation& next) {
+    const auto* set = std::get_if<Set>(&next);
+    return set && set->sequence && std::ranges::any_of(earlier, [&](const TxnStep& step) {
+               const auto* other = std::get_if<Set>(&step);
+               return other && other->sequence && other->key == set->key;
+           });
 }
 
 class TxnDecoder {
@@ -64,6 +74,10 @@ private:
         Fields fields(map.raw);
         std::optional<Operation> operation;
         if (!fields.failure()) operation = read_step_(map.raw, fields);
+        if (operation && names_a_key_twice(steps, *operation))
+            fields.fail(ErrorCode::bad_request,
+                        "an earlier SET with 'sequence' has the same 'key', and both would get "
+                        "this revision: let their keys differ");
         if (pass_on(fields) || !operation) return;
         std::visit(
             [&](auto& step) {
@@ -75,31 +89,46 @@ private:
 
     TxnCondition condition(const MsgpackValue& map) {
         Fields fields(map.raw);
-        TxnCondition condition;
+        const auto test = [&](std::string_view name, MsgpackKind kind) {
+            const MsgpackValue found = find(map.raw, name);
+            if (found.raw.empty()) return std::optional<std::uint64_t>();
+            if (found.kind != kind)
+                fields.fail(ErrorCode::bad_request, "field '" + std::string(name) + "' must be " +
+                                                        std::string(to_string(kind)) + ", not " +
+                                                        std::string(to_string(found.kind)));
+            return std::optional(kind == MsgpackKind::boolean ? found.boolean : found.number);
+        };
         const auto key = fields.bytes(Field::key, limits_.key_bytes_max);
-        condition.key = key.value_or(std::string_view());
-        condition.value = fields.bytes(Field::value, limits_.value_bytes_max);
-        const MsgpackValue revision = find(map.raw, "revision");
-        const MsgpackValue present = find(map.raw, "present");
-        if (!revision.raw.empty()) condition.revision = revision.number;
-        if (!present.raw.empty()) condition.present = present.boolean;
-        const int given = condition.value.has_value() + condition.revision.has_value() +
-                          condition.present.has_value();
-        if (condition.revision && revision.kind != MsgpackKind::unsigned_integer)
-            fields.fail(ErrorCode::bad_request,
-                        "field 'revision' must be an unsigned integer, not " +
-                            std::string(to_string(revision.kind)));
-        else if (condition.present && present.kind != MsgpackKind::boolean)
-            fields.fail(ErrorCode::bad_request, "field 'present' must be a boolean, not " +
-                                                    std::string(to_string(present.kind)));
-        else if (condition.key.empty())
-            fields.fail(ErrorCode::bad_request, "a condition needs the field 'key' (bin or str)");
-        else if (given != 1)
-            fields.fail(ErrorCode::bad_request,
-                        "a condition needs exactly one of the fields 'value', 'revision' and "
-                        "'present'");
+        const auto prefix = fields.bytes(Field::prefix, limits_.key_bytes_max);
+        const auto present = test("present", MsgpackKind::boolean);
+        const TxnCondition condition{key.value_or(prefix.value_or("")),
+                                     fields.bytes(Field::value, limits_.value_bytes_max),
+                                     test("revision", MsgpackKind::unsigned_integer),
+                                     present ? std::optional(*present != 0) : std::nullopt,
+                                     test("unchanged_since", MsgpackKind::unsigned_integer),
+                                     test("count", MsgpackKind::unsigned_integer),
+                                     fields.number(Field::lease)};
+        if (const char* fault = fault_in(condition, key.has_value(), prefix.has_value()))
+            fields.fail(ErrorCode::bad_request, fault);
         pass_on(fields);
         return condition;
+    }
+
+    // Null if there is none.
+    static const char* fault_in(const TxnCondition& condition, bool key, bool prefix) {
+        const int on_key = condition.value.has_value() + condition.revision.has_value() +
+                           condition.present.has_value();
+        const int on_prefix = condition.unchanged_since.has_value() + condition.count.has_value();
+        if (key + prefix + condition.lease.has_value() != 1 || (key && condition.key.empty()))
+            return "a condition needs the field 'key' (bin or str), or else 'prefix' or 'lease'";
+        if (key && (on_key != 1 || on_prefix))
+            return "a condition needs exactly one of the fields 'value', 'revision' and 'present'";
+        if (prefix && (on_prefix != 1 || on_key))
+            return "a condition on a prefix needs exactly one of the fields 'unchanged_since' and "
+                   "'count'";
+        if (condition.lease && on_key + on_prefix > 0)
+            return "a condition on a lease takes no other field: it holds while the lease lives";
+        return nullptr;
     }
 
     // True if something is wrong with a map of a list.

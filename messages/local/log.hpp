@@ -43,6 +43,12 @@ struct AppendRefused {
     StorageNumber request;
     RAFTBUS_FIELDS(AppendRefused, request);
 };
+// storage -> replicator, when it changes: whether the log is about to run out of room (see
+// Log::nearly_full). At the start it is not.
+struct LogRoom {
+    bool nearly_full = false;
+    RAFTBUS_FIELDS(LogRoom, nearly_full);
+};
 
 // replicator -> storage: an Append with this huge body will probably follow: write the body now, in
 // the background.

@@ -89,16 +89,22 @@ struct ReplicatorReport {
     LogIndex leader_commit = {};    // the highest that a leader has named; may be beyond this log
     std::vector<FollowerReport> followers = {};  // only at a leader
     LogEndReport end = {};
+    // Since the leader was last heard; at a leader, a majority. nullopt: not in this term.
+    std::optional<Duration> leader_age = {};
     RAFTBUS_FIELDS(ReplicatorReport, ask, first, last, commit, members, storage_answers, member,
                    version, storage_full, cluster, incarnation, kept_out, leader_commit, followers,
-                   end);
+                   end, leader_age);
 };
 struct StateCounts {
     std::uint64_t sessions = 0;
     std::uint64_t expiring = 0;  // keys
     LogIndex flushed;
     std::uint64_t snapshot_bytes = 0, snapshot_received = 0;  // of the one that is arriving
-    RAFTBUS_FIELDS(StateCounts, sessions, expiring, flushed, snapshot_bytes, snapshot_received);
+    std::uint64_t leases = 0;
+    LogIndex history_first = {};      // the oldest revision at which all keys can be read
+    std::uint64_t history_bytes = 0;  // of memory, for the history and for pins
+    RAFTBUS_FIELDS(StateCounts, sessions, expiring, flushed, snapshot_bytes, snapshot_received,
+                   leases, history_first, history_bytes);
 };
 // state machine -> gateway: the report.
 struct StateReport {

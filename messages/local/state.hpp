@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// state: what replicator and gateway of one node ask of its state machine: to apply entries and to
-// answer reads; and what it answers.
+// state: what the replicator of one node asks of its state machine: to apply entries; and what came
+// of that.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +11,7 @@
 
 #include "messages/bytes.hpp"
 #include "messages/fields.hpp"
+#include "messages/local/reads.hpp"
 #include "messages/raft/batch.hpp"
 #include "messages/types.hpp"
 
@@ -45,7 +46,7 @@ struct ConditionFailed {
 // One of the transaction's two branches was carried out.
 struct Transacted {
     // What the client is told of it: the pairs `succeeded`, `revision` and `results` of a msgpack
-    // map, without the map's head.
+    // map, without the map's head. Of a write that is no TXN to its client: a whole map.
     SharedBytes reply;
     RAFTBUS_FIELDS(Transacted, reply);
 };
@@ -75,8 +76,21 @@ struct Rejected {
     SharedBytes why;
     RAFTBUS_FIELDS(Rejected, why);
 };
-using CommandOutcome = std::variant<Written, ConditionFailed, Transacted, AnswerTooLarge,
-                                    SessionExpired, OutcomeForgotten, Denied, Rejected>;
+// The write is valid, but not for the state as it is. Nothing was done.
+enum class Obstacle : std::uint8_t { lease_expired, quota, not_a_number, too_large };
+struct Obstructed {
+    Obstacle by = Obstacle::lease_expired;
+    SharedBytes why;  // for the client: the cause and the next step
+    RAFTBUS_FIELDS(Obstructed, by, why);
+};
+// Leases were renewed.
+struct Renewed {
+    std::vector<std::uint64_t> ttl_ms;  // of each, in their order; 0: it is gone
+    RAFTBUS_FIELDS(Renewed, ttl_ms);
+};
+using CommandOutcome =
+    std::variant<Written, ConditionFailed, Transacted, AnswerTooLarge, SessionExpired,
+                 OutcomeForgotten, Denied, Rejected, Obstructed, Renewed>;
 
 struct BatchOutcome {
     ProposalNumber proposal;
@@ -92,69 +106,6 @@ struct OutcomesReady {
     // A snapshot replaced some entries, whose outcomes are not known here.
     bool skipped = false;
     RAFTBUS_FIELDS(OutcomesReady, index, term, batches, skipped);
-};
-
-struct GetQuery {
-    SharedBytes key;
-    RAFTBUS_FIELDS(GetQuery, key);
-};
-struct ScanQuery {
-    SharedBytes start;               // inclusive
-    std::optional<SharedBytes> end;  // exclusive; nullopt: to the last key
-    std::uint64_t limit = 0;         // items
-    std::uint64_t bytes_max = 0;     // of keys and values; at least one item is returned
-    bool keys_only = false;
-    bool count_values = false;  // with keys_only: values count against bytes_max all the same
-    RAFTBUS_FIELDS(ScanQuery, start, end, limit, bytes_max, keys_only, count_values);
-};
-using Query = std::variant<GetQuery, ScanQuery>;
-
-struct Item {
-    SharedBytes key;
-    SharedBytes value;
-    std::uint64_t revision = 0;
-    RAFTBUS_FIELDS(Item, key, value, revision);
-};
-struct GetAnswer {
-    std::optional<Item> item;  // its key is left empty; nullopt: not found
-    RAFTBUS_FIELDS(GetAnswer, item);
-};
-struct ScanAnswer {
-    std::vector<Item> items;
-    bool more = false;
-    // Of keys and values, as the query counts them.
-    std::uint64_t bytes_read = 0;
-    RAFTBUS_FIELDS(ScanAnswer, items, more, bytes_read);
-};
-// The state is damaged, there or elsewhere, so it answers nothing.
-struct NoAnswer {
-    std::string what = {};  // is damaged; empty: this node's log says it
-    RAFTBUS_FIELDS(NoAnswer, what);
-};
-// The answer waits for the disk. One more StateRead brings all such answers, in their order.
-struct LaterAnswer {
-    RAFTBUS_FIELDS(LaterAnswer);
-};
-// Too many reads wait for the disk: ask for this one again, apart from those that need no disk.
-struct AskAgain {
-    RAFTBUS_FIELDS(AskAgain);
-};
-using Answer = std::variant<GetAnswer, ScanAnswer, NoAnswer, LaterAnswer, AskAgain>;
-
-// gateway -> state machine: answer these queries once `at` is applied.
-struct ReadState {
-    ReadNumber read;
-    LogIndex at;
-    std::vector<Query> queries;
-    std::uint64_t bytes_max = UINT64_MAX;  // of the answers; the one that exceeds it is the last
-    RAFTBUS_FIELDS(ReadState, read, at, queries, bytes_max);
-};
-// state machine -> gateway: the answers.
-struct StateRead {
-    ReadNumber read;
-    LogIndex applied;
-    std::vector<Answer> answers;  // to the first queries, in order; at least one
-    RAFTBUS_FIELDS(StateRead, read, applied, answers);
 };
 
 // What large values take on this node's disk.

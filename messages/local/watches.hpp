@@ -13,6 +13,8 @@
 
 namespace raftbus {
 
+// Which changes a watch is told. A key that expires is deleted.
+enum class WatchOnly : std::uint8_t { all, sets, deletes };
 // gateway -> state machine: report every change of this key, or of all keys that begin with it,
 // from that revision on. Answered with Watching or WatchEnded.
 struct Watch {
@@ -23,7 +25,9 @@ struct Watch {
     std::uint64_t incarnation = 0;  // that `from` belongs to; 0: the client did not say
     bool checked = false;           // `from` is not ahead of the cluster
     LogIndex at;                    // judge the request once this is applied, not before
-    RAFTBUS_FIELDS(Watch, watch, key, prefix, from, incarnation, checked, at);
+    WatchOnly only = WatchOnly::all;
+    bool previous = false;  // events tell what the key held before
+    RAFTBUS_FIELDS(Watch, watch, key, prefix, from, incarnation, checked, at, only, previous);
 };
 // gateway -> state machine: end the watch. Ignored if it has ended already.
 struct Unwatch {
@@ -46,8 +50,9 @@ struct Watching {
 // What happened to one key.
 struct WatchEvent {
     std::uint64_t revision = 0;
-    SharedBytes pairs;  // what clients are told of it: pairs of a msgpack map, without its head
-    RAFTBUS_FIELDS(WatchEvent, revision, pairs);
+    SharedBytes pairs;      // what clients are told of it: pairs of a msgpack map, without its head
+    bool previous = false;  // is among them
+    RAFTBUS_FIELDS(WatchEvent, revision, pairs, previous);
 };
 // Which of the events one watch gets. The changes of one revision are never split.
 struct WatchShare {
@@ -69,6 +74,7 @@ enum class WatchEnd : std::uint8_t {
     compacted,  // the changes that it asks for are gone
     ahead,      // it begins more than one revision after what is applied here
     other,      // it asks for revisions of another incarnation
+    forgotten,  // what a key held before a change is not known, and it asks for that
 };
 // state machine -> gateway: the watch has not begun, or has ended.
 struct WatchEnded {

@@ -5,7 +5,7 @@
 
 #include "messages/check.hpp"
 #include "messages/endpoint.hpp"
-#include "messages/msgpack_fields.hpp"
+#include "messages/msgpack/fields.hpp"
 #include "messages/raft/versions.hpp"
 
 namespace raftbus {

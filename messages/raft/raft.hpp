@@ -97,8 +97,9 @@ struct Conflict {
 struct AppendEntriesReply {
     Term term;  // echoed
     std::variant<Matched, Conflict> outcome;
-    std::uint64_t disk = 0;  // the id of the answering node's data directory
-    RAFTBUS_FIELDS(AppendEntriesReply, term, outcome, disk);
+    std::uint64_t disk = 0;    // the id of the answering node's data directory
+    bool nearly_full = false;  // as in LogRoom
+    RAFTBUS_FIELDS(AppendEntriesReply, term, outcome, disk, nearly_full);
 };
 
 // leader's replicator -> peer's replicator: "I still lead." Carries no entries, so that it never
@@ -125,9 +126,10 @@ struct HeartbeatReply {
     // How long this node votes for nobody from now on, so that the leader may count on a lease; 0:
     // it runs without leases, or is of an older release.
     Duration promised{};
-    bool overloaded = false;  // as in Applied
+    bool overloaded = false;   // as in Applied
+    bool nearly_full = false;  // as in LogRoom
     RAFTBUS_FIELDS(HeartbeatReply, term, round, last, matched, priority, disk, state_wanted,
-                   promised, overloaded);
+                   promised, overloaded, nearly_full);
 };
 
 // replicator -> peer's replicator: "Your term is over." The answer to a leader of an older term.

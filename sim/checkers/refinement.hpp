@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
-// refinement: records the election and the replicator of one simulated process, and has each turn
-// replayed and judged by the one-piece node at once (`raftbus sim --refine`).
+// refinement: records one part of a simulated process, and has each turn replayed at once; the
+// one-piece node judges those of election and replicator (`raftbus sim --refine`).
 //
 // Pictures are frequent here, so that a member which they leave out soon makes a replay differ.
 #pragma once
 
-#include "recording/recorder.hpp"
 #include "recording/replay.hpp"
+#include "recording/tape.hpp"
 #include "sim/world.hpp"
 
 namespace raftbus::sim {
@@ -16,8 +16,8 @@ public:
     static constexpr std::string_view kNotRaft = "not a Raft node: ";
 
     // `judges`: false if only the observer wants the steps. That may be null.
-    Refinement(NodeId node, bool judges, Observer* observer)
-        : node_(node), judges_(judges), observer_(observer) {}
+    Refinement(NodeId node, recording::Part part, bool judges, Observer* observer)
+        : node_(node), part_(part), judges_(judges), observer_(observer) {}
 
     // Call it after each turn. Returns what is wrong.
     std::optional<std::string> judge() {
@@ -25,7 +25,8 @@ public:
         steps_.clear();
         if (!fault) return std::nullopt;
         const bool not_raft = fault->kind == recording::ReplayFault::not_raft;
-        return std::string(not_raft ? kNotRaft : "its replay differs: ") + fault->what;
+        if (not_raft) return std::string(kNotRaft) + fault->what;
+        return "the replay of its " + std::string(name_of_part(part_)) + " differs: " + fault->what;
     }
 
     bool wants_picture() override { return bytes_left_ < 0; }
@@ -36,11 +37,12 @@ public:
     void add(std::string_view step) override {
         bytes_left_ -= std::ssize(step);
         if (judges_) steps_ += step;
-        if (observer_) observer_->on_recorded(node_, step);
+        if (observer_) observer_->on_recorded(node_, part_, step);
     }
 
 private:
     const NodeId node_;
+    const recording::Part part_;
     const bool judges_;
     Observer* const observer_;
     recording::Replay replay_{true};

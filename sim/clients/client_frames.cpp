@@ -5,7 +5,7 @@
 #include <iterator>
 
 #include "messages/client/value_codec.hpp"
-#include "messages/msgpack_reader.hpp"
+#include "messages/msgpack/reader.hpp"
 
 namespace raftbus::sim {
 namespace {

@@ -64,13 +64,14 @@ void Workload::start() {
     watchers_.start();
     lockers_.start();
     if (options_.named) named_.start();
+    if (options_.store) store_.start();
     for (std::size_t c = 0; c < clients_.size(); ++c) later(c, options_.think_max);
 }
 
 bool Workload::idle() const {
-    return lockers_.idle() && std::none_of(clients_.begin(), clients_.end(), [](const Client& c) {
-               return c.under_way || c.insists;
-           });
+    return lockers_.idle() && store_.idle() &&
+           std::none_of(clients_.begin(), clients_.end(),
+                        [](const Client& c) { return c.under_way || c.insists; });
 }
 
 std::uint32_t Workload::add(Ask ask, std::string key) {
@@ -216,6 +217,7 @@ void Workload::on_reply(NodeId, const ClientFrame& frame) {
     if (WatchClients::own(frame.route)) return watchers_.on_reply(frame);
     if (LockClients::own(frame.route)) return lockers_.on_reply(frame);
     if (KeyClients::own(route)) return named_.on_reply(frame.body->view());
+    if (StoreClients::own(route)) return store_.on_reply(frame.body->view());
     if (!route.starts_with("client-")) throw RuleBroken("a reply to a client that does not exist");
     const std::size_t number = std::stoul(std::string(route.substr(7)));
     Client& client = clients_.at(number);

@@ -13,6 +13,7 @@
 #include "sim/clients/key_clients.hpp"
 #include "sim/clients/lock_clients.hpp"
 #include "sim/clients/renewed_keys.hpp"
+#include "sim/clients/store_clients.hpp"
 #include "sim/clients/timed_keys.hpp"
 #include "sim/clients/watch_clients.hpp"
 #include "sim/cluster.hpp"
@@ -40,6 +41,7 @@ struct WorkloadOptions {
     bool proxies = false;           // which drop some of the messages to these
     std::size_t lockers = 0;        // clients that take locks, besides the others
     bool named = false;             // there are clients with keys, too
+    bool store = false;             // and clients that use ranges, leases and the past
     std::int64_t fastest_clock = 1'000'000;  // of all nodes, in a million true microseconds
 };
 
@@ -56,6 +58,7 @@ public:
         watchers_.calm_down();
         lockers_.calm_down();
         named_.stop();
+        store_.stop();
     }
     // No operation is under way.
     bool idle() const;
@@ -112,6 +115,8 @@ private:
     void on_reply(NodeId node, const ClientFrame& frame) override;
     Heard on_stream(NodeId, const StreamFrame& frame) override {
         if (LockClients::own(frame.route)) return lockers_.on_stream(frame);
+        if (StoreClients::own(frame.route.view()))
+            return store_.on_reply(frame.body.view()), Heard::taken;
         if (!KeyClients::own(frame.route.view())) return watchers_.on_stream(frame);
         named_.on_reply(frame.body.view());
         return Heard::taken;
@@ -153,6 +158,7 @@ private:
     WatchClients watchers_;
     LockClients lockers_;
     KeyClients named_{cluster_, ~options_.seed};
+    StoreClients store_{cluster_, options_.seed / 2, options_.fastest_clock};
     bool stopping_ = false;
     std::uint64_t last_id_ = 0;
     std::size_t answered_ = 0;

@@ -45,6 +45,7 @@ constexpr std::array<Named, kFaults> kFaultNames{{
     {"old-disk", "a node comes back with the data that it had before it was rebuilt"},
     {"recover", "all nodes but one are lost, and that one continues, as with `raftbus recover`"},
     {"keys", "names are added, narrowed, rotated and revoked while their clients ask"},
+    {"store", "clients use ranges, leases, quotas and the past, while the history is changed"},
 }};
 
 }  // namespace

@@ -56,8 +56,9 @@ enum class Fault : std::uint8_t {
     recover,
     // weather
     keys,
+    store,
 };
-inline constexpr std::size_t kFaults = 34;
+inline constexpr std::size_t kFaults = 35;
 using Faults = std::bitset<kFaults>;
 
 std::string_view to_string(Fault fault);

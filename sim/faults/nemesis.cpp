@@ -145,6 +145,7 @@ void Nemesis::strike(const Strike& strike) {
         case Fault::reorder:
         case Fault::proxy:
         case Fault::keys:
+        case Fault::store:
             return;  // weather
     }
 }

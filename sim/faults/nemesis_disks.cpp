@@ -37,13 +37,14 @@ std::uint64_t room_in_log(SimDisk& disk, std::uint64_t identity) {
     return content.size() - std::min(content.size(), end + kEmptyRecordBytes);
 }
 
-// Commands that change nothing, `bytes` of them or a few more. The number is the run's time, so no
-// gateway has used it.
+// Deletions of a key that nobody sets, which a nearly full log takes too: `bytes` of them or a few
+// more. The number is the run's time, so no gateway has used it.
 Propose filler(Term term, std::uint64_t bytes, Moment now) {
     const auto number = static_cast<std::uint64_t>(now.time_since_epoch().count());
     Propose propose{term, ProposalNumber(number | std::uint64_t{1} << 63), 0, 0, {}};
     std::string body;
-    for (; body.size() < bytes; ++propose.count) append_command(body, Command{});
+    for (; body.size() < bytes; ++propose.count)
+        append_command(body, {.kind = CommandKind::erase, .key = "-"});
     propose.body_crc = crc32c(body);
     propose.body = SharedBytes::own(std::move(body));
     return propose;

@@ -44,9 +44,10 @@ Faults draw_faults(const RunOptions& options) {
     Random random = stream(options.seed, 1);
     const std::uint64_t share = 1 + random.below(8);  // in eighths
     Faults drawn;
-    for (std::size_t f = 0; f < kFaults; ++f) drawn[f] = random.below(8) < share;
-    drawn[static_cast<std::size_t>(Fault::keys)] =
-        random.below(4) == 0;  // with few faults as with many
+    for (std::size_t f = 0; f <= static_cast<std::size_t>(Fault::keys); ++f)
+        drawn[f] = random.below(8) < share;
+    for (const Fault clients : {Fault::keys, Fault::store})  // with few faults as with many
+        drawn[static_cast<std::size_t>(clients)] = random.below(4) == 0;
     Faults faults = options.faults.value_or(drawn) & ~options.without;
     // A node whose disk rots does not come back: with nodes that leave, too few might be left.
     if (has(faults, Fault::membership)) faults[static_cast<std::size_t>(Fault::rot)] = false;
@@ -161,6 +162,12 @@ LargeValueOptions draw_values(std::uint64_t seed) {
     return values;
 }
 
+HistoryLimits draw_history(std::uint64_t seed) {
+    Random random = stream(seed, 16);
+    return one_of(random, std::array<HistoryLimits, 4>{
+                              {{}, {.time_ms = 5'000}, {.revisions = 1'000}, {.bytes = 8'000}}});
+}
+
 // In some runs many bodies count as huge, or are throttled. Not where bits of values change: in a
 // sideloaded body that is damage to the log, after which a node does not start.
 void draw_pieces(std::uint64_t seed, Plan& plan) {
@@ -204,6 +211,7 @@ WorkloadOptions draw_workload(const RunOptions& options, const Plan& plan) {
     if (load.clients == 0) load.watchers = load.lockers = 0;
     load.proxies = has(plan.faults, Fault::proxy);
     load.named = has(plan.faults, Fault::keys) && load.clients > 0;
+    load.store = has(plan.faults, Fault::store) && load.clients > 0;
     return load;
 }
 
@@ -302,6 +310,7 @@ Plan make_plan(const RunOptions& options) {
     plan.priorities = draw_priorities(options.seed, plan.nodes + plan.spares);
     plan.clock_rates = draw_clocks(options, plan);
     plan.workload = draw_workload(options, plan);
+    if (plan.workload.store) plan.node.state.history = draw_history(options.seed);
     if (plan.workload.named) plan.node.gateway.keys = auth::Founding{KeyClients::key(0)};
     plan.strikes = draw_strikes(options, plan.faults);
     return plan;

@@ -22,14 +22,13 @@ namespace audit {
 using Path = std::filesystem::path;
 
 constexpr std::string_view kMark = "# through ";
-constexpr std::string_view kPrefix = "audit-";
 constexpr std::size_t kDigits = 16;
 constexpr std::uint64_t kFileBytes = 2 << 20;
 constexpr std::uint64_t kFilesMin = 8;  // so that the removal of one leaves most of the audit
 constexpr std::size_t kPageBytes = 256 << 10;
 
 Error failed(const Path& path, int error = errno) {
-    return {"cannot use " + path.string() + " for the audit: " + posix::error_text(error)};
+    return {"cannot use " + path.string() + ": " + posix::error_text(error)};
 }
 
 std::uint64_t number_at(std::string_view text, int base = 10) {
@@ -38,37 +37,26 @@ std::uint64_t number_at(std::string_view text, int base = 10) {
     return number;
 }
 
-std::string_view take_until(char end, std::string_view& text) {
-    const std::string_view taken = text.substr(0, text.find(end));
-    text.remove_prefix(std::min(taken.size() + 1, text.size()));
-    return taken;
-}
-
 AuditRecord record_in(std::string_view line) {
     AuditRecord record;
-    record.revision = LogIndex(number_at(take_until('\t', line)));
-    record.time = WallTime(static_cast<std::int64_t>(number_at(take_until('\t', line)) * 1000));
-    record.by = client::printable(take_until('\t', line));
-    record.what = client::printable(take_until('\t', line));
-    std::string subject(take_until('\\', line));
-    while (line.size() >= 3) {  // "xNN"
-        subject += static_cast<char>(number_at(line.substr(1, 2), 16));
-        line.remove_prefix(3);
-        subject += take_until('\\', line);
-    }
-    record.subject = SharedBytes::own(std::move(subject));
+    record.revision = LogIndex(number_at(take_field('\t', line)));
+    record.time = WallTime(static_cast<std::int64_t>(number_at(take_field('\t', line)) * 1000));
+    record.by = client::printable(take_field('\t', line));
+    record.what = client::printable(take_field('\t', line));
+    record.subject = SharedBytes::own(from_printable(line));
     return record;
 }
 
 // By the first revision of each.
-Result<std::map<LogIndex, Path>> files_in(const Path& directory) {
+Result<std::map<LogIndex, Path>> files_in(const Path& directory, std::string_view kind) {
+    const std::string prefix = std::string(kind) + "-";
     std::map<LogIndex, Path> files;
     std::error_code error;
     for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
          at.increment(error)) {
         const std::string name = at->path().filename();
-        if (!name.starts_with(kPrefix) || !name.ends_with(".tsv")) continue;
-        if (const LogIndex first{number_at(name.substr(kPrefix.size()))}) files[first] = at->path();
+        if (!name.starts_with(prefix) || !name.ends_with(".tsv")) continue;
+        if (const LogIndex first{number_at(name.substr(prefix.size()))}) files[first] = at->path();
     }
     if (error) return failed(directory, error.value());
     return files;
@@ -98,7 +86,7 @@ void fill(AuditRead& page, const Finished& file, const ReadAudit& query) {
     page.next = file.through.next();
     std::size_t bytes = 0;
     for (std::string_view rest = file.lines; !rest.empty();) {
-        const std::string_view line = take_until('\n', rest);
+        const std::string_view line = take_field('\n', rest);
         const LogIndex revision(number_at(line));
         if (revision < query.from) continue;
         if (bytes >= kPageBytes && revision > page.records.back().revision) {
@@ -115,6 +103,36 @@ void fill(AuditRead& page, const Finished& file, const ReadAudit& query) {
 }  // namespace audit
 }  // namespace
 
+std::string_view take_field(char end, std::string_view& text) {
+    const std::string_view taken = text.substr(0, text.find(end));
+    text.remove_prefix(std::min(taken.size() + 1, text.size()));
+    return taken;
+}
+
+std::string from_printable(std::string_view text) {
+    std::string bytes(take_field('\\', text));
+    while (text.size() >= 3) {  // "xNN"
+        bytes += static_cast<char>(audit::number_at(text.substr(1, 2), 16));
+        text.remove_prefix(3);
+        bytes += take_field('\\', text);
+    }
+    return bytes;
+}
+
+Status each_file(const std::string& directory, std::string_view name, LogIndex from,
+                 const std::function<bool(LogIndex first, std::string_view lines)>& use) {
+    const auto files = audit::files_in(directory, name);
+    if (!files) return files.error();
+    auto at = files->upper_bound(from);
+    if (at != files->begin()) --at;
+    for (; at != files->end(); ++at) {
+        const auto file = audit::finished_in(at->second, at->first);
+        if (!file) return file.error();
+        if (!use(at->first, file->lines)) break;
+    }
+    return Done{};
+}
+
 void append_line(std::string& lines, const AuditRecord& record) {
     lines.append(std::to_string(record.revision.value)) += '\t';
     lines.append(std::to_string(record.time.value / 1000)) += '\t';
@@ -125,7 +143,7 @@ void append_line(std::string& lines, const AuditRecord& record) {
 
 Result<AuditRead> read_audit_files(const std::string& directory, const ReadAudit& query) {
     CHECK(bool(query.from), "revisions begin at 1");
-    const auto files = audit::files_in(directory);
+    const auto files = audit::files_in(directory, AuditOptions().name);
     if (!files) return files.error();
     AuditRead page{.ask = query.ask, .next = query.from};
     const auto later = files->upper_bound(query.from);
@@ -144,7 +162,7 @@ Result<AuditRead> read_audit_files(const std::string& directory, const ReadAudit
 Result<AuditFiles> AuditFiles::open(const AuditOptions& options, const std::string& owner) {
     AuditFiles opened(options);
     if (const Status claimed = opened.claim(owner); !claimed) return claimed.error();
-    const auto files = audit::files_in(options.directory);
+    const auto files = audit::files_in(options.directory, options.name);
     if (!files) return files.error();
     if (files->empty()) return opened;
     const auto newest = audit::finished_in(files->rbegin()->second, files->rbegin()->first);
@@ -169,7 +187,7 @@ Status AuditFiles::claim(const std::string& owner) {
     std::getline(std::ifstream(directory() + "/owner"), known);
     if (::flock(directory_.get(), LOCK_EX | LOCK_NB) != 0 || (!known.empty() && known != owner))
         return Error{directory() + " is in use by " + (known.empty() ? "a node" : known) +
-                     ": give each node a directory of its own for --audit"};
+                     ": give each node a directory of its own for --" + name()};
     if (known.empty() && !(std::ofstream(directory() + "/owner") << owner << '\n' << std::flush))
         return audit::failed(directory());
     return Done{};
@@ -184,7 +202,7 @@ Result<std::string> AuditFiles::set_aside_beyond(LogIndex end) {
         const std::string name = file.path.filename();
         if (::rename(file.path.c_str(), (audit::Path(aside) / name).c_str()) != 0)
             return audit::failed(file.path);
-        through_ = LogIndex(audit::number_at(name.substr(audit::kPrefix.size()))).previous();
+        through_ = LogIndex(audit::number_at(name.substr(options_.name.size() + 1))).previous();
         bytes_ -= file.bytes;
     }
     through_ = std::min(through_, end);
@@ -197,7 +215,7 @@ Status AuditFiles::append(LogIndex first, LogIndex last, std::string_view lines,
     if (files_.empty() || files_.back().bytes > full) {
         std::string name = std::to_string(through_.next().value);
         name.insert(0, audit::kDigits - std::min(audit::kDigits, name.size()), '0');
-        files_.push_back({directory() + "/" + std::string(audit::kPrefix) + name + ".tsv"});
+        files_.push_back({directory() + "/" + options_.name + "-" + name + ".tsv"});
     }
     remove_old(now);
     std::string text;

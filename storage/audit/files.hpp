@@ -4,13 +4,14 @@
 // A line is a record: revision, time in ms, name, what, subject, with tabs between; bytes that are
 // not printable are written as \xNN. Each write ends with a line "# through REVISION", and what
 // follows the last such line is an unfinished write. A file is named by the first revision that it
-// covers.
+// covers. The archive (changes.hpp) keeps other lines in files of the same form.
 //
 // Owns: that form, rotation and retention. For one thread at a time. Must not know: the log.
 #pragma once
 
 #include <deque>
 #include <filesystem>
+#include <functional>
 
 #include "messages/access/messages.hpp"
 #include "messages/result.hpp"
@@ -22,6 +23,7 @@ struct AuditOptions {
     std::string directory;              // empty: no files are written
     std::uint64_t bytes_max = 1 << 30;  // of all files; the oldest are removed
     Duration keep{0};                   // files that are older are removed; 0: no limit
+    std::string name = "audit";         // of the files, and of the node's option
 };
 
 // Appends the record as a line.
@@ -31,21 +33,45 @@ void append_line(std::string& lines, const AuditRecord& record);
 // end before that. They may be written meanwhile.
 Result<AuditRead> read_audit_files(const std::string& directory, const ReadAudit& query);
 
-class AuditFiles {
+// Calls `use` with the first revision and the finished lines of each file of that name, in order,
+// from the one that holds `from` on, until it returns false.
+Status each_file(const std::string& directory, std::string_view name, LogIndex from,
+                 const std::function<bool(LogIndex first, std::string_view lines)>& use);
+// Removes the next field, which ends with `end`, from the text.
+std::string_view take_field(char end, std::string_view& text);
+// The bytes that client::printable() has made this of.
+std::string from_printable(std::string_view text);
+
+// What the state machine asks of such files.
+class TrailFiles {
+public:
+    virtual ~TrailFiles() = default;
+    virtual const std::string& name() const = 0;
+    // The last revision that the files cover.
+    virtual LogIndex through() const = 0;
+    // Adds the lines of the revisions from `first`, which is above through(), to `last`, durably.
+    // Revisions that were skipped, or lost to an error, are recorded as a gap.
+    virtual Status append(LogIndex first, LogIndex last, std::string_view lines, WallTime now) = 0;
+    // As read_audit_files().
+    virtual Result<AuditRead> read(const ReadAudit& query) const = 0;
+};
+
+class AuditFiles final : public TrailFiles {
 public:
     // Creates and locks the directory, and drops an unfinished write. `owner`: names the node and
     // its cluster; the directory of another one is refused.
     static Result<AuditFiles> open(const AuditOptions& options, const std::string& owner);
 
     const std::string& directory() const { return options_.directory; }
-    // The last revision that the files cover.
-    LogIndex through() const { return through_; }
+    const std::string& name() const override { return options_.name; }
+    LogIndex through() const override { return through_; }
     // The node's history ends at `end`, for example after a restore: moves the files that go beyond
     // it into a new subdirectory, and returns that; empty if there were none.
     Result<std::string> set_aside_beyond(LogIndex end);
-    // Adds the lines of the revisions from `first`, which is above through(), to `last`, durably.
-    // Revisions that were skipped, or lost to an error, are recorded as a gap.
-    Status append(LogIndex first, LogIndex last, std::string_view lines, WallTime now);
+    Status append(LogIndex first, LogIndex last, std::string_view lines, WallTime now) override;
+    Result<AuditRead> read(const ReadAudit& query) const override {
+        return read_audit_files(directory(), query);
+    }
 
 private:
     struct File {

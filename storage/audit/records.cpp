@@ -19,6 +19,14 @@ AuditRecord record_of(const Configuration& configuration, LogIndex index) {
     return {index, configuration.asked, configuration.by, "members", SharedBytes::own(text)};
 }
 
+// "app/ 1000 0", "watches-max 20000"
+std::string limit_text(const Command& command) {
+    std::string text(command.key);
+    const std::vector<std::uint64_t> numbers = unpack_numbers(command.value).value();
+    for (const std::uint64_t number : numbers) text += " " + std::to_string(number);
+    return text;
+}
+
 bool did_nothing(LogIndex index, const OutcomeNotes& notes) {
     return std::ranges::count(notes.between(index, index), OutcomeNote::Kind::nothing,
                               &OutcomeNote::kind) > 0;
@@ -46,6 +54,9 @@ std::vector<AuditRecord> audit_records(const Batch& batch, const OutcomeNotes& n
             if (command.kind == CommandKind::keys && !did_nothing(index, notes))
                 add(index, command.author, "keys",
                     SharedBytes::own(describe(auth::decode_change(command.value).value())));
+            if (command.kind >= CommandKind::quota && !did_nothing(index, notes))
+                add(index, command.author, command.kind == CommandKind::quota ? "quota" : "config",
+                    SharedBytes::own(limit_text(command)));
         }
     }
     ChangeSinkOf sink([&](const Change& change) {
@@ -53,7 +64,7 @@ std::vector<AuditRecord> audit_records(const Batch& batch, const OutcomeNotes& n
         if (change.event == KeyEvent::expire)
             return add(index, {}, "expire", SharedBytes::copy(change.key));
         add(index, authors.at(index.distance_from(header.first)),
-            change.event == KeyEvent::set ? "set" : "delete", batch.body.part(change.key));
+            change.event == KeyEvent::set ? "set" : "delete", SharedBytes::copy(change.key));
     });
     if (noted) tell_changes(batch, notes, sink);
     if (!std::ranges::is_sorted(records, {}, &AuditRecord::revision))
@@ -72,7 +83,8 @@ AuditRecord audit_gap(LogIndex first, LogIndex last) {
 bool matches(const AuditRecord& record, const ReadAudit& query) {
     if (record.revision < query.from) return false;
     if (record.what == "gap") return true;
-    const bool of_a_key = record.what != "keys" && record.what != "members";
+    const bool of_a_key =
+        record.what == "set" || record.what == "delete" || record.what == "expire";
     return (query.by.empty() || record.by == query.by.view()) &&
            (query.key.empty() || (of_a_key && record.subject == query.key));
 }

@@ -12,42 +12,69 @@ namespace {
 
 using Kind = OutcomeNote::Kind;
 
-void tell_transaction(const Command& command, std::uint64_t revision, const OutcomeNote* note,
-                      ChangeSink& sink) {
-    const Result<Transaction> transaction = read_transaction(command.value);
-    CHECK(transaction.ok(), "a body hands out what can be read");
-    const bool otherwise = note && note->otherwise;
-    const std::vector<std::uint32_t> none;
-    const std::vector<std::uint32_t>& missed = note ? note->missed : none;
-    std::uint32_t erases = 0;
-    for (const TransactionStep& step : otherwise ? transaction->otherwise : transaction->then) {
-        if (step.kind == StepKind::set)
-            sink.on_change({KeyEvent::set, step.key, step.value, revision, command.traceparent});
-        if (step.kind != StepKind::erase) continue;
-        if (std::find(missed.begin(), missed.end(), erases++) == missed.end())
-            sink.on_change({KeyEvent::erase, step.key, {}, revision, command.traceparent});
-    }
-}
+// One command, and the notes on it: none if it simply did what it says.
+class NotedCommand {
+public:
+    NotedCommand(const Command& command, std::uint64_t revision, std::span<const OutcomeNote> notes,
+                 ChangeSink& sink)
+        : command_(command), revision_(revision), notes_(notes), sink_(sink) {}
 
-// `note` tells what came of the command, if it did not simply do what it says; null: it did.
-void tell_command(const Command& command, std::uint64_t revision, const OutcomeNote* note,
-                  ChangeSink& sink) {
-    if (note && note->kind == Kind::nothing) return;
-    switch (command.kind) {
-        case CommandKind::set:
-            return sink.on_change(
-                {KeyEvent::set, command.key, command.value, revision, command.traceparent});
-        case CommandKind::erase:
-            return sink.on_change(
-                {KeyEvent::erase, command.key, {}, revision, command.traceparent});
-        case CommandKind::transaction:
-            return tell_transaction(command, revision, note, sink);
-        case CommandKind::no_op:
-        case CommandKind::session:
-        case CommandKind::keys:
-            return;
+    void tell() {
+        if (!notes_.empty() && notes_.back().kind == Kind::nothing) return;
+        if (command_.kind == CommandKind::set) tell(KeyEvent::set, command_.key, command_.value);
+        if (command_.kind == CommandKind::erase) tell(KeyEvent::erase, command_.key);
+        if (command_.kind == CommandKind::transaction) tell_transaction();
+        if (command_.kind == CommandKind::revoke) tell_erased(0);
     }
-}
+
+private:
+    void tell_transaction() {
+        const Result<Transaction> transaction = read_transaction(command_.value);
+        CHECK(transaction.ok(), "a body hands out what can be read");
+        const bool noted = !notes_.empty() && notes_.back().kind == Kind::transaction;
+        const OutcomeNote note = noted ? notes_.back() : OutcomeNote();
+        std::uint32_t place = 0, erases = 0;
+        for (const TransactionStep& step :
+             note.otherwise ? transaction->otherwise : transaction->then) {
+            if (step.kind == StepKind::set && step.sequence)
+                tell(KeyEvent::set, sequence_key(step.key, revision_), step.value);
+            else if (step.kind == StepKind::set)
+                tell(KeyEvent::set, step.key, step.value);
+            else if (step.kind == StepKind::erase &&
+                     !std::ranges::binary_search(note.missed, erases++))
+                tell(KeyEvent::erase, step.key);
+            else if (step.kind == StepKind::erase_range)
+                tell_erased(place);
+            else if (const OutcomeNote* computed = take_detail(place))
+                tell(KeyEvent::set, step.key, computed->key);
+            ++place;
+        }
+    }
+
+    void tell_erased(std::uint32_t step) {
+        while (const OutcomeNote* detail = take_detail(step))
+            ErasedKeys::each(*detail, [&](std::string_view key) { tell(KeyEvent::erase, key); });
+    }
+
+    // Null if the step has no more.
+    const OutcomeNote* take_detail(std::uint32_t step) {
+        if (taken_ == notes_.size()) return nullptr;
+        const OutcomeNote& note = notes_[taken_];
+        if (note.kind != Kind::detail || note.step != step) return nullptr;
+        ++taken_;
+        return &note;
+    }
+
+    void tell(KeyEvent event, std::string_view key, std::string_view value = {}) {
+        sink_.on_change({event, key, value, revision_, command_.traceparent});
+    }
+
+    const Command& command_;
+    const std::uint64_t revision_;
+    const std::span<const OutcomeNote> notes_;
+    ChangeSink& sink_;
+    std::size_t taken_ = 0;  // details
+};
 
 }  // namespace
 
@@ -62,9 +89,9 @@ void tell_changes(const Batch& batch, const OutcomeNotes& outcome_notes, ChangeS
     CommandBody body(batch.body.view());
     for (LogIndex index = header.first; index < header.end(); index = index.next()) {
         const std::optional<Command> command = body.next();
-        const bool noted = note != notes.end() && note->index == index.value;
-        const OutcomeNote* its_own = noted ? &*note++ : nullptr;
-        if (command) tell_command(*command, index.value, its_own, sink);
+        const auto its_own = note;
+        while (note != notes.end() && note->index == index.value) ++note;
+        if (command) NotedCommand(*command, index.value, {its_own, note}, sink).tell();
     }
 }
 

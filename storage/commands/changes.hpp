@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -12,7 +13,14 @@
 
 namespace raftbus {
 
-using client::KeyEvent;
+// What is stored under a key.
+struct KvFound {
+    std::string_view value;
+    std::uint64_t revision = 0;  // the index of the command that wrote it
+    WallTime expires_at;         // 0: never
+    std::uint64_t unread = 0;  // bytes of a large value that was not fetched; `value` is empty then
+    std::uint64_t size() const { return value.size() + unread; }
+};
 
 // Its views are valid only during the call.
 struct Change {
@@ -21,6 +29,10 @@ struct Change {
     std::string_view value;             // of a set
     std::uint64_t revision = 0;         // of an erase or expiry: the index of the entry that did it
     std::string_view traceparent = {};  // of the request that did it; may be empty
+    // Only as it happens: the time to live of a set, or of its lease; 0: none.
+    std::uint64_t ttl_ms = 0;
+    // Only as it happens, and if the past wants the key: what it held.
+    const std::optional<KvFound>* before = nullptr;
 };
 
 class ChangeSink {

@@ -4,8 +4,10 @@
 #include <algorithm>
 
 #include "messages/check.hpp"
-#include "messages/msgpack_reader.hpp"
+#include "messages/client/protocol.hpp"
+#include "messages/msgpack/reader.hpp"
 #include "storage/commands/packer.hpp"
+#include "storage/kv/numbers.hpp"
 
 namespace raftbus {
 namespace {
@@ -30,11 +32,29 @@ enum Field : std::uint32_t {
 };
 
 bool has_key(CommandKind kind) {
-    return kind == CommandKind::set || kind == CommandKind::erase;
+    return kind == CommandKind::set || kind == CommandKind::erase || kind >= CommandKind::quota;
 }
 bool has_value(CommandKind kind) {
-    return kind == CommandKind::set || kind == CommandKind::transaction ||
-           kind == CommandKind::keys;
+    return kind == CommandKind::set || kind >= CommandKind::transaction;
+}
+
+// True if a command whose value is numbers has the fields, and as many numbers, as its kind takes.
+bool has_its_numbers(const Command& command) {
+    const auto numbers = unpack_numbers(command.value);
+    if (!numbers || (command.ttl_ms != 0) != (command.kind == CommandKind::lease)) return false;
+    switch (command.kind) {
+        case CommandKind::renew:
+            return numbers->size() <= client::kRenewedMax && !command.seq;
+        case CommandKind::revoke:
+            return numbers->size() == 1;
+        case CommandKind::quota:
+            return numbers->size() == 2;
+        case CommandKind::lease:
+            return numbers->empty() ||
+                   (numbers->size() == 1 && numbers->front() > 0 && !command.seq);
+        default:
+            return numbers->size() <= 1;
+    }
 }
 
 std::uint32_t fields_of(const Command& command) {
@@ -87,6 +107,14 @@ const char* complaint(const Command& command, bool key, bool value) {
             return key || conditions || command.ttl_ms || command.seq
                        ? "a change of keys with fields"
                        : nullptr;
+        case CommandKind::lease:
+        case CommandKind::renew:
+        case CommandKind::revoke:
+        case CommandKind::quota:
+        case CommandKind::setting:
+            if (!value || key != has_key(command.kind) || conditions || !has_its_numbers(command))
+                return "a lease, quota or setting without its numbers";
+            return nullptr;
     }
     return "of a kind that this version does not know";
 }
@@ -158,6 +186,20 @@ bool take_plain_set(std::string_view& rest, Command& command) {
 
 }  // namespace
 
+std::string pack_numbers(std::span<const std::uint64_t> numbers) {
+    std::string bytes;
+    for (const std::uint64_t number : numbers) append_varint(bytes, number);
+    return bytes;
+}
+
+std::optional<std::vector<std::uint64_t>> unpack_numbers(std::string_view bytes) {
+    std::vector<std::uint64_t> numbers;
+    VarintReader in(bytes);
+    while (!in.done())
+        if (numbers.emplace_back(in.number()) >= kIndexEnd) in.fail();
+    return in.ok() ? std::optional(std::move(numbers)) : std::nullopt;
+}
+
 std::size_t append_command(std::string& body, const Command& command) {
     Sink sink{body};
     Packer packer(sink);
@@ -213,7 +255,7 @@ Result<Command> CommandReader::next() {
     std::optional<std::string_view> key, value;
     std::optional<std::uint64_t> ttl;
     if (!take(in, kind)) return malformed("its kind is not a number");
-    if (kind > std::uint64_t(CommandKind::keys))
+    if (kind > std::uint64_t(CommandKind::setting))
         return malformed("of a kind that this version does not know");
     command.kind = static_cast<CommandKind>(kind);
     if (fields > kKey && !take_or_nil(in, key)) return malformed("its key is not bin");

@@ -7,8 +7,10 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "messages/result.hpp"
 #include "messages/types.hpp"
@@ -22,7 +24,17 @@ enum class CommandKind : std::uint8_t {
     session = 4,      // opens a session; Sessions::fresh_id() gives its id
     transaction = 5,  // its value says which (storage/commands/transaction.hpp)
     keys = 6,         // its value is a change of the keyring (messages/access/keyring.hpp)
+    // Since kKnowsLeases. The value of each is numbers, see pack_numbers().
+    lease = 7,     // grants one of `ttl_ms`; with a number, also opens a session of that life
+    renew = 8,     // the leases
+    revoke = 9,    // the lease
+    quota = 10,    // on the prefix `key`: its keys and bytes
+    setting = 11,  // of the name `key`: its value, or none
 };
+
+std::string pack_numbers(std::span<const std::uint64_t> numbers);
+// Nullopt unless the bytes are such numbers, each below 2^53.
+std::optional<std::vector<std::uint64_t>> unpack_numbers(std::string_view bytes);
 
 inline constexpr std::size_t kSummedOnceFrom = 4 << 10;
 
@@ -39,8 +51,8 @@ struct Author {
 // Views into a body, or into memory that the caller keeps alive.
 struct Command {
     CommandKind kind = CommandKind::no_op;
-    std::string_view key;    // set, erase
-    std::string_view value;  // set, transaction, keys
+    std::string_view key;
+    std::string_view value;
     // Conditions: the key's revision is this one (0: the key is absent); its value is this one.
     std::optional<std::uint64_t> if_revision;
     std::optional<std::string_view> if_value;

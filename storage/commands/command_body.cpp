@@ -1,11 +1,34 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/commands/command_body.hpp"
 
+#include <algorithm>
+
 #include "messages/access/keyring.hpp"
 #include "messages/crc32c.hpp"
 #include "storage/commands/transaction.hpp"
 
 namespace raftbus {
+namespace {
+
+bool can_be_set(const Command& setting) {
+    const Tunable* tunable = find_tunable(setting.key);
+    return tunable && std::ranges::all_of(unpack_numbers(setting.value).value(), [&](auto value) {
+               return tunable->least <= value && value <= tunable->most;
+           });
+}
+
+bool only_deletes(const Transaction& transaction) {
+    bool deletes = false;
+    for (const auto* branch : {&transaction.then, &transaction.otherwise})
+        for (const TransactionStep& step : *branch) {
+            if (step.reads()) continue;
+            if (step.kind != StepKind::erase && step.kind != StepKind::erase_range) return false;
+            deletes = true;
+        }
+    return deletes;
+}
+
+}  // namespace
 
 std::optional<Command> CommandBody::next() {
     if (broken_) return std::nullopt;
@@ -18,6 +41,7 @@ std::optional<Command> CommandBody::next() {
     if (steps && !read_transaction(command->value)) return std::nullopt;
     if (command->kind == CommandKind::keys && !auth::decode_change(command->value))
         return std::nullopt;
+    if (command->kind == CommandKind::setting && !can_be_set(*command)) return std::nullopt;
     return *command;
 }
 
@@ -27,6 +51,35 @@ bool holds_commands(std::string_view body, std::uint32_t count) {
     for (std::uint32_t i = 0; i < count; ++i)
         if (!commands.next()) return false;
     return commands.done();
+}
+
+bool may_use_last_room(const Command& command) {
+    switch (command.kind) {
+        case CommandKind::erase:
+        case CommandKind::revoke:
+        case CommandKind::session:
+        case CommandKind::keys:
+        case CommandKind::quota:
+        case CommandKind::setting:
+            return true;
+        case CommandKind::transaction: {
+            const Result<Transaction> transaction = read_transaction(command.value);
+            return transaction && only_deletes(*transaction);
+        }
+        case CommandKind::set:
+        case CommandKind::no_op:
+        case CommandKind::lease:
+        case CommandKind::renew:
+            break;
+    }
+    return false;
+}
+
+bool all_may_use_last_room(std::string_view body) {
+    for (CommandReader reader(body); !reader.done();)
+        if (const Result<Command> command = reader.next(); !command || !may_use_last_room(*command))
+            return false;
+    return true;
 }
 
 bool values_match_their_checksums(std::string_view body) {

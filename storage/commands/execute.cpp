@@ -5,9 +5,11 @@
 #include <array>
 
 #include "messages/crc32c.hpp"
+#include "messages/raft/versions.hpp"
 #include "storage/commands/command_body.hpp"
 #include "storage/commands/permission.hpp"
-#include "storage/commands/transaction.hpp"
+#include "storage/commands/store_commands.hpp"
+#include "storage/commands/transaction_execution.hpp"
 
 namespace raftbus {
 namespace {
@@ -42,7 +44,8 @@ enum class Gone : std::uint64_t {
     key = 0xf0,
     unused_session = 0xf1,
     crowded_out_session = 0xf2,
-    sessions = 0xf3
+    sessions = 0xf3,
+    lease = 0xf4
 };
 
 bool holds(const Command& command, const std::optional<KvFound>& found) {
@@ -58,36 +61,27 @@ constexpr std::uint64_t kReadAhead = 16;
 
 }  // namespace
 
-void KvParts::read_configuration() {
-    if (!progress.configuration.index) return;
-    const auto read = decode_configuration(progress.configuration.body.view());
-    if (!read) return;
-    version = read->version;
-    incarnation = read->incarnation;
-    sessions.bounded(version >= 2);
-}
-
-class BatchExecution::Executor final : private TransactionTarget {
+class BatchExecution::Executor {
 public:
     Executor(const Batch& batch, CommandTarget& target, KvParts& parts)
         : target_(target),
           parts_(parts),
+          keys_(target, parts),
           body_(batch.body.view()),
           digest_(parts.progress.digest) {}
 
     // False: not done yet.
     bool go_on(const Batch& batch, std::vector<CommandOutcome>* outcomes, ChangeSink* changes,
                Work& work) {
-        changes_ = changes;
+        keys_.tell_to(changes);
         const BatchHeader& header = batch.header;
-        if (!advanced_ && !advance(header.time, header.first.value, work)) return false;
+        if (!advanced_ && !advance(header, work)) return false;
         advanced_ = true;
         if (header.kind != BatchKind::commands) {
             execute(Command{}, header.first.value, work);
             return true;
         }
-        if (!execute_all(header, outcomes, work)) return false;
-        return true;
+        return execute_all(header, outcomes, work);
     }
     std::uint64_t digest() const { return digest_; }
 
@@ -97,6 +91,7 @@ public:
         if (parts_.incarnation.cause == Incarnation::Cause::recovered)
             parts_.keyring.suspend_all_but_admins(LogIndex(index));
         parts_.outcome_notes.compact_before(LogIndex(index).next());
+        parts_.past.begin_at(LogIndex(index));
         note_gone(Gone::sessions, index, parts_.incarnation.id);
     }
 
@@ -136,18 +131,24 @@ private:
         return outcome;
     }
 
-    // The log's time has come to `time`: what is due goes, as of `index`. False: there is more.
-    bool advance(WallTime time, std::uint64_t index, Work& work) {
+    // The log's time has come to the batch's: what is due goes, as of its first index. False: there
+    // is more.
+    bool advance(const BatchHeader& header, Work& work) {
+        const std::uint64_t index = header.first.value;
         WallTime& clock = parts_.progress.clock;
-        clock = std::max(clock, time);
+        clock = std::max(clock, header.time);
+        keys_.begin(index);
         const bool portions = parts_.version >= kPortionsVersion;
         const std::size_t keys = portions ? kKeysGoneAtOnce : SIZE_MAX;
         const std::size_t sessions = portions ? kSessionsGoneAtOnce : SIZE_MAX;
         while (const Expiries::Entry* due = gone_ < keys ? parts_.expiries.due(clock) : nullptr) {
-            if (!work.left()) return false;
+            if (!work.left() || !keys_.ready(due->key, work)) return false;
             work.spend(Work::kCommand + Work::kFind);
             expire(*due, index);
         }
+        const bool awaited = header.kind == BatchKind::commands;
+        if (!expire_leases(index, awaited ? kSplitBeforeCommands : kSplitOtherwise, work))
+            return false;
         if (!parts_.sessions.expire(clock, sessions, work, ended_)) return false;
         std::sort(ended_.begin(), ended_.end());
         for (const std::uint64_t session : ended_) note_gone(Gone::unused_session, index, session);
@@ -160,11 +161,39 @@ private:
         const std::optional<KvFound> found = target_.find(key);
         if (!found || found->expires_at != at) return;  // the key was written since
         ++gone_;
-        target_.erase(key);
-        parts_.outcome_notes.add({index, OutcomeNote::Kind::expired, key});
-        tell(KeyEvent::expire, key, {}, index);
-        note_gone(Gone::key, index, crc32c(key));
+        expire_key(key, index);
         digest(static_cast<std::uint64_t>(at.value));
+    }
+
+    void expire_key(const std::string& key, std::uint64_t index) {
+        keys_.erase(key, KeyEvent::expire);
+        parts_.outcome_notes.add({index, OutcomeNote::Kind::expired, key});
+        note_gone(Gone::key, index, crc32c(key));
+    }
+
+    // `split`: the portion of a lease that is too large to go at once. False: not done yet.
+    bool expire_leases(std::uint64_t index, std::size_t split, Work& work) {
+        for (;;) {
+            const auto next = parts_.leases.next();
+            if (!next || next->first > parts_.progress.clock) return true;
+            const std::uint64_t id = next->second;
+            const auto& keys = parts_.leases.find(id)->keys;
+            const bool fits = leased_gone_ + keys.size() <= kLeasedGoneAtOnce;
+            if (!fits && (lease_ended_ || leased_gone_ >= split)) return true;
+            if (!work.left()) return false;
+            work.spend(2 * Work::kCommand);
+            if (keys.empty()) {
+                parts_.leases.remove(id);
+                parts_.sessions.close(id);
+                note_gone(Gone::lease, index, id);
+                lease_ended_ = true;
+            } else if (const std::string key(*keys.begin()); keys_.ready(key, work)) {
+                expire_key(key, index);
+            } else {
+                return false;
+            }
+            ++leased_gone_;
+        }
     }
 
     // False: the value that the command tests has not come yet.
@@ -180,10 +209,15 @@ private:
     std::optional<CommandOutcome> execute(const Command& command, std::uint64_t index, Work& work) {
         if (!running_ && (parts_.keyring.changed() || !command.author.name.empty())) {
             caller_ = parts_.keyring.by_name(command.author.name, command.author.rotations);
-            if (auto denied = denial(command, caller_, parts_.keyring, parts_.sessions))
+            if (auto denied = denial(command, caller_, parts_))
                 return pass_over(*std::move(denied), index, work);
         }
         if (!running_ && command.if_value && !fetch_for(command)) return std::nullopt;
+        if (command.kind >= CommandKind::lease && parts_.version < kKnowsLeases)
+            return pass_over(ConditionFailed{}, index, work);
+        if (command.kind <= CommandKind::erase && !keys_.ready(command.key, work))
+            return std::nullopt;
+        keys_.begin(index, command.traceparent);
         if (command.kind == CommandKind::set)
             value_crc_ = command.value_crc ? *command.value_crc : crc32c(command.value);
         // Once, and not in each turn that it takes: a large one would use all of them up.
@@ -212,7 +246,7 @@ private:
             if (std::holds_alternative<Sessions::Unknown>(verdict)) return SessionExpired{};
         }
         std::optional<CommandOutcome> outcome = run(command, index, work);
-        if (!outcome) return outcome;
+        if (!outcome || !sessions.owner(command.session)) return outcome;  // it has revoked its own
         for (const std::uint64_t gone : sessions.remember(command.session, command.seq, *outcome))
             note_gone(Gone::crowded_out_session, index, gone);
         return outcome;
@@ -232,7 +266,16 @@ private:
             case CommandKind::session:
                 return open_session(command, index);
             case CommandKind::transaction:
-                return transact(command, index, work);
+                if (!running_)
+                    running_ = execute_transaction(read_transaction(command.value).value(), keys_);
+                return running_->go_on(work);
+            case CommandKind::lease:
+            case CommandKind::renew:
+            case CommandKind::revoke:
+            case CommandKind::quota:
+            case CommandKind::setting:
+                if (!running_) running_ = execute_on_store(command, caller_, keys_);
+                return running_->go_on(work);
             case CommandKind::keys:
                 work.spend(parts_.keyring.holders().size() * Work::kCommand);
                 return change_keys(command, index);
@@ -246,8 +289,21 @@ private:
             const std::optional<KvFound> found = target_.find(command.key);
             if (!holds(command, found)) return condition_failed(found, index);
         }
-        store(command.key, command.value, value_crc_, index, command.ttl_ms);
+        if (parts_.quotas.cover(command.key))
+            if (auto obstacle = quota_in_the_way(command)) {
+                parts_.outcome_notes.add_nothing(index);
+                return *std::move(obstacle);
+            }
+        keys_.set(command.key, command.value, value_crc_, {keys_.expiry_after(command.ttl_ms)});
         return Written{index, false};
+    }
+
+    std::optional<Obstructed> quota_in_the_way(const Command& set) {
+        const std::optional<KvFound> found = target_.find(set.key);
+        planned_ = parts_.quotas;
+        planned_.count(set.key, found ? Quotas::Size(found->size()) : std::nullopt,
+                       set.value.size());
+        return parts_.quotas.obstacle(planned_);
     }
 
     CommandOutcome erase(const Command& command, std::uint64_t index) {
@@ -257,44 +313,13 @@ private:
             parts_.outcome_notes.add_nothing(index);
             return Written{index, false};
         }
-        erase_found(command.key, found->expires_at, index);
+        keys_.erase(command.key, KeyEvent::erase, found->expires_at);
         return Written{index, true};
     }
 
     CommandOutcome condition_failed(const std::optional<KvFound>& found, std::uint64_t index) {
         parts_.outcome_notes.add_nothing(index);
         return ConditionFailed{bool(found), found ? found->revision : 0};
-    }
-
-    std::optional<CommandOutcome> transact(const Command& command, std::uint64_t index,
-                                           Work& work) {
-        if (!running_) {
-            TransactionTarget& target = *this;
-            running_ = std::make_unique<Running>(read_transaction(command.value).value(), index,
-                                                 target, parts_.version);
-            note_ = {index, OutcomeNote::Kind::transaction};
-            erases_ = 0;
-        }
-        std::optional<CommandOutcome> outcome = running_->execution.go_on(work);
-        if (!outcome) return outcome;
-        if (!std::holds_alternative<Transacted>(*outcome))
-            parts_.outcome_notes.add_nothing(index);
-        else if (note_.otherwise || !note_.missed.empty())
-            parts_.outcome_notes.add(note_);
-        return outcome;
-    }
-
-    void erase_found(std::string_view key, WallTime expires_at, std::uint64_t revision) {
-        target_.erase(key);
-        forget_expiry(expires_at, key);
-        tell(KeyEvent::erase, key, {}, revision);
-    }
-
-    void tell(KeyEvent event, std::string_view key, std::string_view value,
-              std::uint64_t revision) {
-        if (changes_)
-            changes_->on_change({event, key, value, revision,
-                                 event == KeyEvent::expire ? "" : commands_[at_]->traceparent});
     }
 
     CommandOutcome open_session(const Command& command, std::uint64_t index) {
@@ -318,49 +343,6 @@ private:
         return Written{index, false};
     }
 
-    void store(std::string_view key, std::string_view value, std::uint32_t crc,
-               std::uint64_t revision, std::uint64_t ttl_ms) {
-        const WallTime expires_at = ttl_ms ? expiry_after(ttl_ms) : WallTime();
-        // A key that is renewed again and again must not leave an entry behind each time.
-        if (const auto old = ttl_ms ? target_.find(key) : std::nullopt)
-            forget_expiry(old->expires_at, key);
-        const WallTime replaced = target_.set(key, value, crc, revision, expires_at);
-        if (replaced) forget_expiry(replaced, key);
-        if (expires_at) parts_.expiries.add(expires_at, key);
-        tell(KeyEvent::set, key, value, revision);
-    }
-
-    // TransactionTarget
-    std::optional<KvFound> look(std::string_view key) override { return target_.find(key); }
-    bool fetch(std::string_view key) override { return target_.fetch(key); }
-    void fetch_along(std::string_view key) override { target_.fetch_along(key); }
-    void put(std::string_view key, std::string_view value, std::uint64_t revision,
-             std::uint64_t ttl_ms) override {
-        store(key, value, crc32c(value), revision, ttl_ms);
-    }
-    bool remove(std::string_view key, std::uint64_t revision) override {
-        const std::uint32_t place = erases_++;
-        const std::optional<KvFound> found = target_.find(key);
-        if (!found) {
-            note_.missed.push_back(place);
-            return false;
-        }
-        erase_found(key, found->expires_at, revision);
-        return true;
-    }
-    void choose(bool holds) override { note_.otherwise = !holds; }
-    std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) override {
-        return target_.read(query, work);
-    }
-
-    WallTime expiry_after(std::uint64_t ttl_ms) const {
-        const Duration ttl = std::chrono::milliseconds(ttl_ms);
-        return WallTime(parts_.progress.clock.value + ttl.count());
-    }
-    void forget_expiry(WallTime at, std::string_view key) {
-        if (at) parts_.expiries.remove(at, key);
-    }
-
     void digest(std::uint64_t word) { digest_ = mix(digest_, word); }
     void note_gone(Gone what, std::uint64_t index, std::uint64_t which) {
         digest(index);
@@ -369,8 +351,12 @@ private:
     }
     // What a digest of plain commands does not have.
     void note_details(const Command& command, const CommandOutcome& outcome) {
-        if (command.ttl_ms) digest(static_cast<std::uint64_t>(expiry_after(command.ttl_ms).value));
-        if (command.kind == CommandKind::transaction) digest(crc32c(command.value));
+        if (command.ttl_ms)
+            digest(static_cast<std::uint64_t>(keys_.expiry_after(command.ttl_ms).value));
+        if (command.kind == CommandKind::transaction || command.kind >= CommandKind::lease)
+            digest(crc32c(command.value));
+        if (const auto* renewed = std::get_if<Renewed>(&outcome))
+            for (const std::uint64_t ttl_ms : renewed->ttl_ms) digest(ttl_ms);
         if (const auto* transacted = std::get_if<Transacted>(&outcome))
             digest(crc32c(transacted->reply.view()));
         if (!command.seq) return;
@@ -379,36 +365,25 @@ private:
         digest(outcome.index());
     }
 
-    // A transaction that takes several turns.
-    struct Running {
-        Running(Transaction what, std::uint64_t index, TransactionTarget& target,
-                std::uint32_t version)
-            : transaction(std::move(what)),
-              execution(transaction, index, target, {version >= kCountsVersion}) {}
-        const Transaction transaction;
-        TransactionExecution execution;
-    };
-    // Of the cluster, from which on no batch lets more go than a portion, and transactions count
-    // what they read.
+    // Of the cluster, from which on no batch lets more go than a portion.
     static constexpr std::uint32_t kPortionsVersion = 2;
-    static constexpr std::uint32_t kCountsVersion = 2;
 
     CommandTarget& target_;
     KvParts& parts_;
-    ChangeSink* changes_ = nullptr;
+    KeyWriter keys_;
     CommandBody body_;
     std::uint64_t digest_;
     std::uint32_t value_crc_ = 0;  // of the set under way: for its reference, and for the digest
     auth::Caller caller_;          // the author of the command under way
     bool advanced_ = false;
-    std::size_t gone_ = 0;
+    std::size_t gone_ = 0, leased_gone_ = 0;  // before this batch: keys; leases and their keys
+    bool lease_ended_ = false;
     std::vector<std::uint64_t> ended_;  // sessions, before this batch
     std::array<std::optional<Command>, kReadAhead> commands_;
-    std::uint64_t ahead_ = 0, at_ = 0;  // of these: as many were read, and carried out
-    std::uint64_t done_ = 0;            // commands of the batch
-    std::unique_ptr<Running> running_;
-    OutcomeNote note_;          // of the transaction under way
-    std::uint32_t erases_ = 0;  // its DELETEs so far
+    std::uint64_t ahead_ = 0, at_ = 0;           // of these: as many were read, and carried out
+    std::uint64_t done_ = 0;                     // commands of the batch
+    std::unique_ptr<CommandExecution> running_;  // of a command that takes several turns
+    Quotas planned_;                             // kept to reuse its memory
 };
 
 BatchExecution::BatchExecution(const Batch& batch, CommandTarget& target, KvParts& parts)

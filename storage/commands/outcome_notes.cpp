@@ -12,79 +12,39 @@ namespace raftbus {
 namespace {
 
 // ---- a page: for each note the difference of its index from the one before, with the kind in the
-// two lowest bits, and then what the kind needs. Numbers take 7 bits a byte, the lowest first.
+// two lowest bits, and then what the kind needs.
 
 constexpr unsigned kKindBits = 2;
 constexpr std::uint64_t kKindMask = (1U << kKindBits) - 1;
-static_assert(static_cast<std::uint64_t>(OutcomeNote::Kind::transaction) <= kKindMask);
+static_assert(static_cast<std::uint64_t>(OutcomeNote::Kind::detail) == kKindMask);
 static_assert(kIndexEnd <= UINT64_MAX >> kKindBits,
               "a difference of indexes fits besides the kind");
 
-void append_varint(std::string& out, std::uint64_t number) {
-    for (; number >= 0x80; number >>= 7) out += static_cast<char>(number | 0x80);
-    out += static_cast<char>(number);
+// `note` has the index of the note before. False if the bytes end too early.
+bool read_note(VarintReader& in, OutcomeNote& note) {
+    const std::uint64_t head = in.number();
+    note = {note.index + (head >> kKindBits), static_cast<OutcomeNote::Kind>(head & kKindMask)};
+    if (note.kind == OutcomeNote::Kind::transaction) {
+        const std::uint64_t both = in.number();
+        note.otherwise = both & 1;
+        for (std::uint64_t i = 0; i < both >> 1 && in.ok(); ++i)
+            note.missed.push_back(static_cast<std::uint32_t>(in.number()));
+    } else if (note.kind != OutcomeNote::Kind::nothing) {
+        note.key = in.sized();
+        if (note.kind == OutcomeNote::Kind::detail)
+            note.step = static_cast<std::uint32_t>(in.number());
+    }
+    return in.ok();
 }
-
-// Every member returns false if the bytes end too early.
-class PageReader {
-public:
-    explicit PageReader(std::string_view bytes) : rest_(bytes) {}
-    bool done() const { return rest_.empty(); }
-
-    // `note` has the index of the note before.
-    bool next(OutcomeNote& note) {
-        std::uint64_t head;
-        if (!number(head)) return false;
-        const std::uint64_t kind = head & kKindMask;
-        if (kind > static_cast<std::uint64_t>(OutcomeNote::Kind::transaction)) return false;
-        note = {
-            note.index + (head >> kKindBits), static_cast<OutcomeNote::Kind>(kind), {}, false, {}};
-        if (note.kind == OutcomeNote::Kind::expired) return text(note.key);
-        return note.kind != OutcomeNote::Kind::transaction || transaction(note);
-    }
-
-private:
-    bool number(std::uint64_t& number) {
-        number = 0;
-        for (unsigned shift = 0; shift < 64 && !rest_.empty(); shift += 7) {
-            const auto byte = static_cast<std::uint8_t>(rest_.front());
-            rest_.remove_prefix(1);
-            number |= std::uint64_t{byte & 0x7fU} << shift;
-            if (byte < 0x80) return true;
-        }
-        return false;
-    }
-    bool text(std::string& text) {
-        std::uint64_t size;
-        if (!number(size) || size > rest_.size()) return false;
-        text = rest_.substr(0, size);
-        rest_.remove_prefix(size);
-        return true;
-    }
-    bool transaction(OutcomeNote& note) {
-        std::uint64_t head;
-        if (!number(head)) return false;
-        note.otherwise = head & 1;
-        if (head >> 1 > rest_.size()) return false;
-        for (std::uint64_t i = 0; i < head >> 1; ++i) {
-            std::uint64_t missed;
-            if (!number(missed)) return false;
-            note.missed.push_back(static_cast<std::uint32_t>(missed));
-        }
-        return true;
-    }
-
-    std::string_view rest_;
-};
 
 void append_note(std::string& page, const OutcomeNote& note, std::uint64_t before) {
     append_varint(page, (note.index - before) << kKindBits | static_cast<std::uint64_t>(note.kind));
-    if (note.kind == OutcomeNote::Kind::expired) {
-        append_varint(page, note.key.size());
-        page += note.key;
-    } else if (note.kind == OutcomeNote::Kind::transaction) {
+    if (note.kind == OutcomeNote::Kind::transaction) {
         append_varint(page, note.missed.size() << 1 | std::uint64_t{note.otherwise});
         for (const std::uint32_t missed : note.missed) append_varint(page, missed);
+    } else if (note.kind != OutcomeNote::Kind::nothing) {
+        append_sized(page, note.key);
+        if (note.kind == OutcomeNote::Kind::detail) append_varint(page, note.step);
     }
 }
 
@@ -121,10 +81,10 @@ std::vector<OutcomeNote> OutcomeNotes::between(LogIndex first, LogIndex last) co
         std::lower_bound(pages_.begin(), pages_.end(), first.value,
                          [](const Page& page, std::uint64_t index) { return page.last < index; });
     for (; page != pages_.end() && page->first <= last.value; ++page) {
-        PageReader reader(page->bytes);
+        VarintReader reader(page->bytes);
         OutcomeNote note{.index = page->first};
         while (!reader.done()) {
-            CHECK(reader.next(note), "what was noted can be read");
+            CHECK(read_note(reader, note), "what was noted can be read");
             if (note.index > last.value) return notes;
             if (note.index >= first.value) notes.push_back(note);
         }
@@ -144,6 +104,33 @@ void OutcomeNotes::drop_first_page() {
     CHECK(bytes_ >= pages_.front().bytes.size(), "every page is counted");
     bytes_ -= pages_.front().bytes.size();
     pages_.pop_front();
+}
+
+// ---- keys that were deleted together
+
+void ErasedKeys::add(std::string_view key) {
+    constexpr std::size_t kDetailBytes = 4 << 10;
+    if (!first_) first_ = key;
+    const auto common =
+        static_cast<std::size_t>(std::ranges::mismatch(key, last_).in1 - key.begin());
+    const std::size_t kept = note_.key.empty() ? 0 : common;
+    append_varint(note_.key, kept);
+    append_sized(note_.key, key.substr(kept));
+    last_ = key;
+    if (note_.key.size() >= kDetailBytes) finish();
+}
+
+void ErasedKeys::finish() {
+    if (!note_.key.empty()) notes_.add(note_);
+    note_.key.clear();
+}
+
+void ErasedKeys::each(const OutcomeNote& detail, const std::function<void(std::string_view)>& use) {
+    std::string key;
+    for (VarintReader in(detail.key); !in.done();) {
+        key.resize(std::min<std::uint64_t>(key.size(), in.number()));
+        use(key.append(in.sized()));
+    }
 }
 
 // ---- the layer beneath
@@ -174,10 +161,10 @@ bool OutcomeNotes::load(std::string_view name, std::string_view content) {
     }
     if (name.size() != 1 + kBigEndianBytes) return false;
     Page page{big_endian_at(name.substr(1)), 0, std::string(content)};
-    PageReader reader(content);
+    VarintReader reader(content);
     OutcomeNote note{.index = page.first};
     while (!reader.done())
-        if (!reader.next(note)) return false;
+        if (!read_note(reader, note)) return false;
     page.last = note.index;
     if (!pages_.empty() && page.first <= pages_.back().last) return false;
     bytes_ += page.bytes.size();

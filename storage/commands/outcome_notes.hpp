@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -29,12 +30,14 @@ struct OutcomeNote {
         nothing,      // the command changed nothing
         expired,      // a key expired before the batch that begins here
         transaction,  // it did not simply carry out all of `then`
+        detail,       // what a step did: the value that it computed, or see ErasedKeys
     };
     std::uint64_t index = 0;
     Kind kind = Kind::nothing;
-    std::string key;                    // expired
+    std::string key;                    // expired; of a detail: its bytes
     bool otherwise = false;             // transaction: it took `else`
     std::vector<std::uint32_t> missed;  // transaction: which of its DELETEs found nothing, in order
+    std::uint32_t step = 0;             // detail: its place in the branch
 };
 
 struct OutcomeNoteLimits {
@@ -82,6 +85,29 @@ private:
     bool first_known_ = false;                // it was loaded
     bool first_changed_ = true;               // since the last flush
     absl::btree_set<std::uint64_t> changed_;  // first indexes of pages, also of dropped ones
+};
+
+// Notes the keys that one step deletes without naming them, as details of a few KiB. Each key is
+// written as far as it differs from the one before.
+class ErasedKeys {
+public:
+    ErasedKeys(OutcomeNotes& notes, std::uint64_t index, std::uint32_t step)
+        : notes_(notes), note_{index, OutcomeNote::Kind::detail, {}, false, {}, step} {}
+    void add(std::string_view key);
+    // Notes the rest.
+    void finish();
+    // Of those that were added.
+    const std::string& first() const { return first_.value(); }
+    const std::string& last() const { return last_; }
+
+    // Calls `use` with each key of such a detail.
+    static void each(const OutcomeNote& detail, const std::function<void(std::string_view)>& use);
+
+private:
+    OutcomeNotes& notes_;
+    OutcomeNote note_;
+    std::optional<std::string> first_;
+    std::string last_;
 };
 
 }  // namespace raftbus

@@ -7,12 +7,14 @@
 
 #include "messages/access/keyring.hpp"
 #include "storage/commands/command.hpp"
-#include "storage/commands/sessions.hpp"
+#include "storage/parts/parts.hpp"
 
 namespace raftbus {
 
 // Nullopt: it may. `caller` is the command's author, as the keyring knows it.
-std::optional<Denied> denial(const Command& command, auth::Caller caller,
-                             const auth::Keyring& keyring, const Sessions& sessions);
+std::optional<Denied> denial(const Command& command, auth::Caller caller, const KvParts& parts);
+
+// For Lease::usable_by(): a name uses only its own leases, unless it is an admin's.
+std::uint32_t lease_user(auth::Caller caller, const auth::Keyring& keyring);
 
 }  // namespace raftbus

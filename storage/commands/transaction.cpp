@@ -2,21 +2,26 @@
 #include "storage/commands/transaction.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include "messages/check.hpp"
-#include "messages/client/replies.hpp"
-#include "messages/msgpack_reader.hpp"
-#include "storage/commands/execute.hpp"
+#include "messages/msgpack/reader.hpp"
 #include "storage/commands/packer.hpp"
-#include "storage/kv/scan_gaps.hpp"
 
 namespace raftbus {
 namespace {
 
 // ---- bytes: [items_max, bytes_max, [condition, ...], [step, ...], [step, ...]], where a condition
 // is [key, value or nil, revision or nil, present or nil], and a step [kind, key, value, ttl_ms,
-// end or nil, limit, keys_only].
+// end or nil, limit, keys_only]. Only where they are used, there follow: `alone`; unchanged_since,
+// count and lease, each or nil; lease, by, previous, sequence and reverse.
+constexpr std::uint64_t kTransactionFields = 5, kConditionFields = 4, kStepFields = 7;
+constexpr std::uint64_t kLongConditionFields = 7, kLongStepFields = 12;
+
+bool tests_one_thing(const TransactionCondition& c) {
+    return c.value.has_value() + c.revision.has_value() + c.present.has_value() +
+               c.unchanged_since.has_value() + c.count.has_value() + c.lease.has_value() ==
+           1;
+}
 
 class Writer {
 public:
@@ -37,17 +42,20 @@ public:
             packer_.pack_nil();
     }
     void put(const TransactionCondition& condition) {
-        const int given = condition.value.has_value() + condition.revision.has_value() +
-                          condition.present.has_value();
-        CHECK(given == 1, "a condition tests one thing");
-        array(4);
+        CHECK(tests_one_thing(condition), "a condition tests one thing");
+        array(condition.on_key() ? kConditionFields : kLongConditionFields);
         put(condition.key);
         put(condition.value);
         put(condition.revision);
         put(condition.present);
+        if (condition.on_key()) return;
+        put(condition.unchanged_since);
+        put(condition.count);
+        put(condition.lease);
     }
     void put(const TransactionStep& step) {
-        array(7);
+        const bool more = step.lease || step.by || step.previous || step.sequence || step.reverse;
+        array(more ? kLongStepFields : kStepFields);
         put(static_cast<std::uint64_t>(step.kind));
         put(step.key);
         put(step.value);
@@ -55,6 +63,12 @@ public:
         put(step.end);
         put(step.limit);
         put(step.keys_only);
+        if (!more) return;
+        put(step.lease);
+        put(static_cast<std::uint64_t>(step.by));
+        put(step.previous);
+        put(step.sequence);
+        put(step.reverse);
     }
     template <class T>
     void put(const std::vector<T>& all) {
@@ -103,16 +117,27 @@ public:
     }
     bool get(TransactionCondition& condition) {
         std::uint64_t size;
-        return array(size) && size == 4 && get(condition.key) && get(condition.value) &&
-               get(condition.revision) && get(condition.present);
+        if (!array(size) || !get(condition.key) || !get(condition.value) ||
+            !get(condition.revision) || !get(condition.present))
+            return false;
+        return size == kConditionFields ||
+               (size == kLongConditionFields && get(condition.unchanged_since) &&
+                get(condition.count) && get(condition.lease) && tests_one_thing(condition));
     }
     bool get(TransactionStep& step) {
-        std::uint64_t size, kind;
-        if (!array(size) || size != 7 || !get(kind)) return false;
-        if (kind < 1 || kind > std::uint64_t(StepKind::scan)) return false;
+        std::uint64_t size, kind, by;
+        if (!array(size) || !get(kind)) return false;
+        if (kind < 1 || kind > std::uint64_t(StepKind::append)) return false;
         step.kind = static_cast<StepKind>(kind);
-        return get(step.key) && get(step.value) && get(step.ttl_ms) && step.ttl_ms <= kIndexEnd &&
-               get(step.end) && get(step.limit) && get(step.keys_only);
+        if (!get(step.key) || !get(step.value) || !get(step.ttl_ms) || step.ttl_ms > kIndexEnd ||
+            !get(step.end) || !get(step.limit) || !get(step.keys_only))
+            return false;
+        if (size == kStepFields) return true;
+        if (size != kLongStepFields || !get(step.lease) || !get(by)) return false;
+        step.by = static_cast<std::int64_t>(by);
+        return get(step.previous) && get(step.sequence) && get(step.reverse) &&
+               !(step.lease && step.ttl_ms) &&
+               (step.kind == StepKind::set || (!step.lease && !step.sequence));
     }
     template <class T>
     bool get(std::vector<T>& all) {
@@ -129,189 +154,43 @@ private:
     MsgpackValue value_;
 };
 
-// ---- execution
-
-bool holds(const TransactionCondition& condition, const std::optional<KvFound>& found) {
-    if (condition.value) return found && found->value == *condition.value;
-    if (condition.revision) return *condition.revision == (found ? found->revision : 0);
-    return condition.present.value_or(true) == found.has_value();
-}
-
 }  // namespace
 
-TransactionExecution::TransactionExecution(const Transaction& transaction, std::uint64_t revision,
-                                           TransactionTarget& target, const TransactionRules& rules)
-    : transaction_(transaction), revision_(revision), target_(target), rules_(rules) {}
-
-std::optional<CommandOutcome> TransactionExecution::go_on(Work& work) {
-    if (stage_ == Stage::conditions) {
-        if (!test_conditions(work)) return std::nullopt;
-        steps_ = succeeded_ ? &transaction_.then : &transaction_.otherwise;
-        stage_ = Stage::sizes;
-        at_ = 0;
-    }
-    if (stage_ == Stage::sizes) {
-        if (!add_sizes(work)) return std::nullopt;
-        if (bytes_ > transaction_.bytes_max) return AnswerTooLarge{bytes_, transaction_.bytes_max};
-        bytes_left_ = transaction_.bytes_max - bytes_;
-        items_left_ = transaction_.items_max;
-        target_.choose(succeeded_);
-        reply_.emplace(succeeded_, revision_, steps_->size());
-        stage_ = Stage::steps;
-        at_ = 0;
-    }
-    for (; at_ < steps_->size(); ++at_)
-        if (!work.left() || !carry_out((*steps_)[at_], work)) return std::nullopt;
-    CHECK(!scanned_, "the last scan has answered");
-    return reply_->finish();
-}
-
-bool TransactionExecution::test_conditions(Work& work) {
-    const auto& conditions = transaction_.conditions;
-    for (; at_ < conditions.size() && succeeded_; ++at_) {
-        if (!work.left()) return false;
-        if (conditions[at_].value && !target_.fetch(conditions[at_].key)) {
-            for (std::size_t next = at_ + 1; next < conditions.size(); ++next)
-                if (conditions[next].value) target_.fetch_along(conditions[next].key);
-            return false;
-        }
-        const std::optional<KvFound> found = target_.look(conditions[at_].key);
-        work.spend_find(found ? found->value.size() : 0);
-        succeeded_ = holds(conditions[at_], found);
-    }
-    return true;
-}
-
-bool TransactionExecution::add_sizes(Work& work) {
-    for (; at_ < steps_->size(); ++at_) {
-        if (!work.left()) return false;
-        if ((*steps_)[at_].kind == StepKind::get) bytes_ += bytes_found(at_, work);
-        if (rules_.count_what_is_read && bytes_ > transaction_.bytes_max) return true;
-    }
-    return true;
-}
-
-// What the step at `get` will find: what an earlier step put there, or what is stored now.
-std::uint64_t TransactionExecution::bytes_found(std::size_t get, Work& work) {
-    const std::vector<TransactionStep>& steps = *steps_;
-    for (std::size_t i = get; i-- > 0;) {
-        const TransactionStep& earlier = steps[i];
-        if (earlier.key != steps[get].key) continue;
-        if (earlier.kind == StepKind::set) return earlier.value.size();
-        if (earlier.kind == StepKind::erase) return 0;
-    }
-    const std::optional<KvFound> found = target_.look(steps[get].key);
-    work.spend_find(found ? found->value.size() : 0);
-    return found ? found->size() : 0;
-}
-
-// False: not done yet.
-bool TransactionExecution::carry_out(const TransactionStep& step, Work& work) {
-    work.spend(Work::kCommand + Work::kFind + step.value.size() / Work::kBytes);
-    switch (step.kind) {
-        case StepKind::set:
-            target_.put(step.key, step.value, revision_, step.ttl_ms);
-            reply_->set(revision_);
-            return true;
-        case StepKind::erase:
-            reply_->erased(revision_, target_.remove(step.key, revision_));
-            return true;
-        case StepKind::get: {
-            if (!fetch_for(step)) return false;
-            const std::optional<KvFound> found = target_.look(step.key);
-            if (!found) {
-                reply_->got(std::nullopt, 0);
-                return true;
-            }
-            CHECK(!found->unread, "it was fetched");
-            work.spend(found->value.size() / Work::kBytes);
-            reply_->got(found->value, found->revision);
-            return true;
-        }
-        case StepKind::scan:
-            return scan(step, work);
-    }
-    CHECK(false, "a step of no known kind");
-    return true;
-}
-
-// False: the value has not come yet.
-bool TransactionExecution::fetch_for(const TransactionStep& get) {
-    if (target_.fetch(get.key)) return true;
-    for (std::size_t next = at_ + 1; next < steps_->size(); ++next)
-        if ((*steps_)[next].kind == StepKind::get) target_.fetch_along((*steps_)[next].key);
-    return false;
-}
-
-// In parts; nobody changes anything in between. False: not done yet.
-bool TransactionExecution::scan(const TransactionStep& step, Work& work) {
-    for (;;) {
-        const ScanQuery query = rest_of(step);
-        std::optional<ScanAnswer> part = target_.read(query, work);
-        if (!part) return false;
-        if (add_part(std::move(*part), query)) break;
-        if (!work.left()) return false;
-    }
-    const ScanAnswer answer = *std::exchange(scanned_, std::nullopt);
-    bytes_left_ -= std::min(bytes_left_, answer.bytes_read);
-    items_left_ -= std::min<std::uint64_t>(items_left_, answer.items.size());
-    reply_->scanned(answer);
-    return true;
-}
-
-ScanQuery TransactionExecution::rest_of(const TransactionStep& step) const {
-    ScanQuery query;
-    query.start = SharedBytes(nullptr, step.key);
-    if (step.end) query.end = SharedBytes(nullptr, *step.end);
-    query.limit = bytes_left_ == 0 ? 0 : std::min(step.limit, items_left_);
-    query.bytes_max = bytes_left_;
-    query.keys_only = step.keys_only;
-    query.count_values = rules_.count_what_is_read;
-    if (!scanned_) return query;
-    CHECK(!scanned_->items.empty(), "a part that is not the last one has an item");
-    CHECK(scanned_->items.size() < query.limit, "a scan that has all its items is done");
-    CHECK(scanned_->bytes_read < query.bytes_max, "a scan that has all its bytes is done");
-    query.start = SharedBytes::own(successor(scanned_->items.back().key.view()));
-    query.limit -= scanned_->items.size();
-    query.bytes_max -= scanned_->bytes_read;
-    return query;
-}
-
-// True: the answer is the one that a single scan would give. An item that does not fit is returned
-// only if it is the first of all; as the first of a later part it is left out.
-bool TransactionExecution::add_part(ScanAnswer part, const ScanQuery& query) {
-    const bool full = part.items.size() >= query.limit || part.bytes_read >= query.bytes_max;
-    if (!scanned_) {
-        scanned_ = std::move(part);
-    } else if (part.bytes_read <= query.bytes_max) {
-        scanned_->items.insert(scanned_->items.end(), part.items.begin(), part.items.end());
-        scanned_->bytes_read += part.bytes_read;
-        scanned_->more = part.more;
-    } else {
-        return true;
-    }
-    return full || !scanned_->more;
+std::string sequence_key(std::string_view key, std::uint64_t revision) {
+    static_assert(kIndexEnd <= 10'000'000'000'000'000, "every revision fits into the digits");
+    const std::string digits = std::to_string(revision);
+    return std::string(key).append(client::kSequenceDigits - digits.size(), '0') + digits;
 }
 
 void append_transaction(std::string& out, const Transaction& transaction) {
     Writer writer(out);
-    writer.array(5);
+    writer.array(kTransactionFields + transaction.alone);
     writer.put(transaction.items_max);
     writer.put(transaction.bytes_max);
     writer.put(transaction.conditions);
     writer.put(transaction.then);
     writer.put(transaction.otherwise);
+    if (transaction.alone) writer.put(true);
 }
 
 Result<Transaction> read_transaction(std::string_view bytes) {
     Reader reader(bytes);
     Transaction transaction;
     std::uint64_t size;
-    const bool whole = reader.array(size) && size == 5 && reader.get(transaction.items_max) &&
+    const bool whole = reader.array(size) && reader.get(transaction.items_max) &&
                        reader.get(transaction.bytes_max) && reader.get(transaction.conditions) &&
                        reader.get(transaction.then) && reader.get(transaction.otherwise) &&
+                       (size == kTransactionFields ||
+                        (size == kTransactionFields + 1 && reader.get(transaction.alone))) &&
                        reader.done();
-    if (!whole) return Error{"malformed transaction"};
+    const auto limited = [](const TransactionStep& step) {
+        return step.kind == StepKind::erase_range && step.limit > 0;
+    };
+    const bool sound = transaction.alone
+                           ? transaction.then.size() == 1 && transaction.otherwise.empty()
+                           : std::ranges::none_of(transaction.then, limited) &&
+                                 std::ranges::none_of(transaction.otherwise, limited);
+    if (!whole || !sound) return Error{"malformed transaction"};
     // No gateway allows more, and each node would have to hold it.
     constexpr std::uint64_t kAnswerBytesMax = 16 << 20;
     transaction.bytes_max = std::min(transaction.bytes_max, kAnswerBytesMax);

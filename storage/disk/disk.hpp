@@ -79,6 +79,8 @@ public:
     // writes inside it change no metadata. It holds zeros, or the bytes of a recycled file of that
     // size. Null, with nothing left behind, if the disk is full.
     virtual std::unique_ptr<DiskFile> create_file(const std::string& name, std::uint64_t bytes) = 0;
+    // Whether create_file of that size would probably succeed now. May prepare such a file.
+    virtual bool has_room(std::uint64_t bytes) = 0;
     // Starts creating a file of zeros of that size in the background, so that the next create_file
     // of that size returns at once. A hint: it may do nothing, or write the blocks anyway.
     virtual void prepare_file(std::uint64_t bytes, Blocks blocks) = 0;
@@ -96,7 +98,7 @@ public:
 
     // A reserve of room for what must not fail on a full disk, so that space can still be freed.
     // Not every disk has one. Takes the reserve if it is not held; true if it is held now.
-    // create_file calls this first, and creates nothing without a reserve. From any thread.
+    // create_file calls this first, and takes no new room without it. From any thread.
     virtual bool hold_reserve() = 0;
     // Frees the reserve, except for a last part that a start needs; with `last` that too. True if
     // there was something to free. From any thread.

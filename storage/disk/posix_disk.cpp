@@ -5,9 +5,11 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <filesystem>
 #include <future>
@@ -119,6 +121,15 @@ int fill_with_zeros(int fd, std::uint64_t bytes, Blocks blocks, GentlePace* pace
     return 0;
 }
 
+// Whether that many bytes can be taken on the file system of `fd`; true if it is unknown. Even an
+// attempt that fails would take all room for a moment, and the state's small files need some.
+bool fits(int fd, std::uint64_t bytes) {
+    constexpr std::uint64_t kLeftForOthers = 256 << 10;
+    struct statvfs space {};
+    return bytes == 0 || ::fstatvfs(fd, &space) != 0 || space.f_blocks == 0 ||
+           space.f_bavail * space.f_frsize >= bytes + kLeftForOthers;
+}
+
 // A file that only takes up room, to be given up when the disk is full. Its content means nothing,
 // and need not be durable.
 class Reserve {
@@ -144,6 +155,8 @@ public:
         return held_ > left && resize(left);
     }
 
+    std::uint64_t missing_bytes() const { return bytes_ - held_; }
+
 private:
     // The part that is kept when the rest is given up.
     std::uint64_t last() const { return std::min(bytes_ / 2, kLastReserveBytes); }
@@ -152,7 +165,11 @@ private:
     // that.
     bool resize(std::uint64_t bytes) {
         const auto size = static_cast<off_t>(bytes);
-        if (!fd_ || ::ftruncate(fd_.get(), size) != 0) return false;
+        struct stat status {};
+        if (!fd_ || ::fstat(fd_.get(), &status) != 0) return false;
+        const auto allocated = static_cast<std::uint64_t>(status.st_blocks) * 512;
+        if (!fits(fd_.get(), bytes - std::min(bytes, allocated))) return false;
+        if (::ftruncate(fd_.get(), size) != 0) return false;
         int error = bytes == 0 || ::fallocate(fd_.get(), 0, 0, size) == 0 ? 0 : errno;
         if (error == EOPNOTSUPP) error = write_zeros(bytes);
         if (error == 0 && ::fsync(fd_.get()) != 0) error = errno;
@@ -171,7 +188,7 @@ private:
     const Fd fd_;
     const std::uint64_t bytes_;  // 0 if there is no reserve
     std::mutex mutex_;
-    std::uint64_t held_ = 0;  // bytes
+    std::atomic<std::uint64_t> held_ = 0;  // bytes; changed under the mutex
 };
 
 class PosixDisk : public Disk {
@@ -223,17 +240,27 @@ public:
     std::unique_ptr<DiskFile> create_file(const std::string& name, std::uint64_t bytes) override {
         check_name(name);
         const std::string unfinished = std::string(kUnfinishedPrefix) + name;
-        if (!reserve_.hold() && !(drop_all_recycled() && reserve_.hold())) return nullptr;
+        const bool held = reserve_.hold() || (drop_all_recycled() && reserve_.hold());
         if (const auto recycled = take_recycled(bytes)) {
             rename(*recycled, name);
-        } else if (take_spare(bytes)) {
+        } else if (take_spare(bytes)) {  // it has its room already
             rename(kSpareName, name);
-        } else if (make_zeroed(unfinished, bytes, Blocks::written, nullptr)) {
+        } else if (held && make_zeroed(unfinished, bytes, Blocks::written, nullptr)) {
             rename(unfinished, name);
         } else {
             return nullptr;
         }
         return open(name);
+    }
+
+    bool has_room(std::uint64_t bytes) override {
+        if (spare_.valid() && spare_.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
+            spare_bytes_ = spare_.get();
+        const bool has_file = spare_.valid() || spare_bytes_ == bytes || recycled() > 0;
+        if (!fits(directory_.get(), reserve_.missing_bytes() + (has_file ? 0 : bytes)))
+            return false;
+        if (!has_file) prepare_file(bytes, Blocks::written);  // before others take the room
+        return true;
     }
 
     void prepare_file(std::uint64_t bytes, Blocks blocks) override {
@@ -320,6 +347,7 @@ private:
     bool make_zeroed(const std::string& name, std::uint64_t bytes, Blocks blocks,
                      GentlePace* pace) {
         CHECK(bytes > 0, "fallocate() takes no empty range");
+        if (!fits(directory_.get(), bytes)) return false;
         const Fd fd = create(name);
         if (!fd) return false;
         const int error = fill_with_zeros(fd.get(), bytes, blocks, pace);

@@ -78,6 +78,7 @@ public:
         CHECK(false, kReadOnly);
         return nullptr;
     }
+    bool has_room(std::uint64_t) override { return false; }
     void prepare_file(std::uint64_t, Blocks) override {}
     bool replace(const std::string&, std::string_view) override {
         CHECK(false, kReadOnly);

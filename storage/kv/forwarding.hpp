@@ -30,8 +30,8 @@ public:
     WallTime clock() const override { return state_->clock(); }
     std::optional<WallTime> due() const override { return state_->due(); }
     std::uint64_t keys() const override { return state_->keys(); }
-    std::uint64_t expiring_keys() const override { return state_->expiring_keys(); }
-    std::uint64_t open_sessions() const override { return state_->open_sessions(); }
+    const KvParts& parts() const override { return state_->parts(); }
+    Past& past() override { return state_->past(); }
     std::optional<Item> get(std::string_view key) override { return state_->get(key); }
     ScanAnswer scan(const ScanQuery& query) override { return state_->scan(query); }
     void expect(std::span<const std::string_view> keys) override { state_->expect(keys); }

@@ -12,9 +12,16 @@
 #include <array>
 #include <memory>
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace raftbus {
+
+// For entries that keep their key in a string.
+struct OwnedKey {
+    std::string bytes;
+    std::string_view view() const { return bytes; }
+};
 
 // `Pointer` is a plain one or one that owns the entry.
 template <class Pointer>

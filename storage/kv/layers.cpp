@@ -12,78 +12,6 @@
 namespace raftbus {
 namespace {
 
-class TableCursor final : public KvCursor {
-public:
-    // The table must outlive the cursor.
-    TableCursor(const KvTable& table, const ScanQuery& query)
-        : entries_(table.entries()),
-          at_(table.entries().lower_bound(TableKey(query.start.view()))),
-          end_(query.end ? table.entries().lower_bound(TableKey(query.end->view()))
-                         : table.entries().end()) {
-        CHECK(!empty_range(query), "a cursor that starts past its end never gets there");
-    }
-    bool valid() const override { return at_ != end_; }
-    void next() override {
-        CHECK(valid(), "a step past the end leaves the range");
-        ++at_;
-    }
-    void seek(std::string_view key) override {
-        if (!valid() || this->key() >= key) return;
-        const auto to = entries_.lower_bound(TableKey(key));
-        at_ = end_ == entries_.end() ||
-                      (to != entries_.end() && to->first.view() < end_->first.view())
-                  ? to
-                  : end_;
-    }
-    std::string_view key() const override { return at_->first.view(); }
-    bool erased() const override { return !at_->second->record; }
-    std::string_view value() const override { return record().value(); }
-    std::uint64_t revision() const override { return record().revision; }
-
-private:
-    const KvTable::Record& record() const {
-        CHECK(!erased(), "a deleted key has no value and no revision");
-        return *at_->second->record;
-    }
-
-    const KvTable::Map& entries_;
-    KvTable::Map::const_iterator at_, end_;
-};
-
-// The base's cursor, which hops over ranges that are known to be empty there.
-class HoppingCursor final : public KvCursor {
-public:
-    HoppingCursor(std::unique_ptr<KvCursor> base, const KvGaps& gaps)
-        : base_(std::move(base)), gaps_(gaps) {}
-    bool valid() const override { return base_->valid(); }
-    void next() override {
-        if (gaps_.empty()) return base_->next();
-        const std::string behind = successor(base_->key());
-        if (gaps_.find(behind))
-            seek(behind);
-        else
-            base_->next();
-    }
-    void seek(std::string_view key) override {
-        const KvGaps::End* gap = gaps_.find(key);
-        if (!gap) return base_->seek(key);
-        base_->seek(gap->value_or(std::string(kBehindAllKeys, '\xff')));
-    }
-    bool lost() const override { return base_->lost(); }
-    std::uint64_t hidden() const override { return base_->hidden(); }
-    std::string_view key() const override { return base_->key(); }
-    bool erased() const override { return base_->erased(); }
-    std::string_view value() const override { return base_->value(); }
-    std::uint64_t revision() const override { return base_->revision(); }
-
-private:
-    const std::unique_ptr<KvCursor> base_;
-    const KvGaps& gaps_;
-};
-
-// Deleted keys that one step of a scan may pass over: a few milliseconds of work.
-constexpr std::uint64_t kPassedAtOnce = 10'000;
-
 std::optional<KvFound> found_at(const KvTable::Entry& entry) {
     const KvTable::Record* record = entry.record;
     if (!record) return std::nullopt;
@@ -117,7 +45,7 @@ KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options,
     loaded.parts.outcome_notes = OutcomeNotes(options.outcome_notes);
     loaded.parts.progress = base.progress();
     loaded.damage = damage_in([&] {
-        load_notes(base, loaded.parts);
+        loaded.parts.load(std::bind_front(&KvBase::each_note, &base));
         base.each_note(ValueRef::kSpace, [&](std::string_view name, std::string_view content) {
             loaded.references.load(name, content, files);
         });
@@ -127,35 +55,26 @@ KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options,
     return loaded;
 }
 
-void KvLayers::load_notes(KvBase& base, KvParts& parts) {
-    bool intact = true;
-    base.each_note(Expiries::kSpace, [&](std::string_view name, std::string_view) {
-        intact = intact && parts.expiries.load(name);
-    });
-    base.each_note(Sessions::kSpace, [&](std::string_view name, std::string_view content) {
-        intact = intact && parts.sessions.load(name, content);
-    });
-    base.each_note(OutcomeNotes::kSpace, [&](std::string_view name, std::string_view content) {
-        intact = intact && parts.outcome_notes.load(name, content);
-    });
-    base.each_note(auth::Keyring::kSpace, [&](std::string_view, std::string_view content) {
-        auto keyring = auth::Keyring::decode(content);
-        if (!keyring) throw StateDamaged("the state is damaged: its keyring cannot be read");
-        parts.keyring = std::move(*keyring);
-    });
-    if (!intact)
-        throw StateDamaged(
-            "the state is damaged: a session, an expiry or an outcome note cannot be read");
-    parts.sessions.loaded();
-    parts.outcome_notes.loaded(parts.progress.applied.index);
-}
-
 void KvLayers::take(Loaded loaded) {
     parts_ = std::move(loaded.parts);
     damage_ = std::move(loaded.damage);
-    references_flushed_ = loaded.references.size();
+    references_flushed_ = loaded.references.size() + parts_.leases.notes();
     retired_.push_back(std::make_shared<ValueIndex>(values_.replace(std::move(loaded.references))));
     flushed_ = parts_.progress.applied;
+    follow_settings();
+}
+
+void KvLayers::follow_settings() {
+    followed_ = parts_.settings;
+    const auto in_force = [&](std::string_view name, std::uint64_t option) {
+        return setting_in(followed_, name, option).value;
+    };
+    const HistoryLimits& history = options_.history;
+    parts_.past.limit({in_force("history-time", history.time_ms),
+                       in_force("history-revisions", history.revisions),
+                       in_force("history-bytes", history.bytes)},
+                      parts_.progress.applied.index);
+    values_.collect_at(in_force("collect-rate", options_.values.collect_rate));
 }
 
 void KvLayers::apply(const Batch& batch, std::vector<CommandOutcome>* outcomes) {
@@ -182,6 +101,8 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
     if (!execution_->go_on(batch, outcomes, changes_, work)) return false;
     CHECK(parts_.progress.applied == batch.last(), "a batch that is done is applied");
     execution_.reset();
+    if (parts_.settings != followed_) follow_settings();
+    parts_.past.trim(parts_.progress.applied.index, parts_.progress.clock);
     values_.applying(nullptr);
     values_.table_holds(table_.bytes());
     fetched_.reset();
@@ -208,7 +129,7 @@ std::optional<Item> KvLayers::get_some(std::string_view key, Work& work) {
         return Item{{}, values_.read(*large), large->revision};
     const std::optional<KvFound> found = find_small(key, work);
     if (!found) return std::nullopt;
-    return Item{{}, SharedBytes::copy(found->value), found->revision};
+    return Item{{}, answers_.copy(found->value), found->revision};
 }
 
 ScanAnswer KvLayers::scan(const ScanQuery& query) {
@@ -223,69 +144,6 @@ ScanAnswer KvLayers::scan(const ScanQuery& query) {
             end_explore();
         }
     }
-}
-
-namespace {
-
-// Where a scan of the range begins: at its start or, if that is in a gap, at the gap's end, but not
-// beyond the range.
-SharedBytes behind(const KvGaps& gaps, const ScanQuery& query) {
-    const KvGaps::End* gap = gaps.find(query.start.view());
-    if (!gap) return query.start;
-    if (query.end && (!*gap || **gap > query.end->view())) return *query.end;
-    return SharedBytes::own(gap->value_or(std::string(kBehindAllKeys, '\xff')));
-}
-
-}  // namespace
-
-std::optional<ScanAnswer> KvLayers::step(const ScanQuery& asked, bool in_parts, Work& work) {
-    ScanQuery query = asked;
-    query.start = behind(gaps_, asked);
-    if (empty_range(query)) return ScanAnswer();
-    ScanQuery beneath = query;
-    beneath.start = behind(base_gaps_, query);
-    CHECK(!beneath.end || beneath.start.view() <= beneath.end->view(),
-          "a hop over a gap ends within the range");
-    std::vector<std::unique_ptr<KvCursor>> layers;
-    layers.push_back(std::make_unique<TableCursor>(table_, query));
-    if (frozen_) layers.push_back(std::make_unique<TableCursor>(*frozen_, query));
-    layers.push_back(
-        std::make_unique<HoppingCursor>(base_->cursor(beneath, kPassedAtOnce), base_gaps_));
-    ScanStep step =
-        scan_layers(query, layers, gaps_, {kPassedAtOnce, in_parts, &values_.index()}, work);
-    if (step.answer && !query.keys_only)
-        for (Item& item : step.answer->items)
-            if (const ValueRef* large =
-                    item.value.empty() ? values_.index().find(item.key.view()) : nullptr)
-                item.value = values_.read(*large);
-    if (step.lost_at)
-        wanted_ = std::make_shared<Exploration>(Exploration{
-            *step.lost_at, query.end ? KvGaps::End(query.end->view()) : std::nullopt, {}});
-    return std::move(step.answer);
-}
-
-// A transaction asks for the same again once the values have come.
-std::optional<ScanAnswer> KvLayers::read(const ScanQuery& query, Work& work) {
-    if (!fetched_scan_) fetched_scan_ = step(query, /*in_parts=*/true, work);
-    values_.await();
-    return values_.awaited() ? std::nullopt : std::exchange(fetched_scan_, std::nullopt);
-}
-
-// Asks the base for its next key, however many deleted ones come before it.
-std::function<void()> KvLayers::begin_explore() {
-    if (!wanted_) return {};
-    CHECK(!exploring_, "one exploration at a time");
-    exploring_ = std::exchange(wanted_, nullptr);
-    return [base = base_, exploration = exploring_] {
-        exploration->found = base->next_key(exploration->from, exploration->end);
-        if (!exploration->found) exploration->found = exploration->end;
-    };
-}
-
-void KvLayers::end_explore() {
-    const auto exploration = std::exchange(exploring_, nullptr);
-    CHECK(exploration, "an exploration was begun");
-    base_gaps_.add(exploration->from, exploration->found);
 }
 
 bool KvLayers::wants_flush() const {
@@ -310,7 +168,8 @@ std::function<void()> KvLayers::begin_flush_some(Work& work) {
     if (!parts_.sessions.note_some(*freezing_, work)) return {};
     written_ = std::make_shared<bool>(false);
     return [base = base_, table = freezing_, progress = frozen_progress_, written = written_,
-            expiries = frozen_expiries_] {
+            expiries = frozen_expiries_, parts = frozen_parts_] {
+        for (const auto& note : std::exchange(*parts, {})) note(*table);
         Expiries::note(std::exchange(*expiries, {}), *table);
         *written = base->write(*table, progress);
     };
@@ -320,6 +179,10 @@ void KvLayers::freeze() {
     CHECK(!execution_, "a flush holds whole batches");
     frozen_expiries_ = std::make_shared<Expiries::Changes>(parts_.expiries.take_changes());
     parts_.sessions.freeze();
+    frozen_parts_ = std::make_shared<std::vector<std::function<void(KvTable&)>>>();
+    frozen_parts_->push_back(parts_.leases.freeze());
+    frozen_parts_->push_back(parts_.past.freeze(parts_.progress.applied.index));
+    parts_.note_whole(table_);
     parts_.outcome_notes.note_changes(table_);
     if (parts_.keyring.changed() > flushed_.index)
         table_.note(std::string(1, auth::Keyring::kSpace), parts_.keyring.encode());
@@ -327,9 +190,9 @@ void KvLayers::freeze() {
     freezing_ = std::make_shared<KvTable>(std::exchange(table_, KvTable(keys)));
     frozen_ = freezing_;
     freezing_->note(values_.freeze());
-    references_frozen_ = values_.index().size();
+    references_frozen_ = values_.index().size() + parts_.leases.notes();
     frozen_progress_ = parts_.progress;
-    frozen_progress_.references = references_frozen_ > 0;
+    frozen_progress_.references = values_.index().size() > 0;
     replay_bytes_ = 0;
 }
 

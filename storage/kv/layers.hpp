@@ -12,6 +12,7 @@
 
 #include <memory>
 
+#include "messages/short_copies.hpp"
 #include "storage/commands/execute.hpp"
 #include "storage/kv/scan.hpp"
 #include "storage/kv/state.hpp"
@@ -31,18 +32,19 @@ public:
     virtual std::optional<KvFound> find(std::string_view key) = 0;
     // Units of work that it may take besides Work::kFind.
     virtual std::uint64_t find_cost() const { return 0; }
-    // Over the query's range, which may be empty but does not end before it starts. `query` and the
-    // base must outlive the cursor. The cursor is lost once a single step would have to pass over
-    // more than `hidden_max` entries.
+    // Over the query's range, in its direction. The range may be empty but does not end before it
+    // starts. `query` and the base must outlive the cursor. The cursor is lost once a single step
+    // would have to pass over more than `hidden_max` entries; 0: any number, and then it may be
+    // used like next_key().
     virtual std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) = 0;
     // The first key from `from` (inclusive) to `end` (exclusive; nullopt: the end of all keys), or
     // nullopt. May run on another thread, like write().
     virtual std::optional<std::string> next_key(const std::string& from,
                                                 const std::optional<std::string>& end) = 0;
-    // About how many keys there are. `references`: how many of its notes are.
+    // About how many keys there are. `references`: how many of its notes are those, or on leases.
     virtual std::uint64_t keys(std::uint64_t references) = 0;
     // Calls `use` for each note whose name begins with `space`.
-    using UseNote = std::function<void(std::string_view name, std::string_view content)>;
+    using UseNote = KvParts::UseNote;
     virtual void each_note(char space, const UseNote& use) = 0;
 
     // Writes the table's keys, its notes and the progress in one atomic step: a crash leaves all of
@@ -72,6 +74,7 @@ struct KvLayersOptions {
     OutcomeNoteLimits outcome_notes;
     SessionLimits sessions;  // the same on all nodes
     LargeValueOptions values;
+    HistoryLimits history;
 };
 // nullopt if the state can be kept with them.
 std::optional<OptionFault> fault_in(const KvLayersOptions& options);
@@ -96,12 +99,12 @@ public:
     const auth::Keyring& keyring() const override { return parts_.keyring; }
     std::uint64_t digest() const override { return parts_.progress.digest; }
     WallTime clock() const override { return parts_.progress.clock; }
-    std::optional<WallTime> due() const override { return parts_.expiries.next(); }
+    std::optional<WallTime> due() const override { return parts_.due(); }
     // Approximate: a set counts as a new key unless the newest table has the key, until the base
     // has merged its files.
     std::uint64_t keys() const override;
-    std::uint64_t expiring_keys() const override { return parts_.expiries.size(); }
-    std::uint64_t open_sessions() const override { return parts_.sessions.size(); }
+    const KvParts& parts() const override { return parts_; }
+    Past& past() override { return parts_.past; }
     std::optional<Item> get(std::string_view key) override;
     std::optional<Item> get_some(std::string_view key, Work& work) override;
     ScanAnswer scan(const ScanQuery& query) override;
@@ -141,6 +144,7 @@ private:
     void erase(std::string_view key) override;
     std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) override;
     std::optional<ScanAnswer> step(const ScanQuery& query, bool in_parts, Work& work);
+    void follow_settings();
     void freeze();
     // What the base holds, and what is damaged in its notes; empty if they are intact.
     struct Loaded {
@@ -149,7 +153,6 @@ private:
         std::string damage;
     };
     static Loaded loaded(KvBase& base, const KvLayersOptions& options, const ValueFiles* files);
-    static void load_notes(KvBase& base, KvParts& parts);
     void take(Loaded loaded);
 
     const KvLayersOptions options_;
@@ -159,31 +162,33 @@ private:
     std::string damage_;  // of the notes in the base
     KvTable table_;
     KvParts parts_;
+    std::vector<SettingValue> followed_;       // the settings that are in force here
     std::optional<BatchExecution> execution_;  // of a batch that is not done yet
     KvGaps gaps_;                              // in all layers
     std::uint64_t replay_bytes_ = 0;           // of batches applied to table_
+    ShortCopies answers_;
     ChangeSink* changes_ = nullptr;
     Work* work_ = nullptr;  // valid during apply_some()
 
     LargeValues values_;
-    std::uint64_t references_flushed_ = 0, references_frozen_ = 0;  // how many
+    std::uint64_t references_flushed_ = 0, references_frozen_ = 0;  // with the notes on leases
     // What the batch has asked for last; complete unless values_ awaits it.
     std::optional<std::pair<ValueRef, SharedBytes>> fetched_;
     std::optional<ScanAnswer> fetched_scan_;
 
     // Where the base could not find the next key within one step, and what a longer search found.
     struct Exploration {
-        std::string from;
-        KvGaps::End end;
-        KvGaps::End found;
+        KeyInterval keys;  // the search narrows them to those before the first that is there
+        bool reverse = false;
     };
     std::shared_ptr<Exploration> wanted_, exploring_;
     KvGaps base_gaps_;  // in the base; forgotten after each flush
 
     std::shared_ptr<Loaded> installed_;  // by the installation under way
-    // The frozen table, to which the flush's work adds the notes on expiries, and those expiries.
+    // The frozen table, to which the flush's work adds the notes on expiries and other parts.
     std::shared_ptr<KvTable> freezing_;
     std::shared_ptr<Expiries::Changes> frozen_expiries_;
+    std::shared_ptr<std::vector<std::function<void(KvTable&)>>> frozen_parts_;
     std::shared_ptr<const KvTable> frozen_;  // null: no flush is under way or put off
     KvProgress frozen_progress_;
     std::shared_ptr<bool> written_;  // whether the work has written; it may outlive this object

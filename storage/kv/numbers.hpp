@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// numbers: integers as bytes that sort in numeric order, for the names of records.
+// numbers: integers as bytes that sort in numeric order, for the names of records; and short ones,
+// for their contents.
 #pragma once
 
 #include <cstdint>
@@ -24,5 +25,49 @@ inline std::uint64_t big_endian_at(std::string_view bytes) {
         number = number << 8 | static_cast<std::uint8_t>(bytes[i]);
     return number;
 }
+
+// 7 bits a byte, the lowest first.
+inline void append_varint(std::string& out, std::uint64_t number) {
+    for (; number >= 0x80; number >>= 7) out += static_cast<char>(number | 0x80);
+    out += static_cast<char>(number);
+}
+// Their size as such a number, then the bytes.
+inline void append_sized(std::string& out, std::string_view bytes) {
+    append_varint(out, bytes.size());
+    out += bytes;
+}
+
+// Reads what these two have written. Once the bytes have ended too early, all reads as empty.
+class VarintReader {
+public:
+    explicit VarintReader(std::string_view bytes) : rest_(bytes) {}
+    bool ok() const { return ok_; }
+    bool done() const { return rest_.empty(); }
+    std::size_t left() const { return rest_.size(); }
+
+    std::uint64_t number() {
+        std::uint64_t number = 0;
+        for (unsigned shift = 0; shift < 64 && !rest_.empty(); shift += 7) {
+            const auto byte = static_cast<std::uint8_t>(rest_.front());
+            rest_.remove_prefix(1);
+            number |= std::uint64_t{byte & 0x7fU} << shift;
+            if (byte < 0x80) return number;
+        }
+        fail();
+        return 0;
+    }
+    std::string_view sized() {
+        const std::uint64_t size = number();
+        if (size > rest_.size()) fail();
+        const std::string_view bytes = rest_.substr(0, size);
+        rest_.remove_prefix(bytes.size());
+        return bytes;
+    }
+    void fail() { ok_ = false, rest_ = {}; }
+
+private:
+    std::string_view rest_;
+    bool ok_ = true;
+};
 
 }  // namespace raftbus

@@ -8,11 +8,17 @@
 //   'm' + "configuration" -> index (8 bytes, little-endian), the body of its batch; absent until a
 //                       configuration is applied
 //   'n' + …          -> outcome notes (storage/commands/outcome_notes.hpp); or a deletion
+//   'o'              -> the cluster's settings (storage/parts/parts.cpp)
+//   'p' + …          -> the history (storage/kv/past.hpp); or a deletion
+//   'q'              -> the quotas (storage/parts/quotas.hpp)
 //   'r'              -> the keyring (messages/access/keyring.hpp)
-//   's' + id         -> a session (storage/commands/sessions.cpp); or a deletion
+//   's' + id         -> a session (storage/parts/sessions.cpp); or a deletion
+//   't'              -> where keys were deleted (storage/parts/deletions.hpp)
+//   'u' + id         -> a lease (storage/parts/leases.hpp); or a deletion
 //   'v' + key        -> the reference to a large value (storage/values/reference.hpp), which counts
 //                       in place of the key's empty 'k' record; or a deletion
-//   'x' + time + key -> nothing: the key may expire then (storage/commands/expiries.hpp); or a
+//   'w' + key        -> the lease that the key goes with; or a deletion
+//   'x' + time + key -> nothing: the key may expire then (storage/parts/expiries.hpp); or a
 //                       deletion
 //
 // Owns: these formats, and the message that says that they are damaged. Must not know: RocksDB.

@@ -53,6 +53,7 @@ namespace {
 // This many deleted keys in a row are worth remembering.
 constexpr std::uint64_t kWorthAGap = 8;
 
+// A run is the keys between the last item and the place that the scan has come to.
 class LayeredScan {
 public:
     LayeredScan(const ScanQuery& query, const std::vector<std::unique_ptr<KvCursor>>& layers,
@@ -64,7 +65,7 @@ public:
           work_(work),
           began_fresh_(work.fresh()),
           collector_(query),
-          run_from_(query.start.view()) {
+          run_from_(query.reverse ? query.end.value().view() : query.start.view()) {
         work_.spend(layers.size() * Work::kFind);
         for (const auto& layer : layers_) pass(layer->hidden());
     }
@@ -75,10 +76,10 @@ public:
                 if (layer->lost()) return lost();
             const KvCursor* newest = find_newest();
             if (!newest) break;
-            // Where nothing can be learned the next step would begin where this one did.
-            const std::uint64_t run = newest->key() > run_from_ ? run_ : 0;
-            if (learned_ + run >= bounds_.passed_max) {
-                end_run(std::string(newest->key()));
+            // Only a step that has learned something may end: the next one would do the same again.
+            if (learned_ >= bounds_.passed_max ||
+                (learned_ + run_ >= bounds_.passed_max && is_news(edge_at(newest->key())))) {
+                end_run(edge_at(newest->key()));
                 return {};
             }
             if (newest->erased()) {
@@ -99,10 +100,18 @@ public:
 
 private:
     KvCursor* find_newest() const {
-        KvCursor* newest = nullptr;  // of those that are at the smallest key
+        KvCursor* newest = nullptr;  // of those that are at the next key
         for (const auto& layer : layers_)
-            if (layer->valid() && (!newest || layer->key() < newest->key())) newest = layer.get();
+            if (layer->valid() && (!newest || precedes(layer->key(), newest->key())))
+                newest = layer.get();
         return newest;
+    }
+    bool precedes(std::string_view one, std::string_view other) const {
+        return query_.reverse ? one > other : one < other;
+    }
+    // Where a run ends that has come to this key, and does not include it.
+    std::string edge_at(std::string_view key) const {
+        return query_.reverse ? successor(key) : std::string(key);
     }
 
     // A key is there, and this step is to end before it.
@@ -124,7 +133,8 @@ private:
         if (full_) return false;
         work_.spend(Work::kItem + (key_.size() + newest.value().size()) / Work::kBytes);
         if (large && !query_.keys_only) work_.spend(large->size / Work::kBytes);
-        run_from_.assign(key_).push_back('\0');
+        run_from_.assign(key_);
+        if (!query_.reverse) run_from_.push_back('\0');
         run_ = 0;
         if (!hop()) advance();
         return true;
@@ -141,16 +151,31 @@ private:
 
     // Over the gap that the run begins in. False: it begins in none.
     bool hop() {
-        const KvGaps::End* gap = gaps_.find(run_from_);
-        if (!gap) return false;
-        // There is no place after the last key to seek: no key begins with more than these.
-        const std::string to = gap->value_or(std::string(kBehindAllKeys, '\xff'));
+        const std::optional<std::string> to = end_of_gap();
+        if (!to) return false;
         work_.spend(Work::kFind);
         for (const auto& layer : layers_) {
-            layer->seek(to);
+            layer->seek(*to);
             pass(layer->hidden());
         }
         return true;
+    }
+
+    std::optional<std::string> end_of_gap() const {
+        if (query_.reverse) {
+            const std::string* begin = gaps_.before(run_from_);
+            return begin ? std::optional(*begin) : std::nullopt;
+        }
+        const KvGaps::End* gap = gaps_.find(run_from_);
+        if (!gap) return std::nullopt;
+        // There is no place after the last key to seek: no key begins with more than these.
+        return gap->value_or(std::string(kBehindAllKeys, '\xff'));
+    }
+
+    // Whether a run that ends there is longer than the gaps know. Its count does not tell: a layer
+    // may have passed over entries far ahead, beyond the next keys of other layers.
+    bool is_news(std::string_view edge) const {
+        return precedes(end_of_gap().value_or(run_from_), edge);
     }
 
     void pass(std::uint64_t entries) {
@@ -159,24 +184,27 @@ private:
     }
 
     void end_run_at(std::string_view key) {
-        if (run_ >= kWorthAGap) end_run(std::string(key));
+        if (run_ >= kWorthAGap) end_run(edge_at(key));
     }
     // There is no key between the beginning of the run and `to`.
     void end_run(const KvGaps::End& to) {
-        if (run_ < kWorthAGap || (to && *to <= run_from_)) return;
-        gaps_.add(run_from_, to);
+        if (run_ < kWorthAGap || (to && !is_news(*to))) return;
+        if (query_.reverse)
+            gaps_.add(*to, run_from_);
+        else
+            gaps_.add(run_from_, to);
         learned_ += run_;
     }
     KvGaps::End end() const {
+        if (query_.reverse) return std::string(query_.start.view());
         if (!query_.end) return std::nullopt;
         return std::string(query_.end->view());
     }
 
     // The range before the key that was stepped from, or sought, is known.
     ScanStep lost() {
-        std::string from = run_from_;
-        if (const KvGaps::End* gap = gaps_.find(run_from_)) from = gap->value_or(from);
-        if (!key_.empty() && std::string_view(from) <= key_) from = successor(key_);
+        std::string from = end_of_gap().value_or(run_from_);
+        if (!key_.empty() && !precedes(key_, from)) from = query_.reverse ? key_ : successor(key_);
         end_run(from);
         return {std::nullopt, from};
     }
@@ -191,7 +219,7 @@ private:
     std::string run_from_;       // no key has been found from here on
     std::string key_;            // that was looked at last
     std::uint64_t run_ = 0;      // entries passed over in this run
-    std::uint64_t learned_ = 0;  // of those in runs that were noted as gaps
+    std::uint64_t learned_ = 0;  // of those in runs that made a gap, or a longer one
     bool full_ = false;
 };
 

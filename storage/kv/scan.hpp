@@ -21,15 +21,16 @@ namespace raftbus {
 
 class ValueIndex;
 
-// Walks over the entries of a layer in the order of their keys, by unsigned bytes. next() and the
-// members that describe an entry may be called only while valid(); views are valid until the cursor
-// moves.
+// Walks over the entries of a layer in the order of their keys, by unsigned bytes, or in reverse.
+// next() and the members that describe an entry may be called only while valid(); views are valid
+// until the cursor moves.
 class KvCursor {
 public:
     virtual ~KvCursor() = default;
     virtual bool valid() const = 0;
     virtual void next() = 0;
-    // Moves to the first entry at or after `key`. Does nothing if the cursor is there or past it.
+    // Moves to the first entry at or after `key`; in reverse, to the last before it. Does nothing
+    // if the cursor is there or past it.
     virtual void seek(std::string_view key) = 0;
     // Not valid, but not at the end either: the next step would have to pass over more entries than
     // it may. Stays so.
@@ -89,14 +90,15 @@ struct ScanBounds {
 // The result of one step of a scan.
 struct ScanStep {
     std::optional<ScanAnswer> answer;  // nullopt: not finished; the gaps know how far it came
-    // Not finished: a layer could not say which key comes next, from this one on. Nullopt: another
-    // step is enough.
+    // Not finished: a layer could not say which key comes next, from this one on; in reverse,
+    // before it. Nullopt: another step is enough.
     std::optional<std::string> lost_at;
 };
 
-// Merges layers, the newest first: of the entries under one key only the newest counts. Hops over
-// known gaps, except one that the query begins in, and adds those that it finds. Spends `work` on
-// every entry of every layer from the start of the range to the end of the answer, except in gaps.
+// A query in reverse has an end. Merges layers, the newest first: of the entries under one key only
+// the newest counts. Hops over known gaps, except one that the query begins in, and adds those that
+// it finds. Spends `work` on every entry of every layer from the start of the range to the end of
+// the answer, except in gaps.
 ScanStep scan_layers(const ScanQuery& query, const std::vector<std::unique_ptr<KvCursor>>& layers,
                      KvGaps& gaps, const ScanBounds& bounds, Work& work);
 

@@ -20,6 +20,13 @@ const KvGaps::End* KvGaps::find(std::string_view key) const {
     return gap == gaps_.end() ? nullptr : &gap->second;
 }
 
+const std::string* KvGaps::before(std::string_view key) const {
+    auto gap = gaps_.lower_bound(key);
+    if (gap == gaps_.begin()) return nullptr;
+    --gap;
+    return !gap->second || key <= *gap->second ? &gap->first : nullptr;
+}
+
 void KvGaps::insert(std::string begin, End end) {
     CHECK(!end || begin < *end, "a gap has room for a key");
     const auto [at, fresh] = gaps_.emplace(std::move(begin), std::move(end));

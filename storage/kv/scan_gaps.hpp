@@ -32,6 +32,8 @@ public:
     void add(std::string_view begin, const End& end);
     // The end of the gap that the key is in; null if it is in no gap. Valid until the next change.
     const End* find(std::string_view key) const;
+    // The beginning of the gap that the keys just below this one are in; null likewise.
+    const std::string* before(std::string_view key) const;
     void key_set(std::string_view key) {
         if (!gaps_.empty()) split(key);
     }

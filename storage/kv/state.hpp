@@ -26,6 +26,8 @@
 namespace raftbus {
 
 class LargeValues;
+class Past;
+struct KvParts;
 
 class KvState {
 public:
@@ -65,14 +67,15 @@ public:
     virtual std::uint64_t digest() const = 0;
     // The latest time of the batches that were applied.
     virtual WallTime clock() const = 0;
-    // When the next key may expire; nullopt if no key will. It may be far too early, because of a
-    // key that was written again since.
+    // When the next key or lease may expire; nullopt if none will. It may be far too early, because
+    // of a key that was written again since.
     virtual std::optional<WallTime> due() const = 0;
     // About how many keys there are; for display.
     virtual std::uint64_t keys() const = 0;
-    // How many of them have a time to live; how many sessions are open.
-    virtual std::uint64_t expiring_keys() const = 0;
-    virtual std::uint64_t open_sessions() const = 0;
+    // Sessions, leases, quotas and the rest (storage/parts/parts.hpp).
+    virtual const KvParts& parts() const = 0;
+    // What keys held before (past.hpp): the same object as long as the state lives.
+    virtual Past& past() = 0;
 
     // The key's value and revision; nullopt if it is not there. `Item::key` is left empty.
     virtual std::optional<Item> get(std::string_view key) = 0;

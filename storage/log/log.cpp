@@ -120,6 +120,7 @@ public:
     void note_applied(EntryId applied) override {
         if (applied.index) save_applied_mark(disk_, options_.identity, applied);
     }
+    bool nearly_full() override { return writer_.nearly_full(); }
     bool has_surplus() override { return disk_.has_surplus(); }
     void trim() override { disk_.trim(); }
 

@@ -124,6 +124,9 @@ public:
     // most last(). To keep nothing it ends the current segment if there is room for another.
     // Nothing is staged (CHECKed).
     virtual void compact(LogIndex flushed, Keep keep) = 0;
+    // True if half of the last segment is used, and the disk has no room for another. What is left
+    // is for entries that free room.
+    virtual bool nearly_full() = 0;
     // True if compact() has kept more files of dropped segments than the next segment needs.
     virtual bool has_surplus() = 0;
     // Removes some of them; for when the log has been idle.

@@ -95,6 +95,12 @@ bool LogWriter::make_room(const std::vector<RecordParts>& records) {
     return true;
 }
 
+bool LogWriter::nearly_full() {
+    const OpenSegment& last = open_.back();
+    return blanks_.empty() && last.bytes - last.end < options_.segment_bytes / 2 &&
+           !disk_.has_room(options_.segment_bytes);
+}
+
 // The number of the segment after all that exist.
 std::uint64_t LogWriter::next_blank() const {
     return (blanks_.empty() ? open_.back().id.number : blanks_.back().number) + 1;

@@ -93,6 +93,7 @@ public:
     // See Log.
     void sync();
     void seal();
+    bool nearly_full();
 
 private:
     struct OpenSegment {

@@ -15,7 +15,7 @@ class RocksdbCursor final : public KvCursor {
 public:
     RocksdbCursor(rocksdb::DB& db, const std::string& directory, const ScanQuery& query,
                   std::uint64_t hidden_max, bool fills_cache = true)
-        : directory_(directory) {
+        : directory_(directory), reverse_(query.reverse) {
         if (query.end) {
             end_ = kv::kUserPrefix;
             end_ += query.end->view();
@@ -27,18 +27,24 @@ public:
         options.iterate_upper_bound = &end_slice_;
         options.max_skippable_internal_keys = hidden_max;
         options.fill_cache = fills_cache;
+        if (reverse_) {
+            start_ = kv::kUserPrefix + std::string(query.start.view());
+            start_slice_ = start_;
+            options.iterate_lower_bound = &start_slice_;
+        }
         iterator_.reset(db.NewIterator(options));
-        seek_to(query.start.view());
+        reverse_ ? seek_before(end_) : seek_to(query.start.view());
     }
     bool valid() const override { return iterator_->Valid(); }
     void next() override {
         const HiddenCount count(hidden_);
-        iterator_->Next();
+        reverse_ ? iterator_->Prev() : iterator_->Next();
         check();
     }
     void seek(std::string_view key) override {
         hidden_ = 0;
-        if (!valid() || this->key() >= key) return;
+        if (!valid() || (this->key() >= key) != reverse_) return;
+        if (reverse_) return seek_before(std::max(start_, kv::kUserPrefix + std::string(key)));
         if (view(end_slice_) <= kv::kUserPrefix + std::string(key))
             key = view(end_slice_).substr(1);
         seek_to(key);
@@ -57,6 +63,14 @@ private:
         check();
     }
 
+    // `name`: as RocksDB has it.
+    void seek_before(const std::string& name) {
+        const HiddenCount count(hidden_);
+        iterator_->SeekForPrev(name);
+        if (iterator_->Valid() && view(iterator_->key()) >= name) iterator_->Prev();
+        check();
+    }
+
     void check() {
         lost_ = iterator_->status().IsIncomplete();
         if (lost_) return;
@@ -68,8 +82,9 @@ private:
     }
 
     const std::string& directory_;
-    std::string end_;
-    rocksdb::Slice end_slice_;  // of end_
+    const bool reverse_;
+    std::string start_, end_;                 // the first only in reverse
+    rocksdb::Slice start_slice_, end_slice_;  // of them
     std::unique_ptr<rocksdb::Iterator> iterator_;
     KvFound found_;  // at the present key
     bool lost_ = false;

@@ -7,7 +7,6 @@
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 #include <rocksdb/filter_policy.h>
-#include <rocksdb/sst_file_manager.h>
 #include <rocksdb/sst_file_reader.h>
 #include <rocksdb/sst_file_writer.h>
 #include <rocksdb/table.h>
@@ -22,6 +21,7 @@
 #include "storage/kv/records.hpp"
 #include "storage/rocksdb/cursor.hpp"
 #include "storage/rocksdb/failures.hpp"
+#include "storage/rocksdb/room_merge.hpp"
 #include "storage/rocksdb/snapshot_files.hpp"
 #include "storage/rocksdb/state_directory.hpp"
 #include "storage/rocksdb/state_files.hpp"
@@ -56,7 +56,8 @@ rocksdb::CompressionType compression() {
     return lz4 ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
 }
 
-rocksdb::Options make_options(const KvRocksdbOptions& ours, rocksdb::Env& env) {
+rocksdb::Options make_options(const KvRocksdbOptions& ours, rocksdb::Env& env,
+                              const RoomMerge& merge) {
     rocksdb::BlockBasedTableOptions table;
     table.filter_policy.reset(
         rocksdb::NewBloomFilterPolicy(10));  // bits per key: 1 % false positives
@@ -75,18 +76,16 @@ rocksdb::Options make_options(const KvRocksdbOptions& ours, rocksdb::Env& env) {
     options.compression = compression();
     options.level_compaction_dynamic_level_bytes = true;
     options.max_open_files = ours.open_files_max;
-    options.write_buffer_size = 64 << 10;  // never filled
+    options.write_buffer_size = 64 << 10;                    // never filled
+    options.manifest_preallocation_size = kRoomBesides / 2;  // a start has no more
     // Merging many flushes at once rewrites large values less often.
     options.level0_file_num_compaction_trigger = 8;
     options.max_bytes_for_level_base = 512 << 20;
     options.bytes_per_sync = kDirtyBytes;
     options.info_log_level = rocksdb::WARN_LEVEL;
-    options.max_log_file_size = 1 << 20;
-    options.keep_log_file_num = 2;
     options.stats_dump_period_sec = 0;
     options.stats_persist_period_sec = 0;
-    // Stops merging files in the background while the disk has no room for it.
-    options.sst_file_manager.reset(rocksdb::NewSstFileManager(&env));
+    options.sst_file_manager = merge.manager();
     return options;
 }
 
@@ -112,13 +111,15 @@ public:
             make_state_files([directory, failed = ours.failed](auto& what) {
                 if (failed) failed(inaccessible(directory, what));
             }));
-        const rocksdb::Options options = make_options(ours, *env);
+        const RoomMerge merge(*env);
+        rocksdb::Options options = make_options(ours, *env, merge);
+        options.info_log = make_state_log(directory);
         auto opened = open_database(directory, options, ours.make_room);
         if (!opened) return opened.error();
         const Result<KvProgress> progress = read_progress(**opened, directory);
         if (!progress) return progress.error();
-        return std::shared_ptr<RocksdbBase>(new RocksdbBase(directory, env, options, ours.make_room,
-                                                            std::move(*opened), *progress));
+        return std::shared_ptr<RocksdbBase>(new RocksdbBase(
+            directory, env, merge, options, ours.make_room, std::move(*opened), *progress));
     }
 
     std::optional<KvFound> find(std::string_view key) override {
@@ -183,7 +184,8 @@ public:
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
         for (at->Seek(begin); at->Valid(); at->Next()) {
             use(view(at->key()), view(at->value()));
-            if (space != ValueRef::kSpace) ++notes_;
+            notes_ +=
+                space != ValueRef::kSpace && space != Leases::kSpace && space != Leases::kKeySpace;
         }
         require_read(directory_, at->status());
     }
@@ -193,6 +195,8 @@ public:
         const rocksdb::Status status = try_write(table, progress);
         if (status.IsNoSpace() || state_directory::too_many_open(status.ToString())) return false;
         require(directory_, status);
+        merge_.run_if_due(
+            *db_, [this](std::uint64_t bytes) { return find_room(directory_, bytes, make_room_); });
         if (std::exchange(progress_, progress).applied == progress.applied) return true;
         std::error_code ignored;  // the mark only matters until the log was restarted
         if (std::exchange(installed_, false)) std::filesystem::remove(mark(directory_), ignored);
@@ -243,8 +247,8 @@ public:
         if (fits->references || !intake.sizes().empty()) {
             auto db = open_database(intake.directory(), options_, make_room_);
             if (!db) return db.error();
-            RocksdbBase incoming(intake.directory(), env_, options_, make_room_, std::move(*db),
-                                 *fits);
+            RocksdbBase incoming(intake.directory(), env_, merge_, options_, make_room_,
+                                 std::move(*db), *fits);
             if (Status adopted = adopt(incoming, intake); !adopted) return adopted;
         }
         std::ofstream(mark(intake.directory())) << last.index.value << "\n";
@@ -263,11 +267,12 @@ public:
     KvProgress progress() override { return progress_; }
 
 private:
-    RocksdbBase(std::string directory, std::shared_ptr<rocksdb::Env> env, rocksdb::Options options,
-                std::function<bool(bool)> make_room, std::unique_ptr<rocksdb::DB> db,
-                const KvProgress& progress)
+    RocksdbBase(std::string directory, std::shared_ptr<rocksdb::Env> env, RoomMerge merge,
+                rocksdb::Options options, std::function<bool(bool)> make_room,
+                std::unique_ptr<rocksdb::DB> db, const KvProgress& progress)
         : directory_(std::move(directory)),
           env_(std::move(env)),
+          merge_(std::move(merge)),
           options_(std::move(options)),
           make_room_(std::move(make_room)),
           db_(std::move(db)),
@@ -411,6 +416,7 @@ private:
 
     const std::string directory_;
     const std::shared_ptr<rocksdb::Env> env_;  // of options_
+    const RoomMerge merge_;
     const rocksdb::Options options_;
     const std::function<bool(bool)> make_room_;
     std::unique_ptr<rocksdb::DB> db_;
@@ -433,8 +439,9 @@ Result<std::unique_ptr<KvRocksdb>> KvRocksdb::open(const std::string& directory,
     auto base = RocksdbBase::open(path, options);
     if (!base) return base.error();
     try {
-        return std::unique_ptr<KvRocksdb>(
-            new KvRocksdb(std::move(*base), options.layers, options.values));
+        std::shared_ptr<KvBase> used = std::move(*base);
+        if (options.wrap_base) used = options.wrap_base(used);
+        return std::unique_ptr<KvRocksdb>(new KvRocksdb(used, options.layers, options.values));
     } catch (const DiskFailed& failed) {
         return Error{failed.what()};
     }

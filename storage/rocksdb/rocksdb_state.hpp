@@ -25,6 +25,8 @@ struct KvRocksdbOptions {
     // room; `what` is the cause and the next step. A node should end the process here. If this
     // returns, the error passes through RocksDB, whose own assertions may end the process.
     std::function<void(const std::string& what)> failed;
+    // Returns the base that the layers use in place of RocksDB's; for a recording. May be empty.
+    std::function<std::shared_ptr<KvBase>(std::shared_ptr<KvBase>)> wrap_base;
 };
 
 class KvRocksdb final : public KvLayers {

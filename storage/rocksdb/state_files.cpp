@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <system_error>
 #include <utility>
 
@@ -150,7 +151,34 @@ private:
     const Failed failed_;
 };
 
+// Keeps no file open: an installed snapshot replaces the directory.
+class StateLog final : public rocksdb::Logger {
+public:
+    explicit StateLog(std::string file) : Logger(rocksdb::WARN_LEVEL), file_(std::move(file)) {}
+
+    using Logger::Logv;
+    void LogHeader(const char*, va_list) override {}  // all options, at each start
+    void Logv(const char* format, va_list arguments) override {
+        constexpr long kBytesMax = 1 << 20;
+        std::FILE* const file = std::fopen(file_.c_str(), "ae");
+        if (file == nullptr) return;
+        rocksdb::Env& env = *rocksdb::Env::Default();
+        std::fputs(env.TimeToString(env.NowMicros() / 1'000'000).c_str(), file);
+        std::vfprintf(file, format, arguments);
+        std::fputc('\n', file);
+        if (std::ftell(file) > kBytesMax) std::rename(file_.c_str(), (file_ + ".old").c_str());
+        std::fclose(file);
+    }
+
+private:
+    const std::string file_;
+};
+
 }  // namespace
+
+std::shared_ptr<rocksdb::Logger> make_state_log(const std::string& directory) {
+    return std::make_shared<StateLog>(directory + "/LOG");
+}
 
 bool has_no_links(int error) {
     return error == EPERM || error == EXDEV || error == EMLINK || error == EOPNOTSUPP ||

@@ -7,6 +7,7 @@
 // not know: what the files hold.
 #pragma once
 
+#include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 
 #include <functional>
@@ -27,6 +28,10 @@ inline std::string_view view(const rocksdb::Slice& slice) {
 // truncation, rename or new file fails although the disk has room. It need not return.
 std::shared_ptr<rocksdb::FileSystem> make_state_files(
     std::function<void(const std::string& what)> failed);
+
+// RocksDB's warnings, in the file LOG of that directory; beyond a megabyte it becomes LOG.old. A
+// line that cannot be written is dropped, where RocksDB's own logger would end the process.
+std::shared_ptr<rocksdb::Logger> make_state_log(const std::string& directory);
 
 // True if copying may work after this error of link(2).
 bool has_no_links(int error);

@@ -25,7 +25,7 @@ Collection::Collection(const ValueIndex& index, std::shared_ptr<ValueFiles> file
     : files_(std::move(files)), terms_(terms) {
     std::vector<const ValueIndex::File*> victims, tiny;
     for (const auto& [number, file] : index.files()) {
-        if (file.pin->in_log || spared.contains(number)) continue;
+        if (files_->in_log(*file.pin) || spared.contains(number)) continue;
         if (file.live <= terms.price_max * file.garbage())
             victims.push_back(&file);
         else if (file.pin->bytes < terms.bytes_max / kTinyPart)

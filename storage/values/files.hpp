@@ -35,6 +35,7 @@ public:
     // no large value. Members throw DiskFailed.
     ValueFiles(std::unique_ptr<ValueDisk> disk, std::uint64_t segment_bytes,
                std::uint64_t threshold);
+    virtual ~ValueFiles() = default;
 
     // ---- for the log
 
@@ -49,25 +50,29 @@ public:
     // A record of the log names that file; or the last segment with such a record is gone, durably.
     void set_in_log(FileNumber sideloaded, bool in_log);
 
-    // ---- for the state
+    // ---- for the state: all that it may ask. A recording notes the answers (recording/data/).
 
     // nullopt if the log does not hold that batch.
-    std::optional<ValuePlace> body_of(EntryId first) const;
-    FileNumber newest_segment() const;
+    virtual std::optional<ValuePlace> body_of(EntryId first) const;
+    virtual FileNumber newest_segment() const;
     // Null if there is no such file.
-    FilePin pin(FileNumber file) const;
-    FilePins pin_all() const;
+    virtual FilePin pin(FileNumber file) const;
+    virtual FilePins pin_all() const;
+    virtual bool in_log(const ValueFile& file) const { return file.in_log; }
     // Reads values of pinned files, and verifies them. Throws StateDamaged.
-    void read(std::vector<ValueRead> reads) const;
+    virtual void read(std::vector<ValueRead> reads) const;
     // Makes a value file, durably. Null if the disk has no room for it and `besides` bytes.
-    FilePin write(std::string_view bytes, std::uint64_t besides);
+    virtual FilePin write(std::string_view bytes, std::uint64_t besides);
     // Removes the value files that nobody has pinned. Not before the state has pinned its own.
-    void sweep();
+    virtual void sweep();
 
     // Of value files: all, and those that sweep() would remove.
-    std::uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
-    std::uint64_t unpinned_bytes() const;
-    std::uint64_t log_bytes() const;  // of all other files
+    virtual std::uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
+    virtual std::uint64_t unpinned_bytes() const;
+    virtual std::uint64_t log_bytes() const;  // of all other files
+
+protected:
+    ValueFiles() = default;  // without a disk
 
 private:
     struct Body {
@@ -80,9 +85,9 @@ private:
     File add(FileNumber number, std::uint64_t bytes, bool in_log);
     static bool unneeded(const File& file) { return file.use_count() == 1 && !file->in_log; }
 
-    const std::unique_ptr<ValueDisk> disk_;
-    const std::uint64_t segment_bytes_;
-    const std::uint64_t threshold_;
+    const std::unique_ptr<ValueDisk> disk_ = nullptr;
+    const std::uint64_t segment_bytes_ = 0;
+    const std::uint64_t threshold_ = 0;
     std::atomic<std::uint64_t> bytes_ = 0;
     std::atomic<FileNumber> next_own_ = kFirstOwnFile;
 

@@ -46,7 +46,7 @@ ValueUsage LargeValues::usage() const {
         named.emplace(number, file.pin);
     }
     std::uint64_t others = files_->unpinned_bytes();
-    for (const auto& [number, file] : named) others += file->in_log ? 0 : file->bytes;
+    for (const auto& [number, file] : named) others += files_->in_log(*file) ? 0 : file->bytes;
     usage.pinned = usage.files - std::min(usage.files, others);
     return usage;
 }
@@ -161,7 +161,7 @@ std::uint64_t LargeValues::garbage_level() const {
     std::uint64_t live = 0, garbage = 0;
     for (const auto& [number, file] : index_.files()) {
         live += file.live;
-        garbage += file.pin->in_log ? 0 : file.garbage();
+        garbage += files_->in_log(*file.pin) ? 0 : file.garbage();
     }
     const std::uint64_t slack = std::min(kSlackForRecent * recent(), options_.slack_bytes);
     return 100 * garbage / (1 + std::max(slack, live * kGarbagePercent / 100));

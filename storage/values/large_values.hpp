@@ -73,9 +73,9 @@ public:
 
     // This batch is applied from now on; null: none, or none whose values may stay in the log.
     void applying(const Batch* batch);
-    // True if the value, a part of that batch's body, can stay in the log.
+    // True if the value is a part of that batch's body, and can stay in the log.
     bool takes(std::string_view key, std::string_view value) {
-        return batch_ && value.size() >= options_.threshold && locate(key);
+        return batch_ && value.size() >= options_.threshold && in_body(value) && locate(key);
     }
     // Stores a reference to such a value. Returns the one that it replaces.
     std::optional<ValueRef> set(std::string_view key, std::string_view value, std::uint32_t crc,
@@ -128,9 +128,17 @@ public:
     // Garbage has grown faster than it was collected, as of the last begin_collection().
     bool overloaded() const { return overloaded_; }
     // Bytes per second that may be copied.
-    std::uint64_t collect_rate() const { return options_.collect_rate + recent(); }
+    std::uint64_t collect_rate() const { return collect_rate_ + recent(); }
+    // In place of the option.
+    void collect_at(std::uint64_t rate) { collect_rate_ = rate; }
 
 private:
+    bool in_body(std::string_view value) const {
+        const auto address = [](const char* byte) {
+            return reinterpret_cast<std::uintptr_t>(byte);
+        };
+        return address(value.data()) - address(batch_->body.data()) < batch_->body.size();
+    }
     bool locate(std::string_view key);
     // Bytes of large values that were written in about the last two seconds.
     std::uint64_t recent() const { return written_[0] + written_[1] + written_[2]; }
@@ -139,6 +147,7 @@ private:
 
     const std::shared_ptr<ValueFiles> files_;
     const LargeValueOptions options_;
+    std::uint64_t collect_rate_ = options_.collect_rate;
     ValueIndex index_;
     ValueCache cache_;
 

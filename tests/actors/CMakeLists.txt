@@ -11,6 +11,7 @@ raftbus_test(actors_test
         gateway_reports_test.cpp
         gateway_test.cpp
         gateway_sessions_test.cpp
+        gateway_store_test.cpp
         gateway_watch_ends_test.cpp
         gateway_watches_test.cpp
         gateway_writes_test.cpp
@@ -33,6 +34,7 @@ raftbus_test(raft_test
         huge_bodies_test.cpp
         leaderless_test.cpp
         members_test.cpp
+        nearly_full_test.cpp
         paper_test.cpp
         paper_votes_test.cpp
         pieces_test.cpp

@@ -92,7 +92,7 @@ TEST_F(Forged, Leader_AProposalThatCannotBeReadIsRefused) {
     append_command(body, transaction);
     EXPECT_TRUE(refused(body, 1));
     std::string steps;
-    append_transaction(steps, {.then = std::vector(129, TransactionStep{StepKind::get, "k"})});
+    append_transaction(steps, {.then = std::vector(1025, TransactionStep{StepKind::get, "k"})});
     transaction.value = steps;
     append_command(body = "", transaction);
     EXPECT_TRUE(refused(body, 1)) << "more steps than a gateway takes";

@@ -38,7 +38,13 @@ TEST(GatewayStatus, StatusIsPutTogetherFromAllActors) {
 
     const auto replies = node.take_replies();
     ASSERT_EQ(replies.size(), 2u);
-    const Json& status = replies[0].second;
+    Json status = replies[0].second;
+    EXPECT_EQ(status["settings"].size(), std::size(kTunables));
+    EXPECT_EQ(
+        status["settings"][4],
+        (Json{
+            {"name", "value-bytes-max"}, {"value", 1 << 20}, {"source", "node"}, {"revision", 0}}));
+    status.erase("settings");
     const Json members = {{{"node", 1},
                            {"kind", "voter"},
                            {"peer", "tcp://a:1"},
@@ -95,6 +101,9 @@ TEST(GatewayStatus, StatusIsPutTogetherFromAllActors) {
                             {"security", "loopback"},
                             {"unauthorized", 0},
                             {"behind", 1},
+                            {"leases", 0},
+                            {"history_first", 0},
+                            {"history_bytes", 0},
                             {"incarnation", 0}}));
     EXPECT_EQ(replies[1].second, (Json{{"ok", true}, {"id", 2}, {"members", members}}));
 }

@@ -4,8 +4,8 @@
 
 #include "messages/client/replies.hpp"
 #include "storage/commands/command.hpp"
-#include "storage/commands/sessions.hpp"
 #include "storage/commands/transaction.hpp"
+#include "storage/parts/sessions.hpp"
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {

@@ -216,11 +216,17 @@ TEST(GatewayWatches, ProgressNamesTheRevisionUpToWhichAllIsTold) {
     scene.begin(1, 4);
     scene.drain();
     scene.applied(9, 1);
+    scene.leader_age = 37ms;
     scene.pass(110ms);
     std::vector<Json> replies = scene.drain();
     ASSERT_EQ(replies.size(), 1U);
-    EXPECT_EQ(replies[0],
-              (Json{{"ok", true}, {"id", 1}, {"progress", true}, {"revision", 9}, {"seq", 1}}));
+    EXPECT_EQ(replies[0], (Json{{"ok", true},
+                                {"id", 1},
+                                {"progress", true},
+                                {"revision", 9},
+                                {"seq", 1},
+                                {"leader_age_ms", 37}}));
+    scene.leader_age.reset();
     scene.pass(90ms);
     scene.tell(1, {10});
     scene.applied(12, 1);

@@ -158,6 +158,23 @@ TEST(GatewayWrites, BusyAndNoSpaceReachTheClient) {
     }
 }
 
+TEST(GatewayWrites, DeletionsThatWereRefusedForTheirCompanyAreProposedAlone) {
+    GatewayScene node;
+    node.leader(7, 2);
+    const auto erase = [](int id, const char* key) {
+        return Json{{"op", "DELETE"}, {"id", id}, {"key", key}};
+    };
+    node.ask_all({erase(1, "a"), set(2, "b"), erase(3, "c")});
+    node.refuse(node.sent<Propose>().proposal, Refusal::no_space);
+    EXPECT_EQ(node.reply().at("id"), 2);
+    const auto alone = node.sent<Propose>();
+    EXPECT_EQ(keys_in(alone), (std::vector<std::string>{"a", "c"}));
+
+    node.refuse(alone.proposal, Refusal::no_space);
+    EXPECT_EQ(node.take_replies().size(), 2u) << "there is no room for them either";
+    EXPECT_EQ(node.count<Propose>(), 0u);
+}
+
 // A proposal names its term, and terms in a log never decrease: once an entry of a later term is
 // applied, a proposal without an outcome is not in the log.
 TEST(GatewayWrites, ALaterTermInTheLogShowsThatAProposalWasLost) {

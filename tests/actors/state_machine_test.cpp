@@ -450,6 +450,7 @@ TEST_F(StateMachineTest, Reports) {
     EXPECT_EQ(node.sent[0].to, kGateway);
     StateReport expected{12, LogIndex(2), state.digest(), 2};
     expected.most_work = 2 * Work::kCommand;
+    expected.counts.history_first = LogIndex(2);
     EXPECT_EQ(node.sent[0].message.get<StateReport>(), expected);
 }
 

@@ -114,6 +114,24 @@ TEST_F(StorageActorTest, without_room_an_append_and_all_that_builds_on_it_is_ref
     EXPECT_EQ(scene.crash_and_open().last().index.value, end + 3);
 }
 
+TEST_F(StorageActorTest, warns_when_half_of_the_last_segment_is_used_and_says_when_that_is_over) {
+    scene.disk.set_room(0);
+    const std::string third(scene.options.segment_bytes / 3, 'v');
+    append(1, {make_batch(1, 1, third)});
+    storage.on_drained();
+    EXPECT_TRUE(context.take<LogRoom>().empty());
+    append(2, {make_batch(2, 1, third)});
+    storage.on_drained();
+    EXPECT_TRUE(context.take<LogRoom>().at(0).nearly_full);
+    append(3, {make_batch(3, 1)});
+    context.run(storage, 1s);
+    EXPECT_EQ(requests_of<Appended>(), (Requests{1, 2, 3}));
+    EXPECT_TRUE(context.take<LogRoom>().empty()) << "nothing has changed";
+    scene.disk.set_room(1 << 20);
+    context.run(storage, 100ms);
+    EXPECT_FALSE(context.take<LogRoom>().at(0).nearly_full);
+}
+
 TEST_F(StorageActorTest, an_append_after_a_refused_truncation_is_refused) {
     fill_up();
     const std::uint64_t end = last();

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/state_machine/watch_registry.hpp"
-#include "messages/msgpack_reader.hpp"
+#include "messages/msgpack/reader.hpp"
 #include "sim/sim_base.hpp"
 #include "storage/kv/layers.hpp"
 #include "tests/testing/commands.hpp"

@@ -6,7 +6,7 @@ load helpers
 
 @test "shellcheck finds nothing" {
     cd "$top"
-    shellcheck -x launch/*.sh tests/run.sh tests/packages/*.sh .ci/run tests/bats/helpers.bash
+    shellcheck -x launch/*.sh tests/run.sh tests/{packages,system/dumps}/*.sh .ci/run tests/bats/helpers.bash
 }
 
 @test "tests/run.sh refuses an unknown suite, and explains itself" {

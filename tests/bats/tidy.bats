@@ -40,7 +40,7 @@ floors=(messages process storage client load actors bus recording sim cli)
         [messages]=messages
         [process]=messages
         [storage]=messages
-        [client]='messages|process'
+        [client]='messages|process|clients/cpp/core'
         [load]='messages|process'
         [actors]='messages|storage'
         [bus]='messages|process|actors'
@@ -56,6 +56,15 @@ floors=(messages process storage client load actors bus recording sim cli)
 
 @test "libraftbus knows the protocol, and neither nodes nor actors" {
     grep -rnE '#include "(storage|actors|bus|sim|load|cli)/' clients/cpp | none
+}
+
+@test "the core of the clients knows neither the library's thread nor the command" {
+    grep -rnE '#include "(client|clients/cpp/src)/' clients/cpp/core | none
+}
+
+@test "the command has no connection to a node's port for clients besides the core's and the load's" {
+    grep -rlE 'socket_type::dealer|ZMQ_DEALER' cli client clients/cpp load |
+        only clients/cpp/core/link.cpp load/load.cpp
 }
 
 @test "the bus includes no single actor, only their common interface" {
@@ -78,14 +87,14 @@ floors=(messages process storage client load actors bus recording sim cli)
 @test "what the simulator runs has no clock, no randomness, no thread and no socket" {
     grep -rnE '_clock::now|clock_gettime|random_device|sleep_for|thread_local|std::(mutex|thread|async|atomic)|#include <zmq' \
         messages storage actors recording sim --include='*.?pp' |
-        grep -vE '^storage/(disk/(posix_disk.cpp|gentle_pace.hpp):|values/files.hpp:.*std::(atomic|mutex))' | none
+        grep -vE '^storage/(disk/(posix_disk.cpp|gentle_pace.hpp):|(values/files.hpp|rocksdb/room_merge.cpp):.*std::(atomic|mutex))' | none
 }
 
 @test "only these places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${floors[@]}" |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} process/resolver.cpp \
             storage/values/files.hpp bus/vitals/{journal,vitals}.hpp cli/http/{metrics,server}.cpp \
-            storage/disk/posix_disk.cpp cli/sim/seeds.cpp cli/node/{black_box.hpp,inspector.?pp,process.cpp} \
+            storage/disk/posix_disk.cpp cli/sim/seeds.cpp cli/node/{black_box.hpp,inspector.?pp,process.cpp,value_recording.?pp} \
             cli/page/{client_page,faults,feed,gatherer,site}.hpp cli/commands/watching/demo.cpp
 }
 
@@ -181,7 +190,7 @@ takes_what_it_says() {
 
 @test "each actor sends what the heads of its sources say" {
     local folders
-    for folders in election 'replicator actors/leader actors/bodies' storage state_machine 'gateway actors/clients actors/access'; do
+    for folders in election 'replicator actors/leader actors/bodies' storage state_machine 'gateway actors/gateway/watching actors/clients actors/access'; do
         # shellcheck disable=SC2086
         python3 tests/bats/sends.py actors/$folders 2>&1
     done | none

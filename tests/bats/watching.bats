@@ -132,6 +132,18 @@ needs_a_terminal() {
     [[ $output == *"$(printf 'x%.0s' {1..200})"* ]]
 }
 
+@test "status has one line for each node on a narrow terminal" {
+    needs_a_terminal
+    local columns
+    for columns in 60 80 100; do
+        run env COLUMNS=$columns python3 "$BATS_TEST_DIRNAME/terminal.py" "$RAFTBUS_BIN" status --
+        output=$(tr -d '\r' <<<"$output")
+        [[ $output == "node  role "*applied*digest* && $output != *…* ]]
+        [ "$(grep -cE '^[123] +(leader|follower) ' <<<"$output")" = 3 ]
+        [ "$(wc -L <<<"$output")" -le "$columns" ]
+    done
+}
+
 @test "shell on a terminal: the prompt shows node, role and term" {
     needs_a_terminal
     run script -qec "$RAFTBUS_BIN" /dev/null <<<$'get no-such-key\nexit'

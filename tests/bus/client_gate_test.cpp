@@ -40,6 +40,14 @@ TEST_F(Count, PermissionsCountUntilTheirConnectionsAreKnown) {
     EXPECT_TRUE(count_.admit(now_));
 }
 
+TEST_F(Count, NoMessageIsLookedAtOnceAllConnectionsAreKnown) {
+    count_.accepted(11, now_);
+    EXPECT_TRUE(count_.admit(now_));
+    EXPECT_TRUE(count_.wonders());
+    count_.heard(11);
+    EXPECT_FALSE(count_.wonders());
+}
+
 TEST_F(Count, WhoIsSilentIsKnownByItsAge) {
     count_.accepted(11, now_);
     EXPECT_TRUE(count_.admit(now_));

@@ -110,9 +110,9 @@ TEST_F(TwoNodes, NothingIsQueuedForAPeerThatIsNotThere) {
 
 // Node 2 hangs: it is connected, and reads nothing.
 TEST_F(TwoNodes, WhatAPeerDoesNotReadIsDroppedBeyondALimit) {
-    zmq::context_t context;
-    zmq::socket_t hanging(context, zmq::socket_type::router);
-    hanging.set(zmq::sockopt::linger, 0);
+    // Never closed: libzmq may leak a message that arrives meanwhile, and LeakSanitizer would tell.
+    static zmq::context_t& context = *new zmq::context_t;
+    static zmq::socket_t& hanging = *new zmq::socket_t(context, zmq::socket_type::router);
     hanging.set(zmq::sockopt::rcvhwm, 1);
     hanging.bind(loopback(ports[1]));
     one.config.link.messages_waiting_max = 10;
@@ -217,7 +217,7 @@ TEST_F(TwoNodes, AnOlderReleaseIsToldSo) {
     ASSERT_TRUE(refusal.ok());
     EXPECT_EQ(refusal->cause, RefusalCause::wrong_version);
     EXPECT_EQ(refusal->version, kVersions.newest);
-    two.logged("refused node 1, which speaks version 8: this node speaks 1..7; upgrade this node");
+    two.logged("refused node 1, which speaks version 9: this node speaks 1..8; upgrade this node");
 }
 
 TEST_F(TwoNodes, OfTwoProcessesWithOneIdTheLaterOneIsTold) {

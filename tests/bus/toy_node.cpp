@@ -5,11 +5,12 @@
 #include <netinet/in.h>
 #include <spdlog/sinks/base_sink.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <deque>
 #include <random>
-#include <set>
 
 namespace raftbus::testing {
 namespace {
@@ -23,6 +24,22 @@ bool can_bind(std::uint16_t port) {
     const bool bound = bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
     close(fd);
     return bound;
+}
+
+// A test may bind its port late or never, so all test programs also hold a name for each of their
+// last ports. Returns false if one of them has this one.
+bool reserve(std::uint16_t port) {
+    constexpr std::size_t kHeldMax = 64;
+    static std::deque<int> held;
+    sockaddr_un name{.sun_family = AF_UNIX};
+    ("raftbus-test-port-" + std::to_string(port)).copy(name.sun_path + 1, sizeof name.sun_path - 1);
+    const int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (bind(fd, reinterpret_cast<sockaddr*>(&name), sizeof name) != 0) {
+        close(fd);
+        return false;
+    }
+    for (held.push_back(fd); held.size() > kHeldMax; held.pop_front()) close(held.front());
+    return true;
 }
 
 class LineSink final : public spdlog::sinks::base_sink<std::mutex> {
@@ -76,12 +93,12 @@ private:
 
 }  // namespace
 
+// Below the default ports and those of the system tests, whose nodes are down at times.
 std::uint16_t free_port() {
     static std::mt19937 random{std::random_device{}()};
-    static std::set<std::uint16_t> given;  // not bound yet, perhaps
     for (;;) {
-        const auto port = static_cast<std::uint16_t>(12'000 + random() % 20'000);
-        if (can_bind(port) && given.insert(port).second) return port;
+        const auto port = static_cast<std::uint16_t>(2'000 + random() % 5'000);
+        if (reserve(port) && can_bind(port)) return port;
     }
 }
 

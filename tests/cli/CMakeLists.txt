@@ -1,6 +1,7 @@
 raftbus_test(cli_test
     SOURCES
         client_test.cpp
+        core_test.cpp
         diagnosis_test.cpp
         display_test.cpp
         endpoints_test.cpp
@@ -22,5 +23,7 @@ raftbus_test(cli_test
         trace_path_test.cpp
         trouble_test.cpp
         words_test.cpp
-    LIBRARIES raftbus_cli GTest::gmock)
+    LIBRARIES raftbus_cli raftbus_core GTest::gmock)
+# Some types of the library have the names of messages.
+set_source_files_properties(core_test.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_compile_definitions(cli_test PRIVATE RAFTBUS_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

@@ -4,6 +4,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <csignal>
+
+#include "client/interrupt.hpp"
+#include "client/watch_feed.hpp"
 #include "tests/cli/test_server.hpp"
 
 namespace raftbus::cli {
@@ -206,6 +210,28 @@ TEST(ClientSession, ARefusalAfterAnAttemptWithoutAnAnswerLeavesTheWriteUnknown) 
         << "the session's answer";
 }
 
+TEST(ClientSession, AWriteWhoseLastNodeDiesUnderItIsUnknownRatherThanUnreachable) {
+    TestServer breaks(with_session([](const Value&) { return hang_up(); }));
+    Client client({breaks.endpoint()}, 5s);
+    EXPECT_EQ(failure_of(client, kSet, Effect::writes_once).exit, Exit::unknown);
+}
+
+TEST(ClientSession, AnInterruptedWriteIsNotRepeatedDuringTheNextCall) {
+    watch_interrupts();
+    TestServer node(with_session([](const Value& request) {
+        if (request["seq"].number() != 1) return fine(request);
+        (void)std::raise(SIGINT);
+        return silence();
+    }));
+    Client client({node.endpoint()}, 5s);
+    const Failure failure = failure_of(client, kSet, Effect::writes_once);
+    clear_interrupt();
+    EXPECT_EQ(failure.exit, Exit::interrupted);
+    EXPECT_THAT(failure.what(), HasSubstr("a write may still happen"));
+    EXPECT_TRUE(client.call(kSet, Effect::writes_once).ok());
+    EXPECT_THAT(node.ops(), ElementsAre("SESSION", "SET", "SET"));
+}
+
 TEST(ClientSession, ThatCannotBeOpenedMeansThatNothingWasWritten) {
     TestServer mute([](const Value&) { return silence(); });
     Client client({mute.endpoint()}, 1s);
@@ -214,6 +240,13 @@ TEST(ClientSession, ThatCannotBeOpenedMeansThatNothingWasWritten) {
     TestServer lost([](const Value&) { return refuse_with("NO_LEADER"); });
     Client other({lost.endpoint()}, 1s);
     EXPECT_EQ(other.call(kSet, Effect::writes_once).error(), "NO_LEADER");
+}
+
+TEST(ClientSession, AReplyThatNamesNoneIsNotTakenForSilence) {
+    TestServer stranger(fine);
+    Client client({stranger.endpoint()}, 5s);
+    EXPECT_THAT(failure_of(client, kSet, Effect::writes_once).what(),
+                HasSubstr("names no session"));
 }
 
 TEST(ClientSession, AClusterWithoutSessionsGetsTheWriteAsItIs) {
@@ -255,6 +288,37 @@ TEST(Client, AsksEachOnce) {
     EXPECT_TRUE(answers[0].reply && answers[2].reply);
     EXPECT_FALSE(answers[1].reply);
     EXPECT_EQ(answers[1].reason, "connection refused");
+}
+
+// A node of version 1: it numbers neither replies nor the changes of a revision.
+Reaction old_watch(std::size_t changes) {
+    Reaction reaction = reply({{"ok", true}, {"watching", true}, {"revision", 4}});
+    for (const char* key : {"a", "b", "c"})
+        if (reaction.replies.size() <= changes)
+            reaction.replies.push_back({{"ok", true},
+                                        {"event", "set"},
+                                        {"key", key},
+                                        {"revision", 5},
+                                        {"more", *key < 'c'}});
+    reaction.replies.push_back({{"ok", false}, {"error", "BUSY"}, {"message", "it stops"}});
+    return reaction;
+}
+
+TEST(WatchFeed, ContinuesWithinARevisionAndKnowsThePlaceOfWhatWasTaken) {
+    TestServer first([](const Value&) { return old_watch(2); });
+    TestServer second([](const Value&) { return old_watch(3); });
+    const Client client({first.endpoint(), second.endpoint()}, 5s);
+    std::vector<std::string> notes, seen;
+    WatchFeed feed(client, {.prefix = true},
+                   [&](std::string_view note) { notes.emplace_back(note); });
+    while (seen.size() < 3) {
+        const Value change = feed.next(WatchFeed::Clock::time_point::max()).value();
+        seen.push_back(std::string(change["key"].text()) + std::to_string(*feed.position().from) +
+                       std::to_string(feed.position().from_part));
+    }
+    EXPECT_THAT(seen, ElementsAre("a51", "b52", "c60"));
+    EXPECT_EQ(notes.at(0),
+              "continuing at another node: " + first.endpoint().substr(6) + " (it stops)");
 }
 
 TEST(Client, RefusalsHaveTheirExitCodes) {

@@ -261,9 +261,9 @@ std::string default_of(const OptionSpec& spec) {
 TEST(NodeOptions, TheExampleFileShowsTheDefaults) {
     // These depend on other options or on the machine: the file shows what a value looks like.
     const std::set<std::string> without = {
-        "cluster",  "peer-bind",    "client-bind", "trace-bind", "lease-duration",
-        "cpus",     "log-format",   "log-file",    "http",       "keys",
-        "key-file", "plain-client", "audit",       "audit-keep"};
+        "cluster",    "peer-bind",  "client-bind", "trace-bind",  "lease-duration", "cpus",
+        "log-format", "log-file",   "http",        "keys",        "key-file",       "plain-client",
+        "audit",      "audit-keep", "archive",     "archive-keep"};
     std::ifstream file(RAFTBUS_SOURCE_DIR "/launch/raftbus.conf.example");
     const std::regex commented_out("# ([a-z-]+) = (.*)");
     std::size_t compared = 0;

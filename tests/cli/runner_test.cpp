@@ -21,6 +21,7 @@ const std::string kBinary("\xff\0", 2);
 // A store with the keys k, binary, and nothing else.
 Reaction store(const Value& request) {
     const std::string_view op = request["op"].text();
+    if (op == "SESSION") return reply({{"ok", true}, {"session", std::uint64_t(1)}});
     if (op == "GET") {
         const bool known = request["key"].text() != "missing";
         const Blob value{request["key"].text() == "binary" ? kBinary : "v"};

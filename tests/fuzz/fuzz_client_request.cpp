@@ -6,7 +6,7 @@
 #include "messages/check.hpp"
 #include "messages/client/codec.hpp"
 #include "messages/client/replies.hpp"
-#include "messages/msgpack_reader.hpp"
+#include "messages/msgpack/reader.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
 namespace raftbus::fuzz {

@@ -155,6 +155,18 @@ TEST(Load, GivesUpWhatIsNotAnswered) {
     EXPECT_EQ(result.unanswered, 1u);
 }
 
+TEST(Load, EndsWhenTheClusterIsGone) {
+    const auto gone = [](const Asked& a) {
+        return a.nth > 10 ? Server::Answer::none : Server::Answer::ok;
+    };
+    const Server counted(gone), paced(gone);
+    EXPECT_THROW(run({.endpoints = {counted.endpoint()}, .count = 100'000, .patience = 300ms}),
+                 LoadFailed);
+    LoadOptions options{.endpoints = {paced.endpoint()}, .rate = 100'000, .patience = 300ms};
+    options.time = 1s;
+    EXPECT_GT(run(options).unanswered, 0u);
+}
+
 TEST(Load, WithARateAStandstillIsChargedToAllThatWereDueMeanwhile) {
     const auto with_a_pause = [](const Asked& a) {
         if (a.nth == 100) std::this_thread::sleep_for(400ms);

@@ -7,6 +7,7 @@ raftbus_test(messages_test
         endpoint_test.cpp
         keyring_test.cpp membership_test.cpp
         protocol_page_test.cpp
+        short_cuts_test.cpp
     LIBRARIES raftbus_messages nlohmann_json::nlohmann_json
 )
 # Tests that read docs/ find it here.

@@ -93,15 +93,15 @@ TEST(ClientRequest, WhatIsWrongWithATransactionIsNamedWithItsPlace) {
     refused("if", {Body().field("value", "v")}, "if[0]: a condition needs the field 'key'");
     refused("if", {Body().field("key", "k").field("revision", "5")}, "'revision' must be");
     refused("if", {Body().field("key", "k").field("present", 1)}, "'present' must be");
-    refused("then", std::vector<std::string>(129, get), "at most 128");
-    refused("then", std::vector<std::string>(129, get), "not 129");
+    refused("then", std::vector<std::string>(1025, get), "at most 1024");
+    refused("then", std::vector<std::string>(1025, get), "not 1025");
     expect_refused(op("TXN")
                        .raw("if", list(std::vector<std::string>(
                                       64, Body().field("key", "k").field("present", true))))
-                       .raw("else", list(std::vector<std::string>(65, get))),
-                   "BAD_REQUEST", "not 129");
-    EXPECT_EQ(taken<Txn>(op("TXN").raw("then", list(std::vector<std::string>(128, get)))).then,
-              128U);
+                       .raw("else", list(std::vector<std::string>(961, get))),
+                   "BAD_REQUEST", "not 1025");
+    EXPECT_EQ(taken<Txn>(op("TXN").raw("then", list(std::vector<std::string>(1024, get)))).then,
+              1024U);
 }
 
 }  // namespace client_txn_test

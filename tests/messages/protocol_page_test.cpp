@@ -74,13 +74,13 @@ std::string reply_of(const nlohmann::json& vector) {
         if (reply.at("found"))
             answer.item =
                 Item{{}, SharedBytes::own(from_hex(reply.at("value_hex"))), reply.at("revision")};
-        append_reply(bytes, head, GetReply{answer, std::nullopt});
+        append_reply(bytes, head, GetReply{answer, std::nullopt, LogIndex(reply.at("at"))});
     } else if (kind == "scan") {
         ScanAnswer answer{{}, reply.at("more")};
         for (const auto& item : reply.at("items_hex"))
             answer.items.push_back({SharedBytes::own(from_hex(item.at(0))),
                                     SharedBytes::own(from_hex(item.at(1))), item.at(2)});
-        append_reply(bytes, head, ScanReply{answer, std::nullopt});
+        append_reply(bytes, head, ScanReply{answer, std::nullopt, LogIndex(reply.at("at"))});
     } else if (kind == "heartbeat") {
         append_reply(bytes, head,
                      HeartbeatReply{NodeId(reply.at("leader")), Term(reply.at("term")),

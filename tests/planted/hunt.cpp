@@ -37,7 +37,8 @@ sim::RunResult play(const Bug& bug, std::uint64_t seed, Code code) {
     const std::unique_ptr<sim::Tamper> tamper = planted && bug.liar ? bug.liar() : nullptr;
     sim::RunOptions options = bug.options;
     options.seed = seed;
-    if (!options.faults) options.without.set(static_cast<std::size_t>(sim::Fault::keys));  // faster
+    if (!options.faults)
+        options.without |= *only({sim::Fault::keys, sim::Fault::store}).faults;  // faster
     options.tamper = tamper.get();
     options.refine = bug.finder == Bug::Finder::one_piece_node;
     options.step_rules = bug.finder == Bug::Finder::all;

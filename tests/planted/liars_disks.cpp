@@ -31,6 +31,7 @@ public:
     }
     void remove(const std::string& name) override { disk_.remove(name); }
     void recycle(const std::string& name) override { disk_.recycle(name); }
+    bool has_room(std::uint64_t bytes) override { return disk_.has_room(bytes); }
     bool has_surplus() override { return disk_.has_surplus(); }
     void trim() override { disk_.trim(); }
     bool hold_reserve() override { return disk_.hold_reserve(); }

@@ -54,6 +54,23 @@ class OldHeartbeatsCounted : public Liar {
     }
 };
 
+// Node 1 leads twice. What node 2 has answered the first time arrives the second time.
+void answered_a_term_late(Script& script) {
+    const auto elect = [&](std::uint32_t node) {
+        script.time_out(node);
+        script.settle();
+        script.beat(node);
+        script.settle();
+    };
+    script.hold(replicator(2), replicator(1));
+    elect(1);
+    script.hold_entries(1, {2});
+    elect(4);
+    elect(1);
+    script.release(replicator(2), replicator(1));
+    script.settle();
+}
+
 // All rounds have the same number, so a late answer to an old one confirms the newest.
 class RoundReused : public Liar {
     bool on_send(SimNode& node, Envelope&, AnyMessage& message) override {
@@ -82,10 +99,13 @@ std::vector<Bug> liars_of_reads() {
         {"round_reused", "a late answer to an old round of heartbeats confirms a new one",
          "message", 400, only({Fault::delay, Fault::clog, Fault::cut, Fault::partition}),
          make<RoundReused>},
-        {"old_heartbeats_counted", "answers to an earlier term's heartbeats confirm reads",
-         "message", 400,
-         only({Fault::delay, Fault::clog, Fault::cut, Fault::partition, Fault::elect}),
-         make<OldHeartbeatsCounted>},
+        {"old_heartbeats_counted",
+         "answers to an earlier term's heartbeats confirm reads",
+         "message, by script",
+         1,
+         {},
+         make<OldHeartbeatsCounted>,
+         answered_a_term_late},
         {"read_before_applied",
          "a read is answered before its index is applied",
          "message",

@@ -117,9 +117,10 @@ mutate(expiry_by_local_time actors/leader/leader.cpp
 mutate(no_ticks actors/leader/leader.cpp
     REPLACE [[append({.kind = BatchKind::tick, .count = 1, .origin = self_});]])
 mutate(old_time_kept storage/commands/execute.cpp
-    AFTER [[expiry_after(ttl_ms) :]] REPLACE [[WallTime()]]
-    BY [[target_.find(key) ? target_.find(key)->expires_at : WallTime()]])
-mutate(transaction_in_part storage/commands/transaction.cpp
+    AFTER [[value_crc_, {]] REPLACE [[keys_.expiry_after(command.ttl_ms)]]
+    BY [[!command.ttl_ms && target_.find(command.key) ? target_.find(command.key)->expires_at
+                                                       : keys_.expiry_after(command.ttl_ms)]])
+mutate(transaction_in_part storage/commands/transaction_execution.cpp
     REPLACE [[carry_out((*steps_)[at_], work)]]
     BY [[at_ == 0 && steps_->size() >= 3 ? (reply_->set(revision_), true)
                                          : carry_out((*steps_)[at_], work)]])
@@ -173,9 +174,9 @@ mutate(past_skipped actors/state_machine/watch_registry.cpp
     BY [[state.next = end == applied ? end.next() : end.next().next();]])
 mutate(removed_watch_silent actors/gateway/gateway.cpp
     REPLACE [[if (changed.expelled) watches_.expelled();]])
-mutate(removed_watch_silent actors/gateway/watches.cpp
+mutate(removed_watch_silent actors/gateway/watching/watches.cpp
     REPLACE [[end_all(watch_failures::kLeaderless);]] BY [[return;]])
-mutate(events_not_numbered actors/gateway/watch_news.cpp
+mutate(events_not_numbered actors/gateway/watching/watch_news.cpp
     REPLACE [[++watched.seq]] BY [[watched.seq]])
 
 # ---- machines that sleep, peers that forge, a restore
@@ -262,3 +263,24 @@ mutate(read_outlives_role actors/gateway/gateway_access.cpp
     REPLACE [[!caller || !reads]] BY true)
 mutate(watch_outlives_role actors/gateway/gateway_access.cpp
     REPLACE [[needs.met()]] BY true)
+
+# ---- leases, ranges, the past
+
+mutate(leases_not_flushed storage/kv/layers.cpp
+    REPLACE [[frozen_parts_->push_back(parts_.leases.freeze());]])
+mutate(quotas_not_flushed storage/kv/layers.cpp
+    REPLACE [[parts_.note_whole(table_);]])
+mutate(renewal_covers_too_long actors/gateway/renewals.cpp
+    REPLACE [[renewal_slack(answer.leases.back().ttl_ms) / 2]] BY [[Duration(1s)]])
+mutate(deleted_range_unnoticed storage/commands/transaction_execution.cpp
+    REPLACE [[walked_ > 0]] BY false)
+mutate(deleted_range_not_noted storage/commands/transaction_execution.cpp
+    REPLACE [[erased_->finish();]])
+mutate(obstacle_ignored storage/commands/execute.cpp
+    REPLACE [[parts_.quotas.cover(command.key)]] BY false)
+mutate(past_claims_too_much storage/kv/past.cpp
+    REPLACE [[begin_at(LogIndex(oldest.revision));]])
+mutate(pin_covers_all_keys storage/kv/past.cpp
+    AFTER [[for (const Pin& pin : pins_) if (]] REPLACE [[pin.keys.contains(keys)]] BY true)
+mutate(previous_of_first_step actors/state_machine/watch_registry.cpp
+    REPLACE [[times_[std::string(change.key)]++]] BY [[std::size_t{0}]])

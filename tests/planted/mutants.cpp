@@ -32,8 +32,7 @@ void won_too_late(Script& script) {
     script.deliver(election(1), replicator(1));  // the fence of term 2
     script.deliver(election(1), replicator(1));  // the leadership of term 1
     script.settle();                             // term 2 is saved
-    constexpr TimerId kHeartbeat = 1;
-    script.cluster().node(1).fire(ActorName::replicator, kHeartbeat);
+    script.beat(1);
 }
 
 }  // namespace
@@ -41,6 +40,7 @@ void won_too_late(Script& script) {
 std::vector<Bug> mutants() {
     const sim::RunOptions with_keys =
         only({Fault::keys, Fault::partition, Fault::cut, Fault::clog, Fault::crash, Fault::hang});
+    const sim::RunOptions with_store = only({Fault::store, Fault::crash, Fault::partition});
     constexpr std::string_view kElection = "election.cpp", kTally = "vote_tally.hpp",
                                kReplicator = "replicator.cpp",
                                kReplicatorByScript = "replicator.cpp, by script",
@@ -49,7 +49,7 @@ std::vector<Bug> mutants() {
                                kProgress = "peer_progress.cpp", kProposals = "proposals.cpp",
                                kWrites = "writes.cpp", kFormat = "format.cpp",
                                kRecovery = "recovery.cpp", kLayers = "layers.cpp",
-                               kExecute = "execute.cpp", kTransaction = "transaction.cpp",
+                               kExecute = "execute.cpp", kTransaction = "transaction_execution.cpp",
                                kReconfiguration = "reconfiguration.cpp",
                                kStateMachine = "state_machine.cpp", kStorage = "storage_actor.cpp",
                                kWatches = "watch_registry.cpp";
@@ -325,6 +325,22 @@ std::vector<Bug> mutants() {
          "gateway_access.cpp", 200, with_keys},
         {"watch_outlives_role", "a watch goes on after its prefix was taken away",
          "gateway_access.cpp", 200, with_keys},
+        {"leases_not_flushed", "a flush leaves the leases out", "layers.cpp", 200, with_store},
+        {"quotas_not_flushed", "a flush leaves out quotas, settings and deletions", "layers.cpp",
+         200, with_store},
+        {"renewal_covers_too_long", "a renewal is taken as covered by one that is too old",
+         "renewals.cpp", 200, with_store},
+        {"deleted_range_unnoticed", "`unchanged_since` overlooks a deleted range", kTransaction,
+         200, with_store},
+        {"deleted_range_not_noted", "watches of the past miss a deleted range", kTransaction, 200,
+         with_store},
+        {"obstacle_ignored", "a plain SET passes its quota", kExecute, 200, with_store},
+        {"past_claims_too_much", "a revision is read whose records were dropped", "past.cpp", 200,
+         with_store},
+        {"pin_covers_all_keys", "a pin on some keys is taken for one on all", "past.cpp", 200,
+         with_store},
+        {"previous_of_first_step", "a key that one TXN changes twice has one previous value",
+         kWatches, 400, with_store},
     };
 }
 

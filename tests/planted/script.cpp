@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr TimerId kElectionTimeout = 1;
+constexpr TimerId kElectionTimeout = 1, kHeartbeat = 1;
 
 sim::ClusterOptions by_hand(std::size_t nodes, const sim::RunOptions& run) {
     sim::ClusterOptions options;
@@ -50,6 +50,10 @@ void Script::deliver(Address from, Address to) {
 void Script::time_out(std::uint32_t node) {
     cluster_.run(1s);
     cluster_.node(node).fire(ActorName::election, kElectionTimeout);
+}
+
+void Script::beat(std::uint32_t node) {
+    cluster_.node(node).fire(ActorName::replicator, kHeartbeat);
 }
 
 }  // namespace raftbus::planted

@@ -22,12 +22,16 @@ public:
     void hold(Address from, Address to) { held_.insert({from, to}); }
     // The same for all that the node's replicator sends to these nodes' replicators.
     void hold_entries(std::uint32_t from, std::initializer_list<std::uint32_t> to);
+    // The pipe is no longer held.
+    void release(Address from, Address to) { held_.erase({from, to}); }
     // Delivers all messages that are not held, until none is left.
     void settle();
     // Delivers the oldest message of a pipe, held or not.
     void deliver(Address from, Address to);
     // No leader has been heard for a while, and the node's election timeout fires.
     void time_out(std::uint32_t node);
+    // The node leads, and begins a round of heartbeats.
+    void beat(std::uint32_t node);
 
     sim::Cluster& cluster() { return cluster_; }
 

@@ -14,19 +14,20 @@ sim::RunOptions short_run() {
     return {.seed = 3, .nodes = 3, .duration = std::chrono::seconds(8), .faults = sim::Faults()};
 }
 
-// The steps of node 1.
-const std::vector<std::string>& steps() {
+// The steps of node 1, one by one.
+const std::vector<std::string>& steps(Part of = Part::raft) {
     static struct : sim::Observer {
         bool records() const override { return true; }
-        void on_recorded(NodeId node, std::string_view step) override {
-            if (node == NodeId(1)) all.emplace_back(step);
+        void on_recorded(NodeId node, Part part, std::string_view more) override {
+            while (node == NodeId(1) && !more.empty())
+                more.remove_prefix(all[part].emplace_back(first_step(more)).size());
         }
-        std::vector<std::string> all;
+        std::map<Part, std::vector<std::string>> all;
     } recorded;
     sim::RunOptions options = short_run();
     options.observer = &recorded;
     if (recorded.all.empty()) sim::simulate(options);
-    return recorded.all;
+    return recorded.all[of];
 }
 
 template <class Kind>
@@ -104,6 +105,82 @@ TEST(Replay, ChaptersAreBoundedAndStillReplay) {
     EXPECT_EQ(chapters.all().size(), 2U);
     EXPECT_LT(kept.size(), joined(0, steps().size()).size());
     EXPECT_FALSE(played(kept));
+}
+
+// ---- the data actors
+
+// All steps of the part; the first question of that name is changed.
+std::string with_asked(Part part, std::string_view call,
+                       const std::function<void(Asked&)>& change) {
+    std::string bytes;
+    bool changed = call.empty();
+    for (const std::string& one : steps(part)) {
+        Step step = *decode_step(one);
+        auto* asked = std::get_if<Asked>(&step);
+        if (!asked || asked->call != call || std::exchange(changed, true)) {
+            bytes += one;
+            continue;
+        }
+        change(*asked);
+        append_step(bytes, step);
+    }
+    EXPECT_TRUE(changed) << call;
+    return bytes;
+}
+
+std::string whole(Part part) {
+    return with_asked(part, {}, {});
+}
+
+TEST(Replay, EachDataActorReplaysWithoutADiskAndEndsAnywhere) {
+    for (const Part part : {Part::storage, Part::state_machine, Part::gateway}) {
+        const std::string bytes = whole(part);
+        Replay replay(true);
+        EXPECT_FALSE(replay.play(bytes, Replay::End::after_a_turn));
+        EXPECT_GT(replay.turns(), 100U);
+        EXPECT_EQ(part_of(replay.described().at(0).first), part);
+        for (std::size_t size = 0; size < 3'000; size += 97)
+            EXPECT_FALSE(played(bytes.substr(0, size))) << size;
+        EXPECT_EQ(played(bytes.substr(steps(part)[0].size())).value().kind,
+                  ReplayFault::unreadable);
+    }
+}
+
+TEST(Replay, NoticesThatOtherBytesGoToTheDisk) {
+    const auto fault =
+        played(with_asked(Part::storage, "log.stage", [](Asked& asked) { ++asked.arguments; }));
+    EXPECT_EQ(fault.value().kind, ReplayFault::differs);
+    EXPECT_NE(fault->what.find("replayed: asks log.stage"), std::string::npos);
+}
+
+TEST(Replay, AnActorActsOnWhatTheDiskHasAnswered) {
+    const auto no_room = [](Asked& asked) { asked.answer = SharedBytes::copy("\xc2"); };
+    EXPECT_NE(played(with_asked(Part::storage, "log.stage", no_room))
+                  .value()
+                  .what.find("no room on the disk"),
+              std::string::npos);
+    // A job has asked this one.
+    EXPECT_EQ(played(with_asked(Part::state_machine, "base.write", no_room)).value().kind,
+              ReplayFault::differs);
+    const auto nonsense = [](Asked& asked) { asked.answer = SharedBytes::copy("\x01"); };
+    EXPECT_EQ(played(with_asked(Part::state_machine, "base.progress", nonsense)).value().kind,
+              ReplayFault::unreadable);
+}
+
+TEST(Replay, ADiskThatFailedEndsTheActorAgain) {
+    Replay replay(false);
+    const auto fails = [](Asked& asked) {
+        asked.ending = Asked::disk_failed;
+        asked.answer = SharedBytes::copy("input/output error");
+    };
+    EXPECT_FALSE(replay.play(with_asked(Part::storage, "log.sync", fails), Replay::End::anywhere));
+    EXPECT_EQ(replay.disk_failure(), "input/output error");
+}
+
+TEST(Replay, TheStepsOfTwoPartsDoNotMix) {
+    const std::string& a_turn = steps()[place_of<Turn>(1)];
+    EXPECT_EQ(played(whole(Part::gateway) + a_turn).value().kind, ReplayFault::unreadable);
+    EXPECT_EQ(played(whole(Part::gateway) + steps()[0]).value().kind, ReplayFault::unreadable);
 }
 
 }  // namespace replay_test

@@ -87,8 +87,8 @@ TEST(Plan, EveryFaultIsDrawnAndSomeRunsLackIt) {
     }
     EXPECT_TRUE(seen.all()) << to_text(~seen);
     EXPECT_TRUE(lacked.all()) << to_text(~lacked);
-    EXPECT_EQ(struck.size(), kFaults - 6)
-        << "all strike except the weather and keys, which last a whole run";
+    EXPECT_EQ(struck.size(), kFaults - 7)
+        << "all strike except the weather, keys and store, which last a whole run";
 }
 
 TEST(Plan, FaultsHaveNames) {
@@ -103,6 +103,7 @@ TEST(Plan, FaultsHaveNames) {
 // As the seed was played before there were keys.
 RunResult replayed(RunOptions options) {
     options.without.set(static_cast<std::size_t>(Fault::keys));
+    options.without.set(static_cast<std::size_t>(Fault::store));
     return simulate(options);
 }
 

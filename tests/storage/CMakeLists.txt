@@ -9,6 +9,8 @@ raftbus_test(storage_test
         inspection_test.cpp
         kv_expiry_test.cpp
         kv_gaps_test.cpp
+        kv_leases_test.cpp
+        kv_past_test.cpp
         kv_rocksdb_test.cpp
         kv_sessions_test.cpp
         kv_state_test.cpp

@@ -92,8 +92,15 @@ TEST_F(DiskPosixTest, makes_no_file_while_there_is_no_room_for_the_reserve) {
     const auto disk = open_posix_disk(path(), {.reserve_bytes = std::uint64_t{1} << 60});
     ASSERT_TRUE(disk.ok()) << "a node starts on a full disk";
     EXPECT_FALSE(disk.value()->hold_reserve());
+    EXPECT_FALSE(disk.value()->has_room(1 << 16));
     EXPECT_EQ(disk.value()->create_file("f", 1 << 16), nullptr);
     EXPECT_TRUE(disk.value()->replace("identity", "small things still have room"));
+}
+
+TEST_F(DiskPosixTest, knows_whether_a_file_would_fit) {
+    const auto disk = open();
+    EXPECT_FALSE(disk->has_room(std::uint64_t{1} << 60));
+    EXPECT_TRUE(disk->has_room(1 << 16));  // last: the file that it prepares counts as the next one
 }
 
 TEST_F(DiskPosixTest, writes_many_parts_in_order) {

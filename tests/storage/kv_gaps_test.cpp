@@ -2,9 +2,11 @@
 // Ranges without a key, against a set that holds the keys.
 #include <gtest/gtest.h>
 
+#include <map>
 #include <random>
 #include <set>
 
+#include "storage/kv/key_interval.hpp"
 #include "storage/kv/scan.hpp"
 #include "storage/kv/scan_gaps.hpp"
 
@@ -110,6 +112,83 @@ TEST(ScanTest, GoesOnWhereAStepHasLearnedNothing) {
         return;
     }
     FAIL() << "ten steps, and no answer";
+}
+
+// Keys, and whether each is deleted. Memory shows those that are; files pass over them.
+using Layer = std::map<std::string, bool>;
+
+class LayerCursor final : public KvCursor {
+public:
+    LayerCursor(const Layer& layer, bool hides, const ScanQuery& query)
+        : hides_(hides), reverse_(query.reverse) {
+        for (const auto& entry : layer)
+            if (entry.first >= query.start.view() && entry.first < query.end->view())
+                rest_.emplace_back(entry);
+        if (!reverse_) std::reverse(rest_.begin(), rest_.end());
+        hide();
+    }
+    bool valid() const override { return !rest_.empty(); }
+    void next() override { rest_.pop_back(), hide(); }
+    void seek(std::string_view to) override {
+        while (valid() && (key() >= to) == reverse_) rest_.pop_back();
+        hide();
+    }
+    std::uint64_t hidden() const override { return hidden_; }
+    std::string_view key() const override { return rest_.back().first; }
+    bool erased() const override { return rest_.back().second; }
+    std::string_view value() const override { return "v"; }
+    std::uint64_t revision() const override { return 1; }
+
+private:
+    void hide() {
+        for (hidden_ = 0; hides_ && valid() && erased(); ++hidden_) rest_.pop_back();
+    }
+
+    const bool hides_, reverse_;
+    std::vector<std::pair<std::string, bool>> rest_;  // the next one last
+    std::uint64_t hidden_ = 0;
+};
+
+// All keys, in as many steps as it takes; nullopt if they do not end.
+std::optional<std::set<std::string>> scan_in_steps(const Layer& memory, const Layer& files,
+                                                   bool reverse) {
+    ScanQuery query{SharedBytes::copy("0"), SharedBytes::copy("9"), 1'000, 100'000};
+    query.reverse = reverse;
+    std::set<std::string> found;
+    KvGaps gaps;
+    for (int step = 0; step < 500; ++step) {
+        if (const std::string* begin = gaps.before(query.end->view()); begin && reverse)
+            query.end = SharedBytes::copy(*begin);
+        if (const KvGaps::End* end = gaps.find(query.start.view()); end && !reverse)
+            query.start = SharedBytes::copy(end->value());
+        std::vector<std::unique_ptr<KvCursor>> layers;
+        layers.push_back(std::make_unique<LayerCursor>(memory, false, query));
+        layers.push_back(std::make_unique<LayerCursor>(files, true, query));
+        Work work;
+        const auto answer = scan_layers(query, layers, gaps, {.passed_max = 30}, work).answer;
+        if (!answer) continue;
+        for (const Item& item : answer->items) found.emplace(item.key.view());
+        if (!answer->more) return found;
+        move_past(query, answer->items.back().key.view());
+    }
+    return std::nullopt;
+}
+
+// The same, further on: files pass over deleted keys that lie beyond the next keys in memory.
+TEST(ScanTest, EndsWhereverKeysAndDeletionsLie) {
+    for (std::uint32_t seed = 1; seed <= 100; ++seed) {
+        std::mt19937 random(seed);
+        Layer memory, files;
+        std::set<std::string> live;
+        for (int number = 1'000; number < 1'300; ++number) {
+            const std::string key = std::to_string(number);
+            bool erased = files[key] = random() % 20 != 0;
+            if (random() % 5 == 0) erased = memory[key] = random() % 4 < seed % 4;
+            if (!erased) live.insert(key);
+        }
+        for (const bool reverse : {false, true})
+            ASSERT_TRUE(scan_in_steps(memory, files, reverse) == live) << seed << " " << reverse;
+    }
 }
 
 }  // namespace kv_gaps_test

@@ -3,8 +3,8 @@
 // on their own with small limits.
 #include <gtest/gtest.h>
 
-#include "storage/commands/sessions.hpp"
 #include "storage/kv/table.hpp"
+#include "storage/parts/sessions.hpp"
 #include "tests/storage/kv_subject.hpp"
 
 namespace raftbus {

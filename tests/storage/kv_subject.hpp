@@ -9,7 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "messages/raft/versions.hpp"
 #include "sim/sim_base.hpp"
+#include "storage/commands/transaction.hpp"
 #include "storage/rocksdb/rocksdb_state.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/temp_directory.hpp"
@@ -63,6 +65,21 @@ public:
         Batch batch = no_op_batch(next(), Term(1));
         batch.header.time = time_;
         state_->apply(batch, nullptr);
+    }
+
+    void speak(std::uint32_t version) {
+        Configuration configuration =
+            configuration_of({{NodeId(1), true, "tcp://127.0.0.1:1", ""}});
+        configuration.version = version;
+        Batch batch = no_op_batch(next(), Term(1));
+        batch.header.kind = BatchKind::config;
+        batch.body = SharedBytes::own(encode_configuration(configuration));
+        state_->apply(batch, nullptr);
+    }
+    CommandOutcome transact(const Transaction& steps) {
+        std::string packed;
+        append_transaction(packed, steps);
+        return apply(transaction(packed));
     }
 
     // "value@revision", or "-".

@@ -2,7 +2,7 @@
 // Transactions: several keys tested and changed as one command.
 #include <gtest/gtest.h>
 
-#include "messages/msgpack_reader.hpp"
+#include "messages/msgpack/reader.hpp"
 #include "storage/commands/transaction.hpp"
 #include "tests/storage/kv_subject.hpp"
 

@@ -79,15 +79,6 @@ protected:
             explore();
         }
     }
-    void speak_version_2() {
-        Configuration configuration =
-            configuration_of({{NodeId(1), true, "tcp://127.0.0.1:1", ""}});
-        configuration.version = 2;
-        Batch batch = testing::no_op_batch(state.next(), Term(1));
-        batch.header.kind = BatchKind::config;
-        batch.body = SharedBytes::own(encode_configuration(configuration));
-        state->apply(batch, nullptr);
-    }
 };
 INSTANTIATE_TEST_SUITE_P(All, KvTurnsTest,
                          ::testing::Values(Kind::memory, Kind::rocksdb, Kind::rocksdb_flushed,
@@ -96,6 +87,25 @@ INSTANTIATE_TEST_SUITE_P(All, KvTurnsTest,
 
 // One step passes over at most 10,000 keys in each layer, and the next scan over none of them.
 constexpr std::uint64_t kMostOfAScan = 70'000;
+
+TEST_P(KvTurnsTest, AScanInReversePassesOverDeletedKeysInSteps) {
+    state.apply({set("p", "first"), set("r", "last")});
+    set_and_erase(0, kMany);
+    state.apply_no_op_entry();
+    ScanQuery query = testing::range("", std::nullopt);
+    query.reverse = true;
+    for (const std::uint64_t most :
+         {kMostOfAScan, std::uint64_t{1'000}}) {  // then it knows the gap
+        std::optional<ScanAnswer> answer;
+        for (int steps = 0; !answer; ++steps, explore()) {
+            ASSERT_LT(steps, 100);
+            Work work;
+            answer = state->scan_some(query, work);
+            EXPECT_LT(work.spent(), most);
+        }
+        EXPECT_EQ(state.scan(query), "r=last@2 p=first@1 ");
+    }
+}
 
 TEST_P(KvTurnsTest, AScanPassesOverDeletedKeysInSteps) {
     set_and_erase(0, kMany);
@@ -114,6 +124,34 @@ TEST_P(KvTurnsTest, AScanPassesOverDeletedKeysInSteps) {
     state.apply(set(numbered(500), "back"));
     EXPECT_EQ(scan(first, again).items[0].key.view(), numbered(500));
     EXPECT_EQ(scan(range("q/", "q0"), again).items.size(), 2U);
+}
+
+// The files have few keys, with long stretches of deleted ones between them. Memory has a newer key
+// near the beginning of each stretch.
+TEST(KvTurns, ARangeIsDeletedWhereNewKeysLieAmongOldDeletions) {
+    constexpr int kApart = 6'000, kEnd = 4 * kApart;
+    Subject state(Kind::rocksdb);
+    state.speak(kKnowsLeases);
+    std::vector<std::string> keys;
+    for (int i = 0; i < kEnd; ++i) keys.push_back(numbered(i));
+    std::vector<Command> sets, erases;
+    for (int i = 0; i < kEnd; ++i) {
+        sets.push_back(set(keys[i], "x"));
+        if (i % kApart != 0) erases.push_back(erase(keys[i]));
+    }
+    state.apply(sets);
+    state.apply(erases);
+    state.restart();
+    for (int i = 2; i < kEnd; i += kApart) state.apply(set(keys[i], "x"));
+
+    std::string packed;
+    append_transaction(packed, {.then = {{.kind = StepKind::erase_range, .key = "q/"}}});
+    const Batch batch = testing::batch_of(state.next(), Term(1), {testing::transaction(packed)});
+    for (int turns = 0;; ++turns) {
+        ASSERT_LT(turns, 100);
+        if (Work work(kBudget); state->apply_some(batch, nullptr, work)) break;
+    }
+    EXPECT_TRUE(state->scan(range("", std::nullopt)).items.empty());
 }
 
 TEST_P(KvTurnsTest, AScanThatEndsEarlyHasItemsAndSaysMore) {
@@ -303,7 +341,7 @@ TEST_P(KvTurnsTest, KeysThatExpireTogetherTakeTurnsAndAllBelongToTheirBatch) {
 }
 
 TEST_P(KvTurnsTest, InVersion2NoBatchExpiresMoreThanAPortion) {
-    speak_version_2();
+    state.speak(2);
     state.at_ms(1'000);
     write(0, 25'000, [](const std::string& key) { return ttl(500, set(key, "x")); });
     state.at_ms(2'000);
@@ -317,7 +355,7 @@ TEST_P(KvTurnsTest, InVersion2NoBatchExpiresMoreThanAPortion) {
 }
 
 TEST_P(KvTurnsTest, SessionsThatEndTogetherExpireInPortionsInVersion2) {
-    speak_version_2();
+    state.speak(2);
     state.at_ms(1'000);
     std::vector<Command> opens(1'700, Command{.kind = CommandKind::session});
     for (Command& open : opens) open.ttl_ms = 500;
@@ -352,7 +390,7 @@ TEST_P(KvTurnsTest, InVersion2KeysCountWithTheirValues) {
     const std::string large(400, 'v');
     for (const char* key : {"a", "b", "c", "d"}) state.apply(set(key, large));
     const std::size_t all = keys_of();
-    speak_version_2();
+    state.speak(2);
     EXPECT_LT(keys_of(), all);
 }
 

@@ -3,7 +3,8 @@
 own tests, the programs of their pages, and the torture.
 
 Owns: the installation and the clusters. JavaScript is skipped where npm's registry cannot be
-reached, as its recipe is. RAFTBUS_CLIENT_KILLS: how many leaders the torture kills (20).
+reached, as its recipe is. RAFTBUS_CLIENT_KILLS: how many leaders the torture kills (50);
+RAFTBUS_CLIENT_WRITES: how many writes it awaits before each kill (0).
 """
 
 import os
@@ -105,11 +106,19 @@ class Python(Package, unittest.TestCase):
     def install(cls):
         cls.call("/usr/bin/python3", "-m", "pip", "install", "--no-index", "--no-build-isolation",
                  "--no-deps", "--target", cls.app, cls.source)
+        page = (ROOT / "docs/clients/concurrency.md").read_text()
+        cls.recipes = dict(re.findall(r"```python\n# (\w+\.py)\n(.*?)```", page, re.DOTALL))
+        for file, code in cls.recipes.items():
+            (cls.app / file).write_text(code)
+
+    def test_the_recipes_of_etcd(self):
+        self.call(*self.command("concurrency_test.py"),
+                  RAFTBUS_ENDPOINTS=",".join(self.start_cluster()))
 
     def test_types(self):
         self.assertTrue((self.app / "raftbus/py.typed").exists())
         self.call("/usr/bin/mypy", "--strict", "--config-file", self.source / "pyproject.toml",
-                  "--cache-dir", os.devnull, "raftbus", *self.examples)
+                  "--cache-dir", os.devnull, "raftbus", *self.examples, *self.recipes)
 
 
 class JavaScript(Package, unittest.TestCase):

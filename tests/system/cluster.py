@@ -21,7 +21,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.environ.get("RAFTBUS_BIN") or str(ROOT / "build" / "raftbus")
 # The same with hooks for tests (docs/hacking.md, "Faults to inject").
 TEST_PROGRAM = os.path.join(os.path.dirname(PROGRAM), "raftbus-test")
-NEWEST = 7  # version of the messages between nodes
+NEWEST = 8  # version of the messages between nodes
 PATIENCE = 30  # seconds until "eventually" has failed
 _STEP = 0.01  # seconds between two looks
 _PR_SET_PDEATHSIG = 1
@@ -174,9 +174,9 @@ class Cluster:
     def close(self, tell=False):
         for client in self._asking.values():
             client.close()
+        if tell:
+            print(self.log_tails())
         for node in self.nodes.values():
-            if tell and node.process:
-                print(f"--- node {node.number}, end of its log\n{node.log_tail()}")
             node.kill()
         shutil.rmtree(self.directory, ignore_errors=True)
 
@@ -256,7 +256,7 @@ class Cluster:
             known = [self.status(i) for i in self.nodes if self.nodes[i].serves()]
             leaders = {s["leader"] if s else 0 for s in known}
             return len(leaders) == 1 and leaders.pop()
-        return eventually(agreed, "all nodes know the same leader")
+        return eventually(agreed, lambda: f"all nodes know the same leader: {self.describe()}{self.log_tails()}")
 
     def wait_until_equal(self, seconds=PATIENCE):
         """All running nodes have applied all that is committed, and hold the same state."""
@@ -272,6 +272,10 @@ class Cluster:
                 raise AssertionError(f"states differ at {known[0]['applied']}: {digests}")
             return known[0]
         return eventually(equal, lambda: f"states are equal: {self.describe()}", seconds)
+
+    def log_tails(self):
+        return "".join(f"\n--- node {node.number}, exit code {node.process.poll()}, end of its log\n{node.log_tail()}"
+                       for node in self.nodes.values() if node.process)
 
     def describe(self):
         lines = []

@@ -3,17 +3,16 @@
 
 import os
 import pathlib
-import random
 import subprocess
 import tempfile
+import time
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import PROGRAM, Cluster, eventually
 
 SIZE = "24m"
 SMALL = ["--segment-bytes", "1MiB", "--flush-bytes", "1MiB", "--log-keep-bytes", "1MiB",
          "--value-bytes-max", "64KiB"]
-MERGED_FROM = 8  # files of flushes
 
 
 class FullDisks:
@@ -147,26 +146,76 @@ class ADiskIsFull(unittest.TestCase):
                            "writes go on by themselves")
             cluster.wait_until_equal()
 
+    def test_a_disk_that_is_full_of_live_values_takes_deletions_and_then_writes(self):
+        with FullDisks(reserve="7MiB") as disk:
+            self.fill_and_delete(disk.cluster)
+
+    def test_the_same_where_the_values_are_in_the_files_of_the_state(self):
+        with FullDisks(nodes=1, options=("--value-in-log", "0"), reserve="16MiB") as disk:
+            self.fill_and_delete(disk.cluster)
+
+    def fill_and_delete(self, cluster, restart=True):
+        def write(key):
+            return "SET", dict(key=key, value=os.urandom(50_000))
+
+        cluster.wait_until_ready()
+        with cluster.client(1) as client:
+            written = refused = 0
+            while refused < 50:
+                reply, = client.ask_all([write(b"k/%d" % written)])
+                self.assertIn(reply.get("error"), (None, "NO_SPACE"), reply)
+                written, refused = written + reply["ok"], 0 if reply["ok"] else refused + 1
+        if restart:  # an operator's first idea must not use up the room
+            cluster.kill_all()
+            cluster.start()
+            cluster.wait_until_ready()
+        with cluster.client(1) as client:
+            _, one, _ = client.ask_all([write("k/before"), ("DELETE", dict(key="k/0")), write("k/after")])
+            self.assertTrue(one["ok"], one)
+            typed = subprocess.run([PROGRAM, "delete", "--prefix", "k/", "-e", cluster.node(1).client],
+                                   capture_output=True, text=True, check=False)
+            self.assertEqual(typed.returncode, 0, typed.stderr)
+            for number in range(40):
+                eventually(lambda: client.ask_all([write(b"new/%d" % number)])[0]["ok"], "writes go on")
+        cluster.wait_until_equal()
+
     def test_files_of_the_state_are_merged_once_there_is_room_for_it(self):
-        with FullDisks(nodes=1, size="48m", options=("--value-in-log", "0")) as disk:
+        with FullDisks(nodes=1, size="64m", options=("--value-in-log", "0")) as disk:
+            state = disk.cluster.node(1).data / "state"
+            failed = self.fail_a_merge(disk)
+            disk.free()
+            eventually(lambda: disk.cluster.ask(1, "SET", key="after", value="y")["ok"], "writes go on")
+            eventually(lambda: not failed <= set(state.glob("*.sst")), "files are merged")
+            self.assertTrue(disk.cluster.node(1).runs())
+
+    def test_deletions_free_room_although_a_merge_has_found_none(self):
+        with FullDisks(nodes=1, size="64m", options=("--value-in-log", "0"), reserve="16MiB") as disk:
+            self.fail_a_merge(disk)
+            self.fill_and_delete(disk.cluster, restart=False)
+
+    def test_a_warning_of_rocksdb_that_finds_no_room_ends_no_node(self):
+        with FullDisks(nodes=1, size="64m", options=("--value-in-log", "0")) as disk:
             node = disk.cluster.node(1)
-            disk.cluster.wait_until_ready()
+            self.fail_a_merge(disk)  # RocksDB complains of that once a second
+            for _ in range(8):
+                node.pause()
+                os.truncate(node.data / "state/LOG", 0)  # so its next line needs a new block
+                disk.fill()
+                node.resume()
+                time.sleep(0.5)
+                self.assertTrue(node.runs())
 
-            def tables():
-                return len(list((node.data / "state").glob("*.sst")))
-
-            with disk.cluster.client(1) as client:
-                disk.leave(14 << 20)  # for what is to be merged, and not for what comes of it
-                reply = {"ok": True}
-                while reply["ok"]:
-                    reply = client.ask("SET", key=b"%d" % random.randrange(40),
-                                       value=os.urandom(50_000), timeout_ms=2000)
-                unmerged = tables()
-                self.assertGreaterEqual(unmerged, MERGED_FROM)
-                disk.free()
-                eventually(lambda: client.ask("SET", key="after", value="y")["ok"], "writes go on")
-                eventually(lambda: tables() < MERGED_FROM, lambda: f"{tables()} files are merged")
-            self.assertTrue(node.runs())
+    def fail_a_merge(self, disk):
+        """Writes until RocksDB finds no room for a merge. Returns its files."""
+        state = disk.cluster.node(1).data / "state"
+        disk.cluster.wait_until_ready()
+        disk.leave(15 << 20)  # for what is to be merged, and not for what comes of it
+        with disk.cluster.client(1) as client:
+            def fails():
+                client.ask_all([("SET", dict(key=b"k/" + os.urandom(8), value=os.urandom(2000))) for _ in range(100)])
+                return (state / "LOG").exists() and "compaction error" in (state / "LOG").read_text()
+            eventually(fails, "a merge fails")
+        return set(state.glob("*.sst"))
 
 
 if __name__ == "__main__":

@@ -19,6 +19,9 @@ REQUESTS = {
     "GET": {"key": "in/k"}, "SCAN": {"prefix": "in/"}, "WATCH": {"prefix": "in/"},
     "SET": {"key": "in/k", "value": "v"}, "DELETE": {"key": "in/k"},
     "TXN": {"then": [{"op": "GET", "key": "in/k"}]},
+    "COUNT": {"prefix": "in/"}, "HISTORY": {"key": "in/k"}, "INCREMENT": {"key": "in/n"},
+    "APPEND": {"key": "in/k", "value": ""}, "LEASE": {"ttl_ms": 1}, "RENEW": {"lease": 1}, "REVOKE": {"lease": 1},
+    "QUOTA": {"prefix": "in/", "keys_max": 0}, "CONFIG": {"name": "watches-max"},
     "ELECT": {"node": 9}, "ADD": {"node": 9, "peer": "nowhere", "client": "nowhere"},
     "REMOVE": {"node": 9}, "PROMOTE": {"node": 9}, "DEMOTE": {"node": 9},
     "UPDATE": {"node": 9, "peer": "nowhere"}, "BACKUP": {"backup": 1}, "INCARNATE": {"above": 2**62},
@@ -168,7 +171,7 @@ class Keys(unittest.TestCase):
     def test_every_command_works_with_a_key(self):
         cluster = self.cluster
         self.assertIn("AppendEntries", cluster.cli("set", "cli/k", "v", "--trace"))
-        cluster.cli("lock", "cli/lock", "--", "true")
+        self.assertEqual(cluster.cli("lock", "cli/lock", "--ttl", "2s", "--", "sleep", "1.5"), "")  # is renewed
         cluster.cli("bench", "--count", "50", "--keys", "5")
         self.assertIn("cli/k", cluster.cli("export", "-") + cluster.cli("log"))
         cluster.file("shop").write_text(cluster.cli("keys", "add", "shop", "--read", "a", "b", "--write", "c"))

@@ -142,7 +142,7 @@ class LargeValues(unittest.TestCase):
                 for key in keys:
                     eventually(lambda: client.ask("SET", key=key, value=value_of(key))["ok"],
                                "writes go on by themselves")
-            self.assertIn("no room on the disk for the log", cluster.node(1).log.read_text())
+            self.assertIn("no room on the disk for another log segment", cluster.node(1).log.read_text())
             cluster.kill_all()
             cluster.start()
             self.assert_holds(cluster, ready(cluster), kept)
@@ -164,8 +164,10 @@ class LargeValues(unittest.TestCase):
                 self.assertTrue(cluster.ask(one, "SET", key=key, value=value, timeout_ms=15_000)["ok"])
             for _ in range(2):  # the leader reads them back for it; then it does so itself
                 cluster.kill_all()
-                cluster.start()
+                # A leader sends pieces only once it has committed, and so knows the cluster's version.
+                cluster.start(*cluster.others(away))
                 ready(cluster)
+                cluster.start(away)
                 for key, value in values.items():
                     self.assertTrue(cluster.ask(away, "GET", key=key, timeout_ms=15_000)["value"] == value)
             cluster.kill_all()

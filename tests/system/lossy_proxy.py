@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """A proxy in front of a real node that asks for a CURVE key, and loses certain replies:
 
-- the first one to a SET of a key that ends in "/lost-once";
+- the first one to a SET, INCREMENT or APPEND of a key that ends in "/lost-once";
 - all but SESSION_EXPIRED if it ends in "/lost";
 - the third change of every watch.
 
@@ -45,7 +45,7 @@ def _forward(front, back):
                 body = msgpack.unpackb(frames[-1])
                 name = frames[0], body["id"]
                 if socket is front:
-                    key = body["key"] if body["op"] == "SET" else ""
+                    key = body["key"] if body["op"] in ("SET", "INCREMENT", "APPEND") else ""
                     key = key.decode("latin-1") if isinstance(key, bytes) else key
                     if key.endswith("/lost") or key.endswith("/lost-once") and key not in keys:
                         keys.add(key)

@@ -39,8 +39,17 @@ OTHERS = {
     **dict.fromkeys(["LOG", "AUDIT", "BACKUP"], (2, True, {"from": 2**52, "backup": 1})),
     **dict.fromkeys(["KEYS", "CHANGE-KEY", "INCARNATE"],
                     (3, False, {"action": "revoke", "name": "nobody", "above": 2**62})),
+    **dict.fromkeys(["LEASE", "RENEW", "REVOKE", "LEASES"], (1, False, {"ttl_ms": 1, "lease": 1})),
+    **dict.fromkeys(["QUOTA", "QUOTAS"], (2, True, {"prefix": "a", "keys_max": 0})),
+    "CONFIG": (2, False, {"name": "watches-max"}),
     "SNAPSHOT": (2, False, {}),
 }
+# Asked alone, with a condition that fails.
+ON_ONE_KEY = ["HISTORY", "INCREMENT", "APPEND"]
+
+
+def in_range(key, step):
+    return key.startswith(step["prefix"]) if "prefix" in step else step["start"] <= key < step["end"]
 
 
 class Role:
@@ -54,6 +63,7 @@ class Role:
         self._writable = (b"",) if self.rank == 3 else tuple(self.write)
         self._readable = (*self._writable, *self.read)
         self._hidden = [key for key in WITNESSES if not self.reads(key)]
+        self._locked = [key for key in WITNESSES if not key.startswith(self._writable)]
         self._own = [key for key in KEYS if self.reads(key)] or KEYS
 
     def reads(self, key):
@@ -71,7 +81,11 @@ class Role:
         return {"prefix": prefix}, not any(key.startswith(prefix) for key in self._first_hidden(prefix))
 
     def _step(self):
-        op, key = self.draw.choice(["GET", "SCAN", "SCAN", "SET", "DELETE"]), self._key()
+        op, key = self.draw.choice(["GET", "SCAN", "SCAN", "COUNT", "SET", "SET", "DELETE"]), self._key()
+        if op == "DELETE" and self.draw.random() < 0.3:
+            step = self.draw.choice([{"prefix": key[:self.draw.randrange(1, 4)]},
+                                     {"start": key, "end": self.draw.choice(BOUNDS)}])
+            return {"op": op, **step}, self.rank > 0 and not any(in_range(key, step) for key in self._locked)
         if op in ("SET", "DELETE"):
             return {"op": op, "key": key, "value": self.value}, key.startswith(self._writable)
         if op == "GET":
@@ -91,13 +105,20 @@ class Role:
         then, otherwise = ([self._step() for _ in range(self.draw.randrange(3))] for _ in range(2))
         request = {"op": "TXN", "if": [{"key": key, "present": True} for key in tested],
                    "then": [step for step, _ in then], "else": [step for step, _ in otherwise]}
+        counted, may_count = self._prefix() if self.draw.random() < 0.2 else (None, True)
+        request["if"] += [{**counted, "count": 1}] if counted else []
         if self.draw.random() < 0.03:  # the protocol has no nested ones: nothing of it may be done
             return {"op": "TXN", "then": [self._step()[0], request]}, None
-        return request, self.rank > 0 and all(map(self.reads, tested)) and all(ok for _, ok in then + otherwise)
+        return request, (self.rank > 0 and may_count and all(map(self.reads, tested))
+                         and all(ok for _, ok in then + otherwise))
 
     def request(self):
         """(request, whether it is permitted; None if it is malformed)"""
         kind = self.draw.random()
+        if kind < 0.05:
+            op, key = self.draw.choice(ON_ONE_KEY), self._key()
+            permitted = self.reads(key) if op == "HISTORY" else key.startswith(self._writable)
+            return {"op": op, "key": key, "value": b"", "if_revision": 2**52}, permitted
         if kind < 0.6:
             return self._step()
         if kind < 0.93:
@@ -117,7 +138,7 @@ class Permissions(unittest.TestCase):
         error = reply.get("error")
         if permitted is None:
             right = error == "BAD_REQUEST"
-        elif permitted and request["op"] not in OTHERS:
+        elif permitted and request["op"] not in (*OTHERS, *ON_ONE_KEY):
             right = reply["ok"]
         else:
             right = (error == "UNAUTHORIZED") != permitted
@@ -144,15 +165,19 @@ class Permissions(unittest.TestCase):
                 if not (permitted and reply.get("error") == "COMPACTED"):
                     writes.append((reply.get("revision", 0), self.judge(role, request, permitted, reply)))
         for _, steps in sorted(writes, key=lambda write: write[0]):
-            state.update((step["key"], step["value"] if step["op"] == "SET" else None)
-                         for step in steps if step["op"] in ("SET", "DELETE"))
+            for step in steps:
+                if step["op"] == "SET":
+                    state[step["key"]] = step["value"]
+                elif step["op"] == "DELETE":
+                    gone = [step["key"]] if "key" in step else [key for key in state if in_range(key, step)]
+                    state.update(dict.fromkeys(gone))
 
     def test_nothing_outside_a_role_is_seen_or_changed_and_nothing_inside_is_refused(self):
         draw, state = random.Random(SEED), {}
         with SecureCluster() as cluster:
             key = cluster.add("fuzzer", "--role", "app")
             ops = cluster.ask(1, "?")["message"].split(" are ")[1].split(", ")
-            self.assertEqual(set(ops), {*OTHERS, "GET", "SCAN", "SET", "DELETE", "TXN", "WATCH"})
+            self.assertEqual(set(ops), {*OTHERS, *ON_ONE_KEY, "GET", "SCAN", "COUNT", "SET", "DELETE", "TXN", "WATCH"})
             for number in range(REQUESTS // ROUND):
                 role, at = Role(draw, b"%d" % number), draw.choice(cluster.numbers())
                 changed = cluster.done(at, "CHANGE-KEY", action="grant", name="fuzzer",

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: MPL-2.0
 """The console blocks of README.md, typed word for word, and compared with what they show.
 
-Owns: which differences are allowed. Numbers, digests and who leads differ from run to run, and "…"
-stands for anything. The README's ports are fixed, so the replay has a network of its own; it is
-skipped where the system gives no namespaces.
+Owns: how a reader types them. The README's ports are fixed, so the replay has a network of its own;
+it is skipped where the system gives no namespaces.
 """
 
 import fcntl
@@ -20,34 +19,16 @@ import tempfile
 import unittest
 
 from cluster import PATIENCE, PROGRAM, ROOT, eventually
+from pages import blocks_of, general, missing
 
 ALONE = ["unshare", "--map-root-user", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
-# Ports stay: they have four digits.
-VARYING = re.compile(r"\b[0-9a-f]{16}\b|n\d-\w+-\d+|\d+\.\d+(?![.\d:])|(?<![\d.])\d{1,3}(?![.\d])"
-                     r"|\d+\.\.\d+|\b(leader|follower)\b")
 
 
 def steps():
     """(command, the lines that it shows) of all console blocks."""
-    for block in re.findall(r"```console\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL):
-        for step in re.split(r"^\$ ", block, flags=re.MULTILINE)[1:]:
-            parts = re.fullmatch(r"([^\n]*<<'END'.*?\nEND|[^\n]*)\n(.*)", step, re.DOTALL)
-            command, shown = parts.groups()
-            yield command, [line for line in shown.splitlines() if line.strip() != "…"]
-
-
-def general(line):
-    return " ".join(VARYING.sub("#", line.removesuffix("  leads")).split())
-
-
-def missing(shown, printed, in_order=True):
-    """The lines of `shown` that `printed` lacks."""
-    lines = [general(line) for line in printed.splitlines()]
-    rest = iter(lines)
-    patterns = [".*".join(re.escape(part.strip()) for part in general(line).split("…"))
-                for line in shown]
-    return [line for line, pattern in zip(shown, patterns)
-            if not any(re.fullmatch(pattern, other) for other in (rest if in_order else lines))]
+    for block in blocks_of("README.md"):
+        for command, shown in block.steps() if block.language == "console" else ():
+            yield command, [line for line in shown if line.strip() != "…"]
 
 
 def skeleton(trace):

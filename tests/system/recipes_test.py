@@ -45,6 +45,7 @@ replace-with = "debian"
 directory = "{CRATES}"
 """
 NPM_PACKAGES = ["zeromq@6.8.0", "@msgpack/msgpack@3.1.3"]
+GOPATH = os.environ.get("GOPATH", "/usr/share/gocode")
 # What npm says when its registry, not a package, is the problem.
 NO_REGISTRY = re.compile(r"\bcode (ENOTFOUND|EAI_AGAIN|ECONN\w+|ENET\w+|EHOST\w+|ETIMEDOUT"
                          r"|ERR_SOCKET_TIMEOUT|E5\d\d)\b")
@@ -92,7 +93,7 @@ class Recipes(unittest.TestCase):
     def write(self, language, file, with_key=True):
         path = self.folder / file
         key = program("docs/clients/keys.md", language) if with_key else ""
-        path.write_text(re.sub(r".*connect\(", lambda line: key + line[0],
+        path.write_text(re.sub(r".*connect\((?!void)", lambda line: key + line[0],
                                program("docs/clients/recipes.md", language)))
         return str(path)
 
@@ -164,6 +165,19 @@ class Recipes(unittest.TestCase):
         self.needs(works("ruby", "-rffi-rzmq", "-rmsgpack", "-e", ""),
                    "ruby-ffi-rzmq, ruby-msgpack")
         self.check("ruby", "ruby", self.write("ruby", "recipe.rb"))
+
+    def test_lua(self):
+        self.needs(works("luajit", "-l", "MessagePack", "-e", ""), "luajit, lua-messagepack")
+        self.check("lua", "luajit", self.write("lua", "recipe.lua"))
+
+    def test_go(self):
+        """Go takes half a gigabyte, so cmake/packages-test.txt leaves it out."""
+        self.needs(shutil.which("go") and glob.glob(f"{GOPATH}/src/github.com/vmihailenco/msgpack/v5"),
+                   "golang-go, golang-github-vmihailenco-msgpack.v5-dev")
+        built = str(self.folder / "recipe-go")
+        self.build("env", "GO111MODULE=off", f"GOPATH={GOPATH}", f"GOCACHE={self.folder / 'go'}",
+                   "go", "build", "-o", built, self.write("go", "recipe.go"))
+        self.check("go", built)
 
     def test_java(self):
         native = glob.glob("/usr/lib/*/jni/libjzmq.so")

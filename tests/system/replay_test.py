@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Recordings of real nodes under faults: they replay exactly, also in gdb, and hold no data (docs/replay.md).
+"""Recordings of real nodes under faults: they replay exactly, also in gdb, and hold data only on request
+(docs/replay.md).
 
-RAFTBUS_REPLAY_SECONDS: how long the faults last (default: one of each kind).
+RAFTBUS_REPLAY_SECONDS: how long the faults last (default: one of each kind). With it, nodes also idle for a minute.
 """
 
 import itertools
 import json
 import os
+import re
 import signal
 import subprocess
 import time
@@ -15,6 +17,8 @@ import unittest
 import msgpack
 
 from cluster import PROGRAM, Cluster, eventually
+
+SECONDS = int(os.environ.get("RAFTBUS_REPLAY_SECONDS", "0"))
 
 
 class Replay(unittest.TestCase):
@@ -30,17 +34,28 @@ class Replay(unittest.TestCase):
         self.assertEqual(done.returncode, exits, done.stdout[-2000:] + done.stderr)
         return done.stdout + done.stderr if exits else done.stdout
 
+    def check_values(self, node, name="values.rbt"):
+        """All four parts of what the node has written so far replay. The file may end within a piece."""
+        done = subprocess.run([PROGRAM, "trace", "check", node.data / name, "-o", "json"], capture_output=True, text=True,
+                              timeout=100, check=False)
+        self.assertEqual(done.returncode, 3 * ("the rest cannot be read" in done.stderr), done.stderr)
+        self.assertEqual([json.loads(line)["part"] for line in done.stdout.splitlines()],
+                         ["raft", "storage", "state_machine", "gateway"])
+
     def test_under_load_and_faults_with_a_ring_that_wraps(self):
-        self.start("--recording-bytes", "256KiB", "--segment-bytes", "1MiB", "--flush-bytes", "1MiB", "--log-keep-bytes", "1MiB")
-        until = time.monotonic() + int(os.environ.get("RAFTBUS_REPLAY_SECONDS", "0"))
+        self.start("--recording-bytes", "256KiB", "--record-values", "256MiB" if SECONDS else "8MiB",
+                   "--segment-bytes", "1MiB", "--flush-bytes", "1MiB", "--log-keep-bytes", "1MiB")
+        until = time.monotonic() + SECONDS
         for turn in itertools.count():
             node = self.cluster.node(self.cluster.wait_until_ready())
+            eventually(lambda: b"\xa4part\xa7gateway" in (node.data / "values.rbt").read_bytes(), "its file has begun")
             load = subprocess.Popen([PROGRAM, "-e", self.endpoints, "bench", "--in-flight", "4", "--seconds", "2"],
                                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             (node.kill, node.pause, node.terminate)[turn % 3]()
             self.cluster.wait_for_leader(self.cluster.others(node.number))
             if turn % 3 == 2:
                 node.process.wait()
+            self.check_values(node)
             self.cluster.heal()
             self.cluster.wait_until_ready()
             checked = [json.loads(line) for line in self.cli("trace", "check", "-o", "json").splitlines()]
@@ -56,6 +71,14 @@ class Replay(unittest.TestCase):
         turns = self.cli("replay", self.file, "--node", leader, "-v")
         self.assertNotIn(" starts\n", turns, "the ring has wrapped, so it begins with a later picture")
         self.assertIn("turns replay exactly", turns)
+
+    if SECONDS:
+        def test_idle_nodes_keep_more_than_a_minute(self):
+            leader = self.start(nodes=5)
+            time.sleep(70)
+            self.cli("trace", "last", "10m", "--heartbeats", "-w", self.file)
+            self.assertIn("Lead term=", self.cli("trace", "read", self.file, "--node", leader))
+            self.assertIn(" starts\n", self.cli("replay", self.file, "--node", leader, "-v"))
 
     def test_from_an_election_to_a_breakpoint(self):
         old = self.start("--election-timeout", "1s-2s")
@@ -80,7 +103,74 @@ class Replay(unittest.TestCase):
             self.assertIn(says, self.cli(*replay, *words, exits=exits))
         self.assertIn("choose one", self.cli("replay", self.file, exits=2))
         self.assertIn("has no recording", self.cli("replay", self.file, "--node", old, exits=2))
-        self.assertIn("is not recorded", self.cli("replay", self.file, "--actor", "gateway", exits=2))
+        self.assertIn("--record-values", self.cli("replay", self.file, "--node", new, "--actor", "gateway", exits=2))
+        self.assertFalse((self.cluster.node(new).data / "values.rbt").exists())
+
+    def test_the_data_actors_replay_with_rocksdb_jobs_a_snapshot_and_an_audit(self):
+        leader = self.start("--record-values", "1GiB", "--segment-bytes", "1MiB", "--flush-bytes", "1MiB",
+                            "--log-keep-bytes", "1MiB", "--election-timeout", "1s-2s")
+        eventually(lambda: self.cluster.ask(leader, "NO-OP", needs_version=7)["ok"], "it has formed")
+        late, other = (self.cluster.node(i) for i in self.cluster.others(leader))
+        late.kill()
+        with self.cluster.client(leader) as client:
+            client.done("SET", key="colour", value="vermilion")
+            for i in range(40):
+                client.done("SET", key=f"large/{i % 20}", value=os.urandom(100_000))
+            client.done("SNAPSHOT", timeout_ms=19_000)
+        self.cluster.node(leader).terminate()  # so that no memory has the entries
+        self.cluster.node(leader).process.wait()
+        other.kill()
+        late.options = ["--audit", str(self.cluster.directory / "audit")]
+        self.cluster.start()
+        self.cluster.wait_until_ready()
+        self.cluster.wait_until_equal()
+        with self.cluster.client(late.number) as client:
+            client.done("WATCH", prefix="none")
+            client.done("SET", key="shade", value="dark")
+            client.done("SCAN", prefix="")
+            client.done("GET", key="colour")
+            client.done("SNAPSHOT", timeout_ms=19_000)
+        for node in self.cluster.nodes.values():
+            node.terminate()
+            node.process.wait()
+            self.check_values(node)
+        self.check_values(self.cluster.node(leader), "values.old.rbt")
+
+        file = late.data / "values.rbt"
+        self.assertEqual(file.stat().st_mode & 0o777, 0o600)
+        machine = ["replay", file, "--actor", "state_machine"]
+        plain = self.cli(*machine, "-v")
+        self.assertLessEqual({"base.adopts", "base.install", "files.write", "files.read", "cursor.value", "base.write", "audit.append"},
+                             set(re.findall(r"asks (\S+)", plain)))
+        self.assertNotIn("vermilion", plain)
+        self.assertRegex(self.cli(*machine, "-v", "--values"), r"asks base.find .*vermilion")
+        self.assertRegex(self.cli("replay", file, "--actor", "gateway", "--values", "--break", "ClientRequests *shade*", "--gdb",
+                                  input="frame\nkill\nquit\n"), r"\(gdb\) #\d+ .*raftbus::Gateway::on ?\(")
+        self.assertIn("without values", self.cli("replay", file, "--values", exits=2))
+
+    def test_a_recording_with_values_ends_at_its_size(self):
+        self.start("--record-values", "64KiB", nodes=1)
+        node = self.cluster.node(1)
+        self.cluster.ask(1, "SET", key="k", value="v" * 40_000)
+        eventually(lambda: "values.rbt ends here: it has the size" in node.log.read_text(), "it says so")
+        self.assertTrue(self.cluster.ask(1, "SET", key="k", value="v" * 40_000)["ok"])
+        self.assertLess((node.data / "values.rbt").stat().st_size, 100_000)
+        self.check_values(node)
+
+    def test_a_stack_overflow_in_an_actor_leaves_a_file(self):
+        self.start(nodes=1)
+        node = self.cluster.node(1)
+        node.kill()
+        node.hooks = {"RAFTBUS_FAULT": "overflow-stack"}
+        self.cluster.start()
+        eventually(lambda: node.process.poll() is not None or self.cluster.status(1), "it runs")
+        with self.cluster.client(1) as client:
+            client.send("SET", key="k", value="v")
+            self.assertEqual(node.process.wait(30), -signal.SIGSEGV)
+        # It may have sent something in that turn: an early write shares an Apply with the entries of the start.
+        handled = re.findall(r"state_machine +← \w+ +(\w+)", self.cli("trace", "read", node.data / "crash.rbt"))
+        self.assertEqual(handled[-1], "Apply")
+        self.cli("replay", node.data / "crash.rbt")
 
     def test_a_signal_and_a_crash_leave_a_file(self):
         self.start(nodes=1)

@@ -231,8 +231,8 @@ class Transactions(OnThreeNodes):
     def test_limits(self):
         client = self.clients[1]
         get = {"op": "GET", "key": self.key("k")}
-        self.assertEqual(len(client.done("TXN", then=[get] * 128)["results"]), 128)
-        self.assert_refused(client.ask("TXN", then=[get] * 129), "BAD_REQUEST", naming=[128, 129])
+        self.assertEqual(len(client.done("TXN", then=[get] * 1024)["results"]), 1024)
+        self.assert_refused(client.ask("TXN", then=[get] * 1025), "BAD_REQUEST", naming=[1024, 1025])
         large = {"op": "SET", "key": self.key("k"), "value": b"v" * (2**20 + 1)}
         self.assert_refused(client.ask("TXN", then=[get, large]), "TOO_LARGE", naming=["then[1]"])
         client.done("SET", key=self.key("k"), value=b"v" * 2**20)

@@ -133,8 +133,11 @@ class AFollowerIsFarBehind(unittest.TestCase):
     def test_a_node_without_its_state_says_so(self):
         with Cluster(options=SMALL) as cluster:
             lost = self.fall_behind(cluster)
+            oldest = min(log_files(cluster, lost))
             cluster.start(lost)
             cluster.wait_until_equal()
+            # That comes after the state is installed. Until then the old log alone is whole.
+            eventually(lambda: oldest not in log_files(cluster, lost), "its log begins anew")
             cluster.node(lost).kill()
             shutil.rmtree(cluster.directory / f"n{lost}" / "state")
             cluster.start(lost)

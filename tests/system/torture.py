@@ -19,11 +19,14 @@ import time
 
 from cluster import PATIENCE, Cluster, eventually
 
-KILLS = int(os.environ.get("RAFTBUS_CLIENT_KILLS", "20"))
+KILLS = int(os.environ.get("RAFTBUS_CLIENT_KILLS", "50"))
+# Before each kill. With none the cluster is failing over most of the time, and that bounds the rate.
+WRITES = int(os.environ.get("RAFTBUS_CLIENT_WRITES", "0"))
 KILLS_PER_PAUSE = 20
 WRITERS = 128
 QUICK_STARTS = ["--segment-bytes", "1MiB", "--flush-entries", "20000", "--log-keep-bytes", "16MiB"]
-GROWTH_MAX = 64 << 20  # bytes of the driver's memory, after the first half of the kills
+GROWTH_MAX = 32 << 20  # bytes of the driver's memory, after the first half of the kills
+FILES_MAX = 60  # open at the end: drivers need 20 to 40, and one that is lost with each kill adds 50
 
 
 class Ledger(threading.Thread):
@@ -36,6 +39,7 @@ class Ledger(threading.Thread):
         self.newest = {"wrote": 0, "saw": 0}
         self.unmatched = set()  # written and not seen, or the other way round
         self.faults = []
+        self.writes = 0
 
     def run(self):
         for line in self.lines:
@@ -45,6 +49,7 @@ class Ledger(threading.Thread):
             if verb == "saw" and int(revision) < self.newest[verb]:
                 self.faults.append(f"{line.strip()}: after revision {self.newest[verb]}")
             self.values[verb][key] = int(value)
+            self.writes += verb == "wrote" and key.endswith("a")
             self.newest[verb] = max(self.newest[verb], int(revision))
             self.unmatched ^= {(key, value, revision)}
 
@@ -54,16 +59,29 @@ class Torture:
 
     def __init__(self, cluster, driver):
         self.cluster, self.driver, self.ledger = cluster, driver, Ledger(driver.stdout)
+        self.killed = None  # the last one
         self.ledger.start()
 
-    def until_it_goes_on(self):
-        """Waits until the driver has written and seen something new; returns the leader."""
+    def leader(self):
+        """Does not wait for the node that was killed last: the next kill may come before it is back."""
+        def found():
+            known = [status for status in map(self.cluster.status, self.cluster.others(self.killed))
+                     if status and status["leader"]]  # a removed node may have the term, and no leader
+            named = max(known, key=lambda status: status["term"], default={}).get("leader")
+            return named and self.cluster.leader([named])
+        return eventually(found, lambda: f"somebody leads: {self.cluster.describe()}")
+
+    def until_it_goes_on(self, writes=0):
+        """Waits until the driver has written and seen something new, and has done this number of
+        further writes; returns the leader."""
+        wanted = self.ledger.writes + writes
+
         def past(revision):
             assert not self.ledger.faults, self.ledger.faults[:5]
             assert self.driver.poll() is None, f"the driver has ended: {self.driver.returncode}"
-            return min(self.ledger.newest.values()) > revision
+            return min(self.ledger.newest.values()) > revision and self.ledger.writes >= wanted
 
-        leader = self.cluster.wait_for_leader()
+        leader = self.leader()
         last = self.cluster.status(leader, PATIENCE)["last"]
         eventually(lambda: past(last), "the driver writes and watches again")
         return self.cluster.node(leader)
@@ -74,7 +92,8 @@ class Torture:
                 (paused := self.until_it_goes_on()).pause()
                 self.until_it_goes_on()
                 paused.resume()
-            self.until_it_goes_on().kill()
+            (leader := self.until_it_goes_on(WRITES)).kill()
+            self.killed = leader.number
             self.cluster.start()
 
     def replace_leader(self):
@@ -90,6 +109,13 @@ class Torture:
         pages = pathlib.Path(f"/proc/{self.driver.pid}/statm").read_text().split()[1]
         return int(pages) * os.sysconf("SC_PAGE_SIZE")
 
+    def processor_seconds(self):
+        fields = pathlib.Path(f"/proc/{self.driver.pid}/stat").read_text().rpartition(")")[2].split()
+        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+    def open_files(self):
+        return len(os.listdir(f"/proc/{self.driver.pid}/fd"))
+
     def judge(self):
         """Ends the driver; returns the number of its writes."""
         leader = self.until_it_goes_on().number
@@ -102,7 +128,7 @@ class Torture:
         items = self.cluster.ask(leader, "SCAN", prefix="t/")["items"]
         stored = {key.decode(): int(value) for key, value, _ in items}
         assert stored == {key: value for key, value in wrote.items() if key != "t/0/a"}
-        return sum(value for key, value in wrote.items() if key.endswith("a"))
+        return self.ledger.writes
 
 
 def torture(command, **how):
@@ -117,12 +143,16 @@ def torture(command, **how):
                 halfway = run.resident_bytes()
                 run.kill_leaders(range(KILLS // 2, KILLS))
                 run.replace_leader()
-                at_end = run.resident_bytes()
+                at_end, files = run.resident_bytes(), run.open_files()
+                cpu = run.processor_seconds()
                 writes = run.judge()
             finally:
                 driver.kill()
                 run.ledger.join()
-    figures = (f"{KILLS} kills, {writes} writes in {time.monotonic() - began:.0f} s, "
-               f"{halfway >> 20} MiB halfway and {at_end >> 20} MiB at the end")
+    seconds = time.monotonic() - began
+    figures = (f"{KILLS} kills, {writes} writes in {seconds:.0f} s ({writes / seconds:.0f} a second), "
+               f"{1e6 * cpu / writes:.0f} µs of the driver's processor time each, "
+               f"{halfway >> 20} MiB halfway, {at_end >> 20} MiB and {files} files at the end")
     assert at_end - halfway < GROWTH_MAX, figures
+    assert files < FILES_MAX, figures
     return figures

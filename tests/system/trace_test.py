@@ -12,13 +12,15 @@ import zmq
 
 from client import pack, unpack
 from cluster import PROGRAM, ROOT, Cluster, eventually
+from diagnosis_test import ask_node
+from secure import SecureCluster
 
 SEQUENCE, TYPE, TEXT = 1, 7, 14  # places in an event
 
 
 class Trace(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster(options=["--election-timeout", "1s-2s"]))
+        self.cluster = self.enterContext(Cluster(options=["--allow-faults", "--election-timeout", "1s-2s"]))
         self.leader = self.cluster.wait_until_ready()
         self.client = self.enterContext(self.cluster.client(self.leader))
         self.command = [PROGRAM, "-e", ",".join(node.client for node in self.cluster.nodes.values()), "trace"]
@@ -115,6 +117,23 @@ class Trace(unittest.TestCase):
         self.assertEqual(report["clients"][0]["in_flight"], 3)
         self.assertEqual((report["slowest"][0]["request"], report["slowest"][0]["what"]), (late, "NO-OP"))
 
+    def test_top_shows_a_disk_that_hangs_in_80_columns_and_what_each_actor_reports(self):
+        def top(*words):
+            return subprocess.check_output([*self.command[:-1], "top", *map(str, words)], text=True)
+        revision = self.client.done("SET", key="k", value="v")["revision"]
+        self.cluster.wait_until_equal()
+        for actor, name, least in ("storage", "raft_durable_index", revision), ("state_machine", "keys", 1), ("gateway", "clients", 1):
+            state = json.loads(top("--state", "--actor", actor, "--node", self.leader))
+            self.assertEqual(list(state), [f"n{self.leader}"])
+            self.assertGreaterEqual(state[f"n{self.leader}"][actor][name], least)
+        slow = self.cluster.others(self.leader)[0]
+        ask_node(self.cluster.node(slow), ask="faults", sync_us=10_000_000)
+        eventually(lambda: self.client.done("NO-OP") and
+                   json.loads(top("--every", "100ms", "--node", slow, "-o", "json"))["nodes"][0]["disk_ms"] >= 100, "top shows the age")
+        tables = top("--every", "100ms").partition("node  ")[2]
+        self.assertIn("disk_ms", tables)
+        self.assertLessEqual(max(map(len, tables.splitlines())), 74)
+
     def test_a_file_is_read_again_also_by_others_and_when_it_breaks_off(self):
         file = self.cluster.directory / "run.rbt"
         recorder = self.enterContext(subprocess.Popen([*self.command, "record", "-w", file, "--rate", "0"]))
@@ -146,6 +165,23 @@ class Trace(unittest.TestCase):
         self.assertIn("col\\x07ur", self.trace("read", file).stdout)
         self.assertIn("breaks off", self.trace("read", file).stderr)
         self.assertIn("is not a trace", self.trace("read", ROOT / "README.md", exits=2).stderr)
+
+
+class Values(unittest.TestCase):
+    def test_only_a_listener_that_asks_and_may_read_the_log_gets_values(self):
+        cluster = self.enterContext(SecureCluster(1))
+        cluster.add("reader", "--read", "")
+        self.assertIn("lacks the permission", cluster.cli("trace", "--values", "--for", "1s", key=cluster.file("reader"), exits=6))
+        self.assertIn("takes no --values", cluster.cli("trace", "last", "--values", exits=2))
+        files = [cluster.directory / name for name in ("with.rbt", "without.rbt")]
+        for file, more in zip(files, (["--values"], [])):
+            listener = self.enterContext(subprocess.Popen(
+                [PROGRAM, "-e", cluster.node(1).client, "--key-file", cluster.key_file, "trace", "record", "-w", file, *more]))
+            self.addCleanup(listener.kill)
+        eventually(lambda: cluster.done(1, "SET", key="colour", value="vermilion") and
+                   all(file.exists() and b"Apply" in file.read_bytes() for file in files), "both have seen a write")
+        self.assertRegex(cluster.cli("trace", "read", files[0]), r"Apply batches=\[(\d+)/1 \d+B\] \| \1 set colour = vermilion")
+        self.assertNotIn(b"vermilion", files[1].read_bytes())
 
 
 if __name__ == "__main__":

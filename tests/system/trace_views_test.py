@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: MPL-2.0
-"""A simulated run as a file, in each view, read by others' code (trace_readers.mjs); and `trace diff`."""
+"""A simulated run as a file, in each view, read by others' code (trace_readers.mjs); and `trace diff`.
+
+RAFTBUS_PERFETTO_UI: a folder with the files of Perfetto's viewer, which then opens the export (tests/soak.sh perfetto).
+"""
 
 import io
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -39,6 +43,7 @@ class Views(unittest.TestCase):
     def test_diff(self):
         self.assertEqual(run(PROGRAM, "trace", "diff", self.file, self.simulate("b")),
                          (0, f"all {len(self.events)} events are the same\n"))
+        self.assertEqual(run(PROGRAM, "trace", "diff", self.file, self.file, "--term", "99")[0], 2)
         self.read("-n", "70", "-w", self.folder / "part")
         for other, says in ((self.folder / "part", r"> \(the end\).*after 70 "), (self.simulate("c", "2"), "< 0.*> 0.*differ")):
             code, said = run("env", "TZ=UTC", PROGRAM, "trace", "diff", self.file, other)
@@ -57,6 +62,7 @@ class Views(unittest.TestCase):
         for (_, host, _), clock in zip(parsed, clocks):
             counts[host] = counts.get(host, 0) + 1
             self.assertEqual(clock[host], counts[host])
+            self.assertTrue(all(1 <= count <= counts[other] for other, count in clock.items()), "ShiViz refuses others")
         for sent, handled in self.pairs:
             self.assertTrue(all(clocks[handled][host] >= count for host, count in clocks[sent].items()))
 
@@ -81,6 +87,14 @@ class Views(unittest.TestCase):
             (folder / view).write_bytes(self.read("--view", view, *more))
         self.assertEqual(run("node", "trace_readers.mjs", shutil.which("chromium"), cwd=folder),
                          (0, f"{len(self.events)} events, {len(self.pairs)} flows\n"))
+
+    if os.environ.get("RAFTBUS_PERFETTO_UI"):
+        def test_the_viewer_of_perfetto_shows_each_event_and_flow(self):
+            folder = with_packages(type(self), "perfetto_viewer.mjs")
+            (folder / "run.pftrace").write_bytes(self.read("--view", "perfetto"))
+            actors = {(event["node"], event["actor"]) for event in self.events}
+            self.assertEqual(run("node", "perfetto_viewer.mjs", shutil.which("chromium"), os.environ["RAFTBUS_PERFETTO_UI"], cwd=folder),
+                             (0, f"{len(self.events)} events, {len(self.pairs)} flows, {len(actors)} tracks, 0 errors\n"))
 
 
 if __name__ == "__main__":

@@ -25,6 +25,20 @@ public:
         leader(1, 2);
     }
 
+    // The replicator answers when it is asked for the leader's age.
+    void pass(Duration time) {
+        const Moment end = context.now() + time;
+        for (Moment next; next != end;) {
+            next = end;
+            for (const auto& [timer, due] : context.timers)
+                next = std::min(next, std::max(due, context.now()));
+            GatewayScene::pass(next - context.now());
+            if (context.take<AskReport>().empty()) continue;
+            deliver(ReplicatorReport{.leader_age = leader_age}, neighbour(ActorName::replicator));
+        }
+    }
+    std::optional<Duration> leader_age;
+
     void state(AnyMessage message) {
         deliver(std::move(message), neighbour(ActorName::state_machine));
     }

@@ -18,8 +18,9 @@ namespace {
 using namespace std::chrono_literals;
 
 struct TopTables {
-    Records nodes{
-        {"node", "role", "term", "lag", "requests", "p99_us", "in_flight", "sync_us", "cpu"}, {}};
+    Records nodes{{"node", "role", "term", "lag", "requests", "p99_us", "in_flight", "sync_us",
+                   "cpu", "disk_ms"},
+                  {}};
     Records actors{{"node", "actor", "messages", "busy", "p50_us", "p99_us", "queued", "wait_us"},
                    {}};
     Records peers{{"leader", "peer", "lag", "credit_bytes"}, {}};
@@ -33,15 +34,16 @@ struct TopTables {
             return growth.empty() ? Value() : Value(std::lround(figure));
         };
         const std::uint64_t commit = now.leader() ? (*now.leader())["commit"].number() : 0;
-        nodes.rows.push_back({node.node, node.status ? node["role"] : "down", node["term"],
-                              node.status && commit
-                                  ? Value(commit - std::min(commit, node["applied"].number()))
-                                  : Value(),
-                              whole(growth.sum("request_duration_seconds_count") / seconds),
-                              whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
-                              whole(node.figures.sum("requests_in_flight")),
-                              whole(1e6 * growth.quantile("log_sync_duration_seconds", 0.99)),
-                              whole(100 * growth.sum("process_cpu_seconds_total") / seconds)});
+        nodes.rows.push_back(
+            {node.node, node.status ? node["role"] : "down", node["term"],
+             node.status && commit ? Value(commit - std::min(commit, node["applied"].number()))
+                                   : Value(),
+             whole(growth.sum("request_duration_seconds_count") / seconds),
+             whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
+             whole(node.figures.sum("requests_in_flight")),
+             whole(1e6 * growth.quantile("log_sync_duration_seconds", 0.99)),
+             whole(100 * growth.sum("process_cpu_seconds_total") / seconds),
+             whole(1e3 * node.figures.sum("actor_turn_age_seconds", R"(actor="storage")"))});
         for (std::size_t i = 0; i < kActorCount && !growth.empty(); ++i) {
             const std::string actor = fmt::format(R"(actor="{}")", to_string(ActorName(i)));
             actors.rows.push_back(
@@ -96,11 +98,15 @@ struct TopTables {
 };
 
 // `only`: empty for all nodes.
+bool is_among(const NodeView& node, const std::vector<NodeView>& only) {
+    return only.empty() || std::ranges::count(only, node.node, &NodeView::node) > 0;
+}
+
 void print_top(const Session& session, const Looks& looks, const std::vector<NodeView>& only) {
     TopTables tables;
     std::vector<NodeView> shown;
     for (const NodeLook& node : looks.back().nodes) {
-        if (!only.empty() && std::ranges::count(only, node.node, &NodeView::node) == 0) continue;
+        if (!is_among(node, only)) continue;
         tables.add(node, looks[looks.size() - 2], looks.back());
         tables.add_peers_and_clients(node, looks.back());
         if (!node.figures.empty()) shown.push_back(static_cast<const NodeView&>(node));
@@ -129,20 +135,52 @@ void print_top(const Session& session, const Looks& looks, const std::vector<Nod
                    << aligned(tables.actors);
     for (const Records* more : {&tables.peers, &tables.clients, &tables.slowest})
         if (output.format != Format::json && !more->rows.empty())
-            output.out << '\n' << aligned(*more);
+            output.out << '\n' << aligned(*more, output.columns);
     output.out.flush();
 }
 
-// A node's recording ends with the present, so its replay has the actors' members.
-Exit print_states(const Session& session) {
-    const std::string actor = session.options.text("actor");
-    demand_recorded(actor);
+// What the data actors report of themselves: names of docs/metrics.md.
+constexpr std::pair<std::string_view, std::string_view> kReported[] = {
+    {"storage", "raft_first_index raft_durable_index log_bytes disk_free_bytes"},
+    {"state_machine",
+     "raft_applied_index state_flushed_index keys keys_expiring sessions state_bytes "
+     "value_live_bytes value_file_bytes value_pinned_bytes snapshot_size_bytes "
+     "snapshot_received_bytes"},
+    {"gateway",
+     "clients requests_in_flight requests_in_flight_bytes replies_unread_bytes watches"}};
+
+Exit print_reported(const Session& session, std::string_view actor, std::string_view names,
+                    const std::vector<NodeView>& only) {
+    Looker looker(*session.client);
     Value::Map states;
-    for (const auto& [node, recording] : recordings_of_nodes(session)) {
+    for (const NodeLook& node : looker.look().back().nodes) {
+        if (!is_among(node, only)) continue;
+        if (node.figures.empty()) {
+            session.output.note(fmt::format("{}: no figures: {}", node.name(), node.vitals.error));
+            continue;
+        }
+        Value::Map state;
+        for (const std::string& name : split(names, ' '))
+            state.emplace_back(name, std::lround(node.figures.sum(name)));
+        states.emplace_back(node.name(), Value::Map{{std::string(actor), state}});
+    }
+    print_json(session.output, states);
+    return states.empty() ? Exit::unreachable : Exit::done;
+}
+
+// A node's recording ends with the present, so its replay has the actors' members.
+Exit print_states(const Session& session, const std::vector<NodeView>& only) {
+    const std::string actor = session.options.text("actor");
+    if (actor == "bus") refuse("--actor", actor, "has no state to show", "leave out --state");
+    for (const auto& [name, reported] : kReported)
+        if (name == actor) return print_reported(session, actor, reported, only);
+    Value::Map states;
+    for (const auto& [whose, recording] : recordings_of_nodes(session)) {
         recording::Replay replay(false);
         if (const auto fault = replay.play(recording.steps, recording::Replay::End::anywhere))
-            throw replay_failure(node, recording, replay, *fault, {});
-        if (replay.turns() > 0) states.emplace_back(to_text(node), replayed_state(replay, actor));
+            throw replay_failure(whose, recording, replay, *fault, {});
+        if (replay.turns() > 0)
+            states.emplace_back(to_text(whose.node), replayed_state(replay, actor));
     }
     print_json(session.output, states);
     return states.empty() ? Exit::unreachable : Exit::done;
@@ -150,7 +188,6 @@ Exit print_states(const Session& session) {
 
 Exit run_top(Session& session) {
     const Options& options = session.options;
-    if (options.on("state")) return print_states(session);
     const Duration every = options.duration("every", 1s).value_or(2s);
     if (every < 100ms)
         refuse("--every", options.text("every"), "is too short", "write at least 100ms");
@@ -159,6 +196,7 @@ Exit run_top(Session& session) {
     std::vector<NodeView> only = survey(*session.client, 1s);
     only = options.given("node") ? nodes_named(only, options.text("node"), "--node")
                                  : std::vector<NodeView>();
+    if (options.on("state")) return print_states(session, only);
     Looker looker(*session.client);
     for (const Looks& looks = looker.look(); left > 0 && session.output.out; --left) {
         for (; steady_now() < Moment(looks.back().at + every); throw_if_interrupted())
@@ -180,7 +218,8 @@ Verb top_verb() {
             "Begins with what is wrong, and which command helps. requests and messages are per "
             "second; cpu and busy are per cent of the time; lag is in entries. p50_us and p99_us "
             "are of requests, or of an actor's turns; sync_us and wait_us are the p99 of the log's "
-            "syncs and of the time in a mailbox. Below are what the leader may still send each "
+            "syncs and of the time in a mailbox; disk_ms is how long the disk has kept storage "
+            "waiting by now. Below are what the leader may still send each "
             "peer, the connections with most requests in flight, and the slowest requests of the "
             "last minute, for raftbus trace why slow. The figures come through each node's "
             "--trace.",
@@ -198,7 +237,8 @@ Verb top_verb() {
                      .choices = "election|replicator|storage|state_machine|gateway|bus"},
                     {.name = "state",
                      .value = "",
-                     .help = "instead, print all members of election and replicator once, as JSON"},
+                     .help = "instead, print once, as JSON: all members of election and "
+                             "replicator, or what another --actor reports"},
                     {.name = "sort",
                      .value = "COLUMN",
                      .help = "the actors with the highest figure first",

@@ -30,7 +30,7 @@ function readRecording(buffer) {
   const events = [], gaps = [], values = msgpackValues(buffer);
   try {
     const { format, version, actors } = values.next().value;
-    if (format !== "raftbus-trace" || version > 2) return { events, gaps };
+    if (format !== "raftbus-trace" || version > 3) return { events, gaps };
     const address = ([node, actor]) => `n${+node}.${actors[actor]}`;
     const name = ([sender, number]) => number ? `${address(sender)}#${number}` : "";
     for (const value of values) {

@@ -4,8 +4,9 @@
  * Owns: nothing of its own: each function is one of the C++ client, which does the work.
  *
  * A function that returns raftbus_code gives RAFTBUS_OK, or fills `error` unless that is NULL. Keys
- * and values are any bytes, and all arguments are copied. Threads may share a client, a stream and a
- * lock, but must be done with it before it is closed or freed. No exception leaves a function.
+ * and values are any bytes, and all arguments are copied. Threads may share a client, a stream, a
+ * lease and a lock, but must be done with it before it is closed or freed. No exception leaves a
+ * function.
  */
 #ifndef RAFTBUS_H
 #define RAFTBUS_H
@@ -22,6 +23,7 @@ extern "C" {
 typedef struct raftbus_client raftbus_client;
 typedef struct raftbus_value raftbus_value; /* a request, a reply, or a part of one */
 typedef struct raftbus_stream raftbus_stream;
+typedef struct raftbus_lease raftbus_lease;
 typedef struct raftbus_lock raftbus_lock;
 
 typedef enum raftbus_code {
@@ -47,7 +49,10 @@ typedef enum raftbus_code {
     RAFTBUS_LOCK_HELD,   /* another holder kept the lock for the whole wait */
     RAFTBUS_LOCK_LOST,   /* the lock may be another's */
     RAFTBUS_BAD_CALL,    /* wrong settings or arguments */
-    RAFTBUS_NO_RESOURCES /* the system gives no memory, thread or file descriptor */
+    RAFTBUS_NO_RESOURCES, /* the system gives no memory, thread or file descriptor */
+    /* From a node. */
+    RAFTBUS_LEASE_EXPIRED,
+    RAFTBUS_QUOTA_EXCEEDED
 } raftbus_code;
 
 typedef struct raftbus_error {
@@ -67,7 +72,8 @@ enum { RAFTBUS_NO_DISCOVERY = 1 }; /* use only the endpoints that are given, as 
 raftbus_code raftbus_open(const char* endpoints, const char* key_file, uint32_t timeout_ms,
                           unsigned flags, raftbus_client** client, raftbus_error* error);
 /* Runs all callbacks that are left, with RAFTBUS_CLOSED if they have no outcome yet, and frees the
- * client. Do not call it from a callback. Streams and locks must still be freed. Takes NULL. */
+ * client. Do not call it from a callback. Streams, leases and locks must still be freed.
+ * Takes NULL. */
 void raftbus_close(raftbus_client* client);
 
 /* ---- keys; these block */
@@ -96,12 +102,16 @@ void raftbus_free(raftbus_value* value);
 void raftbus_put_bytes(raftbus_value* map, const char* field, const void* bytes, size_t size);
 void raftbus_put_text(raftbus_value* map, const char* field, const char* text);
 void raftbus_put_number(raftbus_value* map, const char* field, uint64_t number);
+void raftbus_put_signed(raftbus_value* map, const char* field, int64_t number);
 void raftbus_put_bool(raftbus_value* map, const char* field, int truth);
 /* The same: appends `item` to the list `field`, such as "then" of a TXN, and frees `item`. */
 void raftbus_append(raftbus_value* map, const char* field, raftbus_value* item);
+/* The same for lists of texts, such as "write" of a CHANGE-KEY, and for lists of numbers. */
+void raftbus_append_text(raftbus_value* map, const char* field, const char* text);
+void raftbus_append_number(raftbus_value* map, const char* field, uint64_t number);
 
-/* Read a value. Pointers are valid as long as it is. What is missing, NULL, or of another type reads
- * as NULL or 0. Bytes and texts have a zero after their `*size` bytes; `size` may be NULL. */
+/* Read a value. Pointers are valid as long as it is. What is missing, NULL, or of another type
+ * reads as NULL or 0. Bytes and texts have a zero after their `*size` bytes; `size` may be NULL. */
 const raftbus_value* raftbus_field(const raftbus_value* map, const char* field);
 const raftbus_value* raftbus_item(const raftbus_value* list, size_t index);
 size_t raftbus_count(const raftbus_value* list);
@@ -132,11 +142,28 @@ size_t raftbus_dispatch(raftbus_client* client);
 
 /* ---- scans and watches */
 
-/* The keys with a prefix, in order, page by page: maps of "key", "value" and "revision". */
+/* The keys with a prefix, in order and of one revision: maps of "key", "value" and "revision". */
 raftbus_code raftbus_scan(raftbus_client* client, const void* prefix, size_t prefix_size,
                           raftbus_stream** stream, raftbus_error* error);
 
-enum { RAFTBUS_PREFIX = 1 }; /* watch all keys that begin with `key` */
+enum {
+    RAFTBUS_REVERSE = 1,     /* from the last key to the first */
+    RAFTBUS_ANY_REVISION = 2 /* each page is of its own moment, and the reader may be slow */
+};
+
+/* The same as one page or more: maps of "items" (a list of those maps), "more", and "at", the
+ * revision at which they were read. `at` 0: the newest. RAFTBUS_COMPACTED: that revision is gone.
+ */
+raftbus_code raftbus_pages(raftbus_client* client, const void* prefix, size_t prefix_size,
+                           unsigned flags, uint64_t at, raftbus_stream** stream,
+                           raftbus_error* error);
+
+enum {
+    RAFTBUS_PREFIX = 1,      /* watch all keys that begin with `key` */
+    RAFTBUS_PREVIOUS = 2,    /* a change has "previous", as an item of a scan, if the key existed */
+    RAFTBUS_ONLY_SETS = 4,   /* at most one of these two */
+    RAFTBUS_ONLY_DELETES = 8 /* keys that expire, too */
+};
 #define RAFTBUS_FROM_NOW UINT64_MAX
 
 /* Every change after the revision `after`, once and in order, whichever node dies: maps of "event",
@@ -154,6 +181,19 @@ raftbus_code raftbus_next_later(raftbus_stream* stream, raftbus_callback callbac
 void raftbus_cancel(raftbus_stream* stream);
 /* Ends the stream, and frees it. A callback that waits for it still runs. Takes NULL. */
 void raftbus_stream_free(raftbus_stream* stream);
+
+/* ---- leases */
+
+/* Blocks until a new lease is granted, which is renewed in the background, and outlasts a dead
+ * program by `ttl_ms`. */
+raftbus_code raftbus_lease_keep(raftbus_client* client, uint32_t ttl_ms, raftbus_lease** lease,
+                                raftbus_error* error);
+/* For the field "lease" of a SET, or of a condition. */
+uint64_t raftbus_lease_id(const raftbus_lease* lease);
+/* Whether the last renewal still lasts. */
+int raftbus_lease_alive(const raftbus_lease* lease);
+/* Ends the lease and its keys, and frees it in any case. RAFTBUS_LEASE_EXPIRED: it was lost. */
+raftbus_code raftbus_lease_revoke(raftbus_lease* lease, raftbus_error* error);
 
 /* ---- locks (docs/locks.md) */
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// activities: the beginning of a scan, a watch and a lock; each has a source of its name.
+// activities: the beginning of a scan, a watch, a lease and a lock; each has a source of its name.
 //
 // These functions are safe in any thread. Must not know: how the activities work.
 #pragma once
@@ -8,12 +8,19 @@
 
 namespace raftbus::v1::detail {
 
-Stream<KeyValue> scan(const SharedEngine& engine, std::string start, std::string end,
-                      const ScanOptions& options);
+// T is KeyValue or Page.
+template <class T>
+Stream<T> scan(const SharedEngine& engine, std::string start, std::string end,
+               const ScanOptions& options);
 
 // `field` is "key" or "prefix".
 Call<Stream<Change>> watch(const SharedEngine& engine, const char* field, std::string_view key,
                            const WatchOptions& options);
+
+Call<Lease> lease(const SharedEngine& engine, Milliseconds ttl);
+Call<LeaseId> grant_lease(const SharedEngine& engine, Milliseconds ttl, Timeout timeout);
+Call<Milliseconds> renew_lease(const SharedEngine& engine, LeaseId lease, Timeout timeout);
+Call<DeletedKeys> revoke_lease(const SharedEngine& engine, LeaseId lease, Timeout timeout);
 
 Call<Lock> lock(const SharedEngine& engine, std::string_view name, const LockOptions& options);
 

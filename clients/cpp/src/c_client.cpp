@@ -14,8 +14,27 @@
 namespace raftbus::v1::detail {
 
 static_assert(RAFTBUS_OTHER == static_cast<int>(Code::other));
+static_assert(RAFTBUS_BAD_REQUEST == static_cast<int>(Code::bad_request));
+static_assert(RAFTBUS_TOO_LARGE == static_cast<int>(Code::too_large));
+static_assert(RAFTBUS_CONDITION_FAILED == static_cast<int>(Code::condition_failed));
+static_assert(RAFTBUS_NO_LEADER == static_cast<int>(Code::no_leader));
+static_assert(RAFTBUS_BUSY == static_cast<int>(Code::busy));
+static_assert(RAFTBUS_NO_SPACE == static_cast<int>(Code::no_space));
+static_assert(RAFTBUS_DAMAGED == static_cast<int>(Code::damaged));
+static_assert(RAFTBUS_TIMEOUT == static_cast<int>(Code::timeout));
+static_assert(RAFTBUS_COMPACTED == static_cast<int>(Code::compacted));
+static_assert(RAFTBUS_BAD_REVISION == static_cast<int>(Code::bad_revision));
+static_assert(RAFTBUS_UNSUPPORTED == static_cast<int>(Code::unsupported));
+static_assert(RAFTBUS_UNAUTHORIZED == static_cast<int>(Code::unauthorized));
+static_assert(RAFTBUS_SESSION_EXPIRED == static_cast<int>(Code::session_expired));
 static_assert(RAFTBUS_UNREACHABLE == static_cast<int>(Code::unreachable));
+static_assert(RAFTBUS_CLOSED == static_cast<int>(Code::closed));
+static_assert(RAFTBUS_LOCK_HELD == static_cast<int>(Code::lock_held));
+static_assert(RAFTBUS_LOCK_LOST == static_cast<int>(Code::lock_lost));
+static_assert(RAFTBUS_BAD_CALL == static_cast<int>(Code::bad_call));
 static_assert(RAFTBUS_NO_RESOURCES == static_cast<int>(Code::no_resources));
+static_assert(RAFTBUS_LEASE_EXPIRED == static_cast<int>(Code::lease_expired));
+static_assert(RAFTBUS_QUOTA_EXCEEDED == static_cast<int>(Code::quota_exceeded));
 
 // Outcomes on their way from the client's thread to their callbacks.
 class Outbox : public std::enable_shared_from_this<Outbox> {
@@ -126,12 +145,33 @@ Value map_of(KeyValue item) {
 Value map_of(Change change) {
     constexpr const char* kEvents[] = {"set", "delete", "expire"};
     const bool set = change.event == Change::Event::set;
-    return Value::Map{{"event", kEvents[static_cast<int>(change.event)]},
-                      {"key", Blob{std::move(change.key)}},
-                      {"value", set ? Value(Blob{std::move(change.value)}) : Value()},
-                      {"revision", change.revision},
-                      {"part", change.part},
-                      {"more", change.more}};
+    return Value::Map{
+        {"event", kEvents[static_cast<int>(change.event)]},
+        {"key", Blob{std::move(change.key)}},
+        {"value", set ? Value(Blob{std::move(change.value)}) : Value()},
+        {"revision", change.revision},
+        {"part", change.part},
+        {"more", change.more},
+        {"previous", change.previous ? map_of(std::move(*change.previous)) : Value()}};
+}
+
+Value map_of(Page page) {
+    Value::List items;
+    for (KeyValue& item : page.items) items.push_back(map_of(std::move(item)));
+    Value::Map map{{"more", page.more}, {"at", page.at}};
+    map.emplace_back("items", std::move(items));
+    return map;
+}
+
+WatchOptions watch_options(unsigned flags, std::uint64_t after) {
+    const bool sets = (flags & RAFTBUS_ONLY_SETS) != 0,
+               deletes = (flags & RAFTBUS_ONLY_DELETES) != 0;
+    if (sets && deletes)
+        throw Failed({Code::bad_call, "a watch cannot have both RAFTBUS_ONLY flags"});
+    WatchOptions options{.previous = (flags & RAFTBUS_PREVIOUS) != 0};
+    if (after != RAFTBUS_FROM_NOW) options.after = after;
+    if (sets || deletes) options.only = sets ? WatchOptions::Only::set : WatchOptions::Only::erase;
+    return options;
 }
 
 // Nil at the stream's end.
@@ -153,7 +193,13 @@ struct raftbus_client {
 
 struct raftbus_stream {
     std::shared_ptr<c::Outbox> outbox;
-    std::variant<raftbus::Stream<raftbus::KeyValue>, raftbus::Stream<raftbus::Change>> stream;
+    std::variant<raftbus::Stream<raftbus::KeyValue>, raftbus::Stream<raftbus::Page>,
+                 raftbus::Stream<raftbus::Change>>
+        stream;
+};
+
+struct raftbus_lease {
+    raftbus::Lease lease;
 };
 
 struct raftbus_lock {
@@ -266,14 +312,27 @@ raftbus_code raftbus_scan(raftbus_client* client, const void* prefix, size_t pre
     });
 }
 
+raftbus_code raftbus_pages(raftbus_client* client, const void* prefix, size_t prefix_size,
+                           unsigned flags, uint64_t at, raftbus_stream** stream,
+                           raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(stream, "stream") = nullptr;
+        const raftbus::ScanOptions options{.reverse = (flags & RAFTBUS_REVERSE) != 0,
+                                           .at = at,
+                                           .one_revision = (flags & RAFTBUS_ANY_REVISION) == 0};
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        auto pages = cluster.pages(c::view(prefix, prefix_size, "prefix"), options);
+        *stream = new raftbus_stream{client->outbox, std::move(pages)};
+    });
+}
+
 raftbus_code raftbus_watch(raftbus_client* client, const void* key, size_t key_size, unsigned flags,
                            uint64_t after, raftbus_stream** stream, raftbus_error* error) {
     return c::guarded(error, [&] {
         c::given(stream, "stream") = nullptr;
         const raftbus::Client& cluster = c::given(client, "client").client;
         const std::string_view watched = c::view(key, key_size, "key");
-        raftbus::WatchOptions options;
-        if (after != RAFTBUS_FROM_NOW) options.after = after;
+        const raftbus::WatchOptions options = c::watch_options(flags, after);
         auto call = (flags & RAFTBUS_PREFIX) != 0 ? cluster.watch_prefix(watched, options)
                                                   : cluster.watch(watched, options);
         auto changes = std::move(call).wait().value();
@@ -310,6 +369,29 @@ void raftbus_cancel(raftbus_stream* stream) {
 
 void raftbus_stream_free(raftbus_stream* stream) {
     delete stream;
+}
+
+raftbus_code raftbus_lease_keep(raftbus_client* client, uint32_t ttl_ms, raftbus_lease** lease,
+                                raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(lease, "lease") = nullptr;
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        auto granted = cluster.lease(raftbus::Milliseconds(ttl_ms)).wait().value();
+        *lease = new raftbus_lease{std::move(granted)};
+    });
+}
+
+uint64_t raftbus_lease_id(const raftbus_lease* lease) {
+    return lease != nullptr ? lease->lease.id() : 0;
+}
+
+int raftbus_lease_alive(const raftbus_lease* lease) {
+    return lease != nullptr && lease->lease.alive();
+}
+
+raftbus_code raftbus_lease_revoke(raftbus_lease* lease, raftbus_error* error) {
+    const std::unique_ptr<raftbus_lease> owned(lease);
+    return c::guarded(error, [&] { c::given(lease, "lease").lease.revoke().wait().value(); });
 }
 
 raftbus_code raftbus_lock_take(raftbus_client* client, const char* name, uint32_t ttl_ms,

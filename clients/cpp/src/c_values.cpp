@@ -27,6 +27,11 @@ void change_field(raftbus_value* map, const char* field, bool valid,
     whole = {};
 }
 
+Value::List& list_in(Value& field) {
+    if (field.empty()) field = Value::List{};
+    return std::get<Value::List>(field.data);
+}
+
 }  // namespace
 
 raftbus_value* raftbus_map(const char* op) try {
@@ -53,16 +58,28 @@ void raftbus_put_number(raftbus_value* map, const char* field, uint64_t number) 
     change_field(map, field, true, [&](Value& value) { value = number; });
 }
 
+void raftbus_put_signed(raftbus_value* map, const char* field, int64_t number) {
+    change_field(map, field, true, [&](Value& value) { value = number; });
+}
+
 void raftbus_put_bool(raftbus_value* map, const char* field, int truth) {
     change_field(map, field, true, [&](Value& value) { value = truth != 0; });
 }
 
 void raftbus_append(raftbus_value* map, const char* field, raftbus_value* item) {
     change_field(map, field, !value_of(item).empty(), [&](Value& list) {
-        if (list.empty()) list = Value::List{};
-        std::get<Value::List>(list.data).push_back(std::move(*reinterpret_cast<Value*>(item)));
+        list_in(list).push_back(std::move(*reinterpret_cast<Value*>(item)));
     });
     raftbus_free(item);
+}
+
+void raftbus_append_text(raftbus_value* map, const char* field, const char* text) {
+    change_field(map, field, text != nullptr,
+                 [&](Value& list) { list_in(list).emplace_back(text); });
+}
+
+void raftbus_append_number(raftbus_value* map, const char* field, uint64_t number) {
+    change_field(map, field, true, [&](Value& list) { list_in(list).emplace_back(number); });
 }
 
 const raftbus_value* raftbus_field(const raftbus_value* map, const char* field) {

@@ -27,7 +27,7 @@ Outcome<Cluster> cluster_of(const Settings& settings) {
     if (!seeds) return Failure{Code::bad_call, seeds.error().message};
     const auto key = cli::client_key_for(settings.key_file, variable, seeds->front());
     if (!key) return Failure{Code::bad_call, key.error().message};
-    return Cluster{*seeds, *key, settings.discover};
+    return Cluster{*seeds, {.key = *key}, settings.discover};
 }
 
 // The first bytes after all keys with this prefix.
@@ -38,19 +38,42 @@ std::string end_of_keys(std::string_view prefix) {
     return end;
 }
 
-// Built without an initializer list, which would copy each value.
-Value::Map fields_of(const char* op, std::string_view key) {
-    Value::Map fields;
-    fields.reserve(4);
-    fields.emplace_back("op", op);
-    fields.emplace_back("key", blob(key));
-    return fields;
+Body body_of(std::string_view op, std::string_view key, std::size_t more_bytes = 0) {
+    Body body = Body::of(op, key.size() + more_bytes);
+    body.add_bytes("key", key);
+    return body;
 }
 
-Request write_request(const Engine& engine, Value::Map fields, const WriteOptions& options) {
-    if (options.if_revision) fields.emplace_back("if_revision", *options.if_revision);
-    if (options.if_value) fields.emplace_back("if_value", blob(*options.if_value));
-    return {std::move(fields), engine.time_for(options.timeout)};
+Request write_request(const Engine& engine, Body&& body, const WriteOptions& options) {
+    if (options.if_revision) body.add("if_revision", *options.if_revision);
+    if (options.if_value) body.add_bytes("if_value", *options.if_value);
+    return {Request::Kind::write, std::move(body), engine.time_for(options.timeout)};
+}
+
+Request set_request(const Engine& engine, std::string_view key, std::string_view value,
+                    const WriteOptions& options) {
+    Body body = body_of("SET", key, value.size());
+    body.add_bytes("value", value);
+    if (options.ttl) body.add_value("ttl_ms", options.ttl->count());
+    if (options.lease != 0) body.add("lease", options.lease);
+    return write_request(engine, std::move(body), options);
+}
+
+Request read_request(const Engine& engine, Body&& body, const ReadOptions& options) {
+    if (options.consistency != Consistency::linearizable)
+        body.add_value("consistency", to_value(options.consistency));
+    if (options.at != 0) body.add("at", options.at);
+    return {Request::Kind::read, std::move(body), engine.time_for(options.timeout)};
+}
+
+// A step of a transaction has the fields of the same op as a request.
+Value::Map fields_of(Op op) {
+    return std::get<Value::Map>(std::move(op.fields.data));
+}
+
+Call<Written> written(const SharedEngine& engine, Request request, std::string_view key) {
+    return call(engine, std::move(request),
+                [key = std::string(key)](const Reply& reply) { return read_written(key, reply); });
 }
 
 Call<Value> refused(const SharedEngine& engine, const std::string& why) {
@@ -63,14 +86,11 @@ Call<Value> refused(const SharedEngine& engine, const std::string& why) {
 
 Call<Revision> set(const SharedEngine& engine, std::string_view key, std::string_view value,
                    const WriteOptions& options) {
-    Value::Map fields = fields_of("SET", key);
-    fields.emplace_back("value", blob(value));
-    if (options.ttl) fields.emplace_back("ttl_ms", options.ttl->count());
-    return call(engine, write_request(*engine, std::move(fields), options), read_revision);
+    return call(engine, set_request(*engine, key, value, options), read_revision);
 }
 
 Call<Deleted> erase(const SharedEngine& engine, std::string_view key, const WriteOptions& options) {
-    return call(engine, write_request(*engine, fields_of("DELETE", key), options), read_deleted);
+    return call(engine, write_request(*engine, body_of("DELETE", key), options), read_deleted);
 }
 
 }  // namespace detail
@@ -81,6 +101,7 @@ Outcome<Client> Client::open(const Settings& settings) {
     auto cluster = detail::cluster_of(settings);
     if (!cluster) return cluster.failure();
     try {
+        cluster->rules.context = std::make_shared<zmq::context_t>();
         return Client(
             detail::Engine::start(std::move(cluster).value(), detail::bounded(settings.timeout)));
     } catch (const std::exception& error) {
@@ -104,17 +125,55 @@ void Client::close() const {
 }
 
 Call<std::optional<KeyValue>> Client::get(std::string_view key, const ReadOptions& options) const {
-    Value::Map fields = detail::fields_of("GET", key);
-    fields.emplace_back("consistency", detail::to_value(options.consistency));
-    return detail::call(engine_, {std::move(fields), engine_->time_for(options.timeout)},
+    return detail::call(engine_,
+                        detail::read_request(*engine_, detail::body_of("GET", key), options),
                         [key = std::string(key)](const detail::Reply& reply) {
                             return detail::read_item(key, reply);
                         });
 }
 
+Call<History> Client::history(std::string_view key, std::uint64_t limit, Timeout timeout) const {
+    Value::Map fields{{"op", "HISTORY"}, {"key", detail::blob(key)}, {"limit", limit}};
+    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+                        detail::read_history);
+}
+
 Call<Revision> Client::set(std::string_view key, std::string_view value,
                            const WriteOptions& options) const {
     return detail::set(engine_, key, value, options);
+}
+
+Call<Written> Client::swap(std::string_view key, std::string_view value,
+                           const WriteOptions& options) const {
+    detail::Request request = detail::set_request(*engine_, key, value, options);
+    request.body.add_value("prev", true);
+    return detail::written(engine_, std::move(request), key);
+}
+
+Call<Written> Client::set_sequential(std::string_view prefix, std::string_view value,
+                                     const WriteOptions& options) const {
+    detail::Request request = detail::set_request(*engine_, prefix, value, options);
+    request.body.add_value("sequence", true);
+    return detail::written(engine_, std::move(request), prefix);
+}
+
+Call<Incremented> Client::increment(std::string_view key, std::int64_t by, Timeout timeout) const {
+    return detail::call(engine_,
+                        {detail::fields_of(Op::increment(key, by)), engine_->time_for(timeout)},
+                        detail::read_incremented);
+}
+
+Call<Appended> Client::append(std::string_view key, std::string_view value, Timeout timeout) const {
+    return detail::call(engine_,
+                        {detail::fields_of(Op::append(key, value)), engine_->time_for(timeout)},
+                        detail::read_appended);
+}
+
+Call<Written> Client::take(std::string_view key, const WriteOptions& options) const {
+    return detail::written(
+        engine_,
+        detail::write_request(*engine_, detail::Body(detail::fields_of(Op::take(key))), options),
+        key);
 }
 
 Call<Deleted> Client::erase(std::string_view key, const WriteOptions& options) const {
@@ -135,12 +194,49 @@ Call<TxnResult> Client::txn(const Txn& txn, Timeout timeout) const {
 }
 
 Stream<KeyValue> Client::scan(std::string_view prefix, const ScanOptions& options) const {
-    return detail::scan(engine_, std::string(prefix), detail::end_of_keys(prefix), options);
+    return detail::scan<KeyValue>(engine_, std::string(prefix), detail::end_of_keys(prefix),
+                                  options);
 }
 
 Stream<KeyValue> Client::scan_range(std::string_view start, std::string_view end,
                                     const ScanOptions& options) const {
-    return detail::scan(engine_, std::string(start), std::string(end), options);
+    return detail::scan<KeyValue>(engine_, std::string(start), std::string(end), options);
+}
+
+Stream<Page> Client::pages(std::string_view prefix, const ScanOptions& options) const {
+    return pages_range(prefix, detail::end_of_keys(prefix), options);
+}
+
+Stream<Page> Client::pages_range(std::string_view start, std::string_view end,
+                                 const ScanOptions& options) const {
+    return detail::scan<Page>(engine_, std::string(start), std::string(end), options);
+}
+
+Call<Counted> Client::count(std::string_view prefix, const ReadOptions& options) const {
+    return detail::call(
+        engine_,
+        detail::read_request(*engine_, detail::Body(detail::fields_of(Op::count(prefix))), options),
+        detail::read_counted);
+}
+
+Call<Counted> Client::count_range(std::string_view start, std::string_view end,
+                                  const ReadOptions& options) const {
+    detail::Body body(detail::fields_of(Op::count_range(start, end)));
+    return detail::call(engine_, detail::read_request(*engine_, std::move(body), options),
+                        detail::read_counted);
+}
+
+Call<DeletedKeys> Client::erase_prefix(std::string_view prefix, Timeout timeout) const {
+    return detail::call(engine_,
+                        {detail::fields_of(Op::erase_prefix(prefix)), engine_->time_for(timeout)},
+                        detail::read_deleted_keys);
+}
+
+Call<DeletedKeys> Client::erase_range(std::string_view start, std::string_view end,
+                                      Timeout timeout) const {
+    return detail::call(
+        engine_, {detail::fields_of(Op::erase_range(start, end)), engine_->time_for(timeout)},
+        detail::read_deleted_keys);
 }
 
 Call<Stream<Change>> Client::watch(std::string_view key, const WatchOptions& options) const {
@@ -150,6 +246,36 @@ Call<Stream<Change>> Client::watch(std::string_view key, const WatchOptions& opt
 Call<Stream<Change>> Client::watch_prefix(std::string_view prefix,
                                           const WatchOptions& options) const {
     return detail::watch(engine_, "prefix", prefix, options);
+}
+
+Call<Lease> Client::lease(Milliseconds ttl) const {
+    return detail::lease(engine_, ttl);
+}
+
+Call<LeaseId> Client::grant_lease(Milliseconds ttl, Timeout timeout) const {
+    return detail::grant_lease(engine_, ttl, timeout);
+}
+
+Call<Milliseconds> Client::renew_lease(LeaseId lease, Timeout timeout) const {
+    return detail::renew_lease(engine_, lease, timeout);
+}
+
+Call<std::vector<LeaseId>> Client::renew_leases(const std::vector<LeaseId>& leases,
+                                                Timeout timeout) const {
+    Value::Map fields{{"op", "RENEW"}};
+    fields.emplace_back("leases", Value::List(leases.begin(), leases.end()));
+    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+                        detail::read_gone_leases);
+}
+
+Call<DeletedKeys> Client::revoke_lease(LeaseId lease, Timeout timeout) const {
+    return detail::revoke_lease(engine_, lease, timeout);
+}
+
+Call<LeaseList> Client::leases(LeaseId after, Timeout timeout) const {
+    Value::Map fields{{"op", "LEASES"}, {"after", detail::if_given(after)}};
+    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+                        detail::read_leases);
 }
 
 Call<Lock> Client::lock(std::string_view name, const LockOptions& options) const {

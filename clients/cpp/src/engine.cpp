@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "clients/cpp/src/engine.hpp"
 
+#include "clients/cpp/src/threads.hpp"
 #include "process/thread.hpp"
 
 namespace raftbus::v1 {
 namespace {
 
 constexpr int kRoundsPerTurn = 1024;  // of jobs that post further jobs
-thread_local bool is_client_thread = false;
+thread_local const detail::Engine* engine_of_thread = nullptr;
 
 }  // namespace
 
 bool on_client_thread() noexcept {
-    return is_client_thread;
+    return engine_of_thread != nullptr;
 }
 
 namespace detail {
@@ -33,13 +34,27 @@ SharedEngine Engine::start(Cluster cluster, Duration timeout) {
 }
 
 void Engine::post(Job job) {
+    enqueue(std::move(job));
+}
+
+void Engine::post(Request&& request, Calls::Finish&& finish) {
+    enqueue(Start{std::move(request), std::move(finish)});
+}
+
+void Engine::Start::operator()(Core* core) {
+    if (core == nullptr) return finish(closed_failure());
+    core->calls.start(std::move(request), std::move(finish));
+}
+
+template <class Kind>
+void Engine::enqueue(Kind job) {
     std::unique_lock lock(mutex_);
     if (closed_) {
         lock.unlock();
         return job(nullptr);
     }
-    jobs_.push_back(std::move(job));
-    if (std::exchange(awake_, true)) return;
+    jobs_.emplace_back(std::in_place_type<Kind>, std::move(job));
+    if (std::exchange(awake_, true) || engine_of_thread == this) return;
     lock.unlock();
     wakeup_.wake();
 }
@@ -57,26 +72,30 @@ void Engine::close() {
 
 void Engine::run(Core& core) {
     enter_thread("raftbus-client");
-    is_client_thread = true;
-    core.loop.add_reader(wakeup_.fd(), [&] { run_jobs(core); });
-    while (!ending_) core.loop.turn();
+    engine_of_thread = this;
+    Threads threads(core.nodes.context());
+    core.loop.add_reader(wakeup_.fd(), [this] { wakeup_.take(1); });
+    while (!ending_) {
+        core.loop.turn();
+        run_jobs(core);
+        threads.adapt(core.calls.under_way());
+    }
     core.calls.close();
     while (!core.activities.empty()) core.activities.front()->stop(closed_failure());
 }
 
 void Engine::run_jobs(Core& core) {
-    wakeup_.take(1);
-    std::vector<Job> jobs;
     for (int round = 0; round < kRoundsPerTurn; ++round) {
         {
             const std::lock_guard lock(mutex_);
-            jobs.swap(jobs_);
-            awake_ = !jobs.empty();
+            running_.swap(jobs_);
+            awake_ = !running_.empty();
             ending_ = closed_;
         }
-        if (jobs.empty()) return;
-        for (const Job& job : jobs) job(ending_ ? nullptr : &core);
-        jobs.clear();
+        if (running_.empty()) return;
+        Core* const open = ending_ ? nullptr : &core;
+        for (auto& job : running_) std::visit([open](auto& kind) { kind(open); }, job);
+        running_.clear();
     }
     wakeup_.wake();
 }

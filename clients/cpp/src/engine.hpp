@@ -7,16 +7,18 @@
 
 #include <mutex>
 #include <thread>
+#include <variant>
 
-#include "clients/cpp/src/calls.hpp"
+#include "clients/cpp/core/calls.hpp"
+#include "clients/cpp/src/wire.hpp"
 #include "process/wakeup.hpp"
 
 namespace raftbus::v1::detail {
 
 struct Core;
 
-// A scan, a watch or a lock: work that outlasts a call. The core owns it until it leaves. Others
-// hold weak pointers, and use them only on the client's thread.
+// A scan, a watch, a lease or a lock: work that outlasts a call. The core owns it until it leaves.
+// Others hold weak pointers, and use them only on the client's thread.
 class Activity : public std::enable_shared_from_this<Activity> {
 public:
     explicit Activity(Core& core) : core_(core) {}
@@ -63,20 +65,32 @@ public:
 
     // All of these are safe in any thread.
     void post(Job job);
+    // As a job that starts this call, but cheaper.
+    void post(Request&& request, Calls::Finish&& finish);
     void close();
     Duration time_for(Timeout timeout) const { return timeout ? bounded(*timeout) : timeout_; }
 
 private:
+    struct Start {
+        void operator()(Core* core);
+        Request request;
+        Calls::Finish finish;
+    };
+    using Jobs = std::vector<std::variant<Job, Start>>;
+
+    template <class Kind>
+    void enqueue(Kind job);
     void run(Core& core);
     void run_jobs(Core& core);
 
     const Duration timeout_;
     Wakeup wakeup_;
     std::mutex mutex_;
-    std::vector<Job> jobs_;
+    Jobs jobs_;
     bool awake_ = false;  // the thread will look at the jobs without a further wake-up
     bool closed_ = false;
     std::thread thread_;
+    Jobs running_;         // keeps its room from turn to turn; only the thread uses this
     bool ending_ = false;  // the thread has seen `closed_`; only it uses this
 };
 
@@ -84,19 +98,14 @@ using SharedEngine = std::shared_ptr<Engine>;
 
 // A call that sends `request`, and turns the reply into its value with `read`.
 template <class Read>
-auto call(SharedEngine engine, Request request, Read read) {
+auto call(SharedEngine engine, Request&& request, Read read) {
     using T = std::invoke_result_t<Read, const Reply&>;
     return Call<T>([engine = std::move(engine), request = std::move(request),
                     read = std::move(read)](typename Call<T>::Callback callback) mutable {
-        Calls::Finish finish = [read = std::move(read),
-                                callback = std::move(callback)](Outcome<Reply> reply) {
+        engine->post(std::move(request), [read = std::move(read),
+                                          callback = std::move(callback)](Outcome<Reply>&& reply) {
             callback(reply ? Outcome<T>(read(reply.value())) : reply.failure());
-        };
-        engine->post(
-            [request = std::move(request), finish = std::move(finish)](Core* core) mutable {
-                if (core == nullptr) return finish(closed_failure());
-                core->calls.start(std::move(request), std::move(finish));
-            });
+        });
     });
 }
 

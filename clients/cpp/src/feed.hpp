@@ -76,9 +76,14 @@ public:
     std::weak_ptr<Producer> producer;
 
 private:
-    static std::size_t size_of(const T& element) {
-        return sizeof element + element.key.size() + element.value.size();
+    static std::size_t size_of(const KeyValue& item) {
+        return sizeof item + item.key.size() + item.value.size();
     }
+    static std::size_t size_of(const Change& change) {
+        return sizeof change + change.key.size() + change.value.size() +
+               (change.previous ? size_of(*change.previous) : 0);
+    }
+    static std::size_t size_of(const Page&) { return 0; }  // a scan fetches one page at a time
 
     std::optional<Next> take() {
         const std::lock_guard lock(mutex_);

@@ -2,27 +2,10 @@
 #include "clients/cpp/src/wire.hpp"
 
 #include <algorithm>
-
-#include "messages/client/value_codec.hpp"
+#include <charconv>
 
 namespace raftbus::v1 {
 namespace {
-
-// In the order of Code, from Code::other.
-constexpr std::string_view kCodeNames[] = {
-    "OTHER",        "BAD_REQUEST", "TOO_LARGE",    "CONDITION_FAILED", "NO_LEADER",
-    "BUSY",         "NO_SPACE",    "DAMAGED",      "TIMEOUT",          "COMPACTED",
-    "BAD_REVISION", "UNSUPPORTED", "UNAUTHORIZED", "SESSION_EXPIRED",  "UNREACHABLE",
-    "CLOSED",       "LOCK_HELD",   "LOCK_LOST",    "BAD_CALL",         "NO_RESOURCES"};
-static_assert(std::size(kCodeNames) == static_cast<std::size_t>(Code::no_resources));
-
-// msgpack's marks for a map with a count of 4 bytes, a short text, and a number of 8 bytes.
-constexpr char kMap32 = '\xdf', kFixStr = '\xa0', kUint64 = '\xcf';
-constexpr std::size_t kMapHeadBytes = 5;
-
-void put_big_endian(char* to, std::uint64_t number, std::size_t bytes) {
-    for (; bytes-- > 0; number >>= 8) to[bytes] = static_cast<char>(number);
-}
 
 template <class Visit>
 void for_each_item(const MsgpackValue& list, const Visit& visit) {
@@ -32,94 +15,39 @@ void for_each_item(const MsgpackValue& list, const Visit& visit) {
     for (std::uint64_t left = list.number; left > 0 && reader.read(item); --left) visit(item);
 }
 
+std::optional<KeyValue> read_previous(std::string_view key, const detail::Reply& reply) {
+    const MsgpackValue field = reply["previous"];
+    if (field.kind != MsgpackKind::map) return std::nullopt;
+    const detail::Reply previous(field.raw);
+    return KeyValue{std::string(key), std::string(previous["value"].bytes),
+                    previous["revision"].number};
+}
+
 OpResult read_step(const Value& step, const detail::Reply& result) {
     const std::string_view op = step["op"].text();
+    if (step["prev"].is_true() || step["sequence"].is_true())
+        return detail::read_written(step["key"].text(), result);
     if (op == "GET") return detail::read_item(step["key"].text(), result);
     if (op == "SCAN") return detail::read_page(result);
+    if (op == "COUNT") return detail::read_counted(result);
+    if (op == "INCREMENT") return detail::read_incremented(result);
+    if (op == "APPEND") return detail::read_appended(result);
+    if (op == "DELETE" && step["key"].empty()) return detail::read_deleted_keys(result);
     if (op == "DELETE") return detail::read_deleted(result);
     return detail::read_revision(result);
 }
 
 }  // namespace
 
-std::string Failure::text() const {
-    const std::size_t index = static_cast<std::size_t>(code) - 1;
-    std::string name(reply["error"].text());
-    if (name.empty()) name = kCodeNames[index < std::size(kCodeNames) ? index : 0];
-    const char* fate = executed == Executed::no ? "no" : "unknown";
-    return name + ": " + message + " (executed: " + fate + ")";
-}
-
 namespace detail {
-
-Body::Body(Value::Map fields) : bytes_(pack(std::move(fields))) {
-    MsgpackValue head;
-    MsgpackReader(bytes_).enter(head);
-    bytes_.replace(0, head.raw.size(), kMapHeadBytes, kMap32);
-    count(head.number);
-}
-
-Body& Body::add(std::string_view name, std::uint64_t number) {
-    constexpr std::size_t kRoom = 80;  // for all numbers of a write
-    if (bytes_.capacity() == bytes_.size()) bytes_.reserve(bytes_.size() + kRoom);
-    char packed[9] = {kUint64};
-    put_big_endian(packed + 1, number, 8);
-    bytes_ += static_cast<char>(kFixStr | name.size());
-    bytes_.append(name).append(packed, sizeof packed);
-    count(1);
-    return *this;
-}
-
-void Body::count(std::uint64_t fields) {
-    fields_ += fields;
-    put_big_endian(bytes_.data() + 1, fields_, kMapHeadBytes - 1);
-}
-
-MsgpackValue Reply::operator[](std::string_view field) const {
-    MsgpackReader reader(bytes_);
-    MsgpackValue map;
-    if (!reader.enter(map) || map.kind != MsgpackKind::map) return {};
-    for (std::uint64_t left = map.number; left > 0; --left) {
-        MsgpackValue name, value;
-        if (!reader.read(name) || !reader.read(value)) break;
-        if (name.bytes == field) return value;
-    }
-    return {};
-}
-
-Value Reply::whole() const {
-    Result<Value> value = unpack(bytes_);
-    return value ? std::move(*value) : Value();
-}
 
 Duration bounded(Milliseconds time) {
     return std::clamp<Milliseconds>(time, {}, std::chrono::days(365));
 }
 
-std::uint64_t to_ms(Duration time) {
-    return std::max<std::int64_t>(std::chrono::ceil<Milliseconds>(time).count(), 1);
-}
-
 Value to_value(Consistency consistency) {
     if (consistency == Consistency::linearizable) return {};  // the default
     return consistency == Consistency::lease ? "lease" : "local";
-}
-
-bool is_passing(const Failure& failure) {
-    const Code code = failure.code;
-    return code == Code::busy || code == Code::damaged || code == Code::no_leader ||
-           code == Code::timeout || code == Code::unreachable;
-}
-
-Failure closed_failure() {
-    return {Code::closed, "the client is closed"};
-}
-
-Failure read_failure(const Reply& reply) {
-    const auto* name = std::ranges::find(kCodeNames, reply["error"].bytes);
-    return {name == std::end(kCodeNames) ? Code::other : static_cast<Code>(name - kCodeNames + 1),
-            std::string(reply["message"].bytes),
-            reply["executed"].bytes == "no" ? Executed::no : Executed::unknown, reply.whole()};
 }
 
 Revision read_revision(const Reply& reply) {
@@ -130,13 +58,38 @@ Deleted read_deleted(const Reply& reply) {
     return {read_revision(reply), reply["found"].boolean};
 }
 
+DeletedKeys read_deleted_keys(const Reply& reply) {
+    return {read_revision(reply), reply["deleted"].number};
+}
+
+Written read_written(std::string_view key, const Reply& reply) {
+    const std::string_view named = reply["key"].bytes;
+    return {std::string(named.empty() ? key : named), read_revision(reply),
+            read_previous(key, reply)};
+}
+
+Incremented read_incremented(const Reply& reply) {
+    Incremented done{read_revision(reply)};
+    const std::string_view digits = reply["value"].bytes;
+    std::from_chars(digits.data(), digits.data() + digits.size(), done.value);
+    return done;
+}
+
+Appended read_appended(const Reply& reply) {
+    return {read_revision(reply), reply["size"].number};
+}
+
+Counted read_counted(const Reply& reply) {
+    return {reply["count"].number, reply["at"].number};
+}
+
 std::optional<KeyValue> read_item(std::string_view key, const Reply& reply) {
     if (!reply["found"].boolean) return std::nullopt;
     return KeyValue{std::string(key), std::string(reply["value"].bytes), read_revision(reply)};
 }
 
 Page read_page(const Reply& reply) {
-    Page page{.more = reply["more"].boolean};
+    Page page{.more = reply["more"].boolean, .at = reply["at"].number};
     for_each_item(reply["items"], [&](const MsgpackValue& item) {
         MsgpackReader reader(item.raw);
         MsgpackValue head, key, value, revision;
@@ -156,7 +109,33 @@ Change read_change(const Reply& reply) {
             .value = std::string(reply["value"].bytes),
             .revision = read_revision(reply),
             .part = reply["part"].number,
-            .more = reply["more"].boolean};
+            .more = reply["more"].boolean,
+            .previous = read_previous(reply["key"].bytes, reply)};
+}
+
+History read_history(const Reply& reply) {
+    History history{.first = reply["first"].number, .more = reply["more"].boolean};
+    for_each_item(reply["events"], [&](const MsgpackValue& event) {
+        history.changes.push_back(read_change(Reply(event.raw)));
+    });
+    return history;
+}
+
+LeaseList read_leases(const Reply& reply) {
+    LeaseList list{.more = reply["more"].boolean};
+    for_each_item(reply["leases"], [&](const MsgpackValue& item) {
+        const Reply one(item.raw);
+        list.leases.push_back({one["lease"].number, Milliseconds(one["ttl_ms"].number),
+                               Milliseconds(one["left_ms"].number), one["keys"].number});
+    });
+    return list;
+}
+
+std::vector<LeaseId> read_gone_leases(const Reply& reply) {
+    std::vector<LeaseId> gone;
+    for (const LeaseInfo& one : read_leases(reply).leases)
+        if (one.ttl.count() == 0) gone.push_back(one.lease);
+    return gone;
 }
 
 TxnResult read_txn(const Txn& txn, const Reply& reply) {

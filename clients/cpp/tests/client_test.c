@@ -136,6 +136,40 @@ static void a_lock_guards_a_transaction(void) {
     raftbus_free(txn);
 }
 
+static void a_lease_takes_its_key_along(void) {
+    raftbus_lease* lease;
+    raftbus_stream *pages, *changes;
+    raftbus_value *set = set_request("leased/b"), *renew = raftbus_map("RENEW"), *got;
+    assert(!raftbus_lease_keep(client, 60000, &lease, &error) && raftbus_lease_alive(lease));
+    raftbus_put_number(set, "lease", raftbus_lease_id(lease));
+    raftbus_append_number(renew, "leases", raftbus_lease_id(lease));
+    assert(!raftbus_call(client, renew, NULL, 0, &got, &error));
+    assert(raftbus_number(raftbus_field(raftbus_item(raftbus_field(got, "leases"), 0), "ttl_ms")));
+    raftbus_free(got);
+    assert(!raftbus_set(client, "leased/a", 8, "", 0, NULL, &error));
+    assert(!raftbus_call(client, set, NULL, 0, NULL, &error));
+
+    assert(!raftbus_pages(client, "leased/", 7, RAFTBUS_REVERSE, 0, &pages, &error));
+    assert(!raftbus_next(pages, &got, &error));
+    assert(says(raftbus_item(raftbus_field(got, "items"), 0), "key", "leased/b"));
+    assert(raftbus_number(raftbus_field(got, "at")) > 0);
+    raftbus_free(got);
+
+    const unsigned flags = RAFTBUS_PREFIX | RAFTBUS_PREVIOUS | RAFTBUS_ONLY_DELETES;
+    assert(!raftbus_watch(client, "leased/", 7, flags, RAFTBUS_FROM_NOW, &changes, &error));
+    raftbus_put_text(set, "value", "last");
+    assert(!raftbus_call(client, set, NULL, 0, NULL, &error));
+    assert(!raftbus_lease_revoke(lease, &error));
+    assert(raftbus_call(client, set, NULL, 0, NULL, &error) == RAFTBUS_LEASE_EXPIRED);
+    assert(!raftbus_next(changes, &got, &error));
+    assert(says(raftbus_field(got, "previous"), "value", "last"));
+    raftbus_free(got);
+    raftbus_free(set);
+    raftbus_free(renew);
+    raftbus_stream_free(pages);
+    raftbus_stream_free(changes);
+}
+
 static void closing_runs_the_callbacks_that_are_left(void) {
     struct heard heard = {0};
     raftbus_stream* changes;
@@ -156,5 +190,6 @@ int main(void) {
     callbacks_wait_behind_the_descriptor();
     a_scan_ends_and_a_watch_is_cancelled();
     a_lock_guards_a_transaction();
+    a_lease_takes_its_key_along();
     closing_runs_the_callbacks_that_are_left();
 }

@@ -3,8 +3,10 @@
 //
 // Owns: what the library promises, except across failing nodes, which is the torture's part.
 #include <gtest/gtest.h>
+#include <sched.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <raftbus/client.hpp>
 #include <set>
 #include <sstream>
@@ -87,6 +89,102 @@ TEST_F(Library, EachStepOfATransactionHasItsResult) {
                                 std::nullopt}}));
 }
 
+TEST_F(Library, StepsOnRangesNumbersAndPreviousValues) {
+    const KeyValue old{"r/a", "1", got(client.set("r/a", "1"))};
+    const LeaseId lease = got(client.grant_lease(10min));
+    const When all[] = {When::unchanged("r/", old.revision), When::count("r/", 1),
+                        When::alive(lease)};
+    Txn txn;
+    for (const When& condition : all) txn.when(condition);
+    for (const Op& op :
+         {Op::swap("r/a", "2", {}, lease), Op::increment("r/a", -5), Op::append("r/a", "0"),
+          Op::set_sequential("r/", ""), Op::count_range("r/", "r0"), Op::scan("r/", 1, false, true),
+          Op::take("r/a"), Op::erase_range("r/", "r0")})
+        txn.then(op);
+    const TxnResult done = got(client.txn(txn));
+    const Revision at = done.revision;
+    const KeyValue item{"r/a", "-30", at};
+    const std::string digits = std::to_string(at),
+                      named = "r/" + std::string(16 - digits.size(), '0') + digits;
+    EXPECT_EQ(done.results,
+              (std::vector<OpResult>{Written{"r/a", at, old}, Incremented{at, -3}, Appended{at, 3},
+                                     Written{named, at}, Counted{2}, Page{{item}, true},
+                                     Written{"r/a", at, item}, DeletedKeys{at, 1}}));
+    got(client.revoke_lease(lease));
+    for (const When& condition : all)
+        EXPECT_FALSE(got(client.txn(Txn().when(condition))).succeeded);
+}
+
+TEST_F(Library, PreviousValuesAndThePast) {
+    got(client.request({{"op", "CONFIG"}, {"name", "history-revisions"}, {"value", 1000}}));
+    const Written one = got(client.swap("h", "1"));
+    const Written two = got(client.swap("h", "2", {.if_revision = one.revision}));
+    const Written gone = got(client.take("h", {.if_value = "2"}));
+    EXPECT_EQ(one.previous, std::nullopt);
+    EXPECT_EQ(two.previous, (KeyValue{"h", "1", one.revision}));
+    EXPECT_EQ(gone.previous, (KeyValue{"h", "2", two.revision}));
+    EXPECT_EQ(got(client.get("h", {.at = one.revision})), two.previous);
+    EXPECT_EQ(got(client.count("h", {.at = two.revision})), (Counted{1, two.revision}));
+    const History history = got(client.history("h", 2));
+    EXPECT_TRUE(history.more && history.changes.at(1).value == "2");
+    const auto deletes = got(client.watch(
+        "h", {.after = one.revision - 1, .previous = true, .only = WatchOptions::Only::erase}));
+    EXPECT_EQ(got(deletes.next())->previous, gone.previous);
+    got(client.request({{"op", "CONFIG"}, {"name", "history-revisions"}}));
+}
+
+TEST_F(Library, PagesAreOfOneRevisionUnlessToldOtherwise) {
+    for (const auto& [one_revision, reverse] :
+         {std::pair(true, false), {true, true}, {false, true}}) {
+        Keys keys;
+        while (keys.size() < 3) keys.push_back(got(client.set_sequential("v/", "")).key);
+        if (reverse) std::ranges::reverse(keys);
+        const auto items =
+            client.scan("v/", {.page_size = 1, .reverse = reverse, .one_revision = one_revision});
+        EXPECT_EQ(got(items.next())->key, keys[0]);
+        EXPECT_EQ(got(client.erase_prefix("v/")).count, 3U);
+        EXPECT_EQ(keys_of(items), one_revision ? (Keys{keys[1], keys[2]}) : Keys());
+    }
+}
+
+TEST_F(Library, PagesComeFromOneNodeThoughAnotherOneLeads) {
+    const auto status = [&] { return got(client.request({{"op", "STATUS"}})); };
+    for (const char* key : {"w/1", "w/2"}) got(client.set(key, ""));
+    const Patience patience;
+    while (status()["role"].text() != "leader") patience.check();
+    const std::uint64_t first = status()["node"].number();
+    const auto items = client.scan("w/", {.page_size = 1});
+    got(items.next());
+    for (; status()["node"].number() == first; patience.check())
+        got(client.request({{"op", "ELECT"}, {"node", first % 3 + 1}}));
+    got(client.erase("w/2"));
+    EXPECT_EQ(keys_of(items), Keys{"w/2"});
+}
+
+TEST_F(Library, LeasesAreGrantedRenewedListedAndRevoked) {
+    const LeaseId lease = got(client.grant_lease(10min)), unknown = LeaseId{1} << 50;
+    got(client.set("leased", "", {.lease = lease}));
+    EXPECT_EQ(got(client.renew_lease(lease)), 10min);
+    const LeaseInfo listed = got(client.leases(lease - 1)).leases.at(0);
+    EXPECT_EQ(listed,
+              (LeaseInfo{lease, 10min, std::clamp<Milliseconds>(listed.left, 1ms, 10min), 1}));
+    EXPECT_EQ(got(client.renew_leases({lease, unknown})), std::vector{unknown});
+    EXPECT_EQ(got(client.revoke_lease(lease)).count, 1U);
+    EXPECT_TRUE(fails(client.set("leased", "", {.lease = lease}).wait(), Code::lease_expired));
+}
+
+TEST_F(Library, ALeaseIsKeptAliveUntilItIsLostOrDestroyed) {
+    const LeaseId destroyed = got(client.lease(10min)).id();
+    EXPECT_TRUE(fails(client.renew_lease(destroyed).wait(), Code::lease_expired));
+    const Lease lease = got(client.lease(3s));
+    const Revision after = got(client.set("timer", "", {.ttl = 3200ms}));
+    got(got(client.watch("timer", {.after = after})).next());
+    EXPECT_TRUE(lease.alive() && got(client.txn(Txn().when(lease.guard()))).succeeded);
+    got(client.revoke_lease(lease.id()));
+    EXPECT_TRUE(fails(lease.ended().wait(), Code::lease_expired, Executed::unknown));
+    EXPECT_FALSE(lease.alive() || lease.revoke().wait());
+}
+
 TEST_F(Library, AScanEndsWithItsPrefix) {
     const Keys low{"s\xff", "s\xff\0"s, "s\xff\xff"}, high{"\xff", std::string(4096, '\xff')};
     for (const Keys& keys : {low, high, Keys{"t"}})
@@ -103,10 +201,14 @@ TEST_F(Library, AScanEndsWithItsPrefix) {
 TEST_F(Library, AWriteIsExecutedOnceThoughThousandsWantToPassIt) {
     got(lossy.noop());
     auto first = lossy.set("a/lost-once", "", {.if_revision = 0}).future();
+    auto number = lossy.increment("n/lost-once", -2).future();
+    auto text = lossy.append("p/lost-once", "abc").future();
     std::vector<std::future<Outcome<Revision>>> others;
     for (int count = 0; count < 2000; ++count) others.push_back(lossy.noop().future());
     const Revision revision = first.get().value();
     EXPECT_EQ(got(client.get("a/lost-once"))->revision, revision);
+    EXPECT_EQ(number.get()->value, -2);
+    EXPECT_EQ(text.get()->size, 3U);
     for (auto& other : others) EXPECT_TRUE(other.get());
 }
 
@@ -122,6 +224,21 @@ TEST_F(Library, AWriteWithoutAReplyIsUnknownAndOneThatWasNeverSentIsNot) {
     EXPECT_TRUE(fails(sent.get(), Code::closed, Executed::unknown));
     EXPECT_TRUE(fails(waiting.get(), Code::closed));
     EXPECT_TRUE(fails(lossy.noop().wait(), Code::closed));
+}
+
+TEST_F(Library, ItsThreadsLetOthersFinishOnlyWhileManyCallsAreUnderWay) {
+    if (sched_getscheduler(0) != SCHED_OTHER) GTEST_SKIP() << "the program has a policy of its own";
+    const auto threads_in_batch = [&] {
+        for (int twice = 0; twice < 2; ++twice) got(client.noop());
+        return std::ranges::count_if(
+            std::filesystem::directory_iterator("/proc/self/task"), [](const auto& task) {
+                return sched_getscheduler(std::stoi(task.path().filename())) == SCHED_BATCH;
+            });
+    };
+    EXPECT_EQ(threads_in_batch(), 0);
+    for (int count = 0; count < 100; ++count)
+        client.request({{"op", "STATUS"}}, {.at = "127.0.0.1:1"}).then([](auto) {});
+    EXPECT_EQ(threads_in_batch(), 3) << "its own, and two of libzmq; none of the other client";
 }
 
 TEST_F(Library, OnlyAWriteWithoutDoubtMovesToANewSession) {
@@ -144,7 +261,7 @@ TEST_F(Library, WrongSettingsAreNamed) {
     const auto keyless = Client::open({std::getenv("LOSSY_PROXY"), "none", 50ms}).value();
     EXPECT_TRUE(fails(keyless.watch("k").wait(), Code::unreachable));
     const Patience patience;
-    for (std::string said; said.find("the key may be missing or wrong") == std::string::npos;) {
+    for (std::string said; said.find("this client has no key") == std::string::npos;) {
         const auto outcome = keyless.noop().wait();  // until a handshake has failed
         ASSERT_TRUE(fails(outcome, Code::unreachable));
         patience.check();

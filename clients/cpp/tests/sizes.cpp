@@ -12,5 +12,6 @@ int main() {
     SAY(raftbus_error), SAY(Value), SAY(Failure), SAY(Call<Revision>), SAY(Client), SAY(Lock);
     SAY(KeyValue), SAY(Deleted), SAY(Page), SAY(Change), SAY(Txn), SAY(TxnResult), SAY(OpResult);
     SAY(Settings), SAY(ReadOptions), SAY(WriteOptions), SAY(ScanOptions), SAY(WatchOptions);
-    SAY(LockOptions), SAY(RequestOptions);
+    SAY(LockOptions), SAY(RequestOptions), SAY(Lease), SAY(LeaseInfo), SAY(LeaseList);
+    SAY(Written), SAY(Incremented), SAY(Appended), SAY(DeletedKeys), SAY(Counted), SAY(History);
 }

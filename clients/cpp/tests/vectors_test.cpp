@@ -35,7 +35,12 @@ std::string bytes_of(const Value& hex) {
 Value::List vectors(std::string_view kind) {
     std::ifstream file("protocol-vectors.msgpack");
     const std::string bytes{std::istreambuf_iterator<char>(file), {}};
-    Value::List all = unpack(bytes).value()[kind].list();
+    const Value whole = unpack(bytes).value();
+    Value::List all = whole[kind].list();
+    for (const Value& step : whole["dialogue"].list()) {
+        if (kind == "requests") all.push_back(step);
+        for (const Value& reply : step[kind].list()) all.push_back(reply);
+    }
     std::erase_if(all, [](const Value& one) { return kUnsayable.contains(one["about"].text()); });
     EXPECT_FALSE(all.empty());
     return all;
@@ -55,10 +60,18 @@ raftbus_value* in_c(const Value::Map& fields) {
             raftbus_put_bytes(map, name.c_str(), blob->bytes.data(), blob->bytes.size());
         if (const auto* number = std::get_if<std::uint64_t>(&value.data))
             raftbus_put_number(map, name.c_str(), *number);
+        if (const auto* number = std::get_if<std::int64_t>(&value.data))
+            raftbus_put_signed(map, name.c_str(), *number);
         if (const auto* truth = std::get_if<bool>(&value.data))
             raftbus_put_bool(map, name.c_str(), *truth);
-        for (const Value& item : value.list())
-            raftbus_append(map, name.c_str(), in_c(std::get<Value::Map>(item.data)));
+        for (const Value& item : value.list()) {
+            if (const auto* inner = std::get_if<Value::Map>(&item.data))
+                raftbus_append(map, name.c_str(), in_c(*inner));
+            else if (const auto* text = std::get_if<std::string>(&item.data))
+                raftbus_append_text(map, name.c_str(), text->c_str());
+            else
+                raftbus_append_number(map, name.c_str(), item.number());
+        }
     }
     return map;
 }
@@ -76,9 +89,7 @@ TEST(Vectors, RequestsArePackedByteForByteAfterTheCountOfTheirFields) {
 TEST(Vectors, CCanSayEachRequest) {
     for (const Value& vector : vectors("requests")) {
         Value::Map fields = fields_of(vector);
-        // The id is the library's, and no op has a list of numbers such as "colour".
-        std::erase_if(fields,
-                      [](auto& field) { return field.first == "id" || field.first == "colour"; });
+        std::erase_if(fields, [](auto& field) { return field.first == "id"; });  // the library's
         raftbus_value* request = in_c(fields);
         EXPECT_EQ(pack(detail::value_of(request)), pack(fields)) << vector["about"].text();
         raftbus_free(request);
@@ -114,14 +125,18 @@ void expect_read(std::string_view kind, const detail::Reply& reply, const Value&
         if (meant["found"].is_true()) item = {"k", bytes_of(meant["value_hex"]), revision};
         EXPECT_EQ(detail::read_item("k", reply), item);
     } else if (kind == "scan") {
-        Page page{.more = meant["more"].is_true()};
+        Page page{.more = meant["more"].is_true(), .at = meant["at"].number()};
         for (const Value& item : meant["items_hex"].list())
             page.items.push_back({bytes_of(item[0]), bytes_of(item[1]), item[2].number()});
         EXPECT_EQ(detail::read_page(reply), page);
     } else if (kind == "event") {
-        EXPECT_EQ(detail::read_change(reply),
-                  (Change{Change::Event::set, std::string(meant["key"].text()),
-                          std::string(meant["value"].text()), revision}));
+        const Change::Event event = meant["event"].text() == "delete"   ? Change::Event::erase
+                                    : meant["event"].text() == "expire" ? Change::Event::expire
+                                                                        : Change::Event::set;
+        EXPECT_EQ(
+            detail::read_change(reply),
+            (Change{event, std::string(meant["key"].text()), std::string(meant["value"].text()),
+                    revision, meant["part"].number(), meant["more"].is_true()}));
     } else if (kind == "txn") {
         EXPECT_EQ(detail::read_txn(Txn().then(Op::set("stock", "2")).then(Op::get("price")), reply),
                   (TxnResult{true, revision, {revision, KeyValue{"price", "12", 7}}}));

@@ -8,12 +8,16 @@ import { ABORTED, failure, RaftbusError, type Fields } from "./values.js";
 import { now, sleep } from "./waiter.js";
 import { Window } from "./window.js";
 
-const WRITES = new Set(["SET", "DELETE", "NO-OP", "NOOP", "TXN"]);
-const READS = new Set(["GET", "SCAN", "STATUS", "HEARTBEAT", "LOG", "MEMBERS"]);
+const WRITES = new Set(["SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND", "LEASE",
+  "REVOKE", "QUOTA", "CONFIG"]);
+// A renewal is repeated like a read; one that has failed may have lengthened its lease all the same.
+const READS = new Set(["GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS",
+  "HEARTBEAT", "LOG", "MEMBERS"]);
 // A node that is slow with these is not waited for.
 const QUICK = new Set([...WRITES, ...READS, "SESSION"]);
 const REPEATABLE = new Set([...QUICK, "SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"]);
-const SETTLING = new Set(["CONDITION_FAILED", "TOO_LARGE"]); // these hold for earlier attempts, too
+// These hold for earlier attempts, too.
+const SETTLING = new Set(["CONDITION_FAILED", "TOO_LARGE", "LEASE_EXPIRED", "QUOTA_EXCEEDED"]);
 
 const REQUEST_BYTES_MAX = (16 << 20) - 100; // leaves room for id, timeout_ms, session and seq
 const SLACK_MS = 250; // for the reply that a node sends at the deadline
@@ -21,11 +25,15 @@ const FIRST_PAUSE_MS = 2;
 const LONGEST_PAUSE_MS = 200;
 const CROWDED = failure("BUSY", "too many earlier requests of this client are waiting");
 
+/** The node that has answered some calls, and is asked first for the next one. */
+export interface Favourite { at?: string }
+
 interface Call {
   request: Fields;
   deadline: number;
   patience: number; // milliseconds for one attempt
   at?: string;
+  favourite: Favourite;
   signal?: AbortSignal;
   inSession?: boolean;
   doubtful?: boolean; // an attempt may have been executed
@@ -41,8 +49,10 @@ export class Calls {
   constructor(private nodes: Nodes) {}
 
   /** The reply if it is `ok`; throws a RaftbusError otherwise. */
-  async call(request: Fields, ms: number, at?: string, signal?: AbortSignal): Promise<Fields> {
-    const call: Call = { request, deadline: now() + ms, patience: 1000, at, signal };
+  async call(
+    request: Fields, ms: number, at?: string, signal?: AbortSignal, favourite: Favourite = {},
+  ): Promise<Fields> {
+    const call: Call = { request, deadline: now() + ms, patience: 1000, at, favourite, signal };
     const size = pack(request).length;
     if (size > REQUEST_BYTES_MAX) {
       const message = `the request has ${size} bytes; the limit is 16 MiB`;
@@ -67,11 +77,12 @@ export class Calls {
     for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MS)) {
       const reply = call.signal?.aborted ? ABORTED : await this.#attempt(call);
       if (reply.ok) return reply;
-      if (!this.#mayRepeat(call, reply.error) || now() + pause >= call.deadline) {
+      const again = this.#mayRepeat(call, reply.error) && now() + pause < call.deadline;
+      if (again) await sleep(pause, call.signal);
+      if (!again || now() >= call.deadline) { // a busy loop may wake it late
         const unknown = call.doubtful && !SETTLING.has(reply.error);
         throw new RaftbusError({ ...reply, executed: unknown ? "unknown" : "no" });
       }
-      await sleep(pause, call.signal);
     }
   }
 
@@ -106,11 +117,12 @@ export class Calls {
   }
 
   async #ask(call: Call, request: Fields): Promise<Fields> {
-    const link = this.nodes.pick(call);
+    const link = this.nodes.pick(call.at ? call : call.favourite) ?? this.nodes.pick(call);
     if (!link) return this.nodes.whyNone(call.at);
     const began = now();
     const ms = Math.max(Math.ceil(Math.min(call.deadline - began, call.patience)), 1);
     const reply = await link.ask({ timeout_ms: ms, ...request }, ms + SLACK_MS, call.signal);
+    call.favourite.at = reply.ok ? link.endpoint : undefined;
     if (!PASSING.has(reply.error)) return reply;
     if (call.signal?.aborted) return { ...ABORTED, executed: reply.executed };
     this.nodes.putLast(link);

@@ -2,13 +2,20 @@
 // client: what programs call.
 // Owns: a method for each op of docs/protocol.md. Must not know: sockets, retries.
 
-import { Calls } from "./calls.js";
+import { Calls, type Favourite } from "./calls.js";
+import { Lease } from "./lease.js";
 import { Lock, type LockOptions } from "./lock.js";
 import { Nodes } from "./nodes.js";
 import { readEndpoints, readKey } from "./settings.js";
 import { readTxn, type Txn, type TxnResult } from "./txn.js";
-import { readDeleted, readItem, readPage } from "./values.js";
-import type { CallOptions, Change, Data, Deleted, Fields, Item, Member, Range } from "./values.js";
+import {
+  readAppended, readCounted, readDeleted, readDeletedKeys, readHistory, readIncremented, readItem,
+  readLeases, readPage, readWritten,
+} from "./values.js";
+import type {
+  Appended, CallOptions, Change, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, History,
+  Incremented, Item, LeaseInfo, Member, Page, Range, Written,
+} from "./values.js";
 import { watch } from "./watch.js";
 
 /** How a cluster is reached. */
@@ -29,6 +36,30 @@ export interface NodeOptions extends CallOptions { at?: string }
 /** A read is linearizable unless it says otherwise. */
 export interface ReadOptions extends CallOptions {
   consistency?: "linearizable" | "lease" | "local";
+  /** Reads as of this revision. COMPACTED is thrown if that is gone. */
+  at?: number;
+}
+
+/** How a range is read. `timeoutMs` is for each page. */
+export interface ScanOptions extends ReadOptions {
+  pageSize?: number;
+  keysOnly?: boolean;
+  reverse?: boolean;
+  /**
+   * Default: true; all pages are as of the first one's revision. Without it each page is of its own
+   * moment, and the reader may be slow.
+   */
+  oneRevision?: boolean;
+}
+
+/** Which changes a watch reports. */
+export interface WatchOptions extends CallOptions {
+  after?: number;
+  incarnation?: number;
+  /** Changes tell what the key held before. */
+  prev?: boolean;
+  /** Leaves out the other kind. */
+  only?: "set" | "delete";
 }
 
 /** Conditions: the revision of the key's last write (0: it is absent), and its value. */
@@ -59,27 +90,67 @@ export class Client {
     return this.#calls.call({ op, ...fields }, timeoutMs, at && readEndpoints(at)[0], signal);
   }
 
+  // As request(), for ops whose option `at` is a revision.
+  #read(op: string, fields: Fields, options: ReadOptions, favourite?: Favourite): Promise<Fields> {
+    const { timeoutMs = this.#timeoutMs, at, consistency, signal } = options;
+    const request = { op, ...fields, at, consistency };
+    return this.#calls.call(request, timeoutMs, undefined, signal, favourite);
+  }
+
+  #write(op: string, fields: Fields, options: WriteOptions & Expiry): Promise<Fields> {
+    const { ifRevision, ifValue, ttlMs, lease } = options;
+    return this.request(
+      op, { ...fields, if_revision: ifRevision, if_value: ifValue, ttl_ms: ttlMs, lease }, options);
+  }
+
   // ---- keys
 
   /** Reads a key; null if it is absent. */
   async get(key: Data, options: ReadOptions = {}): Promise<Item | null> {
-    const { consistency } = options;
-    return readItem(key, await this.request("GET", { key, consistency }, options));
+    return readItem(key, await this.#read("GET", { key }, options));
   }
 
-  /** Writes a key if the conditions hold, and returns the revision. It expires after `ttlMs`. */
-  async set(
-    key: Data, value: Data, options: WriteOptions & { ttlMs?: number } = {},
-  ): Promise<number> {
-    const { ifRevision, ifValue, ttlMs } = options;
-    const fields = { key, value, if_revision: ifRevision, if_value: ifValue, ttl_ms: ttlMs };
-    return (await this.request("SET", fields, options)).revision;
+  /** The changes of a key that the cluster still knows. */
+  async history(key: Data, options: CallOptions & { limit?: number } = {}): Promise<History> {
+    return readHistory(await this.request("HISTORY", { key, limit: options.limit }, options));
+  }
+
+  /** Writes a key if the conditions hold, and returns the revision. */
+  async set(key: Data, value: Data, options: WriteOptions & Expiry = {}): Promise<number> {
+    return (await this.#write("SET", { key, value }, options)).revision;
+  }
+
+  /** As set(), and tells what the key held. */
+  async swap(key: Data, value: Data, options: WriteOptions & Expiry = {}): Promise<Written> {
+    return readWritten(key, await this.#write("SET", { key, value, prev: true }, options));
+  }
+
+  /** Writes a new key: `prefix`, and the revision in 16 digits. */
+  async setSequential(
+    prefix: Data, value: Data, options: CallOptions & Expiry = {},
+  ): Promise<Written> {
+    const fields = { key: prefix, value, sequence: true };
+    return readWritten(prefix, await this.#write("SET", fields, options));
+  }
+
+  /** Adds to a decimal number. An absent key counts as 0. */
+  async increment(key: Data, by = 1, options?: CallOptions): Promise<Incremented> {
+    return readIncremented(await this.request("INCREMENT", { key, by }, options));
+  }
+
+  /** Adds bytes at the end of a value. An absent key counts as empty. */
+  async append(key: Data, value: Data, options?: CallOptions): Promise<Appended> {
+    return readAppended(await this.request("APPEND", { key, value }, options));
   }
 
   /** Deletes a key if the conditions hold. */
   async delete(key: Data, options: WriteOptions = {}): Promise<Deleted> {
-    const fields = { key, if_revision: options.ifRevision, if_value: options.ifValue };
-    return readDeleted(await this.request("DELETE", fields, options));
+    return readDeleted(await this.#write("DELETE", { key }, options));
+  }
+
+  /** As delete(), and tells what the key held. */
+  async take(key: Data, options: WriteOptions = {}): Promise<Written> {
+    return readWritten(key, await this.#write("DELETE", { key, prev: true }, options));
   }
 
   /** Commits an entry that changes nothing, and returns its revision. */
@@ -92,19 +163,38 @@ export class Client {
     return readTxn(txn, await this.request("TXN", txn.fields, options));
   }
 
-  /** The keys of a range, in order. Each page is of one moment, and has `timeoutMs` to itself. */
-  async *scan(
-    range: Range, options: ReadOptions & { pageSize?: number; keysOnly?: boolean } = {},
-  ): AsyncGenerator<Item, void> {
-    const { pageSize, keysOnly, consistency } = options;
-    const end = "prefix" in range ? endOf(range.prefix) : range.end;
+  // ---- ranges
+
+  /** Deletes all keys of a range, at one revision. */
+  async deleteRange(range: Range, options?: CallOptions): Promise<DeletedKeys> {
+    return readDeletedKeys(await this.request("DELETE", range, options));
+  }
+
+  /** Counts the keys of a range. */
+  async count(range: Range, options: ReadOptions = {}): Promise<Counted> {
+    return readCounted(await this.#read("COUNT", range, options));
+  }
+
+  /** The keys of a range in order, as one page or more. */
+  async *pages(range: Range, options: ScanOptions = {}): AsyncGenerator<Page, void> {
+    const { pageSize, keysOnly, reverse, oneRevision = true } = options;
+    const { start, end } =
+      "prefix" in range ? { start: range.prefix, end: endOf(range.prefix) } : range;
+    const favourite = {}; // only that node keeps the revision for the next page
     for (;;) {
-      const fields = { ...range, limit: pageSize, keys_only: keysOnly, consistency };
-      const { items, more } = readPage(await this.request("SCAN", fields, options));
-      yield* items;
-      if (!more) return;
-      range = { start: Buffer.concat([items.at(-1)!.key, Buffer.of(0)]), end };
+      const fields = { ...range, limit: pageSize, keys_only: keysOnly, reverse };
+      const page = readPage(await this.#read("SCAN", fields, options, favourite));
+      const last = page.more && Buffer.from(page.items.at(-1)!.key);
+      if (oneRevision) options = { ...options, at: page.at || undefined };
+      yield page;
+      if (!last) return;
+      range = reverse ? { start, end: last } : { start: Buffer.concat([last, Buffer.of(0)]), end };
     }
+  }
+
+  /** The items of pages(), one by one. */
+  async *scan(range: Range, options?: ScanOptions): AsyncGenerator<Item, void> {
+    for await (const { items } of this.pages(range, options)) yield* items;
   }
 
   /**
@@ -112,12 +202,53 @@ export class Client {
    * first iteration on. Once it has begun within `timeoutMs`, it outlasts any outage.
    */
   watch(
-    target: { key: Data } | { prefix: Data },
-    options: CallOptions & { after?: number; incarnation?: number } = {},
+    target: { key: Data } | { prefix: Data }, options: WatchOptions = {},
   ): AsyncGenerator<Change, void> {
-    const { after, incarnation, timeoutMs = this.#timeoutMs, signal } = options;
+    const { after, incarnation, prev, only, timeoutMs = this.#timeoutMs, signal } = options;
     const from = after === undefined ? undefined : after + 1;
-    return watch(this.#nodes, { ...target, from, incarnation }, timeoutMs, signal);
+    return watch(this.#nodes, { ...target, from, incarnation, prev, only }, timeoutMs, signal);
+  }
+
+  // ---- leases and locks
+
+  /**
+   * Keeps a new lease alive during `work`, then revokes it, and returns the result. Throws
+   * LEASE_EXPIRED then if it was lost. It outlasts a dead program by `ttlMs`; default: 10,000.
+   */
+  lease<T>(
+    work: (lease: Lease) => T | Promise<T>, options: { ttlMs?: number; signal?: AbortSignal } = {},
+  ): Promise<T> {
+    return new Lease(this, options.ttlMs ?? 10_000).during(work, options.signal);
+  }
+
+  /** Returns the id of a new lease, which expires unless it is renewed within `ttlMs`. */
+  async grantLease(ttlMs: number, options?: CallOptions): Promise<number> {
+    return (await this.request("LEASE", { ttl_ms: ttlMs }, options)).lease;
+  }
+
+  /** Gives a lease its whole time again, and returns that. LEASE_EXPIRED: it is gone. */
+  async renewLease(lease: number, options?: CallOptions): Promise<number> {
+    return (await this.request("RENEW", { lease }, options)).ttl_ms;
+  }
+
+  /** Renews many leases with one request, and returns those that are gone. */
+  async renewLeases(leases: number[], options?: CallOptions): Promise<number[]> {
+    const renewed: Fields[] = (await this.request("RENEW", { leases }, options)).leases;
+    return renewed.filter((one) => !one.ttl_ms).map((one) => one.lease);
+  }
+
+  /** Ends a lease, and deletes its keys at one revision. */
+  async revokeLease(lease: number, options?: CallOptions): Promise<DeletedKeys> {
+    return readDeletedKeys(await this.request("REVOKE", { lease }, options));
+  }
+
+  /** All leases that are alive. */
+  async leases(options?: CallOptions): Promise<LeaseInfo[]> {
+    for (let found: LeaseInfo[] = []; ;) {
+      const reply = await this.request("LEASES", { after: found.at(-1)?.lease }, options);
+      found = found.concat(readLeases(reply));
+      if (!reply.more) return found;
+    }
   }
 
   /** Holds a lock during `work`, and returns its result. Throws LOCK_LOST then if it was lost. */

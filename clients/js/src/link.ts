@@ -73,6 +73,7 @@ export class Link {
   status: Fields = {};
   readonly exchanges = new Map<number, Exchange>();
   #socket!: Dealer;
+  #unsent: Buffer[] = [];
   #next?: NodeJS.Timeout;
 
   constructor(
@@ -89,14 +90,20 @@ export class Link {
     return reply;
   }
 
+  /** Requests are handed over together: libzmq's thread would wake for each of them. */
   send(request: Fields): void {
-    // It fails only if the connection has just broken, as the monitor will tell.
-    if (this.up) this.#socket.send([null, pack(request)]).catch(() => {});
+    if (this.up && this.#unsent.push(pack(request)) === 1) setImmediate(() => this.#flush());
+  }
+
+  #flush(): void {
+    // A send fails only if the connection has just broken, as the monitor will tell.
+    for (const body of this.#unsent.splice(0)) this.#socket.send([null, body]).catch(() => {});
   }
 
   close(): void {
     this.up = false;
     this.status = {};
+    this.#unsent = [];
     clearTimeout(this.#next);
     for (const exchange of this.exchanges.values()) exchange.close();
     this.#socket.close();

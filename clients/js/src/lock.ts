@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import type { Client, WriteOptions } from "./client.js";
 import { When } from "./txn.js";
-import { failure, RaftbusError } from "./values.js";
+import { failure, is, RaftbusError } from "./values.js";
 import { now, sleep, Waiter } from "./waiter.js";
 
 const RETRY_AFTER_MS = 100;
@@ -19,10 +19,6 @@ export interface LockOptions {
   waitMs?: number;
   /** Ends the waiting for it. */
   signal?: AbortSignal;
-}
-
-function is(error: unknown, ...codes: string[]): error is RaftbusError {
-  return error instanceof RaftbusError && codes.includes(error.code);
 }
 
 /** A lock that is held and renewed. */

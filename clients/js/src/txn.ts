@@ -2,11 +2,20 @@
 // txn: `new Txn(When.value("a", "1")).andThen(Op.set("a", "2")).otherwise(Op.get("a"))`.
 // Owns: the form of transactions in requests and replies. Must not know: how they are sent.
 
-import { readDeleted, readItem, readPage } from "./values.js";
-import type { Data, Deleted, Fields, Item, Page, Range } from "./values.js";
+import {
+  readAppended, readCounted, readDeleted, readDeletedKeys, readIncremented, readItem, readPage,
+  readWritten,
+} from "./values.js";
+import type {
+  Appended, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, Incremented, Item, Page, Range,
+  Written,
+} from "./values.js";
 
 /** A condition of a transaction. */
-export type When = { key: Data } & ({ value: Data } | { revision: number } | { present: boolean });
+export type When =
+  | { key: Data } & ({ value: Data } | { revision: number } | { present: boolean })
+  | { prefix: Data } & ({ unchanged_since: number } | { count: number })
+  | { lease: number };
 export const When = {
   /** The key exists with this value. */
   value: (key: Data, value: Data): When => ({ key, value }),
@@ -14,25 +23,51 @@ export const When = {
   revision: (key: Data, revision: number): When => ({ key, revision }),
   /** The key exists, or does not. */
   present: (key: Data, present = true): When => ({ key, present }),
+  /** No key with this prefix was set or deleted after the revision `since`. */
+  unchanged: (prefix: Data, since: number): When => ({ prefix, unchanged_since: since }),
+  /** Exactly `count` keys have this prefix. */
+  count: (prefix: Data, count: number): When => ({ prefix, count }),
+  /** The lease has neither expired nor been revoked. */
+  alive: (lease: number): When => ({ lease }),
 };
 
 /** A step of a transaction. */
-export type Op = { op: "SET" | "DELETE" | "GET" | "SCAN" } & Fields;
+export type Op =
+  { op: "SET" | "INCREMENT" | "APPEND" | "DELETE" | "GET" | "SCAN" | "COUNT" } & Fields;
 export const Op = {
   /** Writes a key. Its result is the revision. */
-  set: (key: Data, value: Data, { ttlMs }: { ttlMs?: number } = {}): Op =>
-    ({ op: "SET", key, value, ttl_ms: ttlMs }),
+  set: (key: Data, value: Data, { ttlMs, lease }: Expiry = {}): Op =>
+    ({ op: "SET", key, value, ttl_ms: ttlMs, lease }),
+  /** As set. Its result is a Written, with what the key held. */
+  swap: (key: Data, value: Data, expiry?: Expiry): Op =>
+    ({ ...Op.set(key, value, expiry), prev: true }),
+  /** Writes the key of `prefix` and the revision in 16 digits. Its result is a Written. */
+  setSequential: (prefix: Data, value: Data, expiry?: Expiry): Op =>
+    ({ ...Op.set(prefix, value, expiry), sequence: true }),
+  /** Adds to a decimal number. Its result is an Incremented. */
+  increment: (key: Data, by = 1): Op => ({ op: "INCREMENT", key, by }),
+  /** Adds bytes at the end of a value. Its result is an Appended. */
+  append: (key: Data, value: Data): Op => ({ op: "APPEND", key, value }),
   /** Deletes a key. Its result is a Deleted. */
   delete: (key: Data): Op => ({ op: "DELETE", key }),
+  /** As delete. Its result is a Written, with what the key held. */
+  take: (key: Data): Op => ({ op: "DELETE", key, prev: true }),
+  /** Deletes all keys of a range. Its result is a DeletedKeys. */
+  deleteRange: (range: Range): Op => ({ op: "DELETE", ...range }),
   /** Reads a key. Its result is an Item, or null. */
   get: (key: Data): Op => ({ op: "GET", key }),
   /** Reads a range. Its result is a Page. */
-  scan: (range: Range, { limit, keysOnly }: { limit?: number; keysOnly?: boolean } = {}): Op =>
-    ({ op: "SCAN", ...range, limit, keys_only: keysOnly }),
+  scan: (
+    range: Range,
+    { limit, keysOnly, reverse }: { limit?: number; keysOnly?: boolean; reverse?: boolean } = {},
+  ): Op => ({ op: "SCAN", ...range, limit, keys_only: keysOnly, reverse }),
+  /** Counts the keys of a range. Its result is a Counted. */
+  count: (range: Range): Op => ({ op: "COUNT", ...range }),
 };
 
 /** What a step has returned. */
-export type OpResult = number | Deleted | Item | Page | null;
+export type OpResult =
+  number | Written | Incremented | Appended | Deleted | DeletedKeys | Item | Page | Counted | null;
 
 /** Whether the conditions held, and the result of each step that was carried out. */
 export interface TxnResult { succeeded: boolean; revision: number; results: OpResult[] }
@@ -62,11 +97,16 @@ export class Txn {
 export function readTxn({ fields }: Txn, { succeeded, revision, results }: Fields): TxnResult {
   const ops = succeeded ? fields.then : fields.else;
   const read = (result: Fields, place: number): OpResult => {
-    switch (ops[place].op) {
+    const { op, key, prev, sequence } = ops[place];
+    if (prev || sequence) return readWritten(key, result);
+    switch (op) {
       case "SET": return result.revision;
-      case "DELETE": return readDeleted(result);
-      case "GET": return readItem(ops[place].key, result);
+      case "INCREMENT": return readIncremented(result);
+      case "APPEND": return readAppended(result);
+      case "DELETE": return key === undefined ? readDeletedKeys(result) : readDeleted(result);
+      case "GET": return readItem(key, result);
       case "SCAN": return readPage(result);
+      case "COUNT": return readCounted(result);
     }
   };
   return { succeeded, revision, results: results.map(read) };

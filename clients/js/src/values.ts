@@ -14,14 +14,35 @@ export type Range = { prefix: Data } | { start: Data; end: Data };
 /** What ends a call early: the time for all its attempts, and a signal (ABORTED). */
 export interface CallOptions { timeoutMs?: number; signal?: AbortSignal }
 
+/** A key expires after `ttlMs`, or with the `lease`. */
+export interface Expiry { ttlMs?: number; lease?: number }
+
 /** A key, its value, and the revision of its last write. */
 export interface Item { key: Buffer; value: Buffer; revision: number }
 
 /** The revision of a delete, and whether the key existed. */
 export interface Deleted { revision: number; found: boolean }
 
-/** Items of one moment, and whether the range has more. */
-export interface Page { items: Item[]; more: boolean }
+/** The revision at which a range was deleted or a lease revoked, and how many keys that were. */
+export interface DeletedKeys { revision: number; count: number }
+
+/** The key that was set or deleted, the revision, and what the key held before. */
+export interface Written { key: Buffer; revision: number; previous: Item | null }
+
+/** The revision of an increment, and the number after it, which may have 64 bits. */
+export interface Incremented { revision: number; value: bigint }
+
+/** The revision of an append, and the bytes of the value after it. */
+export interface Appended { revision: number; size: number }
+
+/** Items as of the revision `at` (0 in a transaction), and whether the range has more. */
+export interface Page { items: Item[]; more: boolean; at: number }
+
+/** The number of keys in a range as of the revision `at` (0 in a transaction). */
+export interface Counted { count: number; at: number }
+
+/** A lease, its whole time and what is left of it, and the number of its keys. */
+export interface LeaseInfo { lease: number; ttlMs: number; leftMs: number; keys: number }
 
 /** A node of the cluster, with its endpoints for other nodes and for clients. */
 export interface Member { node: number; kind: "voter" | "learner"; peer: string; client: string }
@@ -34,7 +55,15 @@ export interface Change {
   revision: number;
   part: number;
   more: boolean;
+  /** What the key held before, if the watch has asked for that. */
+  previous: Item | null;
 }
+
+/**
+ * Changes of a key, newest first. `first` is the oldest revision that the node knows of; `more`: it
+ * knows further changes.
+ */
+export interface History { changes: Change[]; first: number; more: boolean }
 
 /** A call has failed. `reply` has all fields of the failure. */
 export class RaftbusError extends Error {
@@ -49,6 +78,11 @@ export class RaftbusError extends Error {
     this.code = reply.error;
     this.executed = reply.executed;
   }
+}
+
+/** Whether this is a RaftbusError with one of these codes. */
+export function is(error: unknown, ...codes: string[]): error is RaftbusError {
+  return error instanceof RaftbusError && codes.includes(error.code);
 }
 
 /** A failure that the client has found, in the form of a node's. */
@@ -66,10 +100,46 @@ export function readDeleted({ revision, found }: Fields): Deleted {
   return { revision, found };
 }
 
-export function readPage({ items, more }: Fields): Page {
-  return { items: items.map(([key, value, revision]: any[]) => ({ key, value, revision })), more };
+export function readDeletedKeys({ revision, deleted }: Fields): DeletedKeys {
+  return { revision, count: deleted };
 }
 
-export function readChange({ event, key, value, revision, part, more = false }: Fields): Change {
-  return { event, key, value, revision, part, more };
+function readPrevious(key: Data, { previous }: Fields): Item | null {
+  return previous ? readItem(key, { ...previous, found: true }) : null;
+}
+
+export function readWritten(key: Data, reply: Fields): Written {
+  const previous = readPrevious(key, reply);
+  return { key: reply.key ?? Buffer.from(key), revision: reply.revision, previous };
+}
+
+export function readIncremented({ revision, value }: Fields): Incremented {
+  return { revision, value: BigInt(value.toString()) };
+}
+
+export function readAppended({ revision, size }: Fields): Appended {
+  return { revision, size };
+}
+
+export function readCounted({ count, at = 0 }: Fields): Counted {
+  return { count, at };
+}
+
+export function readPage({ items, more, at = 0 }: Fields): Page {
+  const read = ([key, value, revision]: any[]) => ({ key, value, revision });
+  return { items: items.map(read), more, at };
+}
+
+export function readChange(reply: Fields): Change {
+  const { event, key, value, revision, part = 0, more = false } = reply;
+  return { event, key, value, revision, part, more, previous: readPrevious(key, reply) };
+}
+
+export function readHistory({ events, first, more = false }: Fields): History {
+  return { changes: events.map(readChange), first, more };
+}
+
+export function readLeases({ leases }: Fields): LeaseInfo[] {
+  return leases.map(
+    ({ lease, ttl_ms: ttlMs, left_ms: leftMs, keys }: Fields) => ({ lease, ttlMs, leftMs, keys }));
 }

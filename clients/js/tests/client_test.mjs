@@ -50,7 +50,89 @@ test("each step of a transaction has its result", async ({ client }) => {
   const { revision, results } = await client.txn(new Txn(When.present("x"), When.revision("x", 0))
     .otherwise(Op.set("x", "1"), Op.get("x"), Op.scan({ prefix: "x" }), Op.delete("x")));
   const item = { key: bytes("x"), value: bytes("1"), revision };
-  deepEqual(results, [revision, item, { items: [item], more: false }, { revision, found: true }]);
+  const page = { items: [item], more: false, at: 0 };
+  deepEqual(results, [revision, item, page, { revision, found: true }]);
+});
+
+test("steps on ranges, numbers and previous values", async ({ client }) => {
+  const key = bytes("r/a"), prefix = "r/";
+  const old = { key, value: bytes("1"), revision: await client.set(key, "1") };
+  const lease = await client.grantLease(600_000);
+  const all = [When.unchanged(prefix, old.revision), When.count(prefix, 1), When.alive(lease)];
+  const { revision, results } = await client.txn(new Txn(...all).andThen(
+    Op.swap(key, "2", { lease }), Op.increment(key, -5), Op.append(key, "0"),
+    Op.setSequential(prefix, ""), Op.count({ prefix }),
+    Op.scan({ prefix }, { limit: 1, reverse: true }), Op.take(key), Op.deleteRange({ prefix })));
+  const item = { key, value: bytes("-30"), revision };
+  deepEqual(results, [{ key, revision, previous: old }, { revision, value: -3n },
+    { revision, size: 3 },
+    { key: bytes(prefix + `${revision}`.padStart(16, "0")), revision, previous: null },
+    { count: 2, at: 0 }, { items: [item], more: true, at: 0 }, { key, revision, previous: item },
+    { revision, count: 1 }]);
+  await client.revokeLease(lease);
+  for (const condition of all) ok(!(await client.txn(new Txn(condition))).succeeded);
+});
+
+test("previous values, and the past", async ({ client }) => {
+  await client.request("CONFIG", { name: "history-revisions", value: 1000 });
+  const key = bytes("h");
+  const one = await client.swap(key, "1");
+  const two = await client.swap(key, "2", { ifRevision: one.revision });
+  const gone = await client.take(key, { ifValue: "2" });
+  const items = [one, two].map(({ revision }, i) => ({ key, value: bytes(`${i + 1}`), revision }));
+  deepEqual([one.previous, two.previous, gone.previous], [null, ...items]);
+  deepEqual(await client.get(key, { at: one.revision }), items[0]);
+  const at = two.revision;
+  deepEqual(await client.count({ prefix: key }, { at }), { count: 1, at });
+  const { changes, more } = await client.history(key, { limit: 2 });
+  deepEqual([changes.map(({ value }) => value), more], [[null, bytes("2")], true]);
+  const deletes = client.watch({ key }, { after: one.revision - 1, prev: true, only: "delete" });
+  deepEqual(await collect(deletes, "previous", 1), [items[1]]);
+  await client.request("CONFIG", { name: "history-revisions" });
+});
+
+test("pages are of one revision unless told otherwise", async ({ client }) => {
+  for (const [oneRevision, reverse] of [[true, false], [true, true], [false, true]]) {
+    const written = await Promise.all(times(3, () => client.setSequential("v/", "")));
+    const keys = written.map(({ key }) => key).sort(Buffer.compare);
+    const items = client.scan({ prefix: "v/" }, { pageSize: 1, reverse, oneRevision });
+    const { key } = (await items.next()).value;
+    equal((await client.deleteRange({ prefix: "v/" })).count, 3);
+    deepEqual([key, ...await collect(items, "key")],
+      (reverse ? keys.reverse() : keys).slice(0, oneRevision ? 3 : 1));
+  }
+});
+
+test("pages come from one node, though another one leads", async ({ client }) => {
+  await Promise.all([client.set("w/1", ""), client.set("w/2", "")]);
+  let status;
+  while ((status = await client.status()).role !== "leader");
+  const items = client.scan({ prefix: "w/" }, { pageSize: 1 });
+  await items.next();
+  while ((await client.status()).node === status.node) await client.elect(status.node % 3 + 1);
+  await client.delete("w/2");
+  deepEqual(await collect(items, "key"), [bytes("w/2")]);
+});
+
+test("leases are granted, renewed, listed and revoked", async ({ client }) => {
+  const lease = await client.grantLease(600_000);
+  await client.set("leased", "", { lease });
+  equal(await client.renewLease(lease), 600_000);
+  const { ttlMs, leftMs, keys } = (await client.leases()).find((one) => one.lease === lease);
+  ok(leftMs > 0 && leftMs <= ttlMs && ttlMs === 600_000 && keys === 1);
+  deepEqual(await client.renewLeases([lease, 2 ** 50]), [2 ** 50]);
+  equal((await client.revokeLease(lease)).count, 1);
+  await fails(client.set("leased", "", { lease }), "LEASE_EXPIRED");
+});
+
+test("a lease is kept alive until it is lost", async ({ client }) => {
+  await fails(client.lease(async (lease) => {
+    const after = await client.set("timer", "", { ttlMs: 3200 });
+    await collect(client.watch({ key: "timer" }, { after }), "event", 1);
+    ok(lease.alive && (await client.txn(new Txn(lease.guard))).succeeded);
+    await Promise.all([once(lease.signal, "abort"), client.revokeLease(lease.id)]);
+    ok(!lease.alive);
+  }, { ttlMs: 3000 }), "LEASE_EXPIRED", "unknown");
 });
 
 test("a scan ends with its prefix", async ({ client }) => {
@@ -63,8 +145,10 @@ test("a scan ends with its prefix", async ({ client }) => {
 
 test("a write is executed once, though thousands want to pass it", async ({ client, lossy }) => {
   await lossy.noop();
-  const [revision] = await Promise.all(
-    [lossy.set("a/lost-once", "", { ifRevision: 0 }), ...times(2000, () => lossy.noop())]);
+  const [revision, { value }, { size }] = await Promise.all([
+    lossy.set("a/lost-once", "", { ifRevision: 0 }), lossy.increment("n/lost-once", -(2 ** 40)),
+    lossy.append("p/lost-once", "abc"), ...times(2000, () => lossy.noop())]);
+  deepEqual([value, size], [-(2n ** 40n), 3]);
   equal((await client.get("a/lost-once")).revision, revision);
 });
 

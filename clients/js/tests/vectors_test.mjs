@@ -12,6 +12,8 @@ import { readTxn } from "./node_modules/raftbus/dist/txn.js";
 import { readChange, readItem, readPage } from "./node_modules/raftbus/dist/values.js";
 
 const VECTORS = JSON.parse(readFileSync("protocol-vectors.json"));
+VECTORS.requests.push(...VECTORS.dialogue);
+VECTORS.replies.push(...VECTORS.dialogue.flatMap(({ replies }) => replies));
 const TXN = new Txn(When.value("stock", "3")).andThen(Op.set("stock", "2"), Op.get("price"));
 // The client cannot say these.
 const UNSAYABLE = ["a field given twice", "an array", "JSON", "something after the map",
@@ -23,15 +25,17 @@ const bodies = (kind) => VECTORS[kind].filter(({ about }) => !UNSAYABLE.includes
   .map((vector) => [vector, decode(hex(vector.hex))]);
 
 function readAndMeant(kind, reply, meant) {
-  const { key, value, revision, more = false, error, message } = meant;
+  const { event = "set", key, value, revision, part = 0, more = false, at = 0, error, message } = meant;
   switch (kind) {
     case "get":
       return [readItem("k", reply), meant.found ? item("k", hex(meant.value_hex), revision) : null];
     case "scan":
       return [readPage(reply),
-        { items: meant.items_hex.map(([k, v, r]) => item(hex(k), hex(v), r)), more }];
+        { items: meant.items_hex.map(([k, v, r]) => item(hex(k), hex(v), r)), more, at }];
     case "event":
-      return [readChange(reply), { event: "set", ...item(key, value, revision), part: 0, more }];
+      return [readChange(reply),
+        { event, key: Buffer.from(key), value: value && Buffer.from(value), revision, part, more,
+          previous: null }];
     case "txn":
       return [readTxn(TXN, reply),
         { succeeded: true, revision, results: [revision, item("price", "12", 7)] }];

@@ -13,11 +13,15 @@ from ._nodes import PASSING, Nodes
 from ._values import Error, Fields, failure, to_ms
 from ._window import Window
 
-WRITES = {"SET", "DELETE", "NO-OP", "NOOP", "TXN"}
-READS = {"GET", "SCAN", "STATUS", "HEARTBEAT", "LOG", "MEMBERS"}
+WRITES = {"SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND", "LEASE", "REVOKE",
+          "QUOTA", "CONFIG"}
+# A renewal is repeated like a read; one that has failed may have lengthened its lease all the same.
+READS = {"GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS", "HEARTBEAT",
+         "LOG", "MEMBERS"}
 QUICK = WRITES | READS | {"SESSION"}  # a node that is slow with these is not waited for
 REPEATABLE = QUICK | {"SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"}
-SETTLING = {"CONDITION_FAILED", "TOO_LARGE"}  # these hold for earlier attempts, too
+# These hold for earlier attempts, too.
+SETTLING = {"CONDITION_FAILED", "TOO_LARGE", "LEASE_EXPIRED", "QUOTA_EXCEEDED"}
 
 REQUEST_BYTES_MAX = (16 << 20) - 100  # leaves room for id, timeout_ms, session and seq
 SLACK = 0.25  # seconds for the reply that a node sends at the deadline
@@ -25,10 +29,17 @@ FIRST_PAUSE, LONGEST_PAUSE = 0.002, 0.2
 
 
 @dataclass(slots=True)
+class Favourite:
+    """The node that has answered some calls, and is asked first for the next one."""
+    endpoint: str | None = None
+
+
+@dataclass(slots=True)
 class _Call:
     request: Fields
     deadline: float
     at: str | None
+    favourite: Favourite
     in_session: bool = False
     doubtful: bool = False  # an attempt may have been executed
     patience: float = 1.0  # seconds for one attempt
@@ -43,9 +54,10 @@ class Calls:
         self._session: int | None = None
         self._opening = False
 
-    async def call(self, request: Fields, timeout: float, at: str | None) -> Fields:
+    async def call(self, request: Fields, timeout: float, at: str | None,
+                   favourite: Favourite | None = None) -> Fields:
         """The reply if it is `ok`; raises Error otherwise."""
-        call = _Call(request, monotonic() + timeout, at)
+        call = _Call(request, monotonic() + timeout, at, favourite or Favourite())
         op, size = request["op"], len(pack(request))
         if size > REQUEST_BYTES_MAX:
             raise Error(failure("TOO_LARGE", f"the request has {size} bytes; the limit is 16 MiB"))
@@ -68,10 +80,12 @@ class Calls:
     async def _persist(self, call: _Call) -> Fields:
         pause = FIRST_PAUSE
         while not (reply := await self._attempt(call))["ok"]:
-            if not self._may_repeat(call, reply["error"]) or monotonic() + pause >= call.deadline:
+            again = self._may_repeat(call, reply["error"]) and monotonic() + pause < call.deadline
+            if again:
+                await asyncio.sleep(pause)
+            if not again or monotonic() >= call.deadline:  # a busy loop may wake it late
                 unknown = call.doubtful and reply["error"] not in SETTLING
                 raise Error({**reply, "executed": "unknown" if unknown else "no"})
-            await asyncio.sleep(pause)
             pause = min(2 * pause, LONGEST_PAUSE)
         return reply
 
@@ -104,11 +118,13 @@ class Calls:
         return reply
 
     async def _ask(self, call: _Call, request: Fields) -> Fields:
-        if not (link := self._nodes.pick(call.at)):
+        if not (link := self._nodes.pick(call.at or call.favourite.endpoint)
+                or self._nodes.pick(call.at)):
             return self._nodes.why_none(call.at)
         began = monotonic()
         seconds = max(min(call.deadline - began, call.patience), 0.001)
         reply = await link.ask({"timeout_ms": to_ms(seconds), **request}, seconds + SLACK)
+        call.favourite.endpoint = link.endpoint if reply["ok"] else None
         if reply.get("error") in PASSING:
             self._nodes.put_last(link)
             call.patience += (monotonic() - began) / 2  # all nodes may be slow

@@ -4,16 +4,19 @@
 Owns: a method for each op of docs/protocol.md. Must not know: sockets, retries.
 """
 
-from collections.abc import AsyncGenerator
-from typing import Any
+from collections.abc import AsyncGenerator, Iterable
+from typing import Any, Literal
 
-from ._calls import Calls
+from ._calls import Calls, Favourite
+from ._lease import Lease
 from ._lock import Lock
 from ._nodes import Nodes
 from ._settings import Endpoints, KeyPath, read_endpoints, read_key
 from ._txn import Txn, TxnResult, read_txn
-from ._values import (Change, Consistency, Data, Deleted, Fields, Item, Member, read_item,
-                      read_members, read_page, to_bytes, to_ms)
+from ._values import (Appended, Change, Consistency, Counted, Data, Deleted, DeletedKeys, Fields,
+                      History, Incremented, Item, LeaseInfo, Member, Page, Written,
+                      read_deleted_keys, read_history, read_item, read_leases, read_members,
+                      read_page, read_written, to_bytes, to_ms)
 from ._watch import watch
 
 Seconds = float | None
@@ -45,28 +48,66 @@ class Client:
         """Closes all connections. Calls and watches that are under way fail with CLOSED."""
         self._nodes.close()
 
-    async def request(self, /, op: str, timeout: Seconds = None, at: str | None = None,
+    async def request(self, /, op: str, timeout: Seconds = None, endpoint: str | None = None,
                       **fields: Any) -> Fields:
-        """Any op but WATCH, with the protocol's fields. `at`: only the node at this endpoint."""
+        """Any op but WATCH, with the protocol's fields. `endpoint`: ask only the node there."""
         if op == "WATCH":
             raise ValueError("WATCH has many replies: call watch()")
         timeout = self._timeout if timeout is None else timeout
-        return await self._calls.call({"op": op, **fields}, timeout, at and read_endpoints(at)[0])
+        return await self._calls.call({"op": op, **fields}, timeout,
+                                      endpoint and read_endpoints(endpoint)[0])
+
+    async def _read(self, op: str, timeout: Seconds, favourite: Favourite | None = None,
+                    **fields: Any) -> Fields:
+        """As request(), for ops whose field `at` is a revision."""
+        timeout = self._timeout if timeout is None else timeout
+        return await self._calls.call({"op": op, **fields}, timeout, None, favourite)
 
     # ---- keys
 
-    async def get(self, key: Data, *, consistency: Consistency | None = None,
+    async def get(self, key: Data, *, at: int | None = None, consistency: Consistency | None = None,
                   timeout: Seconds = None) -> Item | None:
-        """Reads a key; None if it is absent."""
-        return read_item(key, await self.request("GET", timeout, key=key, consistency=consistency))
+        """Reads a key, as of the revision `at` if that is given; None if it is absent."""
+        return read_item(key, await self._read("GET", timeout, key=key, at=at,
+                                               consistency=consistency))
+
+    async def history(self, key: Data, *, limit: int | None = None,
+                      timeout: Seconds = None) -> History:
+        """The changes of a key that the cluster still knows."""
+        return read_history(await self.request("HISTORY", timeout, key=key, limit=limit))
 
     async def set(self, key: Data, value: Data, *, if_revision: int | None = None,
-                  if_value: Data | None = None, ttl: Seconds = None,
+                  if_value: Data | None = None, ttl: Seconds = None, lease: int | None = None,
                   timeout: Seconds = None) -> int:
-        """Writes a key if the conditions hold, and returns the revision. It expires after `ttl`."""
+        """Writes a key if the conditions hold, and returns the revision. It expires after `ttl`,
+        or with the `lease`."""
         reply = await self.request("SET", timeout, key=key, value=value, if_revision=if_revision,
-                                   if_value=if_value, ttl_ms=to_ms(ttl))
+                                   if_value=if_value, ttl_ms=to_ms(ttl), lease=lease)
         return int(reply["revision"])
+
+    async def swap(self, key: Data, value: Data, *, if_revision: int | None = None,
+                   if_value: Data | None = None, ttl: Seconds = None, lease: int | None = None,
+                   timeout: Seconds = None) -> Written:
+        """As set(), and tells what the key held."""
+        return read_written(key, await self.request(
+            "SET", timeout, key=key, value=value, if_revision=if_revision, if_value=if_value,
+            ttl_ms=to_ms(ttl), lease=lease, prev=True))
+
+    async def set_sequential(self, prefix: Data, value: Data, *, ttl: Seconds = None,
+                             lease: int | None = None, timeout: Seconds = None) -> Written:
+        """Writes a new key: `prefix`, and the revision in 16 digits."""
+        return read_written(prefix, await self.request(
+            "SET", timeout, key=prefix, value=value, ttl_ms=to_ms(ttl), lease=lease, sequence=True))
+
+    async def increment(self, key: Data, by: int = 1, *, timeout: Seconds = None) -> Incremented:
+        """Adds to a decimal number. An absent key counts as 0."""
+        reply = await self.request("INCREMENT", timeout, key=key, by=by)
+        return Incremented(reply["revision"], int(reply["value"]))
+
+    async def append(self, key: Data, value: Data, *, timeout: Seconds = None) -> Appended:
+        """Adds bytes at the end of a value. An absent key counts as empty."""
+        reply = await self.request("APPEND", timeout, key=key, value=value)
+        return Appended(reply["revision"], reply["size"])
 
     async def delete(self, key: Data, *, if_revision: int | None = None,
                      if_value: Data | None = None, timeout: Seconds = None) -> Deleted:
@@ -74,6 +115,12 @@ class Client:
         reply = await self.request("DELETE", timeout, key=key, if_revision=if_revision,
                                    if_value=if_value)
         return Deleted(reply["revision"], reply["found"])
+
+    async def take(self, key: Data, *, if_revision: int | None = None,
+                   if_value: Data | None = None, timeout: Seconds = None) -> Written:
+        """As delete(), and tells what the key held."""
+        return read_written(key, await self.request(
+            "DELETE", timeout, key=key, if_revision=if_revision, if_value=if_value, prev=True))
 
     async def noop(self, *, timeout: Seconds = None) -> int:
         """Commits an entry that changes nothing, and returns its revision."""
@@ -83,32 +130,104 @@ class Client:
         """Carries out a transaction."""
         return read_txn(txn, await self.request("TXN", timeout, **txn.fields))
 
-    async def scan(self, prefix: Data | None = None, *, start: Data | None = None,
-                   end: Data | None = None, page_size: int | None = None,
-                   keys_only: bool | None = None, consistency: Consistency | None = None,
-                   timeout: Seconds = None) -> AsyncGenerator[Item, None]:
-        """The keys with a prefix, or from `start` to before `end`, in order. Each page is of one
-        moment, and has `timeout` to itself."""
+    # ---- ranges: the keys with a prefix, or from `start` to before `end`
+
+    async def delete_range(self, prefix: Data | None = None, *, start: Data | None = None,
+                           end: Data | None = None, timeout: Seconds = None) -> DeletedKeys:
+        """Deletes all keys of a range, at one revision."""
+        return read_deleted_keys(
+            await self.request("DELETE", timeout, prefix=prefix, start=start, end=end))
+
+    async def count(self, prefix: Data | None = None, *, start: Data | None = None,
+                    end: Data | None = None, at: int | None = None,
+                    consistency: Consistency | None = None, timeout: Seconds = None) -> Counted:
+        """Counts the keys of a range, as of the revision `at` if that is given."""
+        reply = await self._read("COUNT", timeout, prefix=prefix, start=start, end=end, at=at,
+                                 consistency=consistency)
+        return Counted(reply["count"], reply["at"])
+
+    async def pages(self, prefix: Data | None = None, *, start: Data | None = None,
+                    end: Data | None = None, page_size: int | None = None,
+                    keys_only: bool | None = None, reverse: bool | None = None,
+                    at: int | None = None, one_revision: bool = True,
+                    consistency: Consistency | None = None,
+                    timeout: Seconds = None) -> AsyncGenerator[Page, None]:
+        """The keys of a range in order, as one page or more; each has `timeout` to itself.
+
+        All are as of the revision `at`, or of the first page's; COMPACTED is raised if that is
+        gone. Without `one_revision` each page is of its own moment, and the reader may be slow."""
+        favourite = Favourite()  # only that node keeps the revision for the next page
         while True:
-            page = read_page(await self.request(
-                "SCAN", timeout, prefix=prefix, start=start, end=end, limit=page_size,
-                keys_only=keys_only, consistency=consistency))
-            for item in page.items:
-                yield item
+            page = read_page(await self._read(
+                "SCAN", timeout, favourite, prefix=prefix, start=start, end=end, limit=page_size,
+                keys_only=keys_only, reverse=reverse, at=at, consistency=consistency))
+            if prefix is not None:
+                start, end, prefix = prefix, _end_of(to_bytes(prefix)), None
+            if page.more and reverse:
+                end = page.items[-1].key
+            elif page.more:
+                start = page.items[-1].key + b"\0"
+            if one_revision:
+                at = page.at or None
+            yield page
             if not page.more:
                 return
-            if prefix is not None:
-                end, prefix = _end_of(to_bytes(prefix)), None
-            start = page.items[-1].key + b"\0"
+
+    async def scan(self, prefix: Data | None = None, *, start: Data | None = None,
+                   end: Data | None = None, page_size: int | None = None,
+                   keys_only: bool | None = None, reverse: bool | None = None,
+                   at: int | None = None, one_revision: bool = True,
+                   consistency: Consistency | None = None,
+                   timeout: Seconds = None) -> AsyncGenerator[Item, None]:
+        """The items of pages(), one by one."""
+        async for page in self.pages(prefix, start=start, end=end, page_size=page_size,
+                                     keys_only=keys_only, reverse=reverse, at=at,
+                                     one_revision=one_revision, consistency=consistency,
+                                     timeout=timeout):
+            for item in page.items:
+                yield item
 
     def watch(self, key: Data | None = None, *, prefix: Data | None = None,
-              after: int | None = None, incarnation: int | None = None,
+              after: int | None = None, incarnation: int | None = None, prev: bool | None = None,
+              only: Literal["set", "delete"] | None = None,
               timeout: Seconds = None) -> AsyncGenerator[Change, None]:
         """Every change of a key or prefix after the revision `after` (of that `incarnation`), or
-        from the first iteration on. Once it has begun within `timeout`, it outlasts any outage."""
-        fields = {"key": key, "prefix": prefix, "incarnation": incarnation,
-                  "from": None if after is None else after + 1}
+        from the first iteration on. Once it has begun within `timeout`, it outlasts any outage.
+        With `prev` changes tell what the key held before; `only` leaves out the other kind."""
+        fields = {"key": key, "prefix": prefix, "incarnation": incarnation, "prev": prev,
+                  "only": only, "from": None if after is None else after + 1}
         return watch(self._nodes, fields, self._timeout if timeout is None else timeout)
+
+    # ---- leases and locks
+
+    def lease(self, ttl: float = 10) -> Lease:
+        """A lease for `async with`, which keeps it alive. It outlasts a dead program by `ttl`."""
+        return Lease(self, ttl)
+
+    async def grant_lease(self, ttl: float, *, timeout: Seconds = None) -> int:
+        """Returns the id of a new lease, which expires unless it is renewed within `ttl`."""
+        return int((await self.request("LEASE", timeout, ttl_ms=to_ms(ttl)))["lease"])
+
+    async def renew_lease(self, lease: int, *, timeout: Seconds = None) -> float:
+        """Gives a lease its whole time again, and returns that. LEASE_EXPIRED: it is gone."""
+        return float((await self.request("RENEW", timeout, lease=lease))["ttl_ms"] / 1000)
+
+    async def renew_leases(self, leases: Iterable[int], *, timeout: Seconds = None) -> list[int]:
+        """Renews many leases with one request, and returns those that are gone."""
+        reply = await self.request("RENEW", timeout, leases=list(leases))
+        return [one["lease"] for one in reply["leases"] if not one["ttl_ms"]]
+
+    async def revoke_lease(self, lease: int, *, timeout: Seconds = None) -> DeletedKeys:
+        """Ends a lease, and deletes its keys at one revision."""
+        return read_deleted_keys(await self.request("REVOKE", timeout, lease=lease))
+
+    async def leases(self, *, timeout: Seconds = None) -> list[LeaseInfo]:
+        """All leases that are alive."""
+        found = read_leases(reply := await self.request("LEASES", timeout))
+        while reply.get("more"):
+            reply = await self.request("LEASES", timeout, after=found[-1].lease)
+            found += read_leases(reply)
+        return found
 
     def lock(self, name: str, *, ttl: float = 10, wait: Seconds = None) -> Lock:
         """A lock for `async with`. It outlasts a dead holder by `ttl`. Raises LOCK_HELD if another

@@ -92,7 +92,7 @@ class Link:
         self.status: Fields = {}
         self.exchanges: dict[int, Exchange] = {}
         self._next: asyncio.Task[None] | asyncio.TimerHandle | None = None
-        self._will_read = False
+        self._unsent: list[bytes] = []
         self._connect()
 
     async def ask(self, request: Fields, seconds: float) -> Fields:
@@ -101,18 +101,23 @@ class Link:
             return await exchange.take(seconds)
 
     def send(self, request: Fields) -> None:
+        """Requests are handed over together: libzmq's thread would wake for each of them."""
         if not self.up:
             return
-        body = pack(request)
+        self._unsent.append(pack(request))
+        if len(self._unsent) == 1:
+            self.loop.call_soon(self._flush)
+
+    def _flush(self) -> None:
+        bodies, self._unsent = self._unsent, []
         with contextlib.suppress(zmq.Again):  # it has just broken, as the monitor will tell
-            self._socket.send(b"", zmq.SNDMORE)
-            self._socket.send(body)
-        if not self._will_read:  # sending may use up the signal that replies have come
-            self._will_read = True
-            self.loop.call_soon(self._read_replies)
+            for body in bodies:
+                self._socket.send(b"", zmq.SNDMORE)
+                self._socket.send(body)
+        self._read_replies()  # sending may use up the signal that replies have come
 
     def close(self) -> None:
-        self.up, self.status = False, {}
+        self.up, self.status, self._unsent = False, {}, []
         if self._next:
             self._next.cancel()
         for exchange in list(self.exchanges.values()):
@@ -161,8 +166,7 @@ class Link:
                 self._reconnect("the handshake failed: the key may be missing or wrong")
 
     def _read_replies(self) -> None:
-        self._will_read = False
-        for *_, body in _arrived(self._socket):
+        for body in _bodies(self._socket):
             try:
                 reply = msgpack.unpackb(body)
                 exchange = self.exchanges.get(reply["id"])
@@ -184,3 +188,12 @@ def _arrived(socket: "zmq.Socket[bytes]") -> Iterator[list[bytes]]:
     with contextlib.suppress(zmq.Again):
         while not socket.closed:
             yield socket.recv_multipart(zmq.DONTWAIT)
+
+
+def _bodies(socket: "zmq.Socket[bytes]") -> Iterator[bytes]:
+    """The frames that are not empty. `recv_multipart` is much slower."""
+    recv, flags = socket.recv, int(zmq.DONTWAIT)
+    with contextlib.suppress(zmq.Again):
+        while not socket.closed:
+            if frame := recv(flags):
+                yield frame

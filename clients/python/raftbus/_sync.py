@@ -8,10 +8,11 @@ import asyncio
 import functools
 import threading
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractAsyncContextManager, AbstractContextManager, contextmanager, suppress
 from typing import Concatenate, ParamSpec, TypeVar
 
 from ._client import Client
+from ._lease import Lease
 from ._lock import Lock
 from ._settings import Endpoints, KeyPath
 from ._values import Error, failure
@@ -65,25 +66,37 @@ class SyncClient:
                 self._thread.join()
                 self._loop.close()
 
-    @contextmanager
-    def lock(self, name: str, *, ttl: float = 10, wait: float | None = None) -> Iterator[Lock]:
+    def lock(self, name: str, *, ttl: float = 10,
+             wait: float | None = None) -> AbstractContextManager[Lock]:
         """As Client.lock, for `with`. It is renewed in the background; `held` tells of a loss."""
-        lock = self._run(self._client.lock(name, ttl=ttl, wait=wait).__aenter__)
-        try:
-            yield lock
-        except BaseException:
-            self._run(lambda: lock.__aexit__(BaseException))
-            raise
-        self._run(lambda: lock.__aexit__(None))
+        return self._within(self._client.lock(name, ttl=ttl, wait=wait))
+
+    def lease(self, ttl: float = 10) -> AbstractContextManager[Lease]:
+        """As Client.lease, for `with`. It is renewed in the background; `alive` tells of a loss."""
+        return self._within(self._client.lease(ttl))
 
     request = _blocking(Client.request)
     get = _blocking(Client.get)
+    history = _blocking(Client.history)
     set = _blocking(Client.set)
+    swap = _blocking(Client.swap)
+    set_sequential = _blocking(Client.set_sequential)
+    increment = _blocking(Client.increment)
+    append = _blocking(Client.append)
     delete = _blocking(Client.delete)
+    take = _blocking(Client.take)
     noop = _blocking(Client.noop)
     txn = _blocking(Client.txn)
+    delete_range = _blocking(Client.delete_range)
+    count = _blocking(Client.count)
+    pages = _iterating(Client.pages)
     scan = _iterating(Client.scan)
     watch = _iterating(Client.watch)
+    grant_lease = _blocking(Client.grant_lease)
+    renew_lease = _blocking(Client.renew_lease)
+    renew_leases = _blocking(Client.renew_leases)
+    revoke_lease = _blocking(Client.revoke_lease)
+    leases = _blocking(Client.leases)
     status = _blocking(Client.status)
     heartbeat = _blocking(Client.heartbeat)
     log = _blocking(Client.log)
@@ -97,6 +110,16 @@ class SyncClient:
     promote_member = _blocking(Client.promote_member)
     demote_member = _blocking(Client.demote_member)
     update_member = _blocking(Client.update_member)
+
+    @contextmanager
+    def _within(self, block: AbstractAsyncContextManager[T]) -> Iterator[T]:
+        entered = self._run(block.__aenter__)
+        try:
+            yield entered
+        except BaseException:
+            self._run(lambda: block.__aexit__(BaseException, None, None))
+            raise
+        self._run(lambda: block.__aexit__(None, None, None))
 
     def _run(self, begin: Callable[[], Awaitable[T]]) -> T:
         async def call() -> T:

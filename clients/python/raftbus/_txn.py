@@ -6,9 +6,11 @@ Owns: their form in requests and replies. Must not know: how they are sent.
 
 from dataclasses import dataclass
 
-from ._values import Data, Deleted, Fields, Item, Page, read_item, read_page, to_ms
+from ._values import (Appended, Counted, Data, Deleted, DeletedKeys, Fields, Incremented, Item,
+                      Page, Written, read_deleted_keys, read_item, read_page, read_written, to_ms)
 
-OpResult = int | Deleted | Item | Page | None
+OpResult = (int | Deleted | DeletedKeys | Written | Incremented | Appended | Item | Page | Counted
+            | None)
 
 
 @dataclass(frozen=True)
@@ -31,6 +33,21 @@ class When:
         """The key exists, or does not."""
         return When({"key": key, "present": present})
 
+    @staticmethod
+    def unchanged(prefix: Data, since: int) -> "When":
+        """No key with this prefix was set or deleted after the revision `since`."""
+        return When({"prefix": prefix, "unchanged_since": since})
+
+    @staticmethod
+    def count(prefix: Data, count: int) -> "When":
+        """Exactly `count` keys have this prefix."""
+        return When({"prefix": prefix, "count": count})
+
+    @staticmethod
+    def alive(lease: int) -> "When":
+        """The lease has neither expired nor been revoked."""
+        return When({"lease": lease})
+
 
 @dataclass(frozen=True)
 class Op:
@@ -38,14 +55,52 @@ class Op:
     fields: Fields
 
     @staticmethod
-    def set(key: Data, value: Data, *, ttl: float | None = None) -> "Op":
+    def set(key: Data, value: Data, *, ttl: float | None = None, lease: int | None = None) -> "Op":
         """Writes a key. Its result is the revision."""
-        return Op({"op": "SET", "key": key, "value": value, "ttl_ms": to_ms(ttl)})
+        return Op({"op": "SET", "key": key, "value": value, "ttl_ms": to_ms(ttl), "lease": lease})
+
+    @staticmethod
+    def swap(key: Data, value: Data, *, ttl: float | None = None, lease: int | None = None) -> "Op":
+        """As set. Its result is a Written, with what the key held."""
+        return Op({**Op.set(key, value, ttl=ttl, lease=lease).fields, "prev": True})
+
+    @staticmethod
+    def set_sequential(prefix: Data, value: Data, *, ttl: float | None = None,
+                       lease: int | None = None) -> "Op":
+        """Writes the key of `prefix` and the revision in 16 digits. Its result is a Written."""
+        return Op({**Op.set(prefix, value, ttl=ttl, lease=lease).fields, "sequence": True})
+
+    @staticmethod
+    def increment(key: Data, by: int = 1) -> "Op":
+        """Adds to a decimal number. Its result is an Incremented."""
+        return Op({"op": "INCREMENT", "key": key, "by": by})
+
+    @staticmethod
+    def append(key: Data, value: Data) -> "Op":
+        """Adds bytes at the end of a value. Its result is an Appended."""
+        return Op({"op": "APPEND", "key": key, "value": value})
 
     @staticmethod
     def delete(key: Data) -> "Op":
         """Deletes a key. Its result is a Deleted."""
         return Op({"op": "DELETE", "key": key})
+
+    @staticmethod
+    def take(key: Data) -> "Op":
+        """As delete. Its result is a Written, with what the key held."""
+        return Op({"op": "DELETE", "key": key, "prev": True})
+
+    @staticmethod
+    def delete_range(prefix: Data | None = None, *, start: Data | None = None,
+                     end: Data | None = None) -> "Op":
+        """Deletes all keys of a range. Its result is a DeletedKeys."""
+        return Op({"op": "DELETE", "prefix": prefix, "start": start, "end": end})
+
+    @staticmethod
+    def count(prefix: Data | None = None, *, start: Data | None = None,
+              end: Data | None = None) -> "Op":
+        """Counts the keys of a range. Its result is a Counted."""
+        return Op({"op": "COUNT", "prefix": prefix, "start": start, "end": end})
 
     @staticmethod
     def get(key: Data) -> "Op":
@@ -54,10 +109,11 @@ class Op:
 
     @staticmethod
     def scan(prefix: Data | None = None, *, start: Data | None = None, end: Data | None = None,
-             limit: int | None = None, keys_only: bool | None = None) -> "Op":
+             limit: int | None = None, keys_only: bool | None = None,
+             reverse: bool | None = None) -> "Op":
         """Reads the keys with a prefix, or from `start` to before `end`. Its result is a Page."""
         return Op({"op": "SCAN", "prefix": prefix, "start": start, "end": end, "limit": limit,
-                   "keys_only": keys_only})
+                   "keys_only": keys_only, "reverse": reverse})
 
 
 class Txn:
@@ -92,10 +148,20 @@ def read_txn(txn: Txn, reply: Fields) -> TxnResult:
 
 def _read(op: Fields, result: Fields) -> OpResult:
     match op["op"]:
+        case _ if op.get("prev") or op.get("sequence"):
+            return read_written(op["key"], result)
         case "GET":
             return read_item(op["key"], result)
         case "SCAN":
             return read_page(result)
-        case "DELETE":
+        case "COUNT":
+            return Counted(result["count"])
+        case "DELETE" if "key" in op:
             return Deleted(result["revision"], result["found"])
+        case "DELETE":
+            return read_deleted_keys(result)
+        case "INCREMENT":
+            return Incremented(result["revision"], int(result["value"]))
+        case "APPEND":
+            return Appended(result["revision"], result["size"])
     return int(result["revision"])

@@ -43,20 +43,77 @@ class Deleted:
 
 
 @dataclass(frozen=True, slots=True)
+class DeletedKeys:
+    """The revision at which a range was deleted or a lease revoked, and how many keys that were."""
+    revision: int
+    count: int
+
+
+@dataclass(frozen=True, slots=True)
+class Written:
+    """The key that was set or deleted, the revision, and what the key held before."""
+    key: bytes
+    revision: int
+    previous: Item | None
+
+
+@dataclass(frozen=True, slots=True)
+class Incremented:
+    """The revision of an increment, and the number after it."""
+    revision: int
+    value: int
+
+
+@dataclass(frozen=True, slots=True)
+class Appended:
+    """The revision of an append, and the bytes of the value after it."""
+    revision: int
+    size: int
+
+
+@dataclass(frozen=True, slots=True)
 class Page:
-    """Items of one moment, and whether the range has more."""
+    """Items as of the revision `at` (0 in a transaction), and whether the range has more."""
     items: list[Item]
     more: bool
+    at: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class Counted:
+    """The number of keys in a range as of the revision `at` (0 in a transaction)."""
+    count: int
+    at: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class LeaseInfo:
+    """A lease, its whole time and what is left of it in seconds, and the number of its keys."""
+    lease: int
+    ttl: float
+    left: float
+    keys: int
 
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """What a watch reports. `part` is its place in its revision; `more`: another part follows."""
+    """What a watch reports. `part` is its place in its revision; `more`: another part follows.
+    `previous` is what the key held before, if the watch has asked for that."""
     event: Literal["set", "delete", "expire"]
     key: bytes
     value: bytes | None
     revision: int
     part: int
+    more: bool
+    previous: Item | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class History:
+    """Changes of a key, newest first. `first` is the oldest revision that the node knows of;
+    `more`: it knows further changes."""
+    changes: list[Change]
+    first: int
     more: bool
 
 
@@ -86,13 +143,37 @@ def read_item(key: Data, reply: Fields) -> Item | None:
     return Item(to_bytes(key), reply["value"], reply["revision"]) if reply["found"] else None
 
 
+def read_previous(key: Data, reply: Fields) -> Item | None:
+    previous = reply.get("previous")
+    return Item(to_bytes(key), previous["value"], previous["revision"]) if previous else None
+
+
+def read_written(key: Data, reply: Fields) -> Written:
+    return Written(reply.get("key", to_bytes(key)), reply["revision"], read_previous(key, reply))
+
+
+def read_deleted_keys(reply: Fields) -> DeletedKeys:
+    return DeletedKeys(reply["revision"], reply["deleted"])
+
+
 def read_page(reply: Fields) -> Page:
-    return Page([Item(*item[:3]) for item in reply["items"]], reply["more"])
+    return Page([Item(*item[:3]) for item in reply["items"]], reply["more"], reply.get("at", 0))
 
 
 def read_change(reply: Fields) -> Change:
-    return Change(reply["event"], reply["key"], reply["value"], reply["revision"], reply["part"],
-                  reply.get("more", False))
+    return Change(reply["event"], reply["key"], reply["value"], reply["revision"],
+                  reply.get("part", 0), reply.get("more", False),
+                  read_previous(reply["key"], reply))
+
+
+def read_history(reply: Fields) -> History:
+    return History(list(map(read_change, reply["events"])), reply["first"],
+                   reply.get("more", False))
+
+
+def read_leases(reply: Fields) -> list[LeaseInfo]:
+    return [LeaseInfo(one["lease"], one["ttl_ms"] / 1000, one["left_ms"] / 1000, one["keys"])
+            for one in reply["leases"]]
 
 
 def read_members(reply: Fields) -> list[Member]:

@@ -10,7 +10,8 @@ import os
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from raftbus import Client, Deleted, Error, Item, Op, Page, SyncClient, Txn, When
+from raftbus import (Appended, Client, Counted, Deleted, DeletedKeys, Error, Incremented, Item, Op,
+                     Page, SyncClient, Txn, When, Written)
 from raftbus._link import UNREAD_BYTES_MAX
 
 NODES = os.environ["RAFTBUS_ENDPOINTS"].split(",")
@@ -54,6 +55,82 @@ class Clients(unittest.IsolatedAsyncioTestCase):
         item = Item(b"x", b"1", at := done.revision)
         self.assertEqual(done.results, [at, item, Page([item], False), Deleted(at, True), None])
 
+    async def test_steps_on_ranges_numbers_and_previous_values(self):
+        old = Item(b"r/a", b"1", since := await self.client.set("r/a", "1"))
+        lease = await self.client.grant_lease(600)
+        conditions = When.unchanged("r/", since), When.count("r/", 1), When.alive(lease)
+        done = await self.client.txn(Txn(*conditions).then(
+            Op.swap("r/a", "2", lease=lease), Op.increment("r/a", -5), Op.append("r/a", "0"),
+            Op.set_sequential("r/", ""), Op.count("r/"), Op.scan("r/", limit=1, reverse=True),
+            Op.take("r/a"), Op.delete_range(start="r/", end="r0")))
+        new = Item(b"r/a", b"-30", at := done.revision)
+        self.assertEqual(done.results, [
+            Written(b"r/a", at, old), Incremented(at, -3), Appended(at, 3),
+            Written(b"r/%016d" % at, at, None), Counted(2), Page([new], True),
+            Written(b"r/a", at, new), DeletedKeys(at, 1)])
+        await self.client.revoke_lease(lease)
+        for condition in conditions:
+            self.assertFalse((await self.client.txn(Txn(condition))).succeeded)
+
+    async def test_previous_values_and_the_past(self):
+        await self.client.request("CONFIG", name="history-revisions", value=1000)
+        self.addAsyncCleanup(self.client.request, "CONFIG", name="history-revisions")
+        one = await self.client.swap("h", "1")
+        two = await self.client.swap("h", "2", if_revision=one.revision)
+        gone = await self.client.take("h", if_value="2")
+        items = [Item(b"h", b"1", one.revision), Item(b"h", b"2", two.revision)]
+        self.assertEqual([one.previous, two.previous, gone.previous], [None, *items])
+        self.assertEqual(await self.client.get("h", at=one.revision), items[0])
+        self.assertEqual(await self.client.count("h", at=two.revision), Counted(1, two.revision))
+        history = await self.client.history("h", limit=2)
+        self.assertEqual(([c.value for c in history.changes], history.more), ([None, b"2"], True))
+        change, = await first(1, self.client.watch("h", after=one.revision - 1, prev=True,
+                                                   only="delete"))
+        self.assertEqual((change.revision, change.previous), (gone.revision, items[1]))
+
+    async def test_pages_are_of_one_revision_unless_told_otherwise(self):
+        for one_revision, reverse in (True, False), (True, True), (False, True):
+            keys = [(await self.client.set_sequential("v/", "")).key for _ in range(3)]
+            pages = self.client.pages("v/", page_size=1, reverse=reverse, one_revision=one_revision)
+            found = (await anext(pages)).items
+            self.assertEqual((await self.client.delete_range("v/")).count, 3)
+            found += [item async for page in pages for item in page.items]
+            self.assertEqual([item.key for item in found],
+                             sorted(keys, reverse=reverse)[:3 if one_revision else 1])
+
+    async def test_pages_come_from_one_node_though_another_one_leads(self):
+        await asyncio.gather(self.client.set("w/1", ""), self.client.set("w/2", ""))
+        async with Client(NODES, timeout=30) as client, asyncio.timeout(30):
+            while (status := await client.status())["role"] != "leader":
+                pass
+            items = client.scan("w/", page_size=1)
+            await anext(items)
+            while (await client.status())["node"] == status["node"]:
+                await self.client.elect(status["node"] % 3 + 1)
+            await client.delete("w/2")
+            self.assertEqual((await anext(items)).key, b"w/2")
+
+    async def test_leases_are_granted_renewed_listed_and_revoked(self):
+        lease = await self.client.grant_lease(600)
+        await self.client.set("leased", "", lease=lease)
+        self.assertEqual(await self.client.renew_lease(lease), 600)
+        listed, = [one for one in await self.client.leases() if one.lease == lease]
+        self.assertTrue(0 < listed.left <= listed.ttl == 600 and listed.keys == 1, listed)
+        self.assertEqual(await self.client.renew_leases([lease, 1 << 50]), [1 << 50])
+        self.assertEqual((await self.client.revoke_lease(lease)).count, 1)
+        with self.fails("LEASE_EXPIRED"):
+            await self.client.set("leased", "", lease=lease)
+
+    async def test_a_lease_is_kept_alive_until_it_is_lost(self):
+        with self.fails("LEASE_EXPIRED", "unknown"):
+            async with self.client.lease(3) as lease:
+                after = await self.client.set("timer", "", ttl=3.2)
+                await first(1, self.client.watch("timer", after=after))
+                self.assertTrue(lease.alive and (await self.client.txn(Txn(lease.guard))).succeeded)
+                await self.client.revoke_lease(lease.id)
+                await asyncio.wait_for(lease.lost.wait(), 30)
+                self.assertFalse(lease.alive)
+
     async def test_a_scan_ends_with_its_prefix(self):
         keys = [b"s\xff", b"s\xff\0", b"s\xff\xff", b"t", b"\xff", b"\xff" * 4096]
         await asyncio.gather(*(self.client.set(key, "") for key in keys))
@@ -62,8 +139,11 @@ class Clients(unittest.IsolatedAsyncioTestCase):
 
     async def test_a_write_is_executed_once_though_thousands_want_to_pass_it(self):
         await self.lossy.noop()
-        revision, *_ = await asyncio.gather(self.lossy.set("a/lost-once", "", if_revision=0),
-                                            *(self.lossy.noop() for _ in range(2000)))
+        revision, number, text, *_ = await asyncio.gather(
+            self.lossy.set("a/lost-once", "", if_revision=0),
+            self.lossy.increment("n/lost-once", -2), self.lossy.append("p/lost-once", "abc"),
+            *(self.lossy.noop() for _ in range(2000)))
+        self.assertEqual((number.value, text.size), (-2, 3))
         self.assertEqual((await self.client.get("a/lost-once")).revision, revision)
 
     async def test_a_write_without_a_reply_is_unknown(self):

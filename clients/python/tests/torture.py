@@ -39,4 +39,5 @@ async def main(endpoint, writers):
         await asyncio.gather(watch(client, await client.noop()), write_all(client, int(writers)))
 
 
+sys.stdout.reconfigure(write_through=False)  # whatever PYTHONUNBUFFERED says
 asyncio.run(main(*sys.argv[1:]))

@@ -16,6 +16,9 @@ from raftbus._txn import read_txn
 from raftbus._values import read_change, read_item, read_page
 
 VECTORS = json.loads(pathlib.Path("protocol-vectors.json").read_text())
+VECTORS["requests"] += VECTORS["dialogue"]
+VECTORS["replies"] += [{"about": step["about"], **reply}
+                       for step in VECTORS["dialogue"] for reply in step["replies"]]
 TXN = Txn(When.value("stock", b"3")).then(Op.set("stock", b"2"), Op.get("price"))
 # The client cannot say these.
 UNSAYABLE = {"an id of nil is an id", "no op", "a field given twice", "an array", "JSON",
@@ -55,10 +58,11 @@ def read_and_meant(kind, reply, meant):
             return read_item("k", reply), item or None
         case "scan":
             items = [Item(bytes.fromhex(k), bytes.fromhex(v), r) for k, v, r in meant["items_hex"]]
-            return read_page(reply), Page(items, meant["more"])
+            return read_page(reply), Page(items, meant["more"], meant.get("at", 0))
         case "event":
-            key, value = meant["key"].encode(), meant["value"].encode()
-            return read_change(reply), Change("set", key, value, revision, 0, False)
+            key, value = meant["key"].encode(), meant["value"] and meant["value"].encode()
+            return read_change(reply), Change(meant.get("event", "set"), key, value, revision,
+                                              meant.get("part", 0), meant.get("more", False))
         case "txn":
             results = [revision, Item(b"price", b"12", 7)]
             return read_txn(TXN, reply), TxnResult(True, revision, results)

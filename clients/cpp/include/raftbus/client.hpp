@@ -11,6 +11,7 @@
 
 #include "raftbus/call.hpp"
 #include "raftbus/data.hpp"
+#include "raftbus/lease.hpp"
 #include "raftbus/lock.hpp"
 #include "raftbus/stream.hpp"
 #include "raftbus/txn.hpp"
@@ -39,27 +40,38 @@ enum class Consistency { linearizable, lease, local };  // docs/protocol.md, "Co
 struct ReadOptions {
     Consistency consistency = Consistency::linearizable;
     Timeout timeout = {};
+    Revision at = 0;  // read as of it, or fail with Code::compacted; 0: the newest
 };
 
 // If a condition does not hold, the write fails with Code::condition_failed.
 struct WriteOptions {
     std::optional<Revision> if_revision = {};       // of the key's last write; 0: the key is absent
     std::optional<std::string_view> if_value = {};  // the key exists with this value
-    std::optional<Milliseconds> ttl = {};           // set() only: the key expires after it
+    std::optional<Milliseconds> ttl = {};           // the key that is set expires after it
     Timeout timeout = {};
+    LeaseId lease = 0;  // instead of `ttl`: the key ends with this lease
 };
 
 struct ScanOptions {
-    std::uint64_t page_size = 1000;  // items; each page is of one moment
+    std::uint64_t page_size = 1000;  // items
     bool keys_only = false;
     Consistency consistency = Consistency::linearizable;
     Timeout timeout = {};  // for each page
+    bool reverse = false;
+    Revision at = 0;  // as in ReadOptions
+    // All pages are as of the first one's revision; the scan fails with Code::compacted if that is
+    // gone. Without it each page is of its own moment, and the reader may be slow.
+    bool one_revision = true;
 };
 
 struct WatchOptions {
+    enum class Only { all, set, erase };
+
     std::optional<Revision> after = {};  // report what comes after it; nullopt: from now on
     std::uint64_t incarnation = 0;       // that `after` belongs to; 0: not said
     Timeout timeout = {};                // until a node has begun; then it outlasts any outage
+    bool previous = false;               // changes tell what the key held before
+    Only only = Only::all;               // Only::erase includes keys that expire
 };
 
 struct LockOptions {
@@ -84,18 +96,34 @@ public:
     Client& operator=(Client&& other) noexcept;
     ~Client();
 
-    // Closes all connections. Calls and watches fail with Code::closed, and locks are left to
-    // expire. Their callbacks have run when it returns, unless it is called from one. The
+    // Closes all connections. Calls and watches fail with Code::closed, and leases and locks are
+    // left to expire. Their callbacks have run when it returns, unless it is called from one. The
     // destructor calls it.
     void close() const;
 
     // Reads a key; nullopt if it is absent.
     Call<std::optional<KeyValue>> get(std::string_view key, const ReadOptions& options = {}) const;
+    // The changes of a key that the cluster still knows.
+    Call<History> history(std::string_view key, std::uint64_t limit = 1000,
+                          Timeout timeout = {}) const;
     // Writes a key, and gives the revision.
     Call<Revision> set(std::string_view key, std::string_view value,
                        const WriteOptions& options = {}) const;
+    // As set(), and tells what the key held.
+    Call<Written> swap(std::string_view key, std::string_view value,
+                       const WriteOptions& options = {}) const;
+    // Writes a new key: `prefix`, and the revision in 16 digits. It takes no condition.
+    Call<Written> set_sequential(std::string_view prefix, std::string_view value,
+                                 const WriteOptions& options = {}) const;
+    // Adds to a decimal number. An absent key counts as 0.
+    Call<Incremented> increment(std::string_view key, std::int64_t by = 1,
+                                Timeout timeout = {}) const;
+    // Adds bytes at the end of a value. An absent key counts as empty.
+    Call<Appended> append(std::string_view key, std::string_view value, Timeout timeout = {}) const;
     // Deletes a key. It succeeds if the key is absent, too.
     Call<Deleted> erase(std::string_view key, const WriteOptions& options = {}) const;
+    // As erase(), and tells what the key held.
+    Call<Written> take(std::string_view key, const WriteOptions& options = {}) const;
     // Commits an entry that changes nothing, and gives its revision.
     Call<Revision> noop(Timeout timeout = {}) const;
     // Carries out a transaction.
@@ -105,6 +133,18 @@ public:
     Stream<KeyValue> scan(std::string_view prefix, const ScanOptions& options = {}) const;
     Stream<KeyValue> scan_range(std::string_view start, std::string_view end,
                                 const ScanOptions& options = {}) const;
+    // The same as one page or more, which say at which revision they were read.
+    Stream<Page> pages(std::string_view prefix, const ScanOptions& options = {}) const;
+    Stream<Page> pages_range(std::string_view start, std::string_view end,
+                             const ScanOptions& options = {}) const;
+    // Count such keys.
+    Call<Counted> count(std::string_view prefix, const ReadOptions& options = {}) const;
+    Call<Counted> count_range(std::string_view start, std::string_view end,
+                              const ReadOptions& options = {}) const;
+    // Delete such keys, at one revision.
+    Call<DeletedKeys> erase_prefix(std::string_view prefix, Timeout timeout = {}) const;
+    Call<DeletedKeys> erase_range(std::string_view start, std::string_view end,
+                                  Timeout timeout = {}) const;
 
     // Every change of a key, or of the keys with a prefix, once and in order. The call ends when
     // the watch has begun. Code::compacted or Code::bad_revision, then or later: the changes are
@@ -112,6 +152,20 @@ public:
     Call<Stream<Change>> watch(std::string_view key, const WatchOptions& options = {}) const;
     Call<Stream<Change>> watch_prefix(std::string_view prefix,
                                       const WatchOptions& options = {}) const;
+
+    // A new lease that is kept alive. It outlasts a dead program by `ttl`.
+    Call<Lease> lease(Milliseconds ttl = Milliseconds(10'000)) const;
+    // A new lease, which expires unless it is renewed within `ttl`.
+    Call<LeaseId> grant_lease(Milliseconds ttl, Timeout timeout = {}) const;
+    // Gives a lease its whole time again, and tells that. Code::lease_expired: it is gone.
+    Call<Milliseconds> renew_lease(LeaseId lease, Timeout timeout = {}) const;
+    // Renews many leases with one request, and gives those that are gone.
+    Call<std::vector<LeaseId>> renew_leases(const std::vector<LeaseId>& leases,
+                                            Timeout timeout = {}) const;
+    // Ends a lease, and deletes its keys at one revision.
+    Call<DeletedKeys> revoke_lease(LeaseId lease, Timeout timeout = {}) const;
+    // The leases that are alive, and whose ids are above `after`.
+    Call<LeaseList> leases(LeaseId after = 0, Timeout timeout = {}) const;
 
     // Takes a lock. Code::lock_held: another holder has kept it for LockOptions::wait.
     Call<Lock> lock(std::string_view name, const LockOptions& options = {}) const;

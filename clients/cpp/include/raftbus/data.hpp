@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@ inline namespace v1 {
 
 // A write's place in the log. Revisions only grow, across the whole store.
 using Revision = std::uint64_t;
+using LeaseId = std::uint64_t;  // 0: none
 using Milliseconds = std::chrono::milliseconds;
 
 struct KeyValue {
@@ -29,11 +31,58 @@ struct Deleted {
     bool operator==(const Deleted&) const = default;
 };
 
-// Items of one moment, in the order of their keys.
+// Of a range that was deleted, or a lease that was revoked.
+struct DeletedKeys {
+    Revision revision = 0;
+    std::uint64_t count = 0;
+    bool operator==(const DeletedKeys&) const = default;
+};
+
+struct Written {
+    std::string key;  // that was set or deleted
+    Revision revision = 0;
+    std::optional<KeyValue> previous = {};  // what the key held before
+    bool operator==(const Written&) const = default;
+};
+
+struct Incremented {
+    Revision revision = 0;
+    std::int64_t value = 0;  // afterwards
+    bool operator==(const Incremented&) const = default;
+};
+
+struct Appended {
+    Revision revision = 0;
+    std::uint64_t size = 0;  // of the value afterwards, in bytes
+    bool operator==(const Appended&) const = default;
+};
+
+// Items of one moment, in the order of the scan.
 struct Page {
     std::vector<KeyValue> items;
     bool more = false;  // the range has further keys
+    Revision at = 0;    // at which they were read; 0 in a transaction
     bool operator==(const Page&) const = default;
+};
+
+struct Counted {
+    std::uint64_t count = 0;
+    Revision at = 0;  // as in Page
+    bool operator==(const Counted&) const = default;
+};
+
+struct LeaseInfo {
+    LeaseId lease = 0;
+    Milliseconds ttl{};   // its whole time
+    Milliseconds left{};  // until it expires
+    std::uint64_t keys = 0;
+    bool operator==(const LeaseInfo&) const = default;
+};
+
+// Leases in the order of their ids.
+struct LeaseList {
+    std::vector<LeaseInfo> leases;
+    bool more = false;  // there are further ones after these
 };
 
 // What a watch reports.
@@ -46,7 +95,14 @@ struct Change {
     Revision revision = 0;
     std::uint64_t part = 0;  // its place among the watch's changes of this revision, from 0
     bool more = false;       // another change of this revision follows
+    std::optional<KeyValue> previous = {};  // what the key held, with WatchOptions::previous
     bool operator==(const Change&) const = default;
+};
+
+struct History {
+    std::vector<Change> changes;  // newest first
+    Revision first = 0;           // the oldest revision that the node knows of
+    bool more = false;            // it knows further changes
 };
 
 }  // namespace v1

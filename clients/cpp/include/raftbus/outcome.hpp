@@ -34,12 +34,15 @@ enum class Code {
     unauthorized,
     session_expired,
     // From the library.
-    unreachable,  // no connection at the deadline; the message says why for each node
-    closed,       // the client was closed
-    lock_held,    // another holder kept the lock for the whole wait
-    lock_lost,    // the lock may be another's
-    bad_call,     // wrong settings or arguments, or a blocking call on a client's thread
-    no_resources  // the system gives no memory, thread or file descriptor
+    unreachable,   // no connection at the deadline; the message says why for each node
+    closed,        // the client was closed
+    lock_held,     // another holder kept the lock for the whole wait
+    lock_lost,     // the lock may be another's
+    bad_call,      // wrong settings or arguments, or a blocking call on a client's thread
+    no_resources,  // the system gives no memory, thread or file descriptor
+    // From a node.
+    lease_expired,
+    quota_exceeded
 };
 
 enum class Executed {

@@ -22,29 +22,55 @@ struct When {
     RAFTBUS_EXPORT static When revision(std::string_view key, Revision revision);
     // The key exists, or does not.
     RAFTBUS_EXPORT static When present(std::string_view key, bool present = true);
+    // No key with this prefix was set or deleted after the revision `since`.
+    RAFTBUS_EXPORT static When unchanged(std::string_view prefix, Revision since);
+    // Exactly `count` keys have this prefix.
+    RAFTBUS_EXPORT static When count(std::string_view prefix, std::uint64_t count);
+    // The lease has neither expired nor been revoked.
+    RAFTBUS_EXPORT static When alive(LeaseId lease);
 
     Value fields;
 };
 
 // A step of a transaction.
 struct Op {
-    // Writes a key, which expires after `ttl`. Its result is the Revision.
+    // Writes a key, which expires after `ttl`, or with the `lease`. Its result is the Revision.
     RAFTBUS_EXPORT static Op set(std::string_view key, std::string_view value,
-                                 std::optional<Milliseconds> ttl = {});
+                                 std::optional<Milliseconds> ttl = {}, LeaseId lease = 0);
+    // As set(). Its result is a Written, with what the key held.
+    RAFTBUS_EXPORT static Op swap(std::string_view key, std::string_view value,
+                                  std::optional<Milliseconds> ttl = {}, LeaseId lease = 0);
+    // Writes the key of `prefix` and the revision in 16 digits. Its result is a Written.
+    RAFTBUS_EXPORT static Op set_sequential(std::string_view prefix, std::string_view value,
+                                            std::optional<Milliseconds> ttl = {},
+                                            LeaseId lease = 0);
+    // Adds to a decimal number. Its result is an Incremented.
+    RAFTBUS_EXPORT static Op increment(std::string_view key, std::int64_t by = 1);
+    // Adds bytes at the end of a value. Its result is an Appended.
+    RAFTBUS_EXPORT static Op append(std::string_view key, std::string_view value);
     // Deletes a key. Its result is a Deleted.
     RAFTBUS_EXPORT static Op erase(std::string_view key);
+    // As erase(). Its result is a Written, with what the key held.
+    RAFTBUS_EXPORT static Op take(std::string_view key);
+    // Delete the keys with a prefix, or from `start` to before `end`. The result is a DeletedKeys.
+    RAFTBUS_EXPORT static Op erase_prefix(std::string_view prefix);
+    RAFTBUS_EXPORT static Op erase_range(std::string_view start, std::string_view end);
+    // Count such keys. The result is a Counted.
+    RAFTBUS_EXPORT static Op count(std::string_view prefix);
+    RAFTBUS_EXPORT static Op count_range(std::string_view start, std::string_view end);
     // Reads a key. Its result is an optional<KeyValue>.
     RAFTBUS_EXPORT static Op get(std::string_view key);
     // Read the keys with a prefix, or from `start` to before `end`. The result is a Page.
     RAFTBUS_EXPORT static Op scan(std::string_view prefix, std::uint64_t limit = 1000,
-                                  bool keys_only = false);
+                                  bool keys_only = false, bool reverse = false);
     RAFTBUS_EXPORT static Op scan_range(std::string_view start, std::string_view end,
-                                        std::uint64_t limit = 1000, bool keys_only = false);
+                                        std::uint64_t limit = 1000, bool keys_only = false,
+                                        bool reverse = false);
 
     Value fields;
 };
 
-// Conditions, and the steps that are carried out as one write; at most 128 of them together.
+// Conditions, and the steps that are carried out as one write; at most 1,024 of them together.
 struct Txn {
     // Adds a condition.
     Txn& when(When condition) { return add(conditions, std::move(condition.fields)); }
@@ -62,7 +88,8 @@ private:
     }
 };
 
-using OpResult = std::variant<Revision, Deleted, std::optional<KeyValue>, Page>;
+using OpResult = std::variant<Revision, Deleted, std::optional<KeyValue>, Page, Written,
+                              Incremented, Appended, DeletedKeys, Counted>;
 
 struct TxnResult {
     bool succeeded = false;         // the conditions held

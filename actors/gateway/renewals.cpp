@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "actors/gateway/renewals.hpp"
+
+#include "storage/parts/leases.hpp"
+
+namespace raftbus {
+namespace {
+
+constexpr Duration kBetweenRenewals = 10ms;
+constexpr std::size_t kRenewedTogether = 4'096;  // leases, unless one request has more
+
+}  // namespace
+
+void GatewayRenewals::add(RequestKey key, LeaseQuery query) {
+    if (covered(query.leases))
+        return parts_.reads.add(key, client::Consistency::linearizable, std::move(query));
+    const auth::Caller caller = parts_.in_flight.find(key)->caller;
+    const Moment deadline = parts_.in_flight.find(key)->deadline;
+    Entry& entry =
+        gathering_.try_emplace({caller.holder, caller.rotations}, Entry{caller}).first->second;
+    if (!entry.leases.empty() && entry.leases.size() + query.leases.size() > kRenewedTogether)
+        send(std::exchange(entry, {caller}));
+    // No lease has an id that the log cannot hold.
+    for (const std::uint64_t lease : query.leases)
+        entry.leases.push_back(lease < kIndexEnd ? lease : 0);
+    entry.deadline = std::max(entry.deadline, deadline);
+    entry.requests.push_back({key, std::move(query)});
+}
+
+bool GatewayRenewals::covered(const std::vector<std::uint64_t>& leases) const {
+    return std::ranges::all_of(leases, [&](std::uint64_t lease) {
+        const auto until = covered_until_.find(lease);
+        return until != covered_until_.end() && context_.now() < until->second;
+    });
+}
+
+void GatewayRenewals::send_waiting() {
+    for (const auto& [entry, outcome] : std::exchange(decided_, {})) answer(entry, outcome);
+    if (gathering_.empty() || pause_.running()) return;
+    for (auto& [caller, entry] : std::exchange(gathering_, {})) send(std::move(entry));
+    pause_.start(kBetweenRenewals);
+}
+
+void GatewayRenewals::send(Entry entry) {
+    entry.sent = context_.now();
+    const RequestKey key = parts_.in_flight.add({.op = client::Op::no_op,
+                                                 .deadline = entry.deadline,
+                                                 .caller = entry.caller,
+                                                 .internal = true});
+    const std::string leases = pack_numbers(entry.leases);
+    parts_.writes.add(
+        key, {.kind = CommandKind::renew, .value = leases, .author = parts_.author(entry.caller)});
+    sent_.emplace(key, std::move(entry));
+}
+
+void GatewayRenewals::on_outcome(RequestKey entry, Outcome outcome) {
+    if (auto sent = sent_.extract(entry))
+        decided_.emplace_back(std::move(sent.mapped()), std::move(outcome));
+}
+
+void GatewayRenewals::answer(const Entry& entry, const Outcome& outcome) {
+    if (const auto* failure = std::get_if<client::Failure>(&outcome)) {
+        for (const Waiting& waiting : entry.requests) parts_.replies.give(waiting.key, *failure);
+        return;
+    }
+    const std::vector<std::uint64_t>& ttls = std::get<Renewed>(outcome).ttl_ms;
+    CHECK(ttls.size() == entry.leases.size(), "the state tells of each");
+    forget_old();
+    auto ttl_ms = ttls.begin();
+    for (const Waiting& waiting : entry.requests) {
+        LeaseAnswer answer{waiting.query.form};
+        for (const std::uint64_t lease : waiting.query.leases) {
+            answer.leases.push_back({lease, *ttl_ms++});
+            const Moment until = entry.sent + renewal_slack(answer.leases.back().ttl_ms) / 2;
+            if (until <= context_.now()) continue;
+            covered_until_[lease] = until;
+            to_forget_.emplace_back(until, lease);
+        }
+        parts_.reads.give_leases(waiting.key, answer);
+    }
+}
+
+void GatewayRenewals::forget_old() {
+    for (; !to_forget_.empty() && to_forget_.front().first <= context_.now();
+         to_forget_.pop_front()) {
+        const auto at = covered_until_.find(to_forget_.front().second);
+        if (at != covered_until_.end() && at->second <= context_.now()) covered_until_.erase(at);
+    }
+}
+
+}  // namespace raftbus

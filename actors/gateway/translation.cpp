@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "actors/gateway/translation.hpp"
+
+#include <forward_list>
+#include <utility>
+
+#include "storage/commands/transaction.hpp"
+#include "storage/kv/key_interval.hpp"
+
+namespace raftbus {
+namespace {
+
+KeyInterval interval_of(const client::KeySpan& keys) {
+    if (const auto* range = std::get_if<client::Range>(&keys))
+        return KeyInterval::of(range->start, range->end);
+    return KeyInterval::of_prefix(std::get<client::Prefix>(keys).prefix);
+}
+
+class CommandMaker {
+public:
+    CommandMaker(const GatewayOptions& options, const client::Limits& limits, std::string& bytes)
+        : options_(options), limits_(limits), bytes_(bytes) {}
+
+    Command operator()(const client::Set& set) {
+        if (!set.plain()) return alone(step_of(set), set.condition);
+        return {CommandKind::set,
+                set.key,
+                set.value,
+                set.condition.if_revision,
+                set.condition.if_value,
+                set.ttl_ms.value_or(0)};
+    }
+    Command operator()(const client::Delete& erase) {
+        if (erase.previous) return alone(step_of(erase), erase.condition);
+        return {CommandKind::erase,
+                erase.key,
+                {},
+                erase.condition.if_revision,
+                erase.condition.if_value};
+    }
+    Command operator()(const client::DeleteRange& erase) { return alone(step_of(erase), {}); }
+    Command operator()(const client::Increment& add) { return alone(step_of(add), add.condition); }
+    Command operator()(const client::Append& add) { return alone(step_of(add), add.condition); }
+    Command operator()(const client::NoOp&) { return {}; }
+    Command operator()(const client::Txn& txn) {
+        client::TxnParts parts = client::read_txn(txn, limits_);
+        return packed({options_.scan_items_max, options_.scan_bytes_max,
+                       std::move(parts.conditions), steps_of(parts.then),
+                       steps_of(parts.otherwise)});
+    }
+
+    // A session with a lease must not end of itself while the lease lives.
+    Command operator()(const client::OpenSession& session) {
+        if (!session.ttl_ms)
+            return {.kind = CommandKind::session, .ttl_ms = options_.session_life_ms};
+        const std::uint64_t life_ms =
+            std::min(options_.session_life_ms + session.ttl_ms, kIndexEnd - 1);
+        return numbered({.kind = CommandKind::lease, .ttl_ms = session.ttl_ms}, {life_ms});
+    }
+    Command operator()(const client::GrantLease& lease) {
+        return {.kind = CommandKind::lease, .ttl_ms = lease.ttl_ms};
+    }
+    Command operator()(const client::Revoke& revoke) {
+        return numbered({CommandKind::revoke}, {revoke.lease});
+    }
+    Command operator()(const client::SetQuota& quota) {
+        return numbered({CommandKind::quota, quota.prefix}, {quota.keys_max, quota.bytes_max});
+    }
+    Command operator()(const client::Configure& setting) {
+        const Command command{CommandKind::setting, setting.name};
+        return setting.value ? numbered(command, {*setting.value}) : command;
+    }
+    Command operator()(const auto&) {
+        CHECK(false, "it is a write");
+        return {};
+    }
+
+private:
+    Command numbered(Command command, std::initializer_list<std::uint64_t> numbers) {
+        command.value = bytes_ = pack_numbers(numbers);
+        return command;
+    }
+    Command packed(const Transaction& transaction) {
+        append_transaction(bytes_, transaction);
+        return {.kind = CommandKind::transaction, .value = bytes_};
+    }
+    // It may return one value, however large.
+    Command alone(const TransactionStep& step, const client::Condition& condition) {
+        Transaction transaction{.bytes_max = UINT64_MAX, .then = {step}, .alone = true};
+        if (condition.if_revision)
+            transaction.conditions.push_back({.key = step.key, .revision = condition.if_revision});
+        if (condition.if_value)
+            transaction.conditions.push_back({.key = step.key, .value = condition.if_value});
+        return packed(transaction);
+    }
+
+    std::vector<TransactionStep> steps_of(const std::vector<client::TxnStep>& steps) {
+        std::vector<TransactionStep> all;
+        all.reserve(steps.size());
+        for (const client::TxnStep& step : steps)
+            all.push_back(std::visit([this](const auto& one) { return step_of(one); }, step));
+        return all;
+    }
+    TransactionStep step_of(const client::Set& set) {
+        return {.kind = StepKind::set,
+                .key = set.key,
+                .value = set.value,
+                .ttl_ms = set.ttl_ms.value_or(0),
+                .lease = set.lease,
+                .previous = set.previous,
+                .sequence = set.sequence};
+    }
+    TransactionStep step_of(const client::Delete& erase) {
+        return {.kind = StepKind::erase, .key = erase.key, .previous = erase.previous};
+    }
+    TransactionStep step_of(const client::Get& get) {
+        return {.kind = StepKind::get, .key = get.key};
+    }
+    TransactionStep step_of(const client::Increment& add) {
+        return {.kind = StepKind::increment, .key = add.key, .by = add.by};
+    }
+    TransactionStep step_of(const client::Append& add) {
+        return {.kind = StepKind::append,
+                .key = add.key,
+                .value = add.value,
+                .limit = options_.value_bytes_max};
+    }
+    TransactionStep step_of(const client::Scan& scan) {
+        return on(scan.keys, {.kind = StepKind::scan,
+                              .limit = scan.limit,
+                              .keys_only = scan.keys_only,
+                              .reverse = scan.reverse});
+    }
+    TransactionStep step_of(const client::Count& count) {
+        return on(count.scan.keys, {StepKind::count});
+    }
+    TransactionStep step_of(const client::DeleteRange& erase) {
+        return on(erase.keys, {.kind = StepKind::erase_range, .limit = erase.limit});
+    }
+    TransactionStep on(const client::KeySpan& keys, TransactionStep step) {
+        const KeyInterval& kept = intervals_.emplace_front(interval_of(keys));
+        step.key = kept.start;
+        step.end = kept.end;
+        return step;
+    }
+
+    const GatewayOptions& options_;
+    const client::Limits& limits_;
+    std::string& bytes_;
+    std::forward_list<KeyInterval> intervals_;  // steps point into them
+};
+
+RangeQuery range_query_of(const client::Scan& scan, const GatewayOptions& options) {
+    RangeQuery query{interval_of(scan.keys).query(), scan.as_of, scan.min_revision,
+                     scan.max_revision};
+    query.scan.limit = std::min(scan.limit, options.scan_items_max);
+    query.scan.bytes_max = options.scan_bytes_max;
+    query.scan.keys_only = scan.keys_only;
+    query.scan.reverse = scan.reverse;
+    return query;
+}
+
+}  // namespace
+
+Command command_of(const client::Operation& operation, const GatewayOptions& options,
+                   const client::Limits& limits, std::string& bytes) {
+    return std::visit(CommandMaker(options, limits, bytes), operation);
+}
+
+Query query_of(const client::Operation& operation, const GatewayOptions& options,
+               std::uint32_t lease_user, ShortCopies& keys) {
+    if (const auto* get = std::get_if<client::Get>(&operation))
+        return GetQuery{keys.copy(get->key), get->as_of};
+    if (const auto* scan = std::get_if<client::Scan>(&operation)) {
+        RangeQuery query = range_query_of(*scan, options);
+        if (scan->as_of || scan->filters()) return query;
+        return std::move(query.scan);
+    }
+    if (const auto* count = std::get_if<client::Count>(&operation)) {
+        RangeQuery query = range_query_of(count->scan, options);
+        query.scan.keys_only = true;
+        query.counted = 0;
+        return query;
+    }
+    if (const auto* history = std::get_if<client::History>(&operation))
+        return HistoryQuery{SharedBytes::copy(history->get.key),
+                            std::min(history->limit, options.scan_items_max),
+                            options.scan_bytes_max, history->get.as_of};
+    if (const auto* list = std::get_if<client::ListLeases>(&operation)) {
+        LeaseQuery query{LeaseForm::list, {}, lease_user, list->after, list->limit};
+        if (list->lease) query.leases = {list->lease};
+        return query;
+    }
+    CHECK(std::holds_alternative<client::ListQuotas>(operation), "it is a query");
+    return QuotaQuery{};
+}
+
+}  // namespace raftbus

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: MPL-2.0
+// translation: turns what clients ask for into the state's commands and queries.
+//
+// Owns: which writes are transactions to the state, and that this node's limits go with them, so
+// that all nodes apply the same. Must not know: who asks, where they go next.
+#pragma once
+
+#include <string>
+
+#include "actors/options.hpp"
+#include "messages/client/codec.hpp"
+#include "messages/short_copies.hpp"
+#include "storage/commands/command.hpp"
+
+namespace raftbus {
+
+// For an op that takes a session, or a SESSION; without session, author and trace context. The
+// command points into the request, and into `bytes`.
+Command command_of(const client::Operation& operation, const GatewayOptions& options,
+                   const client::Limits& limits, std::string& bytes);
+
+// For an op that is a query; copies what it needs. `lease_user`: see Leases::Lease::usable_by().
+Query query_of(const client::Operation& operation, const GatewayOptions& options,
+               std::uint32_t lease_user, ShortCopies& keys);
+
+}  // namespace raftbus

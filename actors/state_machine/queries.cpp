@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "actors/state_machine/queries.hpp"
+
+#include "storage/kv/past_reads.hpp"
+#include "storage/parts/parts.hpp"
+
+namespace raftbus {
+namespace {
+
+constexpr Duration kLookAtPinsEvery = std::chrono::seconds(2);
+
+}  // namespace
+
+std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& rest, Work& work) {
+    if (const auto* get = std::get_if<GetQuery>(&query)) {
+        if (get->as_of) return get_as_of(state_, *get, work);
+        GetAnswer answer{state_.get_some(get->key.view(), work)};
+        work.spend_find(answer.item ? answer.item->value.size() : 0);
+        return answer;
+    }
+    if (const auto* plain = std::get_if<ScanQuery>(&query)) return scan(*plain, work);
+    if (const auto* keys = std::get_if<RangeQuery>(&query)) return range(*keys, rest, work);
+    if (const auto* key = std::get_if<HistoryQuery>(&query)) return history_of(state_, *key, work);
+    if (const auto* wanted = std::get_if<LeaseQuery>(&query)) return leases(*wanted, work);
+    CHECK(std::holds_alternative<QuotaQuery>(query), "there are no other queries");
+    return QuotaAnswer{state_.parts().quotas.all()};
+}
+
+std::optional<Answer> Queries::scan(const ScanQuery& query, Work& work) {
+    std::optional<ScanAnswer> answer = state_.scan_some(query, work);
+    if (!answer) return std::nullopt;
+    if (answer->more) pin(KeyInterval::of(query), state_.applied().index);
+    return std::move(*answer);
+}
+
+std::optional<Answer> Queries::range(RangeQuery query, std::optional<Query>& rest, Work& work) {
+    const KeyInterval keys = KeyInterval::of(query.scan);
+    std::optional<Answer> answer = read_range(state_, query, work);
+    const auto* page = answer ? std::get_if<ScanAnswer>(&*answer) : nullptr;
+    if (!answer || (page && page->more)) pin(keys, query.as_of);
+    if (!answer) rest = std::move(query);
+    return answer;
+}
+
+// The state's clock does not advance between entries: the time that is left is told by this node's.
+LeaseAnswer Queries::leases(const LeaseQuery& query, Work& work) const {
+    const Leases& leases = state_.parts().leases;
+    const std::int64_t passed_us =
+        clock_ == state_.clock() ? (context_.now() - clock_since_).count() : 0;
+    LeaseAnswer answer{query.form};
+    const auto add = [&](std::uint64_t id, const Leases::Lease* lease) {
+        work.spend(Work::kItem);
+        if (lease && lease->usable_by(query.owner) && lease->expires_at > state_.clock()) {
+            const std::int64_t left_us = lease->expires_at.value - state_.clock().value - passed_us;
+            const auto left_ms =
+                static_cast<std::uint64_t>(std::max<std::int64_t>(left_us, 0) / 1'000);
+            answer.leases.push_back(
+                {id, lease->ttl_ms, std::min(left_ms, lease->ttl_ms), lease->keys.size()});
+        } else if (query.form != LeaseForm::list) {
+            answer.leases.push_back({id});
+        }
+    };
+    for (const std::uint64_t id : query.leases) add(id, leases.find(id));
+    if (!query.leases.empty()) return answer;
+    auto next = leases.ids().upper_bound(query.after);
+    for (; next != leases.ids().end() && answer.leases.size() < query.limit; ++next)
+        add(*next, leases.find(*next));
+    answer.more = next != leases.ids().end();
+    return answer;
+}
+
+void Queries::applied() {
+    if (std::exchange(clock_, state_.clock()) != state_.clock()) clock_since_ = context_.now();
+}
+
+// ---- pins
+
+void Queries::pin(const KeyInterval& keys, LogIndex as_of) {
+    state_.past().pin(keys, as_of, state_.applied().index, context_.now() + kPinnedFor);
+    if (!tick_.running()) tick_.start(kLookAtPinsEvery);
+}
+
+void Queries::pin_for(const WatchedKey& key, LogIndex from) {
+    const KeyInterval keys = interval_of(key);
+    const LogIndex applied = state_.applied().index;
+    const LogIndex wanted = from ? std::min(from.previous(), applied) : applied;
+    pin(keys, std::max(wanted, state_.past().first(keys, applied)));
+}
+
+void Queries::pin_watched() {
+    watches_.each_telling_previous(std::bind_front(&Queries::pin_for, this));
+}
+
+void Queries::on_timer(TimerId id, bool readable) {
+    if (!tick_.fired(id)) return;
+    if (readable) {
+        pin_watched();
+        state_.past().release(context_.now());
+        state_.past().trim(state_.applied().index, state_.clock());
+    }
+    if ((!readable || state_.past().busy()) && !tick_.running()) tick_.start(kLookAtPinsEvery);
+}
+
+}  // namespace raftbus

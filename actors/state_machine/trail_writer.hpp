@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: MPL-2.0
+// trail_writer: gathers lines about what was applied, and has another thread add them to files.
+//
+// Owns: the lines that wait. The state machine calls write() before each flush, and its jobs run in
+// order: so lines are durable before the log can lose their entries. Must not know: what they say.
+#pragma once
+
+#include <deque>
+
+#include "actors/timer.hpp"
+#include "storage/audit/files.hpp"
+
+namespace raftbus {
+
+class TrailWriter {
+public:
+    TrailWriter(Context& context, JobId job, TimerId gather)
+        : context_(context), job_(job), gather_(context, gather) {}
+
+    // From now on lines are written there. The files must outlive the node's jobs.
+    void keep_in(TrailFiles& files);
+    // Null: there are none.
+    TrailFiles* files() const { return files_; }
+    // False without files, and for a batch that is applied again after a start.
+    bool wants(const BatchHeader& batch) const { return files_ && batch.first > last_; }
+    // The lines of a batch that it wants. `head` comes first if they begin a write.
+    void add(const BatchHeader& batch, std::string_view lines, std::string_view head = {});
+    // Hands what has gathered to a job.
+    void write();
+
+    void on_timer(TimerId id);
+    // False: the job is another part's.
+    bool on_job_done(JobId id);
+
+private:
+    struct Writing {
+        std::string lines;
+        Status done = Done{};
+    };
+    void report(const Status& status);
+
+    Context& context_;
+    const JobId job_;
+    TrailFiles* files_ = nullptr;
+    std::string lines_;      // gathered,
+    LogIndex first_, last_;  // of these revisions; `first_` is 0 if there are none
+    Timer gather_;
+    std::deque<std::shared_ptr<Writing>> writing_;
+    std::uint64_t writing_bytes_ = 0;
+    bool failing_ = false;  // the log has said so
+};
+
+}  // namespace raftbus

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: MPL-2.0
+// quota, config: the limits that are changed while a cluster runs.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/commands/data/requests.hpp"
+#include "cli/node/history_option.hpp"
+#include "cli/progress.hpp"
+#include "client/display.hpp"
+#include "client/survey.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+// ---- quota
+
+Exit list_quotas(Session& session) {
+    const Value reply = succeeded(session.client->call({{"op", "QUOTAS"}}, Effect::reads)).body;
+    const auto limit = [](const Value& most) { return most.number() ? most : Value(); };
+    Records records{{"prefix", "keys", "keys_max", "bytes", "bytes_max"}, {}};
+    for (const Value& quota : reply["quotas"].list())
+        records.rows.push_back({quota["prefix"], quota["keys"], limit(quota["keys_max"]),
+                                quota["bytes"], limit(quota["bytes_max"])});
+    print_list(session.output, records);
+    return Exit::done;
+}
+
+Exit run_quota(Session& session) {
+    const auto& words = session.options.words;
+    const std::uint64_t keys = session.options.number("keys").value_or(0),
+                        bytes = session.options.bytes("bytes").value_or(0);
+    const bool limits = keys || bytes;
+    if (!limits && (words.empty() || (words.size() == 1 && words[0] == "list")))
+        return list_quotas(session);
+    if (words.size() != 2 || words[0] != (limits ? "set" : "remove"))
+        throw Failure(
+            Exit::refused, "quota takes list, set PREFIX with --keys or --bytes, or remove PREFIX",
+            "for example: raftbus quota set app/ --bytes 1GiB; the prefix '' means all keys");
+    const Value reply = write(
+        session,
+        {{"op", "QUOTA"}, {"prefix", Blob{words[1]}}, {"keys_max", keys}, {"bytes_max", bytes}});
+    std::string line = fmt::format("OK revision {}", reply["revision"].number());
+    if (limits)
+        line += fmt::format(", holds {} keys and {}", reply["keys"].number(),
+                            bytes_text(reply["bytes"].number()));
+    print_record(session.output,
+                 {{"ok", true},
+                  {"revision", reply["revision"]},
+                  {"keys", reply["keys"]},
+                  {"bytes", reply["bytes"]}},
+                 line);
+    return Exit::done;
+}
+
+// ---- config
+
+Value tuned_value(const Output& output, const Value& setting) {
+    const Tunable* tunable = find_tunable(setting["name"].text());
+    const std::uint64_t value = setting["value"].number();
+    if (output.format == Format::json || !tunable) return value;
+    if (value == 0) return "off";
+    if (tunable->unit == SettingUnit::bytes) return bytes_text(value);
+    if (tunable->unit == SettingUnit::count) return value;
+    return value % 1000 ? fmt::format("{}ms", value) : fmt::format("{}s", value / 1000);
+}
+
+// Nodes that agree on an option share its row.
+Exit list_settings(Session& session) {
+    Records records{{"option", "value", "source", "nodes"}, {}};
+    for (const NodeView& view : survey(*session.client, session.client->timeout())) {
+        if (!view.status) {
+            session.output.note(fmt::format("n{} does not answer: {}", view.node, view.reason));
+            continue;
+        }
+        for (const Value& setting : (*view.status)["settings"].list()) {
+            const std::uint64_t revision = setting["revision"].number();
+            const std::vector<Value> row{
+                setting["name"], tuned_value(session.output, setting),
+                revision ? fmt::format("set at revision {}", revision) : "node's option",
+                fmt::format("n{}", view.node)};
+            const auto same = std::ranges::find_if(records.rows, [&](const auto& other) {
+                return std::equal(row.begin(), row.end() - 1, other.begin());
+            });
+            if (same == records.rows.end())
+                records.rows.push_back(row);
+            else
+                same->back() = fmt::format("{} n{}", same->back().text(), view.node);
+        }
+    }
+    std::ranges::stable_sort(records.rows, {}, [](const auto& row) { return row[0].text(); });
+    print_list(session.output, records);
+    return Exit::done;
+}
+
+// The settings that the words name, each with its value; empty to unset it.
+Value::Map settings_from(const std::string& name, const std::optional<std::string>& text) {
+    if (name == "history") {
+        const HistoryLimits limits = history_from({text.value_or("off"), name});
+        const auto set_to = [&](std::uint64_t value) { return text ? Value(value) : Value(); };
+        Value::Map all{{"history-time", set_to(limits.time_ms)},
+                       {"history-revisions", set_to(limits.revisions)},
+                       {"history-bytes", set_to(limits.bytes)}};
+        // The history must not be off in between.
+        std::stable_partition(all.begin(), all.end(),
+                              [](const auto& one) { return one.second.number() > 0; });
+        return all;
+    }
+    const Tunable* tunable = find_tunable(name);
+    if (!tunable) {
+        std::vector<std::string> names{"history"};
+        for (const Tunable& one : kTunables) names.emplace_back(one.name);
+        throw Failure(Exit::refused,
+                      in_quotes(name) + " is no option that can be changed while the cluster runs",
+                      fmt::format("these can: {}", fmt::join(names, ", ")));
+    }
+    if (!text) return {{name, Value()}};
+    Options given;
+    given.add(name, {*text, name});
+    if (tunable->unit == SettingUnit::milliseconds)
+        return {{name, static_cast<std::uint64_t>(
+                           given.duration(name, std::chrono::seconds(1))->count() / 1000)}};
+    return {
+        {name, *(tunable->unit == SettingUnit::bytes ? given.bytes(name) : given.number(name))}};
+}
+
+Exit run_config(Session& session) {
+    const auto& words = session.options.words;
+    if (words.empty() || (words.size() == 1 && words[0] == "list")) return list_settings(session);
+    const bool sets = words.size() == 3 && words[0] == "set";
+    if (!sets && (words.size() != 2 || words[0] != "unset"))
+        throw Failure(Exit::refused, "config takes list, set OPTION VALUE, or unset OPTION",
+                      "for example: raftbus config set history 1h");
+    Value reply;
+    for (const auto& [name, value] :
+         settings_from(words[1], sets ? std::optional(words[2]) : std::nullopt))
+        reply = write(session, {{"op", "CONFIG"}, {"name", name}, {"value", value}});
+    print_record(session.output, {{"ok", true}, {"revision", reply["revision"]}},
+                 fmt::format("OK revision {}", reply["revision"].number()));
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb quota_verb() {
+    return {.name = "quota",
+            .group = "Maintenance",
+            .synopsis = "[list|set|remove] [PREFIX]",
+            .summary = "limit the keys and bytes under a prefix",
+            .details =
+                "Bytes are those of keys and values. A write that would exceed a quota is refused "
+                "with QUOTA_EXCEEDED; one that frees room always passes. A new quota first counts "
+                "what is there, and other requests wait meanwhile.",
+            .options = {{.name = "keys", .value = "N", .help = "set: maximum number of keys"},
+                        {.name = "bytes",
+                         .value = "SIZE",
+                         .help = "set: maximum size of keys and values"}},
+            .examples = {{{"raftbus quota set app/ --keys 100000 --bytes 1GiB",
+                           "limit one application"},
+                          {"raftbus quota set '' --bytes 20GiB", "limit all keys together"},
+                          {"raftbus quota", "show what is used"}}},
+            .words_max = 2,
+            .run = run_quota};
+}
+
+Verb config_verb() {
+    return {
+        .name = "config",
+        .group = "Maintenance",
+        .synopsis = "[list|set|unset] [OPTION [VALUE]]",
+        .summary = "show or change options while the cluster runs",
+        .details =
+            "What is set is in the log: it holds for all nodes, also after restarts and for those "
+            "that join, in place of their own options of that name. unset gives them those back. "
+            "list shows which options can be changed, what is in force on each node, and why.",
+        .examples = {{{"raftbus config", "what is in force"},
+                      {"raftbus config set history 1h", "keep the past for an hour"},
+                      {"raftbus config unset value-bytes-max", "back to the nodes' own option"}}},
+        .words_max = 3,
+        .run = run_config};
+}
+
+}  // namespace raftbus::cli

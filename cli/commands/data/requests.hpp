@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: MPL-2.0
+// requests: what the verbs on keys share: their common options, ranges, and paging.
+#pragma once
+
+#include "cli/verb.hpp"
+
+namespace raftbus::cli {
+
+extern const OptionSpec kConsistency, kAt, kStart, kEnd, kNoRetry, kTrace;
+
+// Adds what --consistency and --at say.
+void add_view(Value::Map& request, const Options& options);
+// Sends a write, as --no-retry and --trace say. Throws Failure unless it succeeds.
+Value write(Session& session, Value::Map request);
+// In milliseconds, rounded up; a plain number is seconds. Throws Failure.
+std::uint64_t ttl_from(const Setting& setting);
+// Throws Failure unless the word is a number from 1. `what`: "revision".
+std::uint64_t positive_from(std::string_view what, const std::string& word);
+
+// All keys with a prefix, or those of --start and --end.
+struct KeyRange {
+    std::string start, end;
+    bool prefix = false;  // `start` is one
+
+    // Throws Failure if there are both.
+    static KeyRange from(const std::optional<std::string>& prefix, const Options& options);
+    void add_to(Value::Map& request) const;
+};
+
+// The items of a scan, all of one revision, in as many requests as the nodes' limits require.
+class ScanItems {
+public:
+    // `fields`: all of the request but op, range and limit.
+    ScanItems(Client& client, KeyRange range, Value::Map fields, std::uint64_t limit = UINT64_MAX)
+        : client_(client), range_(std::move(range)), fields_(std::move(fields)), left_(limit) {}
+
+    // [key, value, revision]; null at the end. Valid until next(). Throws Failure.
+    const Value* item();
+    void next() { ++at_; }
+    // At the end: it was the limit.
+    bool more() const { return more_; }
+
+private:
+    Client& client_;
+    KeyRange range_;  // what is left
+    Value::Map fields_;
+    std::uint64_t left_;
+    Value page_;
+    std::size_t at_ = 0;
+    bool more_ = true;
+};
+
+}  // namespace raftbus::cli

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: MPL-2.0
+// txn: several keys tested and changed as one write.
+#include <fmt/format.h>
+
+#include <iostream>
+
+#include "cli/commands/data/requests.hpp"
+#include "cli/files.hpp"
+#include "cli/json.hpp"
+#include "cli/runner.hpp"
+#include "cli/verb.hpp"
+#include "client/display.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+std::string text_from(const std::string& file) {
+    if (file == "-") return read_all(std::cin, kMessageBytesMax);
+    return read_file(file, "the transaction", kMessageBytesMax);
+}
+
+// Checks only the names of the fields: the node checks what is in them.
+Value::Map request_from(const std::string& text) {
+    const Result<Value> json = from_json(text);
+    const auto* fields = json ? std::get_if<Value::Map>(&json->data) : nullptr;
+    if (!fields) {
+        throw Failure(Exit::refused,
+                      "the transaction is " + (json ? "not an object" : json.error().message),
+                      R"(write {"if": [...], "then": [...], "else": [...]})");
+    }
+    Value::Map request{{"op", "TXN"}};
+    for (const auto& [name, value] : *fields) {
+        if (name != "if" && name != "then" && name != "else" && name != "prev") {
+            throw Failure(Exit::refused, "a transaction has no field " + in_quotes(name),
+                          "it has if, then, else and prev");
+        }
+        request.emplace_back(name, value);
+    }
+    return request;
+}
+
+std::string key_text(const Value& step) {
+    return escaped(step["key"].text());
+}
+
+// What one step did, on one line or, for scans, several.
+void print_result(const Output& output, const Value& step, const Value& result) {
+    const std::string_view op = step["op"].text();
+    if (op == "SET") {
+        output.out << fmt::format("set {}\n", key_text(result["key"].empty() ? step : result));
+    } else if (op == "INCREMENT") {
+        output.out << fmt::format("increment {}: {}\n", key_text(step), result["value"].text());
+    } else if (op == "APPEND") {
+        output.out << fmt::format("append {}: {} bytes\n", key_text(step), result["size"].number());
+    } else if (op == "COUNT") {
+        output.out << fmt::format("count: {} keys\n", result["count"].number());
+    } else if (!result["deleted"].empty()) {
+        output.out << fmt::format("delete: {} keys\n", result["deleted"].number());
+    } else if (op == "DELETE") {
+        output.out << fmt::format("delete {}{}\n", key_text(step),
+                                  result["found"].is_true() ? "" : ": not found");
+    } else if (op == "GET") {
+        output.out << fmt::format(
+            "get {}: {}\n", key_text(step),
+            result["found"].is_true() ? escaped(result["value"].text()) : "not found");
+    } else {
+        const Value::List& items = result["items"].list();
+        output.out << fmt::format("scan: {} keys{}\n", items.size(),
+                                  result["more"].is_true() ? ", and more" : "");
+        for (const Value& item : items)
+            output.out << fmt::format("  {} = {}\n", escaped(item[0].text()),
+                                      escaped(item[1].text()));
+    }
+    if (!result["previous"].empty())
+        output.out << fmt::format("  was {}\n", escaped(result["previous"]["value"].text()));
+}
+
+Exit run_txn(Session& session) {
+    const auto& words = session.options.words;
+    if (words.empty() && session.runner.in_shell())
+        throw Failure(Exit::refused, "the shell itself reads from stdin",
+                      "give the transaction in a file: txn FILE");
+    const Value::Map request = request_from(text_from(words.empty() ? "-" : words[0]));
+    const Reply reply = session.client->call(
+        request, session.options.on("no-retry") ? Effect::writes : Effect::writes_once);
+    succeeded(reply);
+    const bool held = reply.body["succeeded"].is_true();
+    const Value& results = reply.body["results"];
+    if (session.output.format == Format::json) {
+        print_json(session.output, Value::Map{{"ok", true},
+                                              {"succeeded", held},
+                                              {"revision", reply.body["revision"]},
+                                              {"results", results}});
+    } else {
+        session.output.out << fmt::format("{} revision {}\n", held ? "OK" : "ELSE",
+                                          reply.body["revision"].number());
+        const Value sent(request);
+        const Value::List& steps = sent[held ? "then" : "else"].list();
+        for (std::size_t i = 0; i < steps.size(); ++i)
+            print_result(session.output, steps[i], results[i]);
+    }
+    return held ? Exit::done : Exit::answered_no;
+}
+
+}  // namespace
+
+Verb txn_verb() {
+    return {.name = "txn",
+            .group = "Data",
+            .synopsis = "[FILE]",
+            .summary = "test and change several keys as one write",
+            .details =
+                "Reads JSON from FILE, or from stdin if FILE is missing or -:\n"
+                "  {\"if\":   [{\"key\": \"stock\", \"value\": \"3\"}],\n"
+                "   \"then\": [{\"op\": \"SET\", \"key\": \"stock\", \"value\": \"2\"}],\n"
+                "   \"else\": [{\"op\": \"GET\", \"key\": \"stock\"}]}\n"
+                "A condition has a key and one of value, revision (0: the key does not exist) or "
+                "present (true or false); or a prefix and one of count or unchanged_since (a "
+                "revision); or a lease. The ops are SET, DELETE, GET, SCAN, COUNT, INCREMENT and "
+                "APPEND, with the fields of docs/protocol.md. "
+                "Bytes that are not UTF-8 are written as {\"base64\": \"...\"}.\n"
+                "Exit 1: a condition did not hold, and the ops of else were executed.",
+            .options = {kNoRetry},
+            .examples = {{{"raftbus txn move.json", "execute the transaction in a file"},
+                          {"raftbus txn - < move.json", "the same, from stdin"},
+                          {"raftbus txn move.json -o json", "the results as JSON"}}},
+            .words_max = 1,
+            .run = run_txn};
+}
+
+}  // namespace raftbus::cli

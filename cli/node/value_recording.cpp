@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/node/value_recording.hpp"
+
+#include <filesystem>
+
+#include "cli/ids.hpp"
+#include "client/failure.hpp"
+#include "process/thread.hpp"
+
+namespace raftbus::cli {
+
+using recording::Part;
+
+class ValueRecording::PartTape final : public recording::Tape {
+public:
+    PartTape(ValueRecording& whole, Part part, Tape* also)
+        : whole_(whole), part_(part), also_(also) {}
+
+    bool wants_picture() override { return also_ && also_->wants_picture(); }
+    void add_picture(std::string_view step) override {
+        if (also_) also_->add_picture(step);
+        whole_.add(part_, step);
+    }
+    void add(std::string_view steps) override {
+        if (also_) also_->add(steps);
+        whole_.add(part_, steps);
+    }
+    // A thread works for one actor at a time, so all tapes can share it.
+    const Listener*& listener() override {
+        thread_local const Listener* of_this_thread = nullptr;
+        return of_this_thread;
+    }
+
+private:
+    ValueRecording& whole_;
+    const Part part_;
+    Tape* const also_;
+};
+
+ValueRecording::ValueRecording(NodeId node, const std::string& directory, std::uint64_t bytes_max,
+                               recording::Tape* ring, spdlog::logger& log)
+    : node_(node), path_(directory + "/values.rbt"), log_(log), bytes_left_(bytes_max) {
+    std::error_code none_yet;
+    std::filesystem::rename(path_, directory + "/values.old.rbt", none_yet);
+    file_.emplace(path_);
+    for (const Part part : recording::kParts)
+        tapes_.push_back(
+            std::make_unique<PartTape>(*this, part, part == Part::raft ? ring : nullptr));
+    log.warn("--record-values: {} will hold every key and value that this node sees", path_);
+    writer_ = std::jthread([this](const std::stop_token& stop) {
+        enter_thread("raftbus-record");
+        for (; !stop.stop_requested(); flush())
+            std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    });
+}
+
+ValueRecording::~ValueRecording() {
+    writer_ = {};
+    flush();
+}
+
+// A recording with a hole would be useless, so it ends at the first step that is not taken.
+void ValueRecording::add(Part part, std::string_view steps) {
+    constexpr std::uint64_t kWaitingBytesMax = 512 << 20;
+    const std::scoped_lock lock(mutex_);
+    if (!ended_.empty()) return;
+    if (steps.size() > bytes_left_)
+        ended_ = "it has the size that --record-values allows";
+    else if (waiting_bytes_ > kWaitingBytesMax)
+        ended_ = "the disk is too slow for it";
+    if (!ended_.empty()) return;
+    waiting_[static_cast<std::size_t>(part)] += steps;
+    waiting_bytes_ += steps.size();
+    bytes_left_ -= steps.size();
+}
+
+void ValueRecording::flush() {
+    const std::scoped_lock writing(file_mutex_);
+    if (!file_) return;
+    std::unique_lock lock(mutex_);
+    const Steps steps = std::exchange(waiting_, {});
+    waiting_bytes_ = 0;
+    std::string ended = ended_;
+    lock.unlock();
+    try {
+        for (const Part part : recording::kParts)
+            if (const std::string& some = steps[static_cast<std::size_t>(part)]; !some.empty())
+                file_->add_steps({node_, part}, build_id(), some);
+        file_->flush();
+    } catch (const Failure& failed) {
+        lock.lock();
+        ended = ended_ = failed.what();
+        lock.unlock();
+    }
+    if (ended.empty()) return;
+    file_.reset();
+    log_.warn("{} ends here: {}; the node continues, and its next start begins a new file", path_,
+              ended);
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,12 @@
+# The core of every client in C++: connections, retries, sessions and watches, in one thread.
+# libraftbus gives it a thread and types; the command (client/) turns its loop itself.
+add_library(raftbus_core OBJECT body.cpp calls.cpp link.cpp loop.cpp nodes.cpp watch.cpp)
+if(NOT DEFINED CMAKE_UNITY_BUILD)
+    set_target_properties(raftbus_core PROPERTIES UNITY_BUILD ON)
+endif()
+set_target_properties(raftbus_core PROPERTIES
+    POSITION_INDEPENDENT_CODE ON CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
+target_compile_features(raftbus_core PUBLIC cxx_std_20)
+target_compile_options(raftbus_core PRIVATE -ffunction-sections)
+target_include_directories(raftbus_core PUBLIC ../include ../../..)
+target_link_libraries(raftbus_core PUBLIC cppzmq)

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "clients/cpp/core/calls.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace raftbus::v1::detail {
+namespace {
+
+constexpr std::size_t kRequestBytesMax = kMessageBytesMax - 100;  // room for an attempt's numbers
+constexpr Duration kSlack = 250ms;  // for the reply that a node sends at the deadline
+constexpr Duration kFirstPause = 2ms, kLongestPause = 200ms;
+constexpr Duration kQuickPatience = 1s, kLongestPatience = 10min;
+
+const Value* field_of(const Value::Map& fields, std::string_view name) {
+    for (const auto& [field, value] : fields)
+        if (field == name && !value.empty()) return &value;
+    return nullptr;
+}
+
+Request::Kind kind_of(const Value* op) {
+    const auto among = [op](std::initializer_list<std::string_view> names) {
+        return op != nullptr && std::ranges::find(names, op->text()) != names.end();
+    };
+    if (among({"SET", "DELETE", "TXN", "NO-OP", "NOOP", "INCREMENT", "APPEND", "LEASE", "REVOKE",
+               "QUOTA", "CONFIG"}))
+        return Request::Kind::write;
+    // A renewal is repeated like a read; one that has failed may have lengthened its lease.
+    if (among({"GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS",
+               "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT"}))
+        return Request::Kind::read;
+    if (among({"SESSION", "SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"}))
+        return Request::Kind::repeatable;
+    return Request::Kind::once;
+}
+
+Value::Map without_nil(Value::Map fields) {
+    std::erase_if(fields, [](const auto& field) { return field.second.empty(); });
+    return fields;
+}
+
+}  // namespace
+
+Request::Request(Value::Map fields, Duration timeout, std::string endpoint)
+    : kind(kind_of(field_of(fields, "op"))),
+      in_session(kind == Kind::write && !field_of(fields, "session") && !field_of(fields, "seq")),
+      has_timeout_ms(field_of(fields, "timeout_ms") != nullptr),
+      body(without_nil(std::move(fields))),
+      timeout(timeout),
+      at(std::move(endpoint)) {}
+
+Calls::Pending::Pending(Calls& calls, Request&& asked, Finish&& then)
+    : request(std::move(asked)),
+      bare(request.body.mark()),
+      finish(std::move(then)),
+      search(steady_now()),
+      deadline(search + request.timeout),
+      patience(kQuickPatience),
+      pause(kFirstPause),
+      exchange(calls.loop_, Exchange::Replies::one,
+               [this, &calls](Outcome<Reply>&& reply) { calls.on_reply(*this, std::move(reply)); }),
+      timer(calls.loop_) {}
+
+void Calls::start(Request&& request, Finish&& finish) {
+    const std::size_t bytes = request.body.bytes().size();
+    if (bytes > kRequestBytesMax)
+        return finish(Failure{Code::too_large, "the request has " + std::to_string(bytes) +
+                                                   " bytes; the limit is 16 MiB"});
+    Pending& call = pending_.emplace_back(*this, std::move(request), std::move(finish));
+    call.place = std::prev(pending_.end());
+    if (call.request.kind != Request::Kind::write && call.request.kind != Request::Kind::read) {
+        call.patience = kLongestPatience;  // and it would hold up a window
+        return attempt(call);
+    }
+    Window& window = call.request.kind == Request::Kind::write ? writes_ : reads_;
+    call.window = &window;
+    const std::uint64_t number = call.number =
+        window.enter(bytes, [this, &call] { attempt(call); });
+    window.admit();
+    if (window.admitted(number)) return;  // and `call` may have ended
+    call.timer.start(call.request.timeout, [this, &call] {
+        this->finish(call,
+                     Failure{Code::busy, "too many earlier calls of this client are waiting"});
+    });
+}
+
+bool Calls::in_doubt() const {
+    return std::ranges::any_of(pending_, [this](const Pending& call) { return in_doubt(call); });
+}
+
+bool Calls::in_doubt(const Pending& call) const {
+    const bool sent = call.exchange.open() && &call != opener_;
+    return call.doubtful || (sent && call.request.kind != Request::Kind::read);
+}
+
+void Calls::close() {
+    for (; !pending_.empty(); pending_.pop_front()) {
+        const Pending& call = pending_.front();
+        Failure failure = closed_failure();
+        if (in_doubt(call)) failure.executed = Executed::unknown;
+        call.finish(std::move(failure));
+    }
+    writes_.clear();
+    reads_.clear();
+    opener_ = nullptr;
+}
+
+void Calls::attempt(Pending& call) {
+    call.timer.stop();
+    Link* link = call.request.favourite ? nodes_.pick(*call.request.favourite) : nullptr;
+    if (link == nullptr)
+        link = call.request.at.empty() ? nodes_.search(call.search) : nodes_.pick(call.request.at);
+    if (link == nullptr) return await_link(call);
+    Body& body = call.request.body;
+    body.take_back(call.bare);
+    if (!call.request.in_session) return ask(call, *link, body);
+    if (call.session == 0) call.session = session_;
+    if (call.session != 0)
+        return ask(call, *link, body.add("session", call.session).add("seq", call.number));
+    if (opener_ != nullptr) return await_session(call);
+    opener_ = &call;
+    Body opening = Body::of("SESSION");
+    ask(call, *link, opening);
+}
+
+void Calls::await_link(Pending& call) {
+    const Duration left = call.deadline - steady_now();
+    if (left > 0s && !nodes_.exhausted(call.search))
+        return call.timer.await_news(std::min(left, kNextNodeAfter),
+                                     [this, &call] { attempt(call); });
+    // The time may end during a search, while the node of the last attempt is still there.
+    const bool reachable = call.failure && nodes_.pick(call.request.at) != nullptr;
+    give_up(call, reachable ? *call.failure : nodes_.why_none(call.request.at));
+}
+
+void Calls::await_session(Pending& call) {
+    const Duration left = call.deadline - steady_now();
+    if (left <= 0s) return give_up(call, {Code::timeout, "no session was opened in time"});
+    call.timer.await_news(left, [this, &call] {
+        if (steady_now() < call.deadline) return attempt(call);
+        await_session(call);
+    });
+}
+
+void Calls::ask(Pending& call, Link& link, Body& body) {
+    call.sent = steady_now();
+    const Duration time = std::clamp(call.deadline - call.sent, {}, call.patience);
+    if (!call.request.has_timeout_ms || &call == opener_) body.add("timeout_ms", to_ms(time));
+    call.exchange.begin(link, body, time + kSlack);
+}
+
+void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
+    const bool opening = &call == opener_;
+    if (opening) {
+        opener_ = nullptr;
+        loop_.tell_news();
+    }
+    const Link& link = call.exchange.link();
+    if (call.request.last != nullptr)
+        *call.request.last = {link.endpoint(), steady_now() - call.sent, opening, !link.up()};
+    if (call.request.favourite) *call.request.favourite = reply ? link.endpoint() : "";
+    if (reply && !opening) return finish(call, std::move(reply));
+    if (reply) {
+        session_ = reply.value()["session"].number;
+        if (session_ != 0) return attempt(call);
+        return finish(call, Failure{Code::other, "the reply to SESSION names no session"});
+    }
+    const Failure& failure = reply.failure();
+    if (is_passing(failure)) {
+        nodes_.put_last(link);
+        call.patience += (steady_now() - call.sent) / 2;  // all nodes may be slow
+    }
+    if (failure.executed == Executed::unknown && !opening)
+        call.doubtful = call.request.kind != Request::Kind::read;
+    on_failure(call, failure);
+}
+
+void Calls::on_failure(Pending& call, Failure failure) {
+    if (!may_repeat(call, failure) || steady_now() + call.pause >= call.deadline)
+        return give_up(call, std::move(failure));
+    call.failure = std::make_unique<Failure>(std::move(failure));
+    call.search = steady_now() + call.pause;
+    call.timer.start(call.pause, [this, &call] {
+        if (steady_now() < call.deadline) return attempt(call);
+        give_up(call, *call.failure);  // this thread was kept waiting
+    });
+    call.pause = std::min(2 * call.pause, kLongestPause);
+}
+
+void Calls::give_up(Pending& call, Failure failure) {
+    // In a session these hold for the earlier attempts, too.
+    const bool settles =
+        call.request.kind == Request::Kind::write &&
+        (failure.code == Code::condition_failed || failure.code == Code::too_large ||
+         failure.code == Code::lease_expired || failure.code == Code::quota_exceeded);
+    failure.executed = call.doubtful && !settles ? Executed::unknown : Executed::no;
+    finish(call, std::move(failure));
+}
+
+bool Calls::may_repeat(Pending& call, const Failure& failure) {
+    if (failure.code == Code::session_expired && call.request.in_session) {
+        if (session_ == std::exchange(call.session, 0)) session_ = 0;
+        return !call.doubtful;  // the next session would not know of the earlier attempt
+    }
+    return is_passing(failure) && (call.request.kind != Request::Kind::once || !call.doubtful);
+}
+
+void Calls::finish(Pending& call, Outcome<Reply>&& outcome) {
+    Window* window = call.window;
+    if (window != nullptr) window->leave(call.number);
+    call.finish(std::move(outcome));
+    pending_.erase(call.place);
+    if (window != nullptr) window->admit();
+}
+
+}  // namespace raftbus::v1::detail

@@ -1,0 +1,339 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "clients/cpp/core/link.hpp"
+
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include "messages/endpoint.hpp"
+#include "process/curve.hpp"
+#include "process/monitor.hpp"
+
+namespace raftbus::v1::detail {
+namespace {
+
+constexpr Duration kStatusEvery = 1s;  // it also keeps the link's watches alive
+constexpr Duration kReconnectAfter = 100ms, kResolveAfter = 500ms;
+constexpr Duration kConnectPatience = 2s;    // of a standing link; others wait for their callers
+constexpr Duration kHandshakePatience = 1s;  // of those others
+constexpr int kPingMs = 500, kPingTimeoutMs = 2000;
+constexpr int kReconnectMs = 600'000;  // of libzmq, in effect never: a failed socket is replaced
+constexpr int kRepliesPerTurn = 1024;
+constexpr std::size_t kUnsentBytesMax = 32 << 10;
+constexpr int kEvents = ZMQ_EVENT_CONNECT_DELAYED | ZMQ_EVENT_CONNECTED | ZMQ_EVENT_CLOSED |
+                        ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_DISCONNECTED |
+                        ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
+                        ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
+
+constexpr const char* kBroke = "the connection broke";
+constexpr const char* kHangsUp = "it closes the connection: perhaps a node's port for traces";
+
+// A signal interrupts libzmq even where it does not wait.
+template <class Function>
+bool despite_signals(const Function& function) {
+    while (function() < 0)
+        if (zmq_errno() != EINTR) return false;
+    return true;
+}
+
+// Returns false if no frame waits.
+bool receive_frame(zmq::socket_t& socket, zmq::message_t& frame) {
+    return socket && despite_signals([&] {
+               return zmq_msg_recv(frame.handle(), socket.handle(), ZMQ_DONTWAIT);
+           });
+}
+
+bool send_frame(zmq::socket_t& socket, zmq::message_t& frame, int flags) {
+    return despite_signals(
+        [&] { return zmq_msg_send(frame.handle(), socket.handle(), flags | ZMQ_DONTWAIT); });
+}
+
+bool on_this_machine(std::string_view address) {
+    return address.starts_with("tcp://127.") || address.starts_with("tcp://[::1]");
+}
+
+}  // namespace
+
+void Exchange::begin(Link& link, Body& request, Duration patience) {
+    close();
+    link_ = &link;
+    id_ = ++link.last_id_;
+    open_ = true;
+    link.exchanges_.emplace_hint(link.exchanges_.end(), id_, this);
+    link.send(request.add("id", id_));
+    if (replies_ == Replies::many) link.keep_watches_alive();
+    expect(patience);
+}
+
+void Exchange::expect(Duration patience) {
+    timer_.start(patience, [this] { give_up(); });
+}
+
+void Exchange::close() {
+    if (!std::exchange(open_, false)) return;
+    timer_.stop();
+    link_->exchanges_.erase(id_);
+    // A node compares ids byte for byte, so this one is packed as begin() has packed it.
+    if (replies_ == Replies::many) link_->send(Body::of("CANCEL").add("id", id_));
+}
+
+void Exchange::deliver(Outcome<Reply>&& reply) {
+    if (replies_ == Replies::one || !reply) close();
+    Handler{handler_}(std::move(reply));
+}
+
+void Exchange::give_up() {
+    deliver(Failure{Code::timeout, "no answer from " + link_->endpoint(), Executed::unknown});
+}
+
+Link::Link(Loop& loop, const LinkRules& rules, std::string endpoint,
+           std::function<void(Link&)> on_status)
+    : loop_(loop),
+      rules_(rules),
+      endpoint_(std::move(endpoint)),
+      on_status_(std::move(on_status)),
+      asking_(loop, Exchange::Replies::one,
+              [this](const Outcome<Reply>& reply) { this->on_status(reply); }),
+      next_(loop),
+      soon_(loop) {
+    if (rules_.standing) next_.start({}, [this] { connect(); });
+}
+
+Link::~Link() {
+    disconnect();
+    if (resolver_) loop_.remove_reader(resolver_->source().fd());
+}
+
+void Link::open() {
+    if (trouble_.reason == kBroke) trouble_ = {"no answer"};  // any other is likely to come again
+    connect();
+}
+
+// A node hangs up without a word on a key that it cannot use, so its greeting has to tell why.
+const Trouble& Link::trouble() {
+    if (!std::exchange(keys_suspected_, false)) return trouble_;
+    const std::string mechanism = mechanism_at(address_);
+    if (mechanism == "NULL" && rules_.key)
+        trouble_ = {"it runs without keys, and this client has one", true};
+    if (mechanism == "CURVE")
+        trouble_ = {rules_.key ? "wrong server key: the key file is another cluster's, or this is "
+                                 "not a port for clients"
+                               : "it is encrypted, and this client has no key",
+                    true};
+    return trouble_;
+}
+
+// Requests are handed over together: libzmq's thread would send the first ones one by one, and a
+// node would sync for each few of them.
+void Link::send(const Body& request) {
+    if (!up()) return;
+    unsent_.emplace_back(request.bytes().data(), request.bytes().size());
+    unsent_bytes_ += request.bytes().size();
+    if (unsent_bytes_ >= kUnsentBytesMax) flush();
+    if (!soon_.running()) soon_.start({}, [this] { flush_and_read(); });
+}
+
+void Link::flush() {
+    zmq::message_t empty;
+    // A send fails only if the connection has just broken, as the monitor will tell.
+    for (zmq::message_t& body : unsent_)
+        if (send_frame(socket_, empty, ZMQ_SNDMORE)) send_frame(socket_, body, 0);
+    unsent_.clear();
+    unsent_bytes_ = 0;
+}
+
+// Sending may use up the signal that replies have come.
+void Link::flush_and_read() {
+    flush();
+    read_replies();
+}
+
+void Link::keep_watches_alive() {
+    if (rules_.standing || exchanges_.empty()) return;
+    next_.start(kStatusEvery, [this] {
+        send(Body::of("KEEPALIVE").add("id", ++last_id_));
+        keep_watches_alive();
+    });
+}
+
+// libzmq gets numeric addresses only: it would look up a name in the thread of all connections.
+void Link::connect() try {
+    if (down()) opened_ = steady_now();
+    state_ = State::opening;
+    const auto parsed = parse_endpoint(endpoint_);
+    if (!parsed || parsed->kind != HostKind::name) {
+        address_ = endpoint_;
+        return open_socket();
+    }
+    if (!addresses_.empty()) {
+        address_ = Endpoint{addresses_.front(), parsed->port}.text();
+        addresses_.erase(addresses_.begin());
+        return open_socket();
+    }
+    if (rules_.resolve) return on_resolved(rules_.resolve(parsed->host));
+    if (!resolver_) {
+        resolver_.emplace([this] {
+            for (auto& [host, resolved] : resolver_->take()) on_resolved(std::move(resolved));
+        });
+        loop_.add_reader(resolver_->source().fd(), [this] { resolver_->source().take(1); });
+    }
+    resolver_->ask(parsed->host);
+} catch (const std::exception& error) {  // no file descriptor, or an address that libzmq refuses
+    fail(error.what());
+}
+
+void Link::on_resolved(Resolved resolved) {
+    addresses_ = std::move(resolved.addresses);
+    if (addresses_.empty()) return fail("the host is unknown");
+    connect();
+}
+
+void Link::open_socket() {
+    tcp_ = Tcp::none;
+    socket_ = zmq::socket_t(*rules_.context, zmq::socket_type::dealer);
+    socket_.set(zmq::sockopt::linger, 0);
+    // A full queue would hold up heartbeats. Windows and watches set the limits instead.
+    socket_.set(zmq::sockopt::sndhwm, 0);
+    if (!rules_.paced) {
+        socket_.set(zmq::sockopt::rcvhwm, 0);
+        socket_.set(zmq::sockopt::heartbeat_ivl, kPingMs);
+        socket_.set(zmq::sockopt::heartbeat_timeout, kPingTimeoutMs);
+    }
+    if (rules_.standing)
+        socket_.set(zmq::sockopt::connect_timeout, milliseconds_of(kConnectPatience));
+    socket_.set(zmq::sockopt::handshake_ivl,
+                milliseconds_of(rules_.standing ? kSilence : kHandshakePatience));
+    socket_.set(zmq::sockopt::reconnect_ivl, kReconnectMs);
+    socket_.set(zmq::sockopt::ipv6, address_.find('[') != std::string::npos);
+    if (address_.starts_with("tcp://")) connect_with(socket_, rules_.key);
+    monitor_ = zmq::socket_t(*rules_.context, zmq::socket_type::pair);
+    monitor_socket(socket_, kEvents, monitor_);
+
+    loop_.add_reader(socket_.get(zmq::sockopt::fd), [this] { read_replies(); });
+    loop_.add_reader(monitor_.get(zmq::sockopt::fd), [this] { read_events(); });
+    read_events();  // a socket signals only after it was found empty
+    socket_.connect(address_);
+}
+
+void Link::disconnect() {
+    state_ = State::down;
+    status_ = {};
+    next_.stop();
+    unsent_.clear();
+    unsent_bytes_ = 0;
+    asking_.close();
+    while (!exchanges_.empty()) exchanges_.begin()->second->give_up();
+    if (socket_) zmq_socket_monitor(socket_.handle(), nullptr, 0);
+    for (zmq::socket_t* socket : {&socket_, &monitor_}) {
+        if (*socket) loop_.remove_reader(socket->get(zmq::sockopt::fd));
+        socket->close();
+    }
+}
+
+void Link::fail(std::string reason) {
+    trouble_ = {std::move(reason)};
+    keys_suspected_ = false;
+    disconnect();
+    if (!addresses_.empty()) {
+        state_ = State::opening;
+        return next_.start({}, [this] { connect(); });
+    }
+    if (!rules_.standing) return loop_.tell_news();
+    next_.start(resolver_ ? kResolveAfter : kReconnectAfter, [this] { connect(); });
+}
+
+void Link::fail_handshake(std::string reason) {
+    addresses_.clear();  // the host is found
+    fail(std::move(reason));
+    keys_suspected_ = true;
+}
+
+std::string Link::why_not_connected() const {
+    if (tcp_ == Tcp::connected) return kHangsUp;
+    if (rules_.standing && steady_now() - *opened_ >= kConnectPatience) return "no answer";
+    // If it fails at once, there may also be no route to another machine.
+    return tcp_ == Tcp::asked || on_this_machine(address_)
+               ? "connection refused"
+               : "connection refused, or no route to it";
+}
+
+void Link::read_events() {
+    zmq::message_t head, address;
+    while (receive_frame(monitor_, head) && receive_frame(monitor_, address)) {
+        std::uint16_t event = 0;
+        std::uint32_t value = 0;
+        std::memcpy(&event, head.data<char>(), sizeof event);
+        std::memcpy(&value, head.data<char>() + sizeof event, sizeof value);
+        if (!up()) {
+            on_event(event, value);
+            continue;
+        }
+        read_replies();
+        if (up()) fail(kBroke);
+    }
+}
+
+// Of a link that is opening.
+void Link::on_event(std::uint16_t event, std::uint32_t value) {
+    switch (event) {
+        case ZMQ_EVENT_CONNECT_DELAYED:
+            tcp_ = Tcp::asked;
+            return;
+        case ZMQ_EVENT_CONNECTED:
+            tcp_ = Tcp::connected;
+            return;
+        case ZMQ_EVENT_HANDSHAKE_SUCCEEDED:
+            state_ = State::up;
+            addresses_.clear();
+            if (rules_.standing) ask_status();
+            return loop_.tell_news();
+        case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
+            return fail("it refuses this client's key");
+        case ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL:
+            return fail_handshake(
+                value == ZMQ_PROTOCOL_ERROR_ZMTP_INVALID_METADATA
+                    ? "a ZeroMQ socket of another kind: perhaps a node's port for traces"
+                    : "it does not speak ZeroMQ as a raftbus node does");
+        case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL:
+            // `value` is the system's error number. A node's trace port may close the connection
+            // before this end has read what kind of socket it is.
+            if (value == EPIPE || value == ECONNRESET) return fail_handshake(kHangsUp);
+            return fail("no ZeroMQ handshake: it hangs, or is not a raftbus node");
+        default:
+            return fail(why_not_connected());
+    }
+}
+
+void Link::read_replies() {
+    zmq::message_t frame;
+    for (int count = 0; count < kRepliesPerTurn;) {
+        if (!receive_frame(socket_, frame)) return;
+        if (frame.more()) continue;  // the last frame is the body
+        ++count;
+        const Reply reply(frame.to_string_view());
+        const MsgpackValue id = reply["id"];
+        // A node's port for peers refuses without an id.
+        if (id.kind == MsgpackKind::nil && exchanges_.size() > 1)
+            return fail("this is not a node's port for clients");
+        const auto found =
+            id.kind == MsgpackKind::nil ? exchanges_.begin() : exchanges_.find(id.number);
+        if (found == exchanges_.end()) continue;  // its caller has given up
+        found->second->deliver(reply["ok"].boolean ? Outcome<Reply>(reply) : read_failure(reply));
+    }
+    soon_.start({}, [this] { flush_and_read(); });
+}
+
+void Link::ask_status() {
+    asking_.begin(*this, Body::of("STATUS").add("timeout_ms", to_ms(kStatusEvery)), kSilence);
+}
+
+void Link::on_status(const Outcome<Reply>& reply) {
+    if (!reply && reply.failure().reply.empty()) return fail("it does not answer");
+    if (!reply && reply.failure().code == Code::bad_request) return fail(reply.failure().message);
+    next_.start(kStatusEvery, [this] { ask_status(); });
+    if (!reply) return;
+    status_ = reply->whole();
+    on_status_(*this);
+}
+
+}  // namespace raftbus::v1::detail

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "clients/cpp/core/nodes.hpp"
+
+#include <algorithm>
+
+namespace raftbus::v1::detail {
+
+Nodes::Nodes(Loop& loop, Cluster cluster)
+    : loop_(loop), cluster_(std::move(cluster)), update_(loop) {
+    connect_to(cluster_.seeds);
+}
+
+Link* Nodes::pick(std::string_view at, const std::set<std::string>& avoid) {
+    for (Link& link : links_)
+        if (works(link) && (at.empty() || at == link.endpoint()) &&
+            !avoid.contains(link.endpoint()))
+            return &link;
+    return nullptr;
+}
+
+Link* Nodes::search(Moment since) {
+    if (cluster_.rules.standing) return pick();
+    for (auto link = links_.begin(); link != links_.end(); ++link) {
+        if (link->up()) {
+            links_.splice(links_.end(), links_, links_.begin(), link);
+            return &*link;
+        }
+        if (link->down() && link->opened() < since) link->open();
+        if (!link->down() && steady_now() < *link->opened() + kNextNodeAfter) break;
+    }
+    return nullptr;
+}
+
+bool Nodes::exhausted(Moment since) const {
+    return !cluster_.rules.standing && std::ranges::all_of(links_, [since](const Link& link) {
+        return link.down() && link.opened() >= since;
+    });
+}
+
+Trouble Nodes::trouble(std::string_view at) {
+    constexpr std::string_view kScheme = "tcp://";
+    Trouble all;
+    const auto add = [&](std::string_view endpoint, const Trouble& one) {
+        if (endpoint.starts_with(kScheme)) endpoint.remove_prefix(kScheme.size());
+        if (!all.reason.empty()) all.reason += ", ";
+        all.reason += std::string(endpoint) + " (" + one.reason + ")";
+        all.about_keys = all.about_keys || one.about_keys;
+    };
+    for (Link& link : links_)
+        if ((at.empty() || at == link.endpoint()) && (link.opened() || cluster_.rules.standing))
+            add(link.endpoint(), link.up() ? Trouble{"another cluster"} : link.trouble());
+    if (all.reason.empty()) add(at, {"no member is known by this address"});
+    return all;
+}
+
+Failure Nodes::why_none(std::string_view at) {
+    const Trouble all = trouble(at);
+    return {all.about_keys && !cluster_.rules.standing ? Code::unauthorized : Code::unreachable,
+            "cannot reach " + all.reason};
+}
+
+void Nodes::put_last(const Link& link) {
+    const auto place = place_of(link);
+    if (place != links_.end()) links_.splice(links_.end(), links_, place);
+}
+
+bool Nodes::is_seed(const Link& link) const {
+    return std::ranges::count(cluster_.seeds, link.endpoint()) > 0;
+}
+
+// From here, as through a tunnel, a member's address may lead to another cluster.
+bool Nodes::works(const Link& link) const {
+    if (!link.up()) return false;
+    return is_seed(link) ||
+           (!cluster_id_.empty() && link.status()["cluster"].text() == cluster_id_);
+}
+
+std::list<Link>::iterator Nodes::place_of(const Link& link) {
+    return std::ranges::find_if(links_, [&](const Link& other) { return &other == &link; });
+}
+
+void Nodes::on_status(Link& link) {
+    const Value& status = link.status();
+    if (is_seed(link)) cluster_id_ = status["cluster"].text();
+    if (status["role"].text() == "leader") links_.splice(links_.begin(), links_, place_of(link));
+    if (!is_seed(link)) loop_.tell_news();  // it works once its cluster is known
+    if (!cluster_.discover || &link != pick()) return;
+
+    std::vector<std::string> wanted = cluster_.seeds;
+    for (const Value& member : status["members"].list())
+        wanted.emplace_back(member["client"].text());
+    // A node that does not know all addresses yet is no reason to drop a link.
+    if (std::erase(wanted, "") > 0 || status["members"].list().empty())
+        for (const Link& other : links_) wanted.push_back(other.endpoint());
+    update_.start({}, [this, wanted] { connect_to(wanted); });  // it may destroy `link`
+}
+
+void Nodes::connect_to(const std::vector<std::string>& endpoints) {
+    // Destroyed last, since the calls of a link that ends look for another one.
+    std::list<Link> dropped;
+    for (auto next = links_.begin(); next != links_.end();) {
+        const auto link = next++;
+        if (std::ranges::count(endpoints, link->endpoint()) == 0)
+            dropped.splice(dropped.end(), links_, link);
+    }
+    for (const std::string& endpoint : endpoints)
+        if (std::ranges::count(links_, endpoint, &Link::endpoint) == 0)
+            links_.emplace_back(loop_, cluster_.rules, endpoint,
+                                [this](Link& link) { on_status(link); });
+}
+
+}  // namespace raftbus::v1::detail

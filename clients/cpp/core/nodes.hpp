@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: MPL-2.0
+// nodes: the links to the nodes of one cluster.
+//
+// Owns: which nodes there are, and which one is asked next. Must not know: what is asked.
+#pragma once
+
+#include <list>
+#include <set>
+
+#include "clients/cpp/core/link.hpp"
+
+namespace raftbus::v1::detail {
+
+// The settings, checked and in ZeroMQ's form.
+struct Cluster {
+    std::vector<std::string> seeds;
+    LinkRules rules;
+    bool discover = false;  // also use the members that the nodes name; needs standing links
+};
+
+// If a node has not accepted a connection by then, the next one is tried as well.
+inline constexpr Duration kNextNodeAfter = 50ms;
+
+// With standing links it prefers the leader, and then the nodes that have not failed. Other links
+// are opened as they are needed, in the order of the seeds; it prefers the last one that has
+// worked.
+class Nodes {
+public:
+    Nodes(Loop& loop, Cluster cluster);
+
+    // The best link that works, or the one to the endpoint `at` if that works; else null.
+    Link* pick(std::string_view at = {}, const std::set<std::string>& avoid = {});
+    // As pick(), for a search that began at `since` and opens each link once at most. After null,
+    // call it again at the loop's news, or after kNextNodeAfter.
+    Link* search(Moment since);
+    // Whether that search has failed at every node. Standing links never give up.
+    bool exhausted(Moment since) const;
+    void put_last(const Link& link);
+    zmq::context_t& context() const { return *cluster_.rules.context; }
+    const std::string& preferred() const { return links_.front().endpoint(); }
+
+    // Why no link works: "db1:7238 (connection refused), …". It may block, as Link::trouble().
+    Trouble trouble(std::string_view at = {});
+    // The same as a failure: Code::unreachable; without standing links, Code::unauthorized for
+    // keys.
+    Failure why_none(std::string_view at = {});
+
+private:
+    bool is_seed(const Link& link) const;
+    bool works(const Link& link) const;
+    std::list<Link>::iterator place_of(const Link& link);
+    void on_status(Link& link);
+    void connect_to(const std::vector<std::string>& endpoints);
+
+    Loop& loop_;
+    const Cluster cluster_;
+    std::string cluster_id_;
+    std::list<Link> links_;  // the best one first
+    Timer update_;
+};
+
+}  // namespace raftbus::v1::detail

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "clients/cpp/core/watch.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace raftbus::v1::detail {
+namespace {
+
+constexpr Duration kResumeAfter = 20ms, kSearchAgainAfter = 100ms;
+
+}  // namespace
+
+Watch::Watch(Loop& loop, Nodes& nodes, Listener& listener, Body request, WatchPlace place,
+             Duration timeout, Duration silence)
+    : nodes_(nodes),
+      listener_(listener),
+      request_(std::move(request)),
+      deadline_(steady_now() + timeout),
+      silence_(silence),
+      place_(place),
+      exchange_(loop, Exchange::Replies::many,
+                [this](const Outcome<Reply>& reply) { on_reply(reply); }),
+      resume_(loop) {}
+
+void Watch::resume() {
+    if (!exchange_.open() && !resume_.running()) search_after({});
+}
+
+void Watch::pause() {
+    exchange_.close();
+    resume_.stop();
+}
+
+void Watch::search_after(Duration delay) {
+    search_ = steady_now() + delay;
+    resume_.start(delay, [this] { search(); });
+}
+
+void Watch::search() {
+    Link* link = compacted_.empty() ? nullptr : nodes_.pick({}, compacted_);
+    if (link == nullptr) link = nodes_.search(search_);
+    if (link != nullptr) return ask(*link);
+    const bool exhausted = nodes_.exhausted(search_);
+    if (!begun_ && (steady_now() >= deadline_ || (exhausted && nodes_.trouble().about_keys)))
+        return listener_.on_end(nodes_.why_none());
+    if (exhausted) return search_after(kSearchAgainAfter);
+    resume_.await_news(kNextNodeAfter, [this] { search(); });
+}
+
+void Watch::ask(Link& link) {
+    Body request = request_;
+    if (place_.from) request.add("from", *place_.from);
+    if (place_.from_part != 0) request.add("from_part", place_.from_part);
+    if (place_.incarnation != 0) request.add("incarnation", place_.incarnation);
+    watching_ = false;
+    seq_ = 0;
+    to_skip_ = place_.from_part;
+    exchange_.begin(link, request,
+                    begun_ ? silence_ : std::min(silence_, deadline_ - steady_now()));
+}
+
+void Watch::on_reply(const Outcome<Reply>& outcome) {
+    if (!outcome) return on_failure(outcome.failure());
+    const Reply& reply = outcome.value();
+    // Replies were lost on the way, so this one is useless. Nodes of version 1 number none.
+    if (const MsgpackValue seq = reply["seq"]; seq.number != seq_++ && seq.number != 0)
+        return ask(exchange_.link());
+    exchange_.expect(silence_);
+    if (reply["event"].kind != MsgpackKind::nil) return on_change(reply);
+    if (reply["watching"].boolean) return on_watching(reply);
+    compacted_.clear();
+    passed(reply["revision"].number);
+}
+
+void Watch::on_watching(const Reply& reply) {
+    watching_ = true;
+    place_.incarnation = reply["incarnation"].number;
+    if (!place_.from) place_.from = reply["revision"].number + 1;
+    if (!std::exchange(begun_, true)) listener_.on_begun();
+}
+
+void Watch::on_change(const Reply& reply) {
+    compacted_.clear();
+    const std::uint64_t revision = reply["revision"].number;
+    const MsgpackValue part = reply["part"];
+    const bool numbered = part.kind != MsgpackKind::nil;
+    const std::uint64_t known = place_.from == revision ? place_.from_part : 0;
+    // Nodes of version 1 ignore `from_part`, and do not number the changes of a revision.
+    if (numbered ? part.number < known : to_skip_ > 0 && to_skip_-- > 0) return;
+    if (reply["more"].boolean) {
+        place_.from = revision;
+        place_.from_part = (numbered ? part.number : known) + 1;
+    } else {
+        passed(revision);
+    }
+    listener_.on_change(reply);
+}
+
+void Watch::on_failure(const Failure& failure) {
+    Link& link = exchange_.link();
+    nodes_.put_last(link);
+    if (failure.code == Code::compacted) {
+        compacted_.insert(link.endpoint());
+        if (Link* other = nodes_.pick({}, compacted_)) return ask(*other);
+    }
+    if (!is_passing(failure)) return listener_.on_end(failure);
+    listener_.on_left(link, failure, watching_);
+    if (!begun_ && steady_now() >= deadline_) return listener_.on_end(failure);
+    search_after(kResumeAfter);
+}
+
+void Watch::passed(std::uint64_t revision) {
+    if (revision < place_.from) return;  // a node that lags reports progress from before it
+    place_.from = revision + 1;
+    place_.from_part = 0;
+}
+
+}  // namespace raftbus::v1::detail

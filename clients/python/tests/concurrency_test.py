@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The recipes of docs/clients/concurrency.md, which tests/system/clients_test.py puts into files.
+
+Owns: what each recipe promises while several clients compete.
+"""
+
+import asyncio
+import contextlib
+import unittest
+
+from election import campaign, observe, proclaim
+from fifo import dequeue, enqueue
+from mutex import mutex
+from raftbus import Client, Error
+from stm import atomically
+
+
+class Recipes(unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self):
+        asyncio.get_running_loop().set_debug(False)
+        self.clients = [await self.enterAsyncContext(Client(timeout=30)) for _ in range(4)]
+        self.client = self.clients[0]
+
+    async def until_there_are(self, count, prefix):
+        async with asyncio.timeout(30):
+            while (await self.client.count(prefix)).count < count:
+                pass
+
+    async def test_waiters_hold_a_mutex_one_by_one_in_the_order_they_came(self):
+        async def hold(number, client):
+            async with client.lease(60) as lease, mutex(client, b"m/", lease):
+                holders.append(number)
+                await client.noop()
+                holders.append(number)
+
+        holders, waiters = [], []
+        async with self.client.lease(60) as lease, mutex(self.client, b"m/", lease):
+            for number, client in enumerate(self.clients):
+                waiters.append(asyncio.create_task(hold(number, client)))
+                await self.until_there_are(number + 2, b"m/")
+            waiters.pop(1).cancel()  # the one behind it must not take that for its turn
+            await anext(self.client.watch(prefix=b"m/", after=0, only="delete"))
+            await self.client.noop()
+            self.assertEqual(holders, [])
+        await asyncio.wait_for(asyncio.gather(*waiters), 30)
+        self.assertEqual(holders, [0, 0, 2, 2, 3, 3])
+
+    async def test_the_next_candidate_leads_when_a_lease_ends(self):
+        async def succeed(client):
+            async with client.lease(60) as lease, campaign(client, b"e/", lease, b"second"):
+                await asyncio.Event().wait()
+
+        leaders = await self.enterAsyncContext(contextlib.aclosing(observe(self.clients[2], b"e/")))
+        with self.assertRaisesRegex(Error, "LEASE_EXPIRED"):
+            async with (asyncio.timeout(30), self.client.lease(60) as lease,
+                        campaign(self.client, b"e/", lease, b"first") as mine):
+                second = asyncio.create_task(succeed(self.clients[1]))
+                await self.until_there_are(2, b"e/")
+                self.assertEqual((await anext(leaders)).value, b"first")
+                self.assertTrue(await proclaim(self.client, mine, lease, b"moved"))
+                self.assertEqual((await anext(leaders)).value, b"moved")
+                await self.clients[3].revoke_lease(lease.id)
+                self.assertEqual((await anext(leaders)).value, b"second")
+                self.assertFalse(await proclaim(self.client, mine, lease, b"late"))
+        second.cancel()
+        await asyncio.wait([second])
+
+    async def test_no_transfer_between_accounts_is_lost(self):
+        async def transfer(memory):
+            runs.append(None)
+            source, target = [int(await memory.get(key) or 0) for key in (b"from", b"to")]
+            memory.put(b"from", b"%d" % (source - 1))
+            memory.put(b"to", b"%d" % (target + 1))
+            return target
+
+        runs = []
+        seen = await asyncio.gather(*(atomically(client, transfer) for client in 3 * self.clients))
+        self.assertEqual(sorted(seen), list(range(12)))
+        self.assertEqual((await self.client.get("from")).value, b"-12")
+        self.assertGreater(len(runs), 12, "they have not competed")
+
+    async def test_each_element_of_a_queue_is_taken_once_and_in_order(self):
+        async def consume(client):
+            return [int(await dequeue(client, b"q/")) for _ in range(10)]
+
+        consumers = asyncio.gather(*map(consume, self.clients[1:]))
+        for number in range(30):
+            await enqueue(self.client, b"q/", b"%d" % number)
+        taken = await asyncio.wait_for(consumers, 30)
+        self.assertEqual(sorted(sum(taken, [])), list(range(30)))
+        self.assertEqual(taken, list(map(sorted, taken)))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: MPL-2.0
+// reads: what the gateway of one node asks its state machine, and the answers.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "messages/bytes.hpp"
+#include "messages/fields.hpp"
+#include "messages/types.hpp"
+
+namespace raftbus {
+
+struct GetQuery {
+    SharedBytes key;
+    LogIndex as_of = {};  // 0: what is applied
+    RAFTBUS_FIELDS(GetQuery, key, as_of);
+};
+struct ScanQuery {
+    SharedBytes start;               // inclusive
+    std::optional<SharedBytes> end;  // exclusive; nullopt: to the last key
+    std::uint64_t limit = 0;         // items
+    std::uint64_t bytes_max = 0;     // of keys and values; at least one item is returned
+    bool keys_only = false;
+    bool count_values = false;  // with keys_only: values count against bytes_max all the same
+    bool reverse = false;       // from the end of the range
+    RAFTBUS_FIELDS(ScanQuery, start, end, limit, bytes_max, keys_only, count_values, reverse);
+};
+// A scan that may pass many keys which it does not return. It reads one revision, however many
+// turns it takes.
+struct RangeQuery {
+    ScanQuery scan;
+    LogIndex as_of;                                             // 0: what is applied
+    std::uint64_t min_revision = 0, max_revision = UINT64_MAX;  // of the keys, inclusive
+    // Set: the keys are only counted, and this many were before `scan`.
+    std::optional<std::uint64_t> counted = {};
+    RAFTBUS_FIELDS(RangeQuery, scan, as_of, min_revision, max_revision, counted);
+};
+// The changes of one key, the newest first.
+struct HistoryQuery {
+    SharedBytes key;
+    std::uint64_t limit = 0;      // changes
+    std::uint64_t bytes_max = 0;  // of values; at least one change is returned
+    LogIndex as_of;               // later changes are left out; 0: none is
+    RAFTBUS_FIELDS(HistoryQuery, key, limit, bytes_max, as_of);
+};
+// Which request is answered with leases.
+enum class LeaseForm : std::uint8_t { list, renewed_one, renewed_many };
+struct LeaseQuery {
+    LeaseForm form = LeaseForm::list;
+    std::vector<std::uint64_t> leases;  // empty: `limit` of all, with ids above `after`
+    std::uint32_t owner = 0;            // those of other names count as gone; 0: none does
+    std::uint64_t after = 0, limit = 0;
+    RAFTBUS_FIELDS(LeaseQuery, form, leases, owner, after, limit);
+};
+struct QuotaQuery {
+    RAFTBUS_FIELDS(QuotaQuery);
+};
+using Query = std::variant<GetQuery, ScanQuery, RangeQuery, HistoryQuery, LeaseQuery, QuotaQuery>;
+
+struct Item {
+    SharedBytes key;
+    SharedBytes value;
+    std::uint64_t revision = 0;
+    RAFTBUS_FIELDS(Item, key, value, revision);
+};
+struct GetAnswer {
+    std::optional<Item> item;  // its key is left empty; nullopt: not found
+    LogIndex as_of = {};       // 0: what is applied
+    RAFTBUS_FIELDS(GetAnswer, item, as_of);
+};
+struct ScanAnswer {
+    std::vector<Item> items;
+    bool more = false;
+    // Of keys and values, as the query counts them.
+    std::uint64_t bytes_read = 0;
+    LogIndex as_of = {};  // 0: what is applied
+    RAFTBUS_FIELDS(ScanAnswer, items, more, bytes_read, as_of);
+};
+struct CountAnswer {
+    std::uint64_t count = 0;
+    LogIndex as_of;
+    RAFTBUS_FIELDS(CountAnswer, count, as_of);
+};
+
+// What happened to a key.
+enum class KeyEvent : std::uint8_t { set, erase, expire };
+struct KeyVersion {
+    KeyEvent event = KeyEvent::set;
+    SharedBytes value;  // of a set
+    std::uint64_t revision = 0;
+    RAFTBUS_FIELDS(KeyVersion, event, value, revision);
+};
+struct HistoryAnswer {
+    SharedBytes key;
+    std::vector<KeyVersion> versions;
+    LogIndex first;  // the key is known as of this revision, and with all changes since
+    bool more = false;
+    RAFTBUS_FIELDS(HistoryAnswer, key, versions, first, more);
+};
+// The revision that was asked for is not from `first` to `newest`.
+struct OutOfReach {
+    LogIndex asked, first, newest;
+    bool history = false;  // this node keeps one
+    RAFTBUS_FIELDS(OutOfReach, asked, first, newest, history);
+};
+
+struct LeaseInfo {
+    std::uint64_t lease = 0;
+    std::uint64_t ttl_ms = 0;  // 0: it is gone
+    std::uint64_t left_ms = 0, keys = 0;
+    RAFTBUS_FIELDS(LeaseInfo, lease, ttl_ms, left_ms, keys);
+};
+struct LeaseAnswer {
+    LeaseForm form = LeaseForm::list;
+    std::vector<LeaseInfo> leases;
+    bool more = false;
+    RAFTBUS_FIELDS(LeaseAnswer, form, leases, more);
+};
+// How much there may be under a prefix, and how much is. Bytes are those of keys and values.
+struct Quota {
+    SharedBytes prefix;
+    std::uint64_t keys_max = 0, bytes_max = 0;  // 0: no limit
+    std::uint64_t keys = 0, bytes = 0;
+    RAFTBUS_FIELDS(Quota, prefix, keys_max, bytes_max, keys, bytes);
+};
+struct QuotaAnswer {
+    std::vector<Quota> quotas;
+    RAFTBUS_FIELDS(QuotaAnswer, quotas);
+};
+
+// The state is damaged, there or elsewhere, so it answers nothing.
+struct NoAnswer {
+    std::string what = {};  // is damaged; empty: this node's log says it
+    RAFTBUS_FIELDS(NoAnswer, what);
+};
+// The answer waits for the disk. One more StateRead brings all such answers, in their order.
+struct LaterAnswer {
+    RAFTBUS_FIELDS(LaterAnswer);
+};
+// Too many reads wait for the disk: ask for this one again, apart from those that need no disk.
+struct AskAgain {
+    RAFTBUS_FIELDS(AskAgain);
+};
+using Answer = std::variant<GetAnswer, ScanAnswer, NoAnswer, LaterAnswer, AskAgain, CountAnswer,
+                            HistoryAnswer, OutOfReach, LeaseAnswer, QuotaAnswer>;
+
+// gateway -> state machine: answer these queries once `at` is applied.
+struct ReadState {
+    ReadNumber read;
+    LogIndex at;
+    std::vector<Query> queries;
+    std::uint64_t bytes_max = UINT64_MAX;  // of the answers; the one that exceeds it is the last
+    RAFTBUS_FIELDS(ReadState, read, at, queries, bytes_max);
+};
+// state machine -> gateway: the answers.
+struct StateRead {
+    ReadNumber read;
+    LogIndex applied;
+    std::vector<Answer> answers;  // to the first queries, in order; at least one
+    RAFTBUS_FIELDS(StateRead, read, applied, answers);
+};
+
+}  // namespace raftbus

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: MPL-2.0
+// forms: the msgpack forms of the data actors' options, and of what they are answered. Only sources
+// of this floor include it.
+//
+// The lists are structured bindings: when a struct gets a member, this file fails to compile until
+// the member is named here.
+#pragma once
+
+#include "recording/data/recorder.hpp"
+#include "recording/forms.hpp"
+
+namespace raftbus::recording {
+
+#define RAFTBUS_PARTS(Type, ...)              \
+    template <>                               \
+    struct PartsOf<Type> {                    \
+        static constexpr bool kKnown = true;  \
+        template <class Use>                  \
+        static void visit(Type& v, Use use) { \
+            auto& [__VA_ARGS__] = v;          \
+            use(#__VA_ARGS__, __VA_ARGS__);   \
+        }                                     \
+    }
+
+RAFTBUS_PARTS(auth::Founding, admin, nodes, endorsed);
+RAFTBUS_PARTS(StreamLimits, client_messages_max, client_bytes_max, bytes_max, patience);
+RAFTBUS_PARTS(HistoryLimits, time_ms, revisions, bytes);
+RAFTBUS_PARTS(GatewayOptions, cluster, version, versions, client, trace, moved, life, leases, keys,
+              security, key_bytes_max, value_bytes_max, requests_max, requests_per_client_max,
+              bytes_max, unread_bytes_max, unread_bytes_per_client_max, batch_bytes_max,
+              scan_items_max, scan_bytes_max, session_patience, session_life_ms, watches_max,
+              watches_per_client_max, watch_bytes_max, watch_id_bytes_max, proxied_silence_max,
+              proxied_silence_scarce, watch_leaderless_max, streams, pieces, timeout_default,
+              timeout_max, history, collect_rate);
+
+RAFTBUS_PARTS(OutcomeNoteLimits, page_bytes, bytes_max);
+RAFTBUS_PARTS(SessionLimits, sessions_max, numbers_max, outcome_bytes_max, bytes_max);
+RAFTBUS_PARTS(LargeValueOptions, threshold, cache_bytes, index_bytes_max, file_bytes, slack_bytes,
+              collect_rate);
+RAFTBUS_PARTS(KvLayersOptions, flush_bytes, replay_bytes, replay_entries, outcome_notes, sessions,
+              values, history);
+RAFTBUS_PARTS(MachineOptions, state, log_end, past_piece_bytes, work_max, audit, archive);
+
+RAFTBUS_PARTS(StoredConfiguration, index, body);
+RAFTBUS_PARTS(KvProgress, applied, digest, clock, configuration, references);
+RAFTBUS_PARTS(ValuePlace, file, offset);
+
+#undef RAFTBUS_PARTS
+
+// The values one after the other, with their bodies.
+template <class... T>
+std::string packed(const T&... values) {
+    std::string bytes;
+    [[maybe_unused]] Writer out(bytes, Form::bodies);
+    (out.put(values), ...);
+    return bytes;
+}
+
+// Throws wire::Malformed.
+template <class T>
+T unpacked(const SharedBytes& bytes) {
+    T value{};
+    const auto error =
+        wire::unpack(bytes.view(), bytes, {}, [&](wire::Unpacker& in) { Reader(in).get(value); });
+    if (error) throw wire::Malformed{error->message};
+    return value;
+}
+
+}  // namespace raftbus::recording

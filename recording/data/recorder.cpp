@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "recording/data/recorder.hpp"
+
+#include "actors/gateway/gateway.hpp"
+#include "actors/state_machine/state_machine.hpp"
+#include "actors/storage/storage_actor.hpp"
+#include "recording/data/witness.hpp"
+
+namespace raftbus::recording {
+namespace {
+
+Made made_with(const Context& world, std::string options) {
+    return {world.self().node, world.wall_time(), std::move(options)};
+}
+
+}  // namespace
+
+DataRecorder::DataRecorder(const std::function<Tape*(Part)>& tape_of) {
+    for (const Part part : kParts)
+        if (part != Part::raft) tapes_[static_cast<std::size_t>(part)] = tape_of(part);
+}
+
+DataRecorder::~DataRecorder() = default;
+
+// ---- the state
+
+std::shared_ptr<KvBase> DataRecorder::witnessed(std::shared_ptr<KvBase> base) const {
+    Tape* const to = tape(Part::state_machine);
+    return to ? witnessed_base(*to, std::move(base)) : base;
+}
+
+std::shared_ptr<ValueFiles> DataRecorder::witnessed(std::shared_ptr<ValueFiles> files) const {
+    Tape* const to = tape(Part::state_machine);
+    return to ? witnessed_files(*to, std::move(files)) : files;
+}
+
+void DataRecorder::open_state(const std::function<void()>& open) {
+    Tape* const to = tape(Part::state_machine);
+    if (!to) return open();
+    const Tape::Listener for_later = [this](std::string_view step) { opening_ += step; };
+    const Listening listening(*to, &for_later);
+    open();
+}
+
+// ---- the actors
+
+std::unique_ptr<Actor> DataRecorder::recorded(Context& world, Made made, const Make& make) const {
+    Tape* const to = tape(part_of(world.self().actor));
+    if (!to) return make(world);
+    auto outer = std::make_unique<Recorded>(*to, world);
+    outer->adopt(std::move(made), [&] { return make(outer->as_context()); });
+    return outer;
+}
+
+std::unique_ptr<Actor> DataRecorder::make_storage(Context& world, Log& log) {
+    return recorded(world, made_with(world, {}),
+                    [&](Context& context) { return new_storage(context, &log); });
+}
+
+std::unique_ptr<Actor> DataRecorder::new_storage(Context& context, Log* log) {
+    if (Tape* const to = tape(Part::storage)) {
+        log_ = witnessed_log(*to, log);
+        log = log_.get();
+        log->last();  // for describe()
+    }
+    return std::unique_ptr<Actor>(storage_ = new StorageActor(context, *log));
+}
+
+std::unique_ptr<Actor> DataRecorder::make_state_machine(Context& world, KvState& state,
+                                                        MachineOptions options, TrailFiles* audit,
+                                                        TrailFiles* archive) {
+    options.audit = audit ? audit->name() : "";
+    options.archive = archive ? archive->name() : "";
+    return recorded(world, made_with(world, packed(options)), [&](Context& context) {
+        if (!opening_.empty()) tape(Part::state_machine)->add(std::exchange(opening_, {}));
+        return new_state_machine(context, state, options, audit, archive);
+    });
+}
+
+std::unique_ptr<Actor> DataRecorder::new_state_machine(Context& context, KvState& state,
+                                                       const MachineOptions& options,
+                                                       TrailFiles* audit, TrailFiles* archive) {
+    const auto trail = [&](TrailFiles* files, const std::string& name) -> TrailFiles& {
+        Tape* const to = tape(Part::state_machine);
+        return to ? *trails_.emplace_back(witnessed_trail(*to, files, name)) : *files;
+    };
+    auto made = std::make_unique<StateMachine>(context, state, options.log_end,
+                                               options.past_piece_bytes, options.work_max);
+    if (!options.audit.empty()) made->keep_audit_in(trail(audit, options.audit));
+    if (!options.archive.empty()) made->keep_archive_in(trail(archive, options.archive));
+    state_machine_ = made.get();
+    return made;
+}
+
+std::unique_ptr<Actor> DataRecorder::make_gateway(Context& world, const GatewayOptions& options) {
+    return recorded(world, made_with(world, packed(options)), [&](Context& context) {
+        return std::unique_ptr<Actor>(gateway_ = new Gateway(context, options));
+    });
+}
+
+std::unique_ptr<Actor> DataRecorder::make_again(Context& world, const Made& made) {
+    const SharedBytes bytes = SharedBytes::copy(made.options);
+    const Part part = part_of(world.self().actor);
+    if (part == Part::raft) throw wire::Malformed{"election and replicator begin with a picture"};
+    return recorded(world, made, [&](Context& context) -> std::unique_ptr<Actor> {
+        if (part == Part::storage) return new_storage(context, nullptr);
+        if (part == Part::gateway)
+            return std::make_unique<Gateway>(context, unpacked<GatewayOptions>(bytes));
+        const auto options = unpacked<MachineOptions>(bytes);
+        Tape& from = *tape(part);
+        replayed_state_ = std::make_unique<KvLayers>(witnessed_base(from, nullptr), options.state,
+                                                     witnessed_files(from, nullptr));
+        return new_state_machine(context, *replayed_state_, options, nullptr, nullptr);
+    });
+}
+
+}  // namespace raftbus::recording

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "recording/recorded.hpp"
+
+#include "messages/check.hpp"
+
+namespace raftbus::recording {
+
+Recorded::Recorded(Tape& tape, Context& world, std::function<void()> before_turn)
+    : tape_(tape),
+      world_(world),
+      self_(world.self()),
+      before_turn_(std::move(before_turn)),
+      to_tape_([&tape](std::string_view step) { tape.add(step); }) {}
+
+// ---- turns
+
+Listening Recorded::begin(decltype(Turn::given) given) {
+    if (before_turn_) before_turn_();
+    write(Turn{self_.actor, now(), std::move(given)});
+    return {tape_, &to_tape_};
+}
+
+void Recorded::adopt(Made made, const std::function<std::unique_ptr<Actor>()>& make) {
+    const Listening turn = begin(std::move(made));
+    actor_ = make();
+}
+
+void Recorded::start() {
+    const Listening turn = begin(Started{});
+    actor_->start();
+}
+
+bool Recorded::receive(const Envelope& envelope, const AnyMessage& message) {
+    if (before_turn_) before_turn_();
+    step_.clear();
+    append_turn(step_, now(), envelope, message);
+    tape_.add(step_);
+    const Listening turn(tape_, &to_tape_);
+    return actor_->receive(envelope, message);
+}
+
+void Recorded::on_timer(TimerId timer) {
+    const Listening turn = begin(TimerFired{timer});
+    actor_->on_timer(timer);
+}
+
+void Recorded::on_job_done(JobId id) {
+    const Listening turn = begin(JobDone{id});
+    std::deque<std::shared_ptr<Job>>& jobs = jobs_[id];
+    CHECK(!jobs.empty(), "a job that is done was begun");
+    const std::shared_ptr<Job> job = std::move(jobs.front());
+    jobs.pop_front();
+    if (job->work) job->work();
+    if (!job->asked.empty()) tape_.add(job->asked);
+    actor_->on_job_done(id);
+}
+
+void Recorded::on_drained() {
+    if (self_.actor == ActorName::election) return;  // it answers each message at once
+    const Listening turn = begin(Drained{cause()});
+    actor_->on_drained();
+}
+
+// ---- what the actor does
+
+WallTime Recorded::wall_time() const {
+    return WallTime(std::int64_t(drawn(std::uint64_t(world_.wall_time().value))));
+}
+
+void Recorded::post(Address to, AnyMessage&& message, const Cause& cause) {
+    step_.clear();
+    append_sent(step_, self_.actor, to, cause, message);
+    tape_.add(step_);
+    world_.send(to, std::move(message), cause);
+}
+
+void Recorded::set_timer(TimerId id, Duration after) {
+    write(TimerSet{id, after});
+    world_.set_timer(id, after);
+}
+
+void Recorded::cancel_timer(TimerId id) {
+    write(TimerSet{id, std::nullopt});
+    world_.cancel_timer(id);
+}
+
+void Recorded::run_in_background(JobId id, std::function<void()> work) {
+    world_.run_in_background(id, listened_to(id, std::move(work)));
+}
+
+void Recorded::read_in_background(JobId id, std::function<void()> work) {
+    world_.read_in_background(id, listened_to(id, std::move(work)));
+}
+
+// A job works on data that nobody changes meanwhile, so a replay may run it as late as it likes.
+std::function<void()> Recorded::listened_to(JobId id, std::function<void()> work) {
+    const auto job = jobs_[id].emplace_back(std::make_shared<Job>());
+    if (tape_.replays()) {
+        job->work = std::move(work);
+        return {};
+    }
+    return [&tape = tape_, job, work = std::move(work)] {
+        const Tape::Listener to_job = [&](std::string_view step) { job->asked += step; };
+        const Listening listening(tape, &to_job);
+        work();
+    };
+}
+
+void Recorded::log(LogLevel level, std::string_view text) {
+    write(Logged{level, std::string(text)});
+    world_.log(level, text);
+}
+
+std::uint64_t Recorded::drawn(std::uint64_t number) const {
+    write(Drawn{number});
+    return number;
+}
+
+void Recorded::write(const Step& step) const {
+    step_.clear();
+    append_step(step_, step);
+    tape_.add(step_);
+}
+
+}  // namespace raftbus::recording

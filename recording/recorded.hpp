@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: MPL-2.0
+// recorded: an actor to the world, and the world to the actor inside. It writes all that passes to
+// a tape.
+//
+// Owns: the actor, and what its jobs have asked until they are done. A turn is written before it is
+// taken, so the tape has the one in which the node crashes. Must not know: whether the world is
+// real or simulated.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+
+#include "actors/actor.hpp"
+#include "recording/tape.hpp"
+
+namespace raftbus::recording {
+
+class Recorded final : public Actor, private Context {
+public:
+    // Tape and world outlive it. `before_turn` may be empty.
+    Recorded(Tape& tape, Context& world, std::function<void()> before_turn = {});
+
+    // The context to make the actor with.
+    Context& as_context() { return *this; }
+    void adopt(std::unique_ptr<Actor> actor) { actor_ = std::move(actor); }
+    // The same as a turn of its own, in which `make` is called.
+    void adopt(Made made, const std::function<std::unique_ptr<Actor>()>& make);
+
+    void start() override;
+    bool receive(const Envelope& envelope, const AnyMessage& message) override;
+    void on_timer(TimerId timer) override;
+    void on_job_done(JobId job) override;
+    void on_drained() override;
+    std::string describe() const override { return actor_ ? actor_->describe() : "not made"; }
+
+private:
+    struct Job {
+        std::string asked;           // its steps; the job's thread writes them
+        std::function<void()> work;  // only in a replay
+    };
+
+    Address self() const override { return self_; }
+    Cause cause() const override { return world_.cause(); }
+    Moment now() const override { return world_.now(); }
+    WallTime wall_time() const override;
+    std::uint64_t random(std::uint64_t bound) override { return drawn(world_.random(bound)); }
+    bool found(bool fact) override { return drawn(world_.found(fact)) != 0; }
+    void post(Address to, AnyMessage&& message, const Cause& cause) override;
+    void set_timer(TimerId id, Duration after) override;
+    void cancel_timer(TimerId id) override;
+    void run_in_background(JobId id, std::function<void()> work) override;
+    void read_in_background(JobId id, std::function<void()> work) override;
+    void log(LogLevel level, std::string_view text) override;
+    // Nothing that an actor does may depend on these three.
+    void note(const Incident& incident, std::string_view text) override {
+        world_.note(incident, text);
+    }
+    bool traced() const override { return world_.traced(); }
+    void mark(RequestId request, std::string_view text) override { world_.mark(request, text); }
+
+    [[nodiscard]] Listening begin(decltype(Turn::given) given);
+    std::function<void()> listened_to(JobId id, std::function<void()> work);
+    std::uint64_t drawn(std::uint64_t number) const;
+    void write(const Step& step) const;
+
+    Tape& tape_;
+    Context& world_;
+    const Address self_;
+    const std::function<void()> before_turn_;
+    const Tape::Listener to_tape_;
+    std::map<JobId, std::deque<std::shared_ptr<Job>>> jobs_;  // those of one id end in order
+    mutable std::string step_;                                // only for its memory
+    std::unique_ptr<Actor> actor_;
+};
+
+}  // namespace raftbus::recording

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: MPL-2.0
+// tape: where the steps of one recording go. A node's tape keeps them; that of a replay compares
+// them with the recorded ones.
+#pragma once
+
+#include <functional>
+#include <utility>
+
+#include "recording/steps.hpp"
+
+namespace raftbus::recording {
+
+class Tape {
+public:
+    virtual ~Tape() = default;
+    // Asked before each turn of election and replicator but the first, which always gets one.
+    virtual bool wants_picture() { return false; }
+    virtual void add_picture(std::string_view step) { add(step); }
+    // One or more whole steps.
+    virtual void add(std::string_view steps) = 0;
+
+    virtual bool replays() const { return false; }
+    // In a replay: the next step, if it is a question.
+    virtual std::optional<Asked> next_asked() const { return std::nullopt; }
+
+    // Takes what the calling thread asks now; null outside of turns and jobs. A tape whose actor
+    // has its jobs run on other threads has one for each thread.
+    using Listener = std::function<void(std::string_view step)>;
+    virtual const Listener*& listener() { return listener_; }
+
+private:
+    const Listener* listener_ = nullptr;
+};
+
+// Sets the calling thread's listener for as long as it lives.
+class Listening {
+public:
+    Listening(Tape& tape, const Tape::Listener* listener)
+        : place_(tape.listener()), before_(std::exchange(place_, listener)) {}
+    Listening(Listening&&) = delete;
+    ~Listening() { place_ = before_; }
+
+private:
+    const Tape::Listener*& place_;
+    const Tape::Listener* const before_;
+};
+
+}  // namespace raftbus::recording

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: MPL-2.0
+// store_clients: clients that use ranges, counters, conditions, quotas, leases and the past.
+//
+// Each has a prefix of its own, asks one thing at a time, and repeats it in its session until it is
+// answered. So a StoreModel knows each answer. If the session is lost, it takes another prefix.
+//
+// Owns: their requests, and the judgement of each answer. Must not know: faults, Raft.
+#pragma once
+
+#include <deque>
+
+#include "messages/random.hpp"
+#include "sim/clients/store_model.hpp"
+#include "sim/cluster.hpp"
+
+namespace raftbus::sim {
+
+class StoreClients {
+public:
+    // `fastest_clock`: of all nodes, in a million true microseconds.
+    StoreClients(Cluster& cluster, std::uint64_t seed, std::int64_t fastest_clock)
+        : cluster_(cluster), random_(seed), fastest_clock_(fastest_clock) {}
+
+    static constexpr std::string_view kPrefix = "store/";  // of their keys and routes
+    static bool own(std::string_view key_or_route) { return key_or_route.starts_with(kPrefix); }
+
+    void start();
+    void stop() { stopped_ = true; }
+    bool idle() const;
+    // A reply, or a message of a watch. Throws RuleBroken.
+    void on_reply(std::string_view body);
+
+private:
+    struct Lease {
+        std::uint64_t id = 0, ttl_ms = 0;
+        Moment renewed;  // when the last renewal that was acknowledged was first sent
+        std::uint64_t keys = 0;
+        bool gone = false;  // as the client was told
+    };
+    // What one client knows, for as long as its session lives.
+    struct Area {
+        std::string prefix;
+        StoreModel model = {};
+        std::uint64_t session = 0, seq = 0;
+        Lease lease = {};
+        Value request = {};  // under way; empty: none
+        Moment asked = {};
+        std::uint64_t attempt = 0;  // the id that is awaited
+        NodeId node = {};
+    };
+    struct Watching {
+        const Area* area;
+        std::size_t first;  // the event that it begins with
+        std::vector<Value> told = {};
+        std::size_t judged = 0;
+    };
+
+    void begin_area();
+    void later(Area& area);
+    void ask(Area& area);
+    void send(Area& area);
+    void receive(Area& area, const Value& reply);
+    void watch(const Area& area);
+    void judge_watch(Watching& watching);
+
+    // store_requests.cpp
+    Value::Map draw_request(Area& area);
+    Value::Map draw_step(const Area& area, bool alone);
+    Value::Map draw_transaction(const Area& area);
+    Value::Map draw_read(const Area& area);
+    Value::Map draw_on_lease(const Area& area);
+    std::string some_key(const Area& area);
+    std::string some_prefix(const Area& area);
+    std::uint64_t some_revision(const Area& area);
+    // Each returns whether the reply is right.
+    bool judge(Area& area, const Value& reply);
+    bool judge_read(const Area& area, const Value& reply) const;
+    bool judge_history(const Area& area, const Value& reply) const;
+    bool judge_lease(Area& area, const Value& reply) const;
+    bool judge_counter(const Value& reply);
+
+    Cluster& cluster_;
+    Random random_;
+    const std::int64_t fastest_clock_;
+    std::deque<Area> areas_;
+    std::map<std::uint64_t, Area*> attempts_;    // by id
+    std::map<std::uint64_t, Watching> watches_;  // by id
+    std::uint64_t last_id_ = 0;
+    std::uint64_t modern_ = 0;  // a revision at which the cluster spoke the newest version; 0: none
+    std::map<std::uint64_t, std::uint64_t> counted_;  // the counter that all share, by revision
+    std::uint64_t increments_ = 0;                    // that were asked for
+    std::uint64_t named_ = 0;  // keys with `sequence`: those of one transaction have to differ
+    bool stopped_ = false;
+};
+
+}  // namespace raftbus::sim

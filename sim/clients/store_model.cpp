@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "sim/clients/store_model.hpp"
+
+#include <algorithm>
+
+namespace raftbus::sim {
+
+Value::Map StoreModel::write(const Value& request, std::uint64_t revision) {
+    if (request["op"].text() == "QUOTA") {
+        keys_max_ = request["keys_max"].number();
+        if (!keys_max_) return {{"ok", true}};
+        return {{"keys", std::uint64_t{keys_.size()}}};
+    }
+    const Keys before = keys_;
+    const std::size_t events = events_.size();
+    Value::Map reply =
+        request["op"].text() == "TXN" ? transact(request, revision) : step(request, revision);
+    if (reply[0].first != "error" && keys_max_ && keys_.size() > std::max(keys_max_, before.size()))
+        reply = {{"error", "QUOTA_EXCEEDED"}};
+    if (reply[0].first == "error") {
+        keys_ = before;
+        events_.resize(events);
+    }
+    return reply;
+}
+
+Value::Map StoreModel::transact(const Value& request, std::uint64_t revision) {
+    const bool succeeded =
+        std::ranges::all_of(request["if"].list(), [&](const Value& one) { return holds(one); });
+    Value::List results;
+    for (const Value& one : request[succeeded ? "then" : "else"].list()) {
+        Value::Map result = step(one, revision);
+        if (result[0].first == "error") return result;
+        results.push_back(std::move(result));
+    }
+    return {{"succeeded", succeeded}, {"results", std::move(results)}};
+}
+
+bool StoreModel::holds(const Value& condition) const {
+    if (!condition["count"].empty())
+        return Value(read_in(keys_, condition))["items"].list().size() ==
+               condition["count"].number();
+    return std::ranges::none_of(events_, [&](const Value& event) {
+        return event["key"].text().starts_with(condition["prefix"].text()) &&
+               event["revision"].number() > condition["unchanged_since"].number();
+    });
+}
+
+Value::Map StoreModel::step(const Value& request, std::uint64_t revision) {
+    const std::string_view op = request["op"].text();
+    if (op == "GET" || op == "SCAN" || op == "COUNT") return read_in(keys_, request);
+    if (op == "DELETE") return erase(request, revision);
+    std::string key(request["key"].text()), value(request["value"].text());
+    const auto held = keys_.find(key);
+    const std::string old = held == keys_.end() ? "" : held->second.value;
+    Value::Map reply{{"revision", revision}};
+    if (op == "APPEND") {
+        value = old + value;
+        reply.emplace_back("size", std::uint64_t{value.size()});
+    } else if (op == "INCREMENT") {
+        if (old.size() > 18 || old.find_first_not_of("0123456789") != std::string::npos)
+            return {{"error", "BAD_REQUEST"}};
+        value = std::to_string(std::stoull("0" + old) + request["by"].number());
+        reply.emplace_back("value", value);
+    } else if (request["sequence"].is_true()) {
+        const std::string digits = std::to_string(revision);
+        key += std::string(16 - digits.size(), '0') + digits;
+        reply.emplace_back("key", key);
+    }
+    const Value previous = change(key, value, revision);
+    if (request["prev"].is_true()) reply.emplace_back("previous", previous);
+    return reply;
+}
+
+Value::Map StoreModel::erase(const Value& request, std::uint64_t revision) {
+    if (request["prefix"].empty()) {
+        const std::string key(request["key"].text());
+        const Value previous = keys_.contains(key) ? change(key, std::nullopt, revision) : Value();
+        return {{"found", !previous.empty()},
+                {"previous", request["prev"].is_true() ? previous : Value()}};
+    }
+    const Value::List all =
+        Value(read_in(keys_, Value::Map{{"prefix", request["prefix"]}}))["items"].list();
+    const std::uint64_t limit = request["limit"].number();
+    const std::uint64_t deleted = limit ? std::min<std::uint64_t>(limit, all.size()) : all.size();
+    for (std::size_t i = 0; i < deleted; ++i)
+        change(std::string(all[i][0].text()), std::nullopt, revision);
+    return {{"deleted", deleted}, {"more", limit ? Value(deleted < all.size()) : Value()}};
+}
+
+Value StoreModel::change(const std::string& key, const std::optional<std::string>& value,
+                         std::uint64_t revision) {
+    Value previous;
+    if (const auto old = keys_.extract(key))
+        previous = Value::Map{{"value", old.mapped().value}, {"revision", old.mapped().revision}};
+    if (value) keys_[key] = {*value, revision};
+    events_.push_back(Value::Map{{"event", value ? "set" : "delete"},
+                                 {"key", key},
+                                 {"value", value ? Value(*value) : Value()},
+                                 {"revision", revision},
+                                 {"previous", previous}});
+    return previous;
+}
+
+Value::Map StoreModel::read(const Value& request, std::uint64_t revision) const {
+    Keys then;
+    for (const Value& event : events_) {
+        if (event["revision"].number() > revision) break;
+        const std::string key(event["key"].text());
+        if (event["value"].empty())
+            then.erase(key);
+        else
+            then[key] = {std::string(event["value"].text()), event["revision"].number()};
+    }
+    return read_in(then, request);
+}
+
+Value::Map StoreModel::read_in(const Keys& keys, const Value& request) {
+    if (request["op"].text() == "GET") {
+        const auto held = keys.find(request["key"].text());
+        if (held == keys.end()) return {{"found", false}};
+        return {{"value", held->second.value}, {"revision", held->second.revision}};
+    }
+    Value::List items;
+    for (const auto& [key, held] : keys)
+        if (key.starts_with(request["prefix"].text()) &&
+            held.revision >= request["min_revision"].number())
+            items.push_back(Value::List{key, held.value, held.revision});
+    if (request["op"].text() == "COUNT") return {{"count", std::uint64_t{items.size()}}};
+    if (request["reverse"].is_true()) std::ranges::reverse(items);
+    return {{"items", std::move(items)}};
+}
+
+bool has_all_of(const Value& expected, const Value& got) {
+    if (const auto* fields = std::get_if<Value::Map>(&expected.data))
+        return std::ranges::all_of(
+            *fields, [&](const auto& field) { return has_all_of(field.second, got[field.first]); });
+    if (std::holds_alternative<Value::List>(expected.data))
+        return std::ranges::equal(expected.list(), got.list(), has_all_of);
+    return expected.empty() == got.empty() && expected.is_true() == got.is_true() &&
+           expected.number() == got.number() && expected.text() == got.text();
+}
+
+}  // namespace raftbus::sim

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/commands/key_writer.hpp"
+
+namespace raftbus {
+
+void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t crc,
+                    Lifetime lifetime) {
+    Change change{KeyEvent::set, key, value, revision_, traceparent_};
+    if (lifetime.expires_at || looks_up(key)) {
+        const std::optional<KvFound> old = target.find(key);
+        // A key that is renewed again and again must not leave an entry behind each time.
+        if (old && old->expires_at) parts.expiries.remove(old->expires_at, key);
+        replace(change, old, value.size());
+    }
+    const WallTime replaced = target.set(key, value, crc, revision_, lifetime.expires_at);
+    if (replaced) parts.expiries.remove(replaced, key);
+    if (lifetime.expires_at) parts.expiries.add(lifetime.expires_at, key);
+    parts.leases.bind(key, lifetime.lease);
+    if (!changes_) return;
+    if (lifetime.lease) change.ttl_ms = parts.leases.find(lifetime.lease)->ttl_ms;
+    if (const std::int64_t left_us = lifetime.expires_at.value - parts.progress.clock.value;
+        lifetime.expires_at)
+        change.ttl_ms =
+            static_cast<std::uint64_t>(std::max<std::int64_t>(1, (left_us + 999) / 1'000));
+    changes_->on_change(change);
+}
+
+void KeyWriter::erase(std::string_view key, KeyEvent event, WallTime expires_at) {
+    if (expires_at) parts.expiries.remove(expires_at, key);
+    parts.deletions.add(key, key, revision_);
+    remove(key, event);
+}
+
+void KeyWriter::remove(std::string_view key, KeyEvent event) {
+    Change change{event, key, {}, revision_, traceparent_};
+    if (looks_up(key)) replace(change, target.find(key), std::nullopt);
+    target.erase(key);
+    parts.leases.bind(key, 0);
+    if (changes_) changes_->on_change(change);
+}
+
+// `size`: of what takes the place of `old`.
+void KeyWriter::replace(Change& change, std::optional<KvFound> old, Quotas::Size size) {
+    parts.quotas.count(change.key, old ? Quotas::Size(old->size()) : std::nullopt, size);
+    if (!parts.past.wants(change.key)) return;
+    if (const std::uint64_t lease = parts.leases.of(change.key))
+        old.value().expires_at = parts.leases.find(lease)->expires_at;
+    before_ =
+        parts.past.add({change.key, revision_, change.event, parts.progress.clock, old}).before;
+    change.before = &before_;
+}
+
+}  // namespace raftbus

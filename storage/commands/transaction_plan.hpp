@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: MPL-2.0
+// transaction_plan: finds out what the steps of a branch would meet, before any is carried out. So
+// a transaction happens whole or not at all, and nothing ever has to be undone.
+//
+// Owns: everything that keeps a step from being carried out. It changes nothing. Must not know:
+// conditions, replies.
+#pragma once
+
+#include <span>
+
+#include "storage/commands/key_writer.hpp"
+#include "storage/commands/transaction.hpp"
+
+namespace raftbus {
+
+// The decimal number `value`, or 0 without one, plus `by`. Nullopt if either does not fit into 64
+// bits with a sign, or `value` is no such number.
+std::optional<std::string> incremented(std::optional<std::string_view> value, std::int64_t by);
+// What a client is told whose write names a lease that is not alive.
+Obstructed lease_is_gone(std::uint64_t lease);
+
+class TransactionPlan {
+public:
+    // `bytes_max`: adding up what the steps return ends beyond it.
+    TransactionPlan(std::span<const TransactionStep> steps, KeyWriter& keys,
+                    std::uint64_t bytes_max)
+        : steps_(steps), keys_(keys), bytes_max_(bytes_max), quotas_(keys.parts.quotas) {}
+
+    // False: not done yet.
+    bool go_on(Work& work);
+    // Of the values that the steps return, apart from those of scans.
+    std::uint64_t bytes() const { return bytes_; }
+    const std::optional<Obstructed>& obstacle() const { return obstacle_; }
+
+private:
+    // What a key holds.
+    struct Held {
+        Quotas::Size size;
+        std::string digits = {};  // the value, if it is short enough to be a number
+    };
+    bool plan(const TransactionStep& step, Work& work);
+    std::optional<Held> before(const TransactionStep& step, Work& work);
+    Held after(const TransactionStep& step, const Held& before);
+
+    const std::span<const TransactionStep> steps_;
+    KeyWriter& keys_;
+    const std::uint64_t bytes_max_;
+    std::vector<Held> written_;  // by each step so far; so its size is the place of the next
+    Quotas quotas_;              // as they would be; deleted ranges are not taken off
+    std::uint64_t bytes_ = 0;
+    std::optional<Obstructed> obstacle_;
+};
+
+}  // namespace raftbus

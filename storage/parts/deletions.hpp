@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: MPL-2.0
+// deletions: when keys were last deleted where. A deleted key leaves nothing in the state, but the
+// condition `unchanged_since` has to notice it.
+//
+// The memory is bounded: when it is full, the neighbours that have most in common become one
+// interval, with the later of their revisions (as in CockroachDB's timestamp cache). So busy
+// prefixes get coarse, quiet ones stay exact, and an answer errs only towards "changed".
+//
+// Owns: the intervals, as replicated state. Must not know: which keys there are.
+#pragma once
+
+#include <absl/container/btree_map.h>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace raftbus {
+
+class Deletions {
+public:
+    static constexpr std::size_t kIntervalsMax = 4'096;
+    static constexpr std::size_t kKeyBytes = 128;  // keys that agree so far are not told apart
+
+    // Deletions are added from this revision on. Only the first call counts.
+    void begin_at(std::uint64_t revision) { begun_ = begun_.value_or(revision); }
+    // Keys from `first` to `last`, inclusive, were deleted. Revisions never fall.
+    void add(std::string_view first, std::string_view last, std::uint64_t revision);
+    // False: no key with that prefix was deleted after that revision.
+    bool maybe_after(std::string_view prefix, std::uint64_t revision) const;
+
+    // As one note, under this name.
+    static constexpr char kSpace = 't';
+    std::string encode() const;
+    bool load(std::string_view content);
+
+private:
+    struct Interval {
+        std::string first;
+        std::uint64_t revision = 0;
+    };
+    void coarsen();
+
+    std::optional<std::uint64_t> begun_;
+    absl::btree_map<std::string, Interval, std::less<>> by_last_;  // no two overlap
+};
+
+}  // namespace raftbus

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: MPL-2.0
+// leases: times to live that many keys share (Gray and Cheriton 1989; docs/protocol.md, "LEASE").
+//
+// Owns: the leases, which keys go with each, and what has changed since the last flush. All of it
+// is replicated state, in memory: only commands and the log's time change it. So a lease is exact
+// across a change of leader, and does not age while there is none. Must not know: values.
+#pragma once
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+
+#include <algorithm>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "messages/types.hpp"
+#include "storage/kv/key_hash.hpp"
+
+namespace raftbus {
+
+class KvTable;
+
+inline constexpr std::size_t kLeasesMax = 1'000'000;
+
+// A renewal in the log lasts this much longer than the lease's time, so that those which follow it
+// closely need no entry of their own (actors/gateway/renewals.hpp).
+constexpr Duration renewal_slack(std::uint64_t ttl_ms) {
+    return Duration(std::min<std::uint64_t>(ttl_ms, 8'000) * 1'000 / 8);
+}
+
+class Leases {
+public:
+    struct Lease {
+        std::uint64_t ttl_ms = 0;
+        WallTime expires_at;
+        std::uint32_t owner = 0;  // the place in the keyring of the name that asked for it, or 0
+        absl::btree_set<std::string_view> keys = {};
+        // `name`: a place in the keyring; 0: one that may use all leases.
+        bool usable_by(std::uint32_t name) const { return name == 0 || name == owner; }
+    };
+
+    // No lease has the id (CHECKed).
+    void grant(std::uint64_t id, std::uint64_t ttl_ms, WallTime clock, std::uint32_t owner);
+    // It is alive (CHECKed).
+    void renew(std::uint64_t id, WallTime clock);
+    // It has no keys left (CHECKed).
+    void remove(std::uint64_t id);
+    // The key goes with that lease from now on; 0: with none.
+    void bind(std::string_view key, std::uint64_t id) {
+        if (id != 0 || bound_ > 0) rebind(key, id);
+    }
+
+    // Null if there is none. Valid until the next change.
+    const Lease* find(std::uint64_t id) const;
+    // The same; but a lease whose time is over is no longer alive, even while its keys still go.
+    const Lease* alive(std::uint64_t id, WallTime clock) const;
+    // The lease that the key goes with; 0: none.
+    std::uint64_t of(std::string_view key) const;
+    // The lease that ends first, and when.
+    std::optional<std::pair<WallTime, std::uint64_t>> next() const;
+    const absl::btree_set<std::uint64_t>& ids() const { return ids_; }
+    std::uint64_t notes() const { return ids_.size() + bound_; }
+
+    // Returns work for another thread that notes what has changed since the last call: 'u' and the
+    // id (8 bytes, big-endian), with the lease; 'w' and a key, with the id; or their deletions.
+    std::function<void(KvTable&)> freeze();
+    // Loads one such note, the leases first. False if it cannot be read.
+    bool load(std::string_view name, std::string_view content);
+    static constexpr char kSpace = 'u', kKeySpace = 'w';
+
+private:
+    struct Bound {
+        OwnedKey key;
+        std::uint64_t lease = 0;
+    };
+    // By hash, not in a tree: a renewal then waits for memory twice, not eight times.
+    struct Held {
+        struct Id {
+            std::uint64_t id = 0;
+            std::string_view view() const {
+                return {reinterpret_cast<const char*>(&id), sizeof id};
+            }
+        } key;
+        Lease lease;
+        std::uint64_t change = 0;  // the number of its last one, from 1
+    };
+    struct Change {
+        std::uint64_t id = 0, ttl_ms = 0;
+        WallTime expires_at;
+        std::uint32_t owner = 0;
+        bool removed = false;
+    };
+    struct Changes {
+        std::deque<Change> leases;  // oldest first
+        absl::btree_map<std::string, std::optional<std::string>> keys;
+    };
+
+    Held* held(std::uint64_t id) const { return by_id_.find(Held::Id{id}.view()); }
+    Held& add(std::uint64_t id, const Lease& lease);
+    void rebind(std::string_view key, std::uint64_t id);
+    void attach(std::string_view key, std::uint64_t id);
+    Change& note(Held& held);
+
+    KeyHash<std::unique_ptr<Held>> by_id_;
+    absl::btree_set<std::uint64_t> ids_;
+    absl::btree_set<std::pair<WallTime, std::uint64_t>> due_;
+    KeyHash<std::unique_ptr<Bound>> keys_;
+    std::uint64_t bound_ = 0;  // how many
+    Changes changed_;
+    std::uint64_t frozen_ = 0;  // changes of leases before those
+};
+
+}  // namespace raftbus

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/parts/quotas.hpp"
+
+#include "messages/client/protocol.hpp"
+#include "storage/kv/numbers.hpp"
+
+namespace raftbus {
+namespace {
+
+std::string_view prefix_of_quota(const Quota& quota) {
+    return quota.prefix.view();
+}
+
+Obstructed exceeded(const Quota& quota, std::uint64_t most, std::uint64_t wanted,
+                    const char* unit) {
+    const std::string whose = quota.prefix.empty()
+                                  ? "the quota on all keys"
+                                  : "the quota on '" + client::printable(quota.prefix.view()) + "'";
+    return {Obstacle::quota,
+            SharedBytes::own(whose + " allows " + std::to_string(most) + unit +
+                             ", and this write would make " + std::to_string(wanted) +
+                             ": delete keys there, or have it raised (raftbus quota)")};
+}
+
+}  // namespace
+
+const Quota* Quotas::find(std::string_view prefix) const {
+    const auto at = std::ranges::find(all_, prefix, prefix_of_quota);
+    return at == all_.end() ? nullptr : &*at;
+}
+
+void Quotas::set(Quota quota) {
+    std::erase_if(all_, [&](const Quota& old) { return old.prefix == quota.prefix; });
+    if (!quota.keys_max && !quota.bytes_max) return;
+    const auto at = std::ranges::lower_bound(all_, quota.prefix.view(), {}, prefix_of_quota);
+    all_.insert(at, std::move(quota));
+}
+
+void Quotas::count(std::string_view key, Size before, Size after) {
+    const auto bytes = [&](Size size) { return size ? key.size() + *size : 0; };
+    for (Quota& quota : all_) {
+        if (!key.starts_with(quota.prefix.view())) continue;
+        CHECK(quota.keys >= before.has_value() && quota.bytes >= bytes(before), "all is counted");
+        quota.keys = quota.keys - before.has_value() + after.has_value();
+        quota.bytes = quota.bytes - bytes(before) + bytes(after);
+    }
+}
+
+std::optional<Obstructed> Quotas::obstacle(const Quotas& planned) const {
+    CHECK(planned.all_.size() == all_.size(), "it is a copy");
+    for (std::size_t i = 0; i < all_.size(); ++i) {
+        const Quota &now = all_[i], &then = planned.all_[i];
+        if (now.keys_max && then.keys > std::max(now.keys, now.keys_max))
+            return exceeded(now, now.keys_max, then.keys, " keys");
+        if (now.bytes_max && then.bytes > std::max(now.bytes, now.bytes_max))
+            return exceeded(now, now.bytes_max, then.bytes, " bytes");
+    }
+    return std::nullopt;
+}
+
+std::string Quotas::encode() const {
+    std::string bytes;
+    for (const Quota& quota : all_) {
+        append_sized(bytes, quota.prefix.view());
+        for (const std::uint64_t number :
+             {quota.keys_max, quota.bytes_max, quota.keys, quota.bytes})
+            append_varint(bytes, number);
+    }
+    return bytes;
+}
+
+bool Quotas::load(std::string_view content) {
+    VarintReader in(content);
+    while (!in.done())
+        all_.push_back(
+            {SharedBytes::copy(in.sized()), in.number(), in.number(), in.number(), in.number()});
+    return in.ok();
+}
+
+}  // namespace raftbus

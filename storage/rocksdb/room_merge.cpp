@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/rocksdb/room_merge.hpp"
+
+#include <rocksdb/file_system.h>
+#include <rocksdb/sst_file_manager.h>
+
+#include <algorithm>
+#include <atomic>
+#include <filesystem>
+
+namespace raftbus {
+namespace {
+
+constexpr std::uint64_t kShortOfRoom = 256 << 20;
+constexpr std::uint64_t kWorthMerging = 1 << 20;
+constexpr int kAttempts = 3;
+
+}  // namespace
+
+// The disk as the manager sees it.
+class RoomMerge::Room final : public rocksdb::FileSystemWrapper {
+public:
+    using FileSystemWrapper::FileSystemWrapper;
+    const char* Name() const override { return "raftbus-room"; }
+
+    rocksdb::IOStatus GetFreeSpace(const std::string& path, const rocksdb::IOOptions& options,
+                                   std::uint64_t* bytes, rocksdb::IODebugContext* debug) override {
+        if (!found) return FileSystemWrapper::GetFreeSpace(path, options, bytes, debug);
+        *bytes = UINT64_MAX;
+        return rocksdb::IOStatus::OK();
+    }
+
+    std::atomic<bool> found = false;  // for the merge that is under way
+};
+
+RoomMerge::RoomMerge(rocksdb::Env& env)
+    : room_(std::make_shared<Room>(env.GetFileSystem())),
+      manager_(rocksdb::NewSstFileManager(&env, room_)) {}
+
+void RoomMerge::run_if_due(rocksdb::DB& db,
+                           const std::function<bool(std::uint64_t)>& find_room) const {
+    std::error_code unknown;  // counts as room
+    if (std::filesystem::space(db.GetName(), unknown).available >= kShortOfRoom) return;
+    std::vector<rocksdb::LiveFileMetaData> files;
+    db.GetLiveFilesMetaData(&files);
+    std::uint64_t bytes = 0, written = 0, deleted = 0;
+    for (const rocksdb::LiveFileMetaData& file : files) {
+        bytes += file.size;
+        written += file.num_entries - file.num_deletions;
+        deleted += file.num_deletions;
+    }
+    if (bytes < kWorthMerging || written == 0 || 4 * deleted < written) return;
+    const std::uint64_t rest = (bytes / written + 1) * (written - std::min(written, deleted));
+
+    rocksdb::CompactRangeOptions all;
+    all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+    // The log may take back the room that was found, and no further flush need come.
+    for (int attempt = 0; attempt < kAttempts; ++attempt) {
+        // A merge that is under way may hold all the room, until it fails.
+        db.PauseBackgroundWork().PermitUncheckedError();
+        room_->found = find_room(rest + rest / 4);
+        db.ContinueBackgroundWork().PermitUncheckedError();
+        if (!room_->found) return;
+        const rocksdb::Status merged = db.CompactRange(all, nullptr, nullptr);
+        room_->found = false;
+        if (!merged.IsNoSpace()) return;
+    }
+}
+
+}  // namespace raftbus

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: MPL-2.0
+// The last room in the logs is kept for deletions.
+#include <gtest/gtest.h>
+
+#include "actors/replicator/replicator.hpp"
+#include "storage/commands/command_body.hpp"
+#include "storage/commands/transaction.hpp"
+#include "tests/testing/commands.hpp"
+#include "tests/testing/fake_context.hpp"
+#include "tests/testing/makers.hpp"
+#include "tests/testing/stage.hpp"
+
+namespace raftbus::testing {
+namespace nearly_full_test {
+
+// Node 1 of three. The test plays all other actors.
+class NearlyFull : public ::testing::Test {
+protected:
+    static constexpr Term kTerm{1};
+
+    NearlyFull() {
+        actor.start();
+        give(Fence{kTerm}, election(1));
+        give(TermSaved{kTerm}, election(1));
+    }
+    void give(const AnyMessage& message, Address sender) {
+        ASSERT_TRUE(actor.receive(from(sender), message));
+        actor.on_drained();
+    }
+    void peer_says(std::uint32_t peer, bool nearly_full) {
+        give(AppendEntriesReply{kTerm, Matched{LogIndex(1)}, 0, nearly_full}, replicator(peer));
+    }
+    bool takes(std::initializer_list<Command> commands) {
+        std::string body;
+        for (const Command& command : commands) append_command(body, command);
+        give(Propose{kTerm, proposal = proposal.next(), static_cast<std::uint32_t>(commands.size()),
+                     crc32c(body), SharedBytes::copy(body)},
+             {NodeId(1), ActorName::gateway});
+        const auto refused = node.take<ProposeRefused>();
+        for (const ProposeRefused& one : refused) EXPECT_EQ(one.why, Refusal::no_space);
+        return refused.empty();
+    }
+
+    FakeContext node{replicator(1)};
+    RaftOptions options = stage_options(3);
+    Replicator actor{node, options, RecoveredLog{}, LogIndex(), WallTime(), StoredConfiguration{}};
+    ProposalNumber proposal;
+};
+
+TEST_F(NearlyFull, ALeaderTakesOnlyDeletionsWhileNoMajorityHasRoom) {
+    give(Lead{kTerm}, election(1));
+    peer_says(2, true);
+    peer_says(3, false);
+    EXPECT_TRUE(takes({set("k", "v")})) << "nodes 1 and 3 have room";
+    peer_says(3, true);
+    EXPECT_FALSE(takes({set("k", "v")}));
+    EXPECT_FALSE(takes({erase("k"), set("k", "v")}));
+    EXPECT_TRUE(takes({open_session(), erase("k")}));
+    give(HeartbeatReply{.term = kTerm, .round = Round(1)}, replicator(2));
+    EXPECT_TRUE(takes({set("k", "v")})) << "node 2 has room again";
+}
+
+TEST_F(NearlyFull, TheRoomOfAPeerThatIsSilentOrAwayDoesNotCount) {
+    give(Lead{kTerm}, election(1));
+    EXPECT_TRUE(takes({set("k", "v")})) << "no disk is known to be short";
+    give(LogRoom{true}, storage(1));
+    peer_says(2, false);
+    EXPECT_FALSE(takes({set("k", "v")}));
+    peer_says(3, false);
+    EXPECT_TRUE(takes({set("k", "v")}));
+    give(PeerLost{NodeId(3)}, {NodeId(1), ActorName::bus});
+    EXPECT_FALSE(takes({set("k", "v")}));
+    give(LogRoom{false}, storage(1));
+    EXPECT_TRUE(takes({set("k", "v")}));
+}
+
+TEST_F(NearlyFull, AFollowerTellsItsLeaderAndTriesToMakeRoom) {
+    give(LogRoom{true}, storage(1));
+    EXPECT_EQ(node.take<FlushState>().size(), 1U);
+    give(Heartbeat{kTerm, LogIndex(), Round(1)}, replicator(2));
+    EXPECT_TRUE(node.take<HeartbeatReply>().at(0).nearly_full);
+    give(AppendEntries{kTerm, EntryId{}}, replicator(2));
+    EXPECT_TRUE(node.take<AppendEntriesReply>().at(0).nearly_full);
+    node.run(actor, 1'100ms);
+    EXPECT_EQ(node.take<FlushState>().size(), 1U) << "more may be applied by now";
+}
+
+TEST(LastRoom, IsForTransactionsThatDeleteAndSetNothing) {
+    const auto may = [](StepKind then, StepKind otherwise) {
+        std::string packed;
+        append_transaction(packed, {.then = {{.kind = then, .key = "a"}},
+                                    .otherwise = {{.kind = otherwise, .key = "b"}}});
+        return may_use_last_room(transaction(packed));
+    };
+    EXPECT_TRUE(may(StepKind::erase_range, StepKind::get));
+    EXPECT_TRUE(may(StepKind::count, StepKind::erase));
+    EXPECT_FALSE(may(StepKind::get, StepKind::get));
+    for (const StepKind grows : {StepKind::set, StepKind::increment, StepKind::append})
+        EXPECT_FALSE(may(StepKind::erase, grows));
+}
+
+}  // namespace nearly_full_test
+}  // namespace raftbus::testing
