@@ -1,0 +1,268 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Every code block of README.md and docs/ is run, or says why not (docs/hacking.md, "The docs").
+
+Owns: which test runs which block, the reasons not to run one, and what a page takes for granted.
+"""
+
+import contextlib
+import functools
+import re
+import subprocess
+import unittest
+
+from cluster import NEWEST, PROGRAM, ROOT, Cluster, eventually
+from pages import VARYING, blocks_of, pages
+from reader import Reader, file_of
+from secure import SecureCluster
+
+RUN_HERE = {"console", "sh", "python"}
+NOTATIONS = {"mermaid", "abnf"}
+# (page, the test that reads it, the languages that it takes, only the first block of each)
+RUN_ELSEWHERE = [
+    ("README.md", "system/readme_test.py", "console", False),
+    ("README.md", "system/recipes_test.py", "python", True),
+    ("docs/clients/python.md", "system/clients_test.py", "python", False),
+    ("docs/clients/concurrency.md", "system/clients_test.py", "python", False),
+    ("docs/clients/javascript.md", "system/clients_test.py", "js", False),
+    ("docs/clients/cpp.md", "system/library_test.py", "cpp", False),
+    ("docs/clients/c.md", "system/library_test.py", "c", False),
+    ("docs/clients/recipes.md", "system/recipes_test.py",
+     "python js perl php ruby java rust cpp c lua go", True),
+    ("docs/clients/keys.md", "system/recipes_test.py",
+     "python js perl php ruby rust cpp c lua go", True),
+    ("docs/trace-format.md", "system/trace_test.py", "python", True),
+    ("docs/protocol.md", "messages/protocol_page_test.cpp", "hex", False),
+    ("docs/log-format.md", "storage/log_format_test.cpp", "hex", True),
+]
+# reason: (the language of a block that may give it, what that block has to contain)
+NOT_RUN = {
+    "needs root": ("sh", r"\bsudo |^docker |cmake --install"),
+    "needs other machines": ("sh", r"^(scp|ssh) "),
+    "needs another store": ("sh", r"^etcdctl "),
+    "takes minutes": ("sh", r"tests/run\.sh|bench/compare\.sh|build/dev/"),
+    "a diagram": ("text", "─|--"),
+    "a line of the log": ("text", r"\A.*\n\Z"),
+    "for another program": ("yaml", "scrape_configs"),
+    "Debian's binding lacks CURVE": ("java", "Curve"),
+}
+SHORTER = {r"--seeds 1\.\.\d+": "--seeds 1..2 --duration 2s", "--seed 17": "--seed 17 --duration 2s",
+           "raftbus sim$": "raftbus sim --seed 1 --duration 2s", "--for 30s": "--for 100ms"}
+ENDLESS = {"raftbus trace --actor election"}
+
+
+def fate(block, before):
+    """Where the block is run: "here", "elsewhere" or "nowhere". `before`: those above it."""
+    if block.mark.startswith("quoted from "):
+        source = (ROOT / block.mark.removeprefix("quoted from ")).read_text()
+        assert set(block.text.splitlines()) <= set(source.splitlines()), f"{block}: a wrong quotation"
+        return "elsewhere"
+    if block.mark:
+        reason = block.mark.removeprefix("not run: ")
+        assert reason in NOT_RUN, f"{block}: the reasons are {list(NOT_RUN)}"
+        language, sign = NOT_RUN[reason]
+        assert block.language == language and re.search(sign, block.text, re.MULTILINE), \
+            f"{block}: '{reason}' is not true of it"
+        return "nowhere"
+    if block.language in NOTATIONS:
+        return "nowhere"
+    first = all(other.language != block.language for other in before)
+    for page, _, languages, only_first in RUN_ELSEWHERE:
+        if page == block.page and block.language in languages.split() and (first or not only_first):
+            return "elsewhere"
+    assert block.language in RUN_HERE, f"{block}: no test runs it, and it does not say why"
+    return "here"
+
+
+def blocks_run(where, page, text=None):
+    blocks = blocks_of(page, text)
+    return [block for i, block in enumerate(blocks) if fate(block, blocks[:i]) == where]
+
+
+@functools.cache
+def help_of(verb):
+    return subprocess.run([PROGRAM, verb, "--help"], capture_output=True, text=True, check=True).stdout
+
+
+class Marks(unittest.TestCase):
+    def test_other_tests_read_the_pages_that_are_left_to_them(self):
+        for page, test, languages, _ in RUN_ELSEWHERE:
+            self.assertIn(page.rpartition("/")[2], (ROOT / "tests" / test).read_text())
+            self.assertLessEqual(set(languages.split()), {one.language for one in blocks_of(page)})
+
+    def test_commands_that_are_not_run_have_real_verbs_and_options(self):
+        blocks = [one for page in pages() for one in blocks_run("nowhere", page) if one.language == "sh"]
+        self.assertTrue(blocks)
+        for block in blocks:
+            subprocess.run(["bash", "-n"], input=block.text, text=True, check=True)
+            for command in block.commands():
+                if typed := re.match(r"raftbus (\S+)(.*)", command):
+                    for option in re.findall(r" (--[\w-]+)", typed[2]):
+                        self.assertRegex(help_of(typed[1]), rf" {option}\s", block)
+
+    def test_a_block_cannot_slip_through(self):
+        for text in ("```ruby\nputs 1\n```\n", "```\nls\n```\n", "~~~sh\nls\n~~~\n",
+                     "<!-- not run: needs root -->\n```sh\nls\n```\n",
+                     "<!-- not run: no time -->\n```sh\nls\n```\n",
+                     "<!-- quoted from LICENSE -->\n```sh\nls\n```\n"):
+            with self.assertRaises(AssertionError, msg=text):
+                blocks_run("here", "docs/new.md", text)
+
+    def test_the_reader_notices_differences(self):
+        cluster = Cluster()
+        self.addCleanup(cluster.close)
+        reader = self.enterContext(Reader(cluster))
+        reader.expect("echo revision 7; echo 20", ["revision 6", "20"])
+        for command, shown in ("echo 19", ["20"]), ("echo a; echo b", ["a"]), ("false", []):
+            self.assertRaises(AssertionError, reader.expect, command, shown)
+        self.assertRaises(AssertionError, reader.look_at, "raftbus no-such-verb")
+
+
+class Scene:
+    """One page and its cluster. A page that takes something for granted has a class of its own."""
+
+    CLUSTER = Cluster
+
+    def __init__(self, stack):
+        self.stack = stack
+        self.cluster = stack.enter_context(self.CLUSTER())
+        eventually(lambda: all((self.cluster.status(i) or {}).get("cluster_version") == NEWEST
+                               for i in self.cluster.nodes), "the cluster has formed")
+        self.reader = stack.enter_context(Reader(self.cluster))
+        self.instead = dict(SHORTER)  # a pattern in a command: what is typed in its place
+
+    def before(self, command):
+        """Does what has happened before a reader types this."""
+
+    def follow(self, block):
+        if block.language == "python":
+            return self.reader.run_python(block)
+        steps = block.steps() if block.language == "console" else [(c, None) for c in block.commands()]
+        for command, shown in steps:
+            self.before(command)
+            for pattern, words in self.instead.items():
+                command = re.sub(pattern, words, command)
+            if shown is not None:
+                self.reader.expect(command, shown)
+            elif command in ENDLESS:
+                self.reader.look_at(command)
+            else:
+                self.reader.succeed(command)
+
+
+class Operations(Scene):
+    def before(self, command):
+        if " backup monday" in command:
+            self.reader.succeed("raftbus set colour red")
+        if " restore " in command:
+            empty = self.stack.enter_context(Cluster(size=1))
+            empty.wait_until_ready()
+            self.instead["10.0.0.1:7238"] = empty.node(1).client
+        if " repair " in command:
+            self.cluster.node(2).kill()
+            self.cluster.wait_for_leader()
+            self.reader.succeed("rm -r n2/*")
+            self.instead["10.0.0.1:7238"] = self.cluster.node(1).client
+
+
+class Security(Scene):
+    CLUSTER = SecureCluster
+
+    def before(self, command):
+        if command == "raftbus audit shop/price":
+            self.cluster.add("shop", "--write", "shop/")
+            self.cluster.cli("set", "shop/price", "12", key=self.cluster.file("shop"))
+            self.cluster.wait_until_equal()
+            self.reader.succeed(f"export RAFTBUS_KEY={self.cluster.key_file}")
+            self.instead["--since 5000"] = "--since 1"
+
+
+class Replay(Scene):
+    CLUSTER = functools.partial(Cluster, options=["--record-values", "64MiB"])
+
+    def before(self, command):
+        self.reader.varying = re.compile(r"\d[\d,]*")
+        if "-w past.rbt" in command:
+            for number in 1, 2:
+                eventually(lambda: self.cluster.ask(number, "ELECT").get("leader") == number, "it leads")
+            self.instead["term=5"] = f"term={self.cluster.status(2)['term']}"
+        if "crash.rbt" in command:
+            self.reader.succeed("cp past.rbt crash.rbt")
+        if "values.rbt" in command:
+            self.instead["data/"] = "n2/"
+            self.cluster.ask(2, "GET", key="colour")
+            eventually(lambda: b"colour" in (self.cluster.node(2).data / "values.rbt").read_bytes(), "it is recorded")
+
+
+class Traces(Scene):
+    CLUSTER = functools.partial(Cluster, options=["--election-timeout", "1s-2s"])
+
+    def before(self, command):
+        self.reader.varying = VARYING
+        if "--actor election" in command:
+            self.reader.succeed("until [ -e enough ]; do raftbus elect 1; raftbus elect 2; done "
+                                ">/dev/null & elections=$!")
+        if " trace last " in command:
+            self.reader.succeed("touch enough; wait $elections")
+        if "--request" in command:
+            self.instead["n1-7f3a-42"] = self.record_a_request()
+        if command == "raftbus trace why leader" and "n1-7f3a-42" in self.instead:
+            self.cluster.node(self.cluster.wait_until_ready()).kill()
+            self.cluster.wait_for_leader()
+            self.cluster.wait_until_ready()
+
+    def record_a_request(self):
+        file = self.cluster.directory / "run.rbt"
+
+        def until_recorded(key):
+            for i in self.cluster.nodes:
+                mark = b"%s %d" % (key, i)
+                eventually(lambda: self.cluster.ask(i, "GET", key=mark) and file.exists()
+                           and mark in file.read_bytes(), f"{mark} is recorded")
+        self.reader.succeed("rm run.rbt; raftbus trace record -w run.rbt &>/dev/null &")
+        until_recorded(b"beginning")
+        request = self.cluster.ask(1, "NO-OP", trace=True)["request"]
+        until_recorded(b"end")
+        self.reader.enter("kill -INT $!; wait $!")
+        return request
+
+
+class MovingIn(Scene):
+    def before(self, command):
+        if " dump.rdb " in command:
+            self.reader.succeed(f"cp {ROOT}/tests/system/dumps/redis-8.8.rdb dump.rdb")
+        if " mirror " in command:
+            target = self.stack.enter_context(Cluster(size=1))
+            target.wait_until_ready()
+            self.reader.succeed("raftbus set config/colour red")
+            self.instead.update({"a1,a2,a3": self.cluster.node(1).client,
+                                 "b1,b2,b3": target.node(1).client + " --once"})
+
+
+SCENES = {"docs/moving-in.md": MovingIn, "docs/operations.md": Operations, "docs/security.md": Security,
+          "docs/replay.md": Replay, "docs/trace-format.md": Traces}
+
+
+class Pages(unittest.TestCase):
+    """Has a test for each page with blocks to run, such as test_docs_tutorials_lock."""
+
+    def follow(self, page):
+        blocks = blocks_run("here", page)
+        typed = "".join(block.text for block in blocks if block.language == "console")
+        for file in filter(None, map(file_of, blocks)):
+            self.assertIn(f"python3 {file}", typed, "no command runs this program")
+        with contextlib.ExitStack() as stack:
+            scene = SCENES.get(page, Scene)(stack)
+            for block in blocks:
+                try:
+                    scene.follow(block)
+                except AssertionError as failure:
+                    raise AssertionError(f"{block}: {failure}") from None
+
+
+for name in pages():
+    if blocks_run("here", name):
+        setattr(Pages, "test_" + re.sub(r"\W", "_", name.removesuffix(".md").lower()),
+                lambda self, page=name: self.follow(page))
+
+if __name__ == "__main__":
+    unittest.main()
