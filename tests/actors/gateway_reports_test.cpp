@@ -26,6 +26,7 @@ TEST(GatewayStatus, StatusIsPutTogetherFromAllActors) {
     GatewayScene node({.cluster = "c1", .version = "1.2", .client = "tcp://a:2"});
     node.deliver(Introduction{"tcp://b:2", "tcp://b:3"}, {NodeId(2), ActorName::gateway});
     node.deliver(PeersUnreachable{{{NodeId(2), "connection refused"}}});
+    node.deliver(LongestTurn{4'098, "state_machine, LogRead"});
     node.pass(1500ms);
     node.ask_all({{{"op", "STATUS"}, {"id", 1}}, {{"op", "MEMBERS"}, {"id", 2}}});
     const auto asked = node.context.take<AskReport>();
@@ -90,8 +91,8 @@ TEST(GatewayStatus, StatusIsPutTogetherFromAllActors) {
                             {"clients_refused", 0},
                             {"cluster_version", 1},
                             {"speaks", {1, kVersions.newest}},
-                            {"longest_turn_us", 0},
-                            {"longest_turn", ""},
+                            {"longest_turn_us", 4'098},
+                            {"longest_turn", "state_machine, LogRead"},
                             {"most_work", 0},
                             {"large_value_bytes", 0},
                             {"value_file_bytes", 0},

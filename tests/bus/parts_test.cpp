@@ -17,6 +17,7 @@
 #include "messages/random.hpp"
 #include "process/clock.hpp"
 #include "process/scheduling.hpp"
+#include "tests/bus/toy_node.hpp"
 
 namespace raftbus {
 namespace parts_test {
@@ -182,6 +183,17 @@ TEST(TurnGauge, ATurnTakesNoMoreThanPassed) {
     EXPECT_EQ(gauge.longest().took, 1'500us);
     gauge.end(at(9s));
     EXPECT_EQ(gauge.longest().took, 1'500us) << "between turns the thread sleeps";
+}
+
+TEST(TurnGauge, TheGatewayIsToldOfALongTurn) {
+    testing::ToyNode node(1, {testing::free_port()});
+    testing::Script& busy = node.scripts[ActorName::state_machine];
+    busy.start = [](Context& me) { me.set_timer(1, 0ms); };
+    busy.timer = [](Context&, TimerId) { work(3ms); };
+    node.start();
+    const LongestTurn turn = node.received<LongestTurn>(ActorName::gateway).second;
+    EXPECT_GT(turn.took_us, 0U);
+    EXPECT_NE(turn.what, "");
 }
 
 TEST(TurnGauge, NamesWhatTheActorDid) {

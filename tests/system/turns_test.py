@@ -55,7 +55,6 @@ class Turns(unittest.TestCase):
                         f" ({status['longest_turn']})")
             self.assertLessEqual(status["most_work"], MOST_WORK)
             self.assertEqual(status["term"], self.term, "nobody is elected")
-            self.assertGreater(status["longest_turn_us"], 0)
         print("; ".join(told), end=" ", flush=True)
 
     def ask(self, op, **fields):
