@@ -184,6 +184,22 @@ bool take_plain_set(std::string_view& rest, Command& command) {
     return true;
 }
 
+// The same for a set in a session, which is how the client libraries send theirs.
+bool take_numbered_set(std::string_view& rest, Command& command) {
+    constexpr std::string_view head = "\x98\x01", no_options = "\xc0\xc0\xc0";
+    static_assert(kSession == kValue + 1 + no_options.size() && kSeq == 7);
+    if (!rest.starts_with(head)) return false;
+    std::string_view in = rest.substr(head.size());
+    if (!take_short(in, command.key) || !take_short(in, command.value)) return false;
+    if (!in.starts_with(no_options)) return false;
+    MsgpackReader numbers(in.substr(no_options.size()));
+    if (!take(numbers, command.session) || !take(numbers, command.seq)) return false;
+    if (command.seq == 0 || command.seq >= kIndexEnd) return false;
+    command.kind = CommandKind::set;
+    rest.remove_prefix(rest.size() - numbers.left());
+    return true;
+}
+
 }  // namespace
 
 std::string pack_numbers(std::span<const std::uint64_t> numbers) {
@@ -242,7 +258,7 @@ std::size_t append_command(std::string& body, const Command& command) {
 
 Result<Command> CommandReader::next() {
     Command command;
-    if (take_plain_set(rest_, command)) return command;
+    if (take_plain_set(rest_, command) || take_numbered_set(rest_, command)) return command;
     command = {};
     MsgpackReader in(rest_);
     MsgpackValue field;

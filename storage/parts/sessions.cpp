@@ -180,7 +180,10 @@ void Sessions::erase(Place session) {
 void Sessions::touch(Place session, std::uint64_t index, WallTime clock) {
     changing(session->id);
     session->used = clock;
-    if (heavy_.erase({session->used_at, session->id})) heavy_.insert({index, session->id});
+    if (session->heavy) {
+        heavy_.erase({session->used_at, session->id});
+        heavy_.insert({index, session->id});
+    }
     session->used_at = index;
     std::list<Session>& by_use = shares_.at(session->owner).by_use;
     by_use.splice(by_use.end(), by_use, session);
@@ -194,11 +197,12 @@ Sessions::Verdict Sessions::use(std::uint64_t id, std::uint64_t seq, std::uint64
     if (found == by_id_.end()) return Unknown{};
     Session& session = *found->second;
     touch(found->second, index, clock);
+    if (seq > session.newest) return Fresh{};
     if (seq + limits_.numbers_max <= session.newest) return OutcomeForgotten{session.newest};
-    const auto outcome = session.outcomes.find(seq);
-    if (outcome == session.outcomes.end()) return Fresh{};
-    if (outcome->second.empty()) return OutcomeForgotten{session.newest};
-    const std::optional<CommandOutcome> remembered = decode(outcome->second);
+    const std::string* const outcome = session.outcomes.find(seq);
+    if (outcome == nullptr) return Fresh{};
+    if (outcome->empty()) return OutcomeForgotten{session.newest};
+    const std::optional<CommandOutcome> remembered = decode(*outcome);
     CHECK(remembered.has_value(), "what was remembered can be read");
     return *remembered;
 }
@@ -209,7 +213,7 @@ std::vector<std::uint64_t> Sessions::remember(std::uint64_t id, std::uint64_t se
     std::string bytes = encode(outcome);
     session.bytes += bytes.size();
     session.newest = std::max(session.newest, seq);
-    const bool fresh = session.outcomes.emplace(seq, std::move(bytes)).second;
+    const bool fresh = session.outcomes.add(seq, std::move(bytes));
     CHECK(fresh, "a number is executed once");
     forget_beyond_limits(session);
     count(session);
@@ -225,7 +229,9 @@ void Sessions::count(Session& session) {
     session.counted = kSessionCost + session.outcomes.size() * kOutcomeCost + session.bytes;
     bytes_ += session.counted;
     share.bytes += session.counted;
-    if (session.bytes > kHeavyBytes)
+    const bool heavy = session.bytes > kHeavyBytes;
+    if (std::exchange(session.heavy, heavy) == heavy) return;
+    if (heavy)
         heavy_.insert({session.used_at, session.id});
     else
         heavy_.erase({session.used_at, session.id});
@@ -256,7 +262,7 @@ void Sessions::forget_beyond_limits(Session& session) {
     auto& outcomes = session.outcomes;
     while (outcomes.begin()->first + limits_.numbers_max <= session.newest) {
         session.bytes -= outcomes.begin()->second.size();
-        outcomes.erase(outcomes.begin());
+        outcomes.drop_first();
     }
     if (session.bytes <= limits_.outcome_bytes_max) return;
     // That the others were executed is not forgotten, so they never are again.
@@ -290,10 +296,12 @@ void Sessions::freeze() {
     CHECK(frozen_.empty(), "what was frozen before is noted");
     CHECK(notes_.empty(), "what was noted before is in a table");
     frozen_ = std::exchange(changed_, {});
+    changed_last_ = 0;
 }
 
 // Call it before the session changes: a frozen one is noted as it was.
 void Sessions::changing(std::uint64_t id) {
+    if (std::exchange(changed_last_, id) == id) return;
     if (frozen_.erase(id)) note(id);
     changed_.insert(id);
 }
@@ -344,7 +352,7 @@ bool Sessions::load(std::string_view name, std::string_view content) {
         if (!in.read(seq) || !in.read(outcome)) return false;
         if (!outcome.bytes.empty() && !decode(outcome.bytes)) return false;
         session.bytes += outcome.bytes.size();
-        session.outcomes.emplace(seq.number, std::string(outcome.bytes));
+        session.outcomes.add(seq.number, std::string(outcome.bytes));
     }
     if (array.number == 6 && !in.read(owner)) return false;
     session.owner = static_cast<std::uint32_t>(owner.number);

@@ -23,6 +23,7 @@
 #include "messages/check.hpp"
 #include "messages/local/local.hpp"
 #include "storage/kv/work.hpp"
+#include "storage/parts/session_outcomes.hpp"
 
 namespace raftbus {
 
@@ -113,10 +114,10 @@ private:
         WallTime used;              // the log's time at its last use
         std::uint64_t used_at = 0;  // the index of its last use
         std::uint64_t newest = 0;   // the highest number so far
-        // By number. Empty: forgotten, because there were too many bytes.
-        absl::btree_map<std::uint64_t, std::string> outcomes;
+        SessionOutcomes outcomes;   // an empty one was forgotten, because there were too many bytes
         std::uint64_t bytes = 0;    // of the outcomes
         std::uint64_t counted = 0;  // of all that it holds, in bytes_
+        bool heavy = false;         // it is in heavy_
         WallTime due() const { return WallTime(used.value + life.count()); }
     };
     using Place = std::list<Session>::iterator;
@@ -144,6 +145,7 @@ private:
     // One for each session, perhaps too early; and some of sessions that were dropped.
     absl::btree_set<std::pair<WallTime, std::uint64_t>> due_;
     absl::btree_set<std::uint64_t> changed_;
+    std::uint64_t changed_last_ = 0;         // one of those, or 0
     absl::btree_set<std::uint64_t> frozen_;  // changed before the freeze, still to be noted
     std::vector<std::pair<std::string, std::optional<std::string>>> notes_;  // of frozen ones
     std::uint64_t cost_ = 0;                                                 // of making these

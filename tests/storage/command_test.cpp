@@ -140,15 +140,30 @@ TEST(Command, SetsOfAllSizesComeBack) {
         commands.push_back(set(all.substr(0, size), "v"));
         commands.push_back(set("k", all.substr(0, size)));
     }
+    for (const Command& plain : std::vector(commands))
+        for (const std::uint64_t number : {1ULL, 300ULL, (1ULL << 53) - 1}) {
+            commands.push_back(in_session(number, 7, plain));
+            commands.push_back(in_session(7, number, plain));
+            commands.push_back(in_session(7, number, if_revision(0, plain)));
+        }
     for (const Command& command : commands) append_command(body, command);
     CommandReader reader(body);
     for (const Command& command : commands) EXPECT_EQ(reader.next().value(), command);
     EXPECT_TRUE(reader.done());
 }
 
+TEST(Command, ASetInASessionNeedsANumberInRange) {
+    std::string body = packed(in_session(7, 1, set("key", "value")));
+    body.back() = 0;
+    EXPECT_FALSE(CommandReader(body).next());
+    body.back() = '\xcf';
+    EXPECT_FALSE(CommandReader(body + std::string(8, '\x01')).next());
+}
+
 TEST(Command, ThatIsCutShortAnywhereIsRefused) {
     for (const std::string& whole :
          {packed(if_revision(70'000, if_value("old", set("key", "value")))),
+          packed(in_session(70'000, 300, set("key", "value"))),
           packed(set(std::string(300, 'k'), "value"))}) {
         ASSERT_TRUE(CommandReader(whole).next());
         for (std::size_t size = 0; size < whole.size(); ++size) {

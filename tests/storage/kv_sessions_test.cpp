@@ -3,6 +3,7 @@
 // on their own with small limits.
 #include <gtest/gtest.h>
 
+#include "messages/random.hpp"
 #include "storage/kv/table.hpp"
 #include "storage/parts/sessions.hpp"
 #include "tests/storage/kv_subject.hpp"
@@ -281,6 +282,26 @@ TEST_F(SessionsTest, RememberTheNewestNumbers) {
     EXPECT_TRUE(forgotten(1, 1));
     EXPECT_EQ(outcome(1, 2), CommandOutcome(Written{102, true}));
     EXPECT_EQ(outcome(1, 5), CommandOutcome(Written{105, false}));
+}
+
+TEST(SessionOutcomes, AreWhatASortedMapWouldHold) {
+    SessionOutcomes outcomes;
+    std::map<std::uint64_t, std::string> model;
+    Random random(1);
+    for (std::uint64_t step = 0; step < 5'000; ++step) {
+        const std::uint64_t number = step + random.below(40);
+        const std::string outcome = std::to_string(step);
+        ASSERT_EQ(outcomes.find(number) != nullptr, model.contains(number));
+        ASSERT_EQ(outcomes.add(number, outcome), model.emplace(number, outcome).second);
+        ASSERT_EQ(*outcomes.find(number), model[number]);
+        for (const std::size_t kept = step / 100 % 2 * 30; model.size() > kept;) {
+            model.erase(model.begin());
+            outcomes.drop_first();
+        }
+        ASSERT_EQ(outcomes.size(), model.size());
+        ASSERT_TRUE(std::ranges::equal(
+            outcomes, std::vector<SessionOutcomes::Numbered>(model.begin(), model.end())));
+    }
 }
 
 TEST_F(SessionsTest, RememberEveryOutcomeAsItWas) {
