@@ -70,7 +70,8 @@ void SimNode::open_process() {
         refusal_ = opened.error().message;
         return;
     }
-    auto process = std::make_unique<Process>(id_, options_.refines, world_.observer());
+    const bool replays_data = options_.refines && !options_.raft_only;
+    auto process = std::make_unique<Process>(id_, replays_data, world_.observer());
     process->log = std::move(*opened);
     process->owner = identity->node;
     process->raft = options_.raft;

@@ -48,6 +48,7 @@ struct NodeOptions {
     KvLayersOptions state{.flush_bytes = 1 << 20, .replay_bytes = 16 << 10};
     std::uint64_t past_piece_bytes = kPastPieceBytes;  // for watches
     bool refines = false;                              // see sim/checkers/refinement.hpp
+    bool raft_only = false;                            // the data actors are left out of that
 };
 
 // What is in a node's data directory.

@@ -25,8 +25,9 @@ struct SimNode::Slot {
 };
 
 struct SimNode::Process {
-    Process(NodeId node, bool refines, Observer* observer)
-        : data([&](recording::Part part) { return new_tape(node, part, refines, observer); }) {}
+    Process(NodeId node, bool replays_data, Observer* observer)
+        : data([&](recording::Part part) { return new_tape(node, part, replays_data, observer); }) {
+    }
     // Null if nothing is recorded.
     recording::Tape* new_tape(NodeId node, recording::Part part, bool refines, Observer* observer) {
         if (!refines && !(observer && observer->records())) return nullptr;

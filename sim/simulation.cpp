@@ -19,6 +19,7 @@ ClusterOptions cluster_options(const Plan& plan) {
     options.seed = plan.asked.seed;
     options.node = plan.node;
     options.node.refines = plan.asked.refine;
+    options.node.raft_only = plan.asked.raft_only;
     options.step_rules = plan.asked.step_rules;
     options.priorities = plan.priorities;
     options.pace = plan.pace;

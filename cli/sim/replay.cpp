@@ -26,6 +26,7 @@ std::string replay_command(const sim::RunOptions& run) {
     if (run.faults) command += fmt::format(" --faults {}", sim::to_text(*run.faults));
     if (run.without.any()) command += fmt::format(" --without {}", sim::to_text(run.without));
     if (run.refine) command += " --refine";
+    if (run.raft_only) command += " --raft-only";
     if (run.strikes)
         command += run.strikes->empty()
                        ? " --strikes none"

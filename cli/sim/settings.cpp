@@ -95,6 +95,10 @@ sim::RunOptions run_options(const Options& options) {
         run.without = faults_from(without->value, without->where);
     if (const Setting* strikes = options.find("strikes")) run.strikes = strikes_from(*strikes);
     run.refine = options.on("refine");
+    run.raft_only = options.on("raft-only");
+    if (run.raft_only && !run.refine)
+        throw Failure(Exit::refused, "--raft-only needs --refine",
+                      "add --refine, which checks each turn against a Raft node in one piece");
     return run;
 }
 
@@ -141,6 +145,9 @@ std::vector<OptionSpec> make_option_specs() {
          .value = "",
          .help = "also replay each turn of each actor, and check elections and replicators against "
                  "a Raft node in one piece"},
+        {.name = "raft-only",
+         .value = "",
+         .help = "with --refine: replay only elections and replicators, which is faster"},
         {.name = "jobs",
          .value = "N",
          .help = "number of seeds to play at a time (default: one per core)",

@@ -31,6 +31,7 @@ struct RunOptions {
     Faults without;                                   // these are left out of what would be drawn
     std::optional<std::vector<std::size_t>> strikes;  // by number; nullopt: all
     bool refine = false;     // see sim/checkers/refinement.hpp; the run stays the same
+    bool raft_only = false;  // with `refine`: the data actors are not replayed
     bool step_rules = true;  // false: to learn what the other checks find without them
     Observer* observer = nullptr;
     Tamper* tamper = nullptr;

@@ -38,6 +38,12 @@ TEST(SimSettings, WhatChoosesMessagesNeedsTrace) {
     EXPECT_EQ(refusal({"--interactive", "--type", "Propose"}), "not refused") << "trace on";
 }
 
+TEST(SimSettings, RaftOnlyNarrowsRefine) {
+    EXPECT_THAT(refusal({"--raft-only"}), HasSubstr("--raft-only needs --refine"));
+    EXPECT_FALSE(settings({"--refine"}).run.raft_only);
+    EXPECT_TRUE(settings({"--refine", "--raft-only"}).run.raft_only);
+}
+
 TEST(SimSettings, WithoutASeedOneIsDrawn) {
     EXPECT_EQ(settings({}).run.seed, 4711U);
     EXPECT_EQ(settings({"--seed", "5"}).run.seed, 5U);

@@ -41,6 +41,7 @@ sim::RunResult play(const Bug& bug, std::uint64_t seed, Code code) {
         options.without |= *only({sim::Fault::keys, sim::Fault::store}).faults;  // faster
     options.tamper = tamper.get();
     options.refine = bug.finder == Bug::Finder::one_piece_node;
+    options.raft_only = options.refine;
     options.step_rules = bug.finder == Bug::Finder::all;
     return bug.script ? play_script(bug.script, options) : sim::simulate(options);
 }
