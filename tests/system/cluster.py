@@ -251,11 +251,12 @@ class Cluster:
         return eventually(lambda: self.leader(among), "somebody leads", seconds)
 
     def wait_until_ready(self):
-        """Somebody leads and everybody knows; returns the leader."""
+        """Somebody leads and everybody knows; returns the leader, which is not one that was just killed."""
         def agreed():
             known = [self.status(i) for i in self.nodes if self.nodes[i].serves()]
             leaders = {s["leader"] if s else 0 for s in known}
-            return len(leaders) == 1 and leaders.pop()
+            leader = len(leaders) == 1 and leaders.pop()
+            return (leader not in self.nodes or self.nodes[leader].runs()) and leader
         return eventually(agreed, lambda: f"all nodes know the same leader: {self.describe()}{self.log_tails()}")
 
     def wait_until_equal(self, seconds=PATIENCE):

@@ -188,9 +188,11 @@ class Replay(Scene):
         if "crash.rbt" in command:
             self.reader.succeed("cp past.rbt crash.rbt")
         if "values.rbt" in command:
-            self.instead["data/"] = "n2/"
             self.cluster.ask(2, "GET", key="colour")
             eventually(lambda: b"colour" in (self.cluster.node(2).data / "values.rbt").read_bytes(), "it is recorded")
+            self.cluster.node(2).pause()  # or the file may end within a piece
+            self.reader.succeed("mkdir -p data && cp n2/values.rbt data")
+            self.cluster.node(2).resume()
 
 
 class Traces(Scene):

@@ -171,7 +171,9 @@ class Keys(unittest.TestCase):
     def test_every_command_works_with_a_key(self):
         cluster = self.cluster
         self.assertIn("AppendEntries", cluster.cli("set", "cli/k", "v", "--trace"))
-        self.assertEqual(cluster.cli("lock", "cli/lock", "--ttl", "2s", "--", "sleep", "1.5"), "")  # is renewed
+        until_renewed = (f"{PROGRAM} -e {cluster.node(1).client} --key-file {cluster.key_file} "
+                         "watch lock/cli/lock --from $RAFTBUS_FENCING_TOKEN --count 2")
+        self.assertEqual(cluster.cli("lock", "cli/lock", "--", "sh", "-c", until_renewed).count("lock/cli/lock"), 2)
         cluster.cli("bench", "--count", "50", "--keys", "5")
         self.assertIn("cli/k", cluster.cli("export", "-") + cluster.cli("log"))
         cluster.file("shop").write_text(cluster.cli("keys", "add", "shop", "--read", "a", "b", "--write", "c"))

@@ -83,13 +83,16 @@ class AcrossFaults(unittest.TestCase):
     def test_a_lease_does_not_age_while_the_cluster_is_down_and_still_ends(self):
         with Cluster() as cluster:
             cluster.wait_until_ready()
+            flushed = cluster.ask(1, "LEASE", ttl_ms=HOUR)["lease"]
+            cluster.ask(1, "SET", key="flushed", value="v", lease=flushed)
+            self.assertTrue(cluster.ask(1, "SNAPSHOT", timeout_ms=19_000)["ok"])
             lease = cluster.ask(1, "LEASE", ttl_ms=4000)["lease"]
             cluster.ask(1, "SET", key="k", value="v", lease=lease)
-            cluster.ask(1, "SNAPSHOT")
             cluster.kill_all()
             time.sleep(4.5)
             cluster.start()
             self.assertEqual(cluster.ask(1, "RENEW", lease=lease, timeout_ms=19_000).get("ttl_ms"), 4000)
+            self.assertEqual(cluster.ask(1, "REVOKE", lease=flushed).get("deleted"), 1)
             leader = cluster.wait_for_leader()
             cluster.node(leader).kill()
             other = cluster.others(leader)[0]

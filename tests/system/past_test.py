@@ -162,6 +162,7 @@ class Restores(WithCommands):
     def test_without_a_history_no_backup_goes_back_and_leased_keys_keep_a_time(self):
         with Cluster(1) as old, Cluster(1) as new:
             old.wait_until_ready()
+            new.wait_until_ready()
             lease = old.ask(1, "LEASE", ttl_ms=3_600_000)["lease"]
             revision = old.ask(1, "SET", key="k", value="v", lease=lease)["revision"]
             file = old.directory / "backup.rbb"

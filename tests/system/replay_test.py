@@ -116,7 +116,10 @@ class Replay(unittest.TestCase):
             client.done("SET", key="colour", value="vermilion")
             for i in range(40):
                 client.done("SET", key=f"large/{i % 20}", value=os.urandom(100_000))
-            client.done("SNAPSHOT", timeout_ms=19_000)
+        for number in leader, other.number:  # either may lead next, and has to send a snapshot
+            with self.cluster.client(number) as client:
+                client.done("GET", key="colour", timeout_ms=19_000)
+                client.done("SNAPSHOT", timeout_ms=19_000)
         self.cluster.node(leader).terminate()  # so that no memory has the entries
         self.cluster.node(leader).process.wait()
         other.kill()

@@ -129,7 +129,8 @@ class Trace(unittest.TestCase):
         slow = self.cluster.others(self.leader)[0]
         ask_node(self.cluster.node(slow), ask="faults", sync_us=10_000_000)
         eventually(lambda: self.client.done("NO-OP") and
-                   json.loads(top("--every", "100ms", "--node", slow, "-o", "json"))["nodes"][0]["disk_ms"] >= 100, "top shows the age")
+                   (json.loads(top("--every", "100ms", "--node", slow, "-o", "json"))["nodes"][0]["disk_ms"] or 0) >= 100,
+                   "top shows the age")
         tables = top("--every", "100ms").partition("node  ")[2]
         self.assertIn("disk_ms", tables)
         self.assertLessEqual(max(map(len, tables.splitlines())), 74)
