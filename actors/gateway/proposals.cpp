@@ -83,7 +83,7 @@ void Proposals::rebuild(Batch& batch) const {
     batch.body_crc = crc32c(batch.body.view());
 }
 
-std::optional<Proposals::Outgoing> Proposals::propose(Term term) {
+std::optional<Proposals::Outgoing> Proposals::propose(Term term, NodeId leader) {
     CHECK(term >= last_term_, "terms of proposals never decrease");
     if (waiting_.empty()) {
         if (gathering_.commands.empty()) return std::nullopt;
@@ -99,15 +99,16 @@ std::optional<Proposals::Outgoing> Proposals::propose(Term term) {
     last_proposal_ = last_proposal_.next();
     batch.proposal = last_proposal_;
     batch.term = term;
+    batch.leader = leader;
     proposed_.emplace(batch.proposal, number);
     return outgoing(batch);
 }
 
-std::vector<Proposals::Outgoing> Proposals::repeat(Term term) {
+std::vector<Proposals::Outgoing> Proposals::repeat(Term term, NodeId leader) {
     std::vector<Outgoing> found;
     for (const auto& [proposal, number] : proposed_) {
         const Batch& batch = batches_.at(number);
-        if (batch.term == term) found.push_back(outgoing(batch));
+        if (batch.term == term && batch.leader == leader) found.push_back(outgoing(batch));
     }
     return found;
 }

@@ -5,7 +5,7 @@
 // proposed and whose outcomes are not known yet. The rule that makes failover seamless is here: a
 // proposal names its term, and terms in a log never decrease; so once this node has applied an
 // entry of a later term, a proposal without an outcome is certainly not in the log, and is proposed
-// again. Must not know: who leads, clients, timers, how a message is sent.
+// again. Must not know: who leads now, clients, timers, how a message is sent.
 #pragma once
 
 #include <cstdint>
@@ -41,14 +41,15 @@ public:
         Propose message;
         RequestId request;  // the one in it that traces follow
     };
-    // The oldest waiting batch, as a proposal of `term` with a new number; nullopt if none waits.
-    // Commands whose clients were answered meanwhile are left out. CHECKs that `term` is not below
-    // that of an earlier call.
-    std::optional<Outgoing> propose(Term term);
+    // The oldest waiting batch, as a proposal to `leader` of `term` with a new number; nullopt if
+    // none waits. Commands whose clients were answered meanwhile are left out. CHECKs that `term`
+    // is not below that of an earlier call.
+    std::optional<Outgoing> propose(Term term, NodeId leader);
 
-    // All proposals of `term` without an outcome, oldest first, with their old numbers: however
-    // often one arrives, the leader appends it at most once, and always gives the same answer.
-    std::vector<Outgoing> repeat(Term term);
+    // All proposals to `leader` of `term` without an outcome, oldest first, with their old numbers:
+    // however often one arrives, that node appends it at most once, and always gives the same
+    // answer. A second node that claims to lead the term might refuse what the first has appended.
+    std::vector<Outgoing> repeat(Term term, NodeId leader);
     bool outstanding(ProposalNumber proposal) const { return proposed_.contains(proposal); }
     std::size_t outstanding_count() const { return proposed_.size(); }
 
@@ -87,6 +88,7 @@ private:
         RequestId request;           // the first that asked for a trace, or else the last
         bool traced = false;         // `request` asked for a trace
         Term term;                   // of the proposal
+        NodeId leader;               // to which it was sent
         ProposalNumber proposal;     // 0: the batch waits to be proposed
     };
 

@@ -66,7 +66,7 @@ void GatewayWrites::send_waiting() {
     // known yet.
     if (!leader_.leader || leader_.term < applied_term_ || retry_.running()) return;
     while (proposals_.outstanding_count() < kProposalsOutstandingMax) {
-        auto outgoing = proposals_.propose(leader_.term);
+        auto outgoing = proposals_.propose(leader_.term, leader_.leader);
         if (!outgoing) break;
         send(std::move(*outgoing));
     }
@@ -115,7 +115,8 @@ void GatewayWrites::repeat() {
     huge_.clear();
     body_.reset();
     if (!leader_.leader) return;  // on_leader_changed repeats
-    for (Proposals::Outgoing& outgoing : proposals_.repeat(leader_.term)) send(std::move(outgoing));
+    for (Proposals::Outgoing& outgoing : proposals_.repeat(leader_.term, leader_.leader))
+        send(std::move(outgoing));
 }
 
 void GatewayWrites::on_leader_changed(const LeaderChanged& leader) {

@@ -258,6 +258,19 @@ TEST(GatewayWrites, WhatWasSentIsRepeatedWhenTheSameLeaderIsHeardAgain) {
     EXPECT_EQ(node.sent<Propose>(), first) << "it may have been lost with the connection";
 }
 
+// That node would refuse it, and the write would be proposed and executed a second time.
+TEST(GatewayWrites, WhatWasSentIsNotRepeatedToASecondNodeThatClaimsTheTerm) {
+    GatewayScene node;
+    node.leader(7, 2);
+    node.ask(set(1, "a"));
+    const auto first = node.sent<Propose>();
+    node.leader(7, 3);
+    node.deliver(PeerUp{NodeId(3)});
+    EXPECT_EQ(node.count<Propose>(), 0u);
+    node.leader(7, 2);
+    EXPECT_EQ(node.sent<Propose>(), first);
+}
+
 TEST(GatewayWrites, NothingIsSentWhileNobodyLeads) {
     GatewayScene node;
     node.leader(7, 2);
