@@ -19,8 +19,9 @@ raftbus::Task load(const raftbus::Client& client, bool reads, long& left) {
     std::string key = "key0000000000000";
     (co_await client.noop()).value();
     while (left-- > 0) {
-        for (std::size_t digit = key.size() - 5; digit < key.size(); ++digit)
-            key[digit] = static_cast<char>('0' + random() % 10);
+        auto number = static_cast<unsigned>(random());
+        for (std::size_t digit = key.size() - 5; digit < key.size(); ++digit, number /= 10)
+            key[digit] = static_cast<char>('0' + number % 10);
         if (reads)
             (co_await client.get(key)).value();
         else
