@@ -59,6 +59,8 @@ class Damaged(unittest.TestCase):
         cluster.start(number)
         eventually(lambda: cluster.voters(at) == cluster.numbers(),
                    lambda: f"node {number} votes again: {cluster.describe()}")
+        # Answered once that is committed: until then majorities of both memberships are needed.
+        self.assertTrue(cluster.ask(at, "PROMOTE", node=number, timeout_ms=19_000)["ok"])
         cluster.wait_until_equal()
 
     @unittest.skipUnless(os.geteuid() == 0, "only root can give files away")
