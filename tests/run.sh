@@ -138,10 +138,12 @@ suite_sim() {
     title "simulator: seeds 1 to 400, 60 virtual seconds each"
     # In 10000023 snapshots outlast 30 s, in 10018502 a watch at a former member does. In 10016871 a
     # recovered node sends a snapshot right after its start. In 11013365 a second node claims a term.
+    # In 11066604 sideloaded bodies leave the log of an idle node.
     if run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seeds 1..400 -j "$jobs" &&
         run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seed 10000023 &&
         run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seed 10016871 --duration 10s &&
         run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seed 11013365 --duration 10s &&
+        run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seed 11066604 --duration 10s &&
         run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seed 10018502 --duration 10s; then
         count sim 1 0 0
     else

@@ -50,6 +50,9 @@ public:
     void sweep() override {
         witness_.tell("files.sweep", [&] { real_->sweep(); });
     }
+    bool in_use() const override {
+        return witness_.ask("files.in_use", [&] { return real_->in_use(); });
+    }
     std::uint64_t bytes() const override {
         return witness_.ask("files.bytes", [&] { return real_->bytes(); });
     }

@@ -132,6 +132,11 @@ void ValueFiles::sweep() {
     }
 }
 
+bool ValueFiles::in_use() const {
+    const std::lock_guard guard(mutex_);
+    return bytes_ > 0 || (!files_.empty() && files_.rbegin()->first >= kFirstOwnFile);
+}
+
 std::uint64_t ValueFiles::unpinned_bytes() const {
     const std::lock_guard guard(mutex_);
     std::uint64_t bytes = 0;

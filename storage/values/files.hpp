@@ -66,6 +66,8 @@ public:
     // Removes the value files that nobody has pinned. Not before the state has pinned its own.
     virtual void sweep();
 
+    // Whether there are value files, or sideloaded bodies, which become such when the log lets go.
+    virtual bool in_use() const;
     // Of value files: all, and those that sweep() would remove.
     virtual std::uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
     virtual std::uint64_t unpinned_bytes() const;

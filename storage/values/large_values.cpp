@@ -146,8 +146,7 @@ void LargeValues::weigh_flush() {
 // ---- garbage
 
 bool LargeValues::in_use() const {
-    return files_ &&
-           (index_.size() > 0 || !index_.changes().emptied.empty() || files_->bytes() > 0);
+    return files_ && (index_.size() > 0 || !index_.changes().emptied.empty() || files_->in_use());
 }
 
 void LargeValues::tick() {
