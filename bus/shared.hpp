@@ -35,7 +35,7 @@ struct BusCounts {
 // Thread-safe.
 class Counter {
 public:
-    void add() { value_.fetch_add(1, std::memory_order_relaxed); }
+    void add(std::uint64_t count = 1) { value_.fetch_add(count, std::memory_order_relaxed); }
     std::uint64_t value() const { return value_.load(std::memory_order_relaxed); }
 
 private:

@@ -12,6 +12,7 @@ add_library(raftbus_messages STATIC
     access/roles.cpp
     client/codec.cpp
     client/fields.cpp
+    client/parcel.cpp
     client/protocol.cpp
     client/replies.cpp
     client/route.cpp

@@ -26,11 +26,22 @@ int backlog(const ClientPortOptions& options) {
 
 }  // namespace
 
-SharedBytes RouteCache::shared(std::string_view packed) {
+SharedBytes RouteCache::shared(std::string_view packed, bool parcel) {
     if (packed.size() > kBytesMax) return SharedBytes::copy(packed);
-    SharedBytes& kept = kept_[std::hash<std::string_view>()(packed) % kept_.size()];
-    if (kept.view() != packed) kept = SharedBytes::copy(packed);
-    return kept;
+    Kept& kept = kept_[place_of(packed)];
+    if (kept.route.view() != packed) kept.route = SharedBytes::copy(packed);
+    kept.parcel = parcel;
+    return kept.route;
+}
+
+bool RouteCache::takes_parcels(std::string_view packed) const {
+    if (packed.size() > kBytesMax) return false;
+    const Kept& kept = kept_[place_of(packed)];
+    return kept.parcel && kept.route.view() == packed;
+}
+
+std::size_t RouteCache::place_of(std::string_view packed) const {
+    return std::hash<std::string_view>()(packed) % kept_.size();
 }
 
 ClientPort::ClientPort(NodeShared& shared, Zap& zap, KnownKeys& keys, Complaints& complaints,
@@ -68,7 +79,7 @@ bool ClientPort::take(std::size_t) {
         more = receipt != Receipt::nothing;
         if (!more) break;
         bytes += incoming_.back().size();
-        add_request(requests.frames, receipt == Receipt::whole);
+        add_message(requests.frames, receipt == Receipt::whole);
     }
     share_short_bodies(requests.frames);
     last_burst_ = requests.frames.size();
@@ -76,7 +87,7 @@ bool ClientPort::take(std::size_t) {
     return more;
 }
 
-void ClientPort::add_request(std::vector<ClientFrame>& requests, bool whole) {
+void ClientPort::add_message(std::vector<ClientFrame>& requests, bool whole) {
     shared_.counters.client_received.add();
     packed_.clear();
     append_frame(packed_, view_of(incoming_[0]));
@@ -92,19 +103,38 @@ void ClientPort::add_request(std::vector<ClientFrame>& requests, bool whole) {
         packed_.resize(connection);
         append_frame(packed_, {});
     }
-    ClientFrame& request = requests.emplace_back(ClientFrame{routes_.shared(packed_), {}});
-    request.fault = fault(whole, delimited, next);
+    ClientFrame request{.fault = fault(whole, delimited, next)};
     if (const std::string_view key = gate_.heard(incoming_[0]); !key.empty()) {
         request.public_key = keys_.shared(key);
         if (!zap_.gave(view_of(incoming_[0]))) request.fault = ClientFault::routing_id;
     }
-    if (request.fault != ClientFault::none) return shared_.counters.client_malformed.add();
-    if (const std::string_view body = view_of(incoming_[next]); body.size() < kInlineBytesMax) {
-        short_bodies_.push_back({requests.size() - 1, short_bytes_.size()});
-        short_bytes_ += body;
+    const auto body = request.fault == ClientFault::none ? view_of(incoming_[next]) : "";
+    const bool parcel = is_parcel(body) && open_parcel(body, opened_);
+    if (is_parcel(body) && !parcel) request.fault = ClientFault::parcel;
+    request.route = routes_.shared(packed_, parcel);
+    if (parcel) {
+        for (const std::string_view one : opened_) add_copy(requests, request, one);
+    } else if (request.fault != ClientFault::none) {
+        shared_.counters.client_malformed.add();
+        requests.push_back(std::move(request));
+    } else if (body.size() < kInlineBytesMax) {
+        add_copy(requests, std::move(request), body);
     } else {
         request.body = bytes_of(std::move(incoming_[next]));
+        requests.push_back(std::move(request));
     }
+}
+
+// A request that is kept must not keep a long frame alive that it is a small part of.
+void ClientPort::add_copy(std::vector<ClientFrame>& requests, ClientFrame request,
+                          std::string_view body) {
+    if (body.size() < kInlineBytesMax) {
+        short_bodies_.push_back({requests.size(), short_bytes_.size()});
+        short_bytes_ += body;
+    } else {
+        request.body = SharedBytes::copy(body);
+    }
+    requests.push_back(std::move(request));
 }
 
 // `body`: the place of the frame after the delimiter.
@@ -129,16 +159,36 @@ void ClientPort::share_short_bodies(std::vector<ClientFrame>& requests) {
 }
 
 void ClientPort::reply(const ClientReplies& replies) {
-    for (const ClientFrame& frame : replies.frames) {
-        CHECK(frame.body, "a reply has a body");
-        const SendResult result = send(frame.route, body_frame(frame));
+    for (std::span<const ClientFrame> left = replies.frames; !left.empty();) {
+        const ClientFrame& first = left.front();
+        CHECK(first.body, "a reply has a body");
+        const std::size_t count = std::max<std::size_t>(fill_parcel(left), 1);
+        left = left.subspan(count);
+        const SendResult result =
+            send(first.route, count > 1 ? copied_frame(parcel_.packed()) : body_frame(first));
         if (result == SendResult::sent) continue;
-        shared_.counters.client_unsent.add();
+        shared_.counters.client_unsent.add(count);
         if (result == SendResult::full)
             complaints_.say(LogLevel::warning, "slow client",
                             "dropped a reply: a client does not read its replies", steady_now());
     }
     set_ready(true);
+}
+
+// Takes the first replies, as far as they share a route; returns how many. The parcel stays a short
+// message, since only the number of those is limited.
+std::size_t ClientPort::fill_parcel(std::span<const ClientFrame> replies) {
+    const std::string_view route = replies.front().route.view();
+    if (replies.size() < 2 || replies[1].route.view() != route || !routes_.takes_parcels(route))
+        return 0;
+    parcel_.clear();
+    for (const ClientFrame& reply : replies) {
+        const std::string_view body = reply.body.value().view();
+        if (reply.route.view() != route) break;
+        if (!parcel_.has_room(body, kInlineBytesMax - 1 - route.size())) break;
+        parcel_.add(body);
+    }
+    return parcel_.bodies();
 }
 
 StreamsTaken ClientPort::send_streams(const StreamReplies& replies) {

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: MPL-2.0
 // client_port: the ROUTER that clients connect to.
 //
-// Owns: framing, and that no client can make the node wait. Must not know: what the bodies say; the
-// gateway answers even a message without a body.
+// Owns: framing, parcels, and that no client can make the node wait. Must not know: what the bodies
+// say; the gateway answers even a message without a body.
 #pragma once
 
 #include <array>
 #include <functional>
 #include <map>
 #include <memory>
+#include <span>
 #include <string>
 #include <zmq.hpp>
 
@@ -16,6 +17,7 @@
 #include "bus/frames.hpp"
 #include "bus/node_log.hpp"
 #include "bus/shared.hpp"
+#include "messages/client/parcel.hpp"
 #include "process/event_source.hpp"
 
 namespace raftbus {
@@ -23,11 +25,20 @@ namespace raftbus {
 // Recent routes: most requests come by one of them, and share its memory.
 class RouteCache {
 public:
-    SharedBytes shared(std::string_view packed);
+    // A message has come by this route; `parcel`: it was one.
+    SharedBytes shared(std::string_view packed, bool parcel = false);
+    // True only if the last message by this route was a parcel; false also if that is forgotten.
+    bool takes_parcels(std::string_view packed) const;
 
 private:
     static constexpr std::size_t kBytesMax = 64;  // of one; longer ones are not kept
-    std::array<SharedBytes, 256> kept_;           // by hash
+    struct Kept {
+        SharedBytes route;
+        bool parcel = false;
+    };
+    std::size_t place_of(std::string_view packed) const;
+
+    std::array<Kept, 256> kept_;
 };
 
 class ClientPort final : public EventSource {
@@ -55,9 +66,11 @@ public:
     bool take(std::size_t bound) override;
 
 private:
-    void add_request(std::vector<ClientFrame>& requests, bool whole);
+    void add_message(std::vector<ClientFrame>& requests, bool whole);
+    void add_copy(std::vector<ClientFrame>& requests, ClientFrame request, std::string_view body);
     ClientFault fault(bool whole, bool delimited, std::size_t body) const;
     void share_short_bodies(std::vector<ClientFrame>& requests);
+    std::size_t fill_parcel(std::span<const ClientFrame> replies);
     SendResult send(const SharedBytes& route, zmq::message_t body);
     SendResult send(const StreamFrame& frame);
     zmq::message_t body_frame(const ClientFrame& reply);
@@ -92,6 +105,8 @@ private:
     };
     std::string short_bytes_;
     std::vector<Short> short_bodies_;
+    std::vector<std::string_view> opened_;  // the requests of the current parcel
+    Parcel parcel_;                         // of replies
     Frames incoming_;
     Frames outgoing_;
 };

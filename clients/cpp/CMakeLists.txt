@@ -26,8 +26,8 @@ list(TRANSFORM own REPLACE ".+" "src/\\0.cpp")
 # Compiled once more, as code for a shared library and with hidden symbols.
 set(borrowed
     client/endpoints client/user_files
-    messages/access/key_files messages/check messages/client/value_codec messages/endpoint
-    messages/msgpack/reader
+    messages/access/key_files messages/check messages/client/parcel messages/client/value_codec
+    messages/endpoint messages/msgpack/reader
     process/curve process/monitor process/resolver process/wakeup)
 list(TRANSFORM borrowed REPLACE ".+" "${top}/\\0.cpp")
 

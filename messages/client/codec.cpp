@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "messages/client/op_kinds.hpp"
+#include "messages/client/parcel.hpp"
 #include "messages/client/route.hpp"
 #include "messages/client/store_ops.hpp"
 #include "messages/raft/versions.hpp"
@@ -284,6 +285,11 @@ Failure not_whole(ClientFault fault) {
         return {ErrorCode::bad_request,
                 "this node's libzmq ignores the routing ids that the node gives out, so replies "
                 "could reach another client: run the node with libzmq 4.3",
+                {}};
+    if (fault == ClientFault::parcel)
+        return {ErrorCode::bad_request,
+                "'parcel' must be an array of 1 to " + std::to_string(kParcelBodiesMax) +
+                    " requests, with nothing after it: none of them was taken",
                 {}};
     if (fault == ClientFault::frames)
         return {ErrorCode::bad_request,

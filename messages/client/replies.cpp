@@ -2,6 +2,7 @@
 #include "messages/client/replies.hpp"
 
 #include "messages/client/map_writer.hpp"
+#include "messages/client/parcel.hpp"
 
 namespace raftbus::client {
 
@@ -68,6 +69,7 @@ void each_field(const StatusReply& reply, Field field) {
     field("unread_bytes", reply.unread_bytes);
     field("clients", reply.clients);
     field("clients_refused", reply.clients_refused);
+    field("parcel_max", std::uint64_t{kParcelBodiesMax});
     field("cluster_version", std::uint64_t{reply.cluster_version});
     field("speaks", maps::Versions{reply.oldest, reply.newest});
     field("longest_turn_us", reply.longest_turn_us);

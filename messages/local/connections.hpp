@@ -48,9 +48,10 @@ enum class ClientFault : std::uint8_t {
     bytes,        // more than twice the limit of one frame
     route_bytes,  // more than kRouteBytesMax before the body
     routing_id,   // it has a key, but not a routing id that the node gave it
+    parcel,       // its body begins like a parcel, but is none
 };
-// One message from or to a client. `route` is every frame up to and including the first empty one,
-// packed; the reply carries it unchanged.
+// One request of a client, or one reply. `route` is every frame up to and including the first empty
+// one, packed; the reply carries it unchanged.
 struct ClientFrame {
     SharedBytes route;
     std::optional<SharedBytes> body;  // nullopt: `fault` says why

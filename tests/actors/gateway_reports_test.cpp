@@ -94,6 +94,7 @@ TEST(GatewayStatus, StatusIsPutTogetherFromAllActors) {
                             {"longest_turn_us", 4'098},
                             {"longest_turn", "state_machine, LogRead"},
                             {"most_work", 0},
+                            {"parcel_max", 64},
                             {"large_value_bytes", 0},
                             {"value_file_bytes", 0},
                             {"value_pinned_bytes", 0},

@@ -93,6 +93,40 @@ TEST_F(ClientPortTest, LimitsOfFramesAndOfTheRouteAreToldAlongTheRoute) {
               (Message{large, "", "route"}));
 }
 
+std::string parcel_of(const Message& bodies) {
+    Parcel parcel;
+    for (const std::string& body : bodies) parcel.add(body);
+    return std::string(parcel.packed());
+}
+
+TEST_F(ClientPortTest, AParcelIsTakenApartAndItsRepliesShareOne) {
+    node.start();
+    EXPECT_EQ(answer_to(zmq::socket_type::dealer, {"mine", "", parcel_of({"a", "b", "c"})}),
+              (Message{"mine", "", parcel_of({"a", "b", "c"})}));
+    EXPECT_EQ(answer_to(zmq::socket_type::req, {parcel_of({"a"})}), (Message{"a"}));
+}
+
+// Short messages that a client leaves unread are limited by their number only.
+TEST_F(ClientPortTest, AParcelOfRepliesIsAShortMessage) {
+    node.start();
+    const std::string some = "\xc4\xfa" + std::string(250, 's');
+    const std::string lengthy = "\xc5\x08\x01" + std::string(0x801, 'l');
+    Wire client(zmq::socket_type::dealer, node.config.client_bind);
+    client.send({"", parcel_of({some, some, some, some, some, lengthy, "z"})});
+    for (const std::string& body :
+         {parcel_of({some, some, some}), parcel_of({some, some}), lengthy, std::string("z")})
+        EXPECT_EQ(client.receive(), (Message{"", body}));
+}
+
+TEST_F(ClientPortTest, AClientThatSendsNoParcelGetsNone) {
+    node.start();
+    Wire client(zmq::socket_type::dealer, node.config.client_bind);
+    client.send({"", parcel_of({"a", "b"})});
+    ASSERT_EQ(client.receive(), (Message{"", parcel_of({"a", "b"})}));
+    for (int i = 0; i < 500; ++i) client.send({"", "c"});
+    for (int i = 0; i < 500; ++i) ASSERT_EQ(client.receive(), (Message{"", "c"}));
+}
+
 TEST_F(ClientPortTest, AnEmptyBodyIsABody) {
     node.start();
     EXPECT_EQ(answer_to(zmq::socket_type::dealer, {"", ""}), (Message{"", ""}));
@@ -333,6 +367,15 @@ TEST(RouteCache, SharesTheMemoryOfRoutesThatAreAlike) {
         ASSERT_EQ(routes.shared(route).view(), route);
     }
     EXPECT_EQ(first.view(), "one");
+}
+
+TEST(RouteCache, NoRouteInheritsTheParcelsOfAnother) {
+    RouteCache routes;
+    routes.shared("one", /*parcel=*/true);
+    EXPECT_TRUE(routes.takes_parcels("one"));
+    for (int i = 0; i < 10'000; ++i) ASSERT_FALSE(routes.takes_parcels(std::to_string(i)));
+    routes.shared("one");
+    EXPECT_FALSE(routes.takes_parcels("one"));
 }
 
 TEST(Route, PacksFramesAndUnpacksThemAgain) {

@@ -81,6 +81,7 @@ Inputs client_requests() {
         {{"op", "LOG"}, {"from", 5}, {"limit", 2}},
         {{"op", "INCARNATE"}, {"above", 500}},
         {{"op", "STATUS"}},
+        {{"parcel", steps}},
     };
     Inputs inputs;
     for (const Map& request : requests) inputs.push_back(pack(request));

@@ -5,6 +5,7 @@
 
 #include "messages/check.hpp"
 #include "messages/client/codec.hpp"
+#include "messages/client/parcel.hpp"
 #include "messages/client/replies.hpp"
 #include "messages/msgpack/reader.hpp"
 #include "tests/fuzz/fuzz.hpp"
@@ -59,10 +60,24 @@ void check_body(std::string_view body) {
     CHECK(reply.find(decoded.id) != std::string::npos, "the id comes back byte for byte");
 }
 
+void check_parcel(std::string_view parcel) {
+    std::vector<std::string_view> bodies;
+    if (!open_parcel(parcel, bodies)) return;
+    Parcel again;
+    for (const std::string_view body : bodies) {
+        CHECK(!body.empty() && is_inside(body, parcel), "a request is a view into its parcel");
+        check_body(body);
+        again.add(body);
+    }
+    std::vector<std::string_view> same;
+    CHECK(open_parcel(again.packed(), same) && same == bodies, "a parcel can be packed again");
+}
+
 }  // namespace
 }  // namespace raftbus::fuzz
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     raftbus::fuzz::check_body(raftbus::fuzz::view_of(data, size));
+    raftbus::fuzz::check_parcel(raftbus::fuzz::view_of(data, size));
     return 0;
 }

@@ -5,6 +5,8 @@
 - all but SESSION_EXPIRED if it ends in "/lost";
 - the third change of every watch.
 
+It passes parcels on, and fails at its end if the client has sent none.
+
 Owns: its thread, its sockets and the key file. Must not know: who connects.
 """
 
@@ -29,28 +31,42 @@ def lossy_proxy(node, key_file):
     endpoint = f"tcp://127.0.0.1:{free_ports(1)}"
     front.bind(endpoint)
     back.connect(node)
-    threading.Thread(target=_forward, args=(front, back)).start()
+    parcel_came = threading.Event()
+    threading.Thread(target=_forward, args=(front, back, parcel_came)).start()
     try:
         yield endpoint
+        assert parcel_came.is_set(), "the node takes parcels, and the client has sent none"
     finally:
         context.term()
 
 
-def _forward(front, back):
+def _forward(front, back, parcel_came):
     keys, doomed = set(), set()
+
+    def note(client, request):
+        key = request["key"] if request["op"] in ("SET", "INCREMENT", "APPEND") else ""
+        key = key.decode("latin-1") if isinstance(key, bytes) else key
+        if key.endswith("/lost") or key.endswith("/lost-once") and key not in keys:
+            keys.add(key)
+            doomed.add((client, request["id"]))
+
+    def passes(client, reply):
+        return reply.get("error") == "SESSION_EXPIRED" or not (
+            (client, reply["id"]) in doomed or reply.get("seq") == 3)
+
     with front, back, contextlib.suppress(zmq.ContextTerminated):
         while True:
             for socket in zmq.select([front, back], [], [])[0]:
-                frames = socket.recv_multipart()
-                body = msgpack.unpackb(frames[-1])
-                name = frames[0], body["id"]
+                *route, packed = socket.recv_multipart()
+                body = msgpack.unpackb(packed)
+                bodies = body.get("parcel", [body])
                 if socket is front:
-                    key = body["key"] if body["op"] in ("SET", "INCREMENT", "APPEND") else ""
-                    key = key.decode("latin-1") if isinstance(key, bytes) else key
-                    if key.endswith("/lost") or key.endswith("/lost-once") and key not in keys:
-                        keys.add(key)
-                        doomed.add(name)
-                    back.send_multipart(frames)
-                elif body.get("error") == "SESSION_EXPIRED" or not (
-                        name in doomed or body.get("seq") == 3):
-                    front.send_multipart(frames)
+                    if "parcel" in body:
+                        parcel_came.set()
+                    for request in bodies:
+                        note(route[0], request)
+                    back.send_multipart([*route, packed])
+                elif passing := [reply for reply in bodies if passes(route[0], reply)]:
+                    whole = passing == bodies
+                    front.send_multipart(
+                        [*route, packed if whole else msgpack.packb({"parcel": passing})])

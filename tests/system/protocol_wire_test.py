@@ -76,6 +76,39 @@ class Frames(OnThreeNodes):
                     self.assertIs(unpack(behind.socket.recv())["ok"], True)
 
 
+class Parcels(OnThreeNodes):
+    def exchange(self, client, requests):
+        """Sends them as one parcel; returns the replies by their ids."""
+        client.send_frames(b"", pack({"parcel": requests}))
+        replies = []
+        while len(replies) < len(requests):
+            body = unpack(client.receive_frames()[-1])
+            replies += body.get("parcel", [body])
+        return {reply.get("id"): reply for reply in replies}
+
+    def test_each_request_has_its_own_fate(self):
+        for client in self.on_every_node():
+            most = client.ask("STATUS")["parcel_max"]
+            values = [b"v" * (size * 40) for size in range(most - 3)]
+            writes = [{"op": "SET", "id": i, "key": f"p{i}", "value": v} for i, v in enumerate(values)]
+            wrong = [{"op": "NOPE", "id": "op"}, {"op": "GET", "id": "key"}, {"parcel": writes[:1]}]
+            replies = self.exchange(client, wrong + writes)
+            self.assertEqual({name for name, reply in replies.items() if not reply["ok"]},
+                             {"op", "key", None})
+            replies = self.exchange(client, [{"op": "GET", "id": w["id"], "key": w["key"]} for w in writes])
+            self.assertEqual([replies[i]["value"] for i in range(len(values))], values)
+
+    def test_nothing_of_a_wrong_parcel_is_executed(self):
+        write = {"op": "SET", "key": "never", "value": "v"}
+        whole = pack({"parcel": [write, write]})
+        for client in self.on_every_node():
+            for body in (pack({"parcel": []}), pack({"parcel": [write] * 65}), pack({"parcel": write}),
+                         whole[:-1], whole + b"\xc0"):
+                client.send_frames(b"", body)
+                self.assert_refused(client.receive(), "BAD_REQUEST", naming=["parcel", "64"])
+            self.assertFalse(client.ask("GET", key="never")["found"])
+
+
 class Ids(OnThreeNodes):
     def test_any_type_comes_back(self):
         ids = [0, 1, -1, 2**63, "text", b"bytes", None, True, 1.5, [1, [2, "x"]], {"a": {"b": [1]}},

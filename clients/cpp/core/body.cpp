@@ -22,8 +22,8 @@ constexpr std::string_view kCodeNames[] = {
 static_assert(std::size(kCodeNames) == static_cast<std::size_t>(Code::quota_exceeded));
 
 // msgpack's marks for a map with a count of 4 bytes, a short text, a number of 4 bytes, and
-// bytes with a length of 4.
-constexpr char kMap32 = '\xdf', kFixStr = '\xa0', kUint32 = '\xce', kBin32 = '\xc6';
+// bytes with a length of 1 and of 4.
+constexpr char kMap32 = '\xdf', kFixStr = '\xa0', kUint32 = '\xce', kBin8 = '\xc4', kBin32 = '\xc6';
 constexpr std::size_t kMapHeadBytes = 5, kFixStrBytesMax = 31;
 constexpr std::size_t kRoom = 128;  // for the names of a usual write, and an attempt's numbers
 
@@ -69,7 +69,10 @@ Body& Body::add(std::string_view name, std::uint64_t number) {
 
 // A length that does not fit is of no harm: no request of 16 MiB is sent.
 Body& Body::add_bytes(std::string_view name, std::string_view bytes) {
-    add_head(name, kBin32, static_cast<std::uint32_t>(bytes.size()));
+    if (bytes.size() > UINT8_MAX)
+        add_head(name, kBin32, static_cast<std::uint32_t>(bytes.size()));
+    else  // nodes read this form fastest
+        (add_name(name) += kBin8) += static_cast<char>(bytes.size());
     bytes_ += bytes;
     return *this;
 }

@@ -146,7 +146,7 @@ void Calls::ask(Pending& call, Link& link, Body& body) {
     call.sent = steady_now();
     const Duration time = std::clamp(call.deadline - call.sent, {}, call.patience);
     if (!call.request.has_timeout_ms || &call == opener_) body.add("timeout_ms", to_ms(time));
-    call.exchange.begin(link, body, time + kSlack);
+    call.exchange.begin(link, body, time + kSlack, call.sent);
 }
 
 void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {

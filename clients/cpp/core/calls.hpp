@@ -71,7 +71,7 @@ private:
         const Finish finish;
         Moment search;  // when it began to look for a node for this attempt
         const Moment deadline;
-        std::list<Pending>::iterator place;
+        std::pmr::list<Pending>::iterator place;
         Window* window = nullptr;
         std::uint64_t number = 0;          // in its window, and in the session
         std::uint64_t session = 0;         // that it was last sent in
@@ -97,7 +97,7 @@ private:
     Loop& loop_;
     Nodes& nodes_;
     Window writes_, reads_;
-    std::list<Pending> pending_;
+    std::pmr::list<Pending> pending_{loop_.memory()};
     std::uint64_t session_ = 0;
     const Pending* opener_ = nullptr;  // its exchange asks for a session
 };

@@ -3,6 +3,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <span>
 #include <utility>
 
 #include "messages/endpoint.hpp"
@@ -18,8 +19,10 @@ constexpr Duration kConnectPatience = 2s;    // of a standing link; others wait 
 constexpr Duration kHandshakePatience = 1s;  // of those others
 constexpr int kPingMs = 500, kPingTimeoutMs = 2000;
 constexpr int kReconnectMs = 600'000;  // of libzmq, in effect never: a failed socket is replaced
-constexpr int kRepliesPerTurn = 1024;
-constexpr std::size_t kUnsentBytesMax = 32 << 10;
+// After this many replies the requests that they have led to are sent, so the node works on those
+// while the rest is read. Before a request is given up, all that windows admit is read.
+constexpr std::size_t kRepliesPerTurn = 128, kRepliesBeforeGivingUp = 2048;
+constexpr std::size_t kUnsentBytesMax = 32 << 10, kParcelBytesMax = 8 << 10;
 constexpr int kEvents = ZMQ_EVENT_CONNECT_DELAYED | ZMQ_EVENT_CONNECTED | ZMQ_EVENT_CLOSED |
                         ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_DISCONNECTED |
                         ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
@@ -54,7 +57,7 @@ bool on_this_machine(std::string_view address) {
 
 }  // namespace
 
-void Exchange::begin(Link& link, Body& request, Duration patience) {
+void Exchange::begin(Link& link, Body& request, Duration patience, Moment now) {
     close();
     link_ = &link;
     id_ = ++link.last_id_;
@@ -62,11 +65,11 @@ void Exchange::begin(Link& link, Body& request, Duration patience) {
     link.exchanges_.emplace_hint(link.exchanges_.end(), id_, this);
     link.send(request.add("id", id_));
     if (replies_ == Replies::many) link.keep_watches_alive();
-    expect(patience);
+    expect(patience, now);
 }
 
-void Exchange::expect(Duration patience) {
-    timer_.start(patience, [this] { give_up(); });
+void Exchange::expect(Duration patience, Moment now) {
+    timer_.start_at(now + patience, [this] { link_->time_out(id_); });
 }
 
 void Exchange::close() {
@@ -127,13 +130,25 @@ const Trouble& Link::trouble() {
 // node would sync for each few of them.
 void Link::send(const Body& request) {
     if (!up()) return;
-    unsent_.emplace_back(request.bytes().data(), request.bytes().size());
-    unsent_bytes_ += request.bytes().size();
+    const std::string_view body = request.bytes();
+    if (!parcel_.has_room(body, kParcelBytesMax)) close_parcel();
+    if (takes_parcels_ && parcel_.has_room(body, kParcelBytesMax))
+        parcel_.add(body);
+    else
+        unsent_.emplace_back(body.data(), body.size());
+    unsent_bytes_ += body.size();
     if (unsent_bytes_ >= kUnsentBytesMax) flush();
     if (!soon_.running()) soon_.start({}, [this] { flush_and_read(); });
 }
 
+void Link::close_parcel() {
+    if (parcel_.bodies() == 0) return;
+    unsent_.emplace_back(parcel_.packed().data(), parcel_.packed().size());
+    parcel_.clear();
+}
+
 void Link::flush() {
+    close_parcel();
     zmq::message_t empty;
     // A send fails only if the connection has just broken, as the monitor will tell.
     for (zmq::message_t& body : unsent_)
@@ -145,7 +160,7 @@ void Link::flush() {
 // Sending may use up the signal that replies have come.
 void Link::flush_and_read() {
     flush();
-    read_replies();
+    read_replies(kRepliesPerTurn);
 }
 
 void Link::keep_watches_alive() {
@@ -209,7 +224,7 @@ void Link::open_socket() {
     monitor_ = zmq::socket_t(*rules_.context, zmq::socket_type::pair);
     monitor_socket(socket_, kEvents, monitor_);
 
-    loop_.add_reader(socket_.get(zmq::sockopt::fd), [this] { read_replies(); });
+    loop_.add_reader(socket_.get(zmq::sockopt::fd), [this] { read_replies(kRepliesPerTurn); });
     loop_.add_reader(monitor_.get(zmq::sockopt::fd), [this] { read_events(); });
     read_events();  // a socket signals only after it was found empty
     socket_.connect(address_);
@@ -218,8 +233,10 @@ void Link::open_socket() {
 void Link::disconnect() {
     state_ = State::down;
     status_ = {};
+    takes_parcels_ = false;
     next_.stop();
     unsent_.clear();
+    parcel_.clear();
     unsent_bytes_ = 0;
     asking_.close();
     while (!exchanges_.empty()) exchanges_.begin()->second->give_up();
@@ -268,7 +285,7 @@ void Link::read_events() {
             on_event(event, value);
             continue;
         }
-        read_replies();
+        read_replies(kRepliesBeforeGivingUp);
         if (up()) fail(kBroke);
     }
 }
@@ -304,23 +321,39 @@ void Link::on_event(std::uint16_t event, std::uint32_t value) {
     }
 }
 
-void Link::read_replies() {
+void Link::read_replies(std::size_t enough) {
     zmq::message_t frame;
-    for (int count = 0; count < kRepliesPerTurn;) {
+    std::vector<std::string_view> opened;
+    for (std::size_t count = 0; count < enough;) {
         if (!receive_frame(socket_, frame)) return;
         if (frame.more()) continue;  // the last frame is the body
-        ++count;
-        const Reply reply(frame.to_string_view());
-        const MsgpackValue id = reply["id"];
-        // A node's port for peers refuses without an id.
-        if (id.kind == MsgpackKind::nil && exchanges_.size() > 1)
-            return fail("this is not a node's port for clients");
-        const auto found =
-            id.kind == MsgpackKind::nil ? exchanges_.begin() : exchanges_.find(id.number);
-        if (found == exchanges_.end()) continue;  // its caller has given up
-        found->second->deliver(reply["ok"].boolean ? Outcome<Reply>(reply) : read_failure(reply));
+        const std::string_view body = frame.to_string_view();
+        const bool parcel = open_parcel(body, opened);
+        for (const std::string_view one : parcel ? opened : std::span(&body, 1)) {
+            on_reply(Reply(one));
+            ++count;
+        }
     }
     soon_.start({}, [this] { flush_and_read(); });
+}
+
+void Link::on_reply(const Reply& reply) {
+    const MsgpackValue id = reply["id"];
+    // A node's port for peers refuses without an id.
+    if (id.kind == MsgpackKind::nil && exchanges_.size() > 1)
+        return fail("this is not a node's port for clients");
+    auto found = exchanges_.begin();  // most replies come in the order of their requests
+    if (id.kind != MsgpackKind::nil && found != exchanges_.end() && found->first != id.number)
+        found = exchanges_.find(id.number);
+    if (found == exchanges_.end()) return;  // its caller has given up
+    found->second->deliver(reply["ok"].boolean ? Outcome<Reply>(reply) : read_failure(reply));
+}
+
+// If this thread was kept waiting, the reply may have come long ago.
+void Link::time_out(std::uint64_t id) {
+    read_replies(kRepliesBeforeGivingUp);
+    const auto found = exchanges_.find(id);
+    if (found != exchanges_.end() && !found->second->timer_.running()) found->second->give_up();
 }
 
 void Link::ask_status() {
@@ -333,6 +366,7 @@ void Link::on_status(const Outcome<Reply>& reply) {
     next_.start(kStatusEvery, [this] { ask_status(); });
     if (!reply) return;
     status_ = reply->whole();
+    takes_parcels_ = status_["parcel_max"].number() >= kParcelBodiesMax;
     on_status_(*this);
 }
 

@@ -12,6 +12,7 @@
 #include "clients/cpp/core/body.hpp"
 #include "clients/cpp/core/loop.hpp"
 #include "messages/access/key_files.hpp"
+#include "messages/client/parcel.hpp"
 #include "process/resolver.hpp"
 
 namespace raftbus::v1::detail {
@@ -54,9 +55,9 @@ public:
     ~Exchange() { close(); }
 
     // Adds an id to the request, and sends it once, over a link that is up.
-    void begin(Link& link, Body& request, Duration patience);
+    void begin(Link& link, Body& request, Duration patience, Moment now = steady_now());
     // Sets the time for the next reply.
-    void expect(Duration patience);
+    void expect(Duration patience, Moment now = steady_now());
     // Takes no further replies, and cancels a watch.
     void close();
 
@@ -105,6 +106,7 @@ private:
     enum class Tcp { none, asked, connected };  // how far a connection has come
 
     void send(const Body& request);
+    void close_parcel();
     void flush();
     void flush_and_read();
     void keep_watches_alive();
@@ -118,7 +120,9 @@ private:
     std::string why_not_connected() const;
     void read_events();
     void on_event(std::uint16_t event, std::uint32_t value);
-    void read_replies();
+    void read_replies(std::size_t enough);
+    void on_reply(const Reply& reply);
+    void time_out(std::uint64_t id);
     void ask_status();
     void on_status(const Outcome<Reply>& reply);
 
@@ -138,10 +142,12 @@ private:
     bool keys_suspected_ = false;  // the node's greeting may tell more than `trouble_`
     Value status_;
     std::uint64_t last_id_ = 0;
-    std::map<std::uint64_t, Exchange*> exchanges_;
+    std::pmr::map<std::uint64_t, Exchange*> exchanges_{loop_.memory()};
     std::vector<zmq::message_t> unsent_;
+    Parcel parcel_;  // the requests after those
     std::size_t unsent_bytes_ = 0;
-    Exchange asking_;  // for STATUS
+    bool takes_parcels_ = false;  // the node has said so on this connection
+    Exchange asking_;             // for STATUS
 
     Timer next_;  // the next connection, STATUS or KEEPALIVE
     Timer soon_;  // sends and reads in the next turn

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <map>
+#include <memory_resource>
 #include <optional>
 #include <vector>
 
@@ -32,14 +33,18 @@ public:
     void turn(Duration at_most = 1s);
     // The timers that await news fire before all others.
     void tell_news();
+    // For what the loop's thread makes and frees for each request: hundreds at a time, which is
+    // more than malloc keeps at hand.
+    std::pmr::memory_resource* memory() { return &memory_; }
 
 private:
     friend class Timer;
-    using Timers = std::multimap<Moment, Timer*>;
+    using Timers = std::pmr::multimap<Moment, Timer*>;
 
+    std::pmr::unsynchronized_pool_resource memory_;
     std::map<int, Action> readers_;
     std::vector<pollfd> polled_;
-    Timers timers_;
+    Timers timers_{&memory_};
 };
 
 // Fires once. Its action may start it again, or destroy it.
@@ -52,15 +57,14 @@ public:
 
     // Replaces an earlier start.
     void start(Duration delay, Action action);
-    // The same, but it also fires after Loop::tell_news().
+    void start_at(Moment due, Action action);
+    // As start(), but it also fires after Loop::tell_news().
     void await_news(Duration at_most, Action action);
     void stop();
     bool running() const { return place_.has_value(); }
 
 private:
     friend class Loop;
-
-    void start_at(Moment due, Action action);
 
     Loop& loop_;
     Action action_;

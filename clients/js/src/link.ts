@@ -13,6 +13,9 @@ const STATUS_EVERY_MS = 1000; // it also keeps this connection's watches alive
 const RECONNECT_AFTER_MS = 100;
 const UNREAD_BYTES_MAX = 8 << 20; // of one exchange
 const REPLY_OVERHEAD = 1024; // about what a decoded reply takes beyond its bytes
+const PARCEL_BODIES_MAX = 64;
+const PARCEL_BODY_BYTES_MAX = 1024; // longer requests gain nothing in a parcel
+const PARCEL_HEAD = Buffer.from("\x81\xa6parcel\xdc\x00", "latin1"); // then a byte with the count
 const SOCKET = {
   // A full queue would hold up heartbeats. Windows and exchanges set the limits instead.
   sendHighWaterMark: 0, receiveHighWaterMark: 0, sendTimeout: 0, linger: 0,
@@ -25,6 +28,17 @@ let lastId = 0;
 
 /** The body of a request, in a new buffer: zeromq.js sends from it later. */
 export const pack = (request: Fields) => Buffer.from(encoder.encodeSharedRef(request));
+
+/** The same requests in the same order, the short ones in parcels (docs/protocol.md). */
+export function* inParcels(bodies: Buffer[]): Generator<Buffer> {
+  for (let next = 0; next < bodies.length;) {
+    const some = [];
+    while (some.length < PARCEL_BODIES_MAX && bodies[next]?.length <= PARCEL_BODY_BYTES_MAX) {
+      some.push(bodies[next++]);
+    }
+    yield some.length ? Buffer.concat([PARCEL_HEAD, Buffer.of(some.length), ...some]) : bodies[next++];
+  }
+}
 
 /** One request that was sent, and its unread replies. It closes itself if they are too many. */
 export class Exchange {
@@ -96,8 +110,11 @@ export class Link {
   }
 
   #flush(): void {
-    // A send fails only if the connection has just broken, as the monitor will tell.
-    for (const body of this.#unsent.splice(0)) this.#socket.send([null, body]).catch(() => {});
+    const bodies = this.#unsent.splice(0);
+    for (const body of this.status.parcel_max >= PARCEL_BODIES_MAX ? inParcels(bodies) : bodies) {
+      // A send fails only if the connection has just broken, as the monitor will tell.
+      this.#socket.send([null, body]).catch(() => {});
+    }
   }
 
   close(): void {
@@ -137,9 +154,12 @@ export class Link {
 
   async #readReplies(socket: Dealer): Promise<void> {
     for await (const [, body] of socket) {
-      const reply = decoder.decode(body) as Fields;
-      if (!reply?.id) throw new Error("this is not a node's port for clients");
-      this.exchanges.get(reply.id)?.put(reply, body.length + REPLY_OVERHEAD);
+      const whole = decoder.decode(body) as Fields;
+      const replies: Fields[] = whole?.parcel ?? [whole];
+      for (const reply of replies) {
+        if (!reply?.id) throw new Error("this is not a node's port for clients");
+        this.exchanges.get(reply.id)?.put(reply, Math.ceil(body.length / replies.length) + REPLY_OVERHEAD);
+      }
     }
   }
 

@@ -22,6 +22,7 @@ SILENCE = 5.0  # a node that owes a reply for this long counts as gone
 RECONNECT_AFTER = 0.1
 UNREAD_BYTES_MAX = 8 << 20  # of one exchange
 REPLY_OVERHEAD = 512  # about what a decoded reply takes beyond its bytes
+PARCEL_BODIES_MAX, PARCEL_BODY_BYTES_MAX = 64, 1024  # longer requests gain nothing in a parcel
 
 _ids = itertools.count(1)
 
@@ -29,6 +30,15 @@ _ids = itertools.count(1)
 def pack(request: Fields) -> bytes:
     """The body of a request, without the fields that are None."""
     return bytes(msgpack.packb({k: v for k, v in request.items() if v is not None}))
+
+
+def in_parcels(bodies: list[bytes]) -> Iterator[bytes]:
+    """The same requests in the same order, the short ones in parcels (docs/protocol.md)."""
+    for short, same in itertools.groupby(bodies, lambda body: len(body) <= PARCEL_BODY_BYTES_MAX):
+        if not short:
+            yield from same
+        while some := list(itertools.islice(same, PARCEL_BODIES_MAX)):
+            yield b"".join([b"\x81\xa6parcel\xdc\x00", bytes([len(some)]), *some])
 
 
 def wake(waiter: asyncio.Future[None] | None) -> None:
@@ -110,8 +120,9 @@ class Link:
 
     def _flush(self) -> None:
         bodies, self._unsent = self._unsent, []
+        takes_parcels = self.status.get("parcel_max", 0) >= PARCEL_BODIES_MAX
         with contextlib.suppress(zmq.Again):  # it has just broken, as the monitor will tell
-            for body in bodies:
+            for body in in_parcels(bodies) if takes_parcels else bodies:
                 self._socket.send(b"", zmq.SNDMORE)
                 self._socket.send(body)
         self._read_replies()  # sending may use up the signal that replies have come
@@ -168,12 +179,14 @@ class Link:
     def _read_replies(self) -> None:
         for body in _bodies(self._socket):
             try:
-                reply = msgpack.unpackb(body)
-                exchange = self.exchanges.get(reply["id"])
+                whole = msgpack.unpackb(body)
+                replies = whole["parcel"] if "parcel" in whole else [whole]
+                exchanges = [self.exchanges.get(reply["id"]) for reply in replies]
             except (ValueError, TypeError, KeyError):
                 return self._reconnect("this is not a node's port for clients")
-            if exchange:
-                exchange.put(reply, len(body) + REPLY_OVERHEAD)
+            for exchange, reply in zip(exchanges, replies):
+                if exchange:
+                    exchange.put(reply, len(body) // len(replies) + REPLY_OVERHEAD)
 
     async def _keep_asking(self) -> None:
         while "id" in (reply := await self.ask({"op": "STATUS", "timeout_ms": 1000}, SILENCE)):
