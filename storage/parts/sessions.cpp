@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cstring>
 #include <functional>
 
 #include "messages/msgpack/reader.hpp"
@@ -30,7 +31,23 @@ enum OutcomeKind : std::uint8_t {
     kObstructed
 };
 
+// Nearly all are these, so they are packed without a call for each piece.
+std::string encode(const Written& written) {
+    struct {
+        void write(const char* data, std::size_t count) {
+            std::memcpy(bytes + size, data, count), size += count;
+        }
+        char bytes[16];
+        std::size_t size = 0;
+    } sink;
+    msgpack::packer packer(sink);
+    packer.pack_array(3).pack_uint8(kWritten).pack_uint64(written.revision);
+    written.found ? packer.pack_true() : packer.pack_false();
+    return {sink.bytes, sink.size};
+}
+
 std::string encode(const CommandOutcome& outcome) {
+    if (const auto* written = std::get_if<Written>(&outcome)) return encode(*written);
     std::string bytes;
     Sink sink{bytes};
     Packer packer(sink);
@@ -38,11 +55,7 @@ std::string encode(const CommandOutcome& outcome) {
         packer.pack_array(fields + 1);
         packer.pack_uint8(kind);
     };
-    if (const auto* written = std::get_if<Written>(&outcome)) {
-        begin(kWritten, 2);
-        packer.pack_uint64(written->revision);
-        pack_bool(packer, written->found);
-    } else if (const auto* failed = std::get_if<ConditionFailed>(&outcome)) {
+    if (const auto* failed = std::get_if<ConditionFailed>(&outcome)) {
         begin(kConditionFailed, 2);
         packer.pack_uint64(failed->revision);
         pack_bool(packer, failed->found);
