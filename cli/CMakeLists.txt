@@ -82,6 +82,7 @@ add_library(raftbus_cli STATIC
     page/feed.cpp
     page/gatherer.cpp
     page/site.cpp
+    replay/checkpoint.cpp
     replay/recordings.cpp
     replay/replay.cpp
     shell/completion.cpp

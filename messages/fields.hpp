@@ -25,9 +25,10 @@
     }                                                             \
     bool operator==(const Name&) const = default
 
-// RAFTBUS_STATE(a_, b_) is the last line of each class that election or replicator are made of. It
-// names the members that a picture keeps (recording/): all but references and what a constructor
-// derives from the options. `raftbus sim --refine` finds one that was left out.
+// RAFTBUS_STATE(a_, b_) is the last line of each class that election, replicator, storage or
+// gateway are made of. It names the members that a picture keeps (recording/): all but references
+// and what a constructor derives from the options. `raftbus sim --refine` finds one that was left
+// out.
 #define RAFTBUS_STATE(...)              \
     template <class Use>                \
     void with_state(Use use) {          \

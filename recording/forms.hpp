@@ -6,6 +6,13 @@
 // number, a message [type, fields], and a body its bytes or only its size (Form).
 #pragma once
 
+#include <endian.h>
+
+#include <bit>
+#include <cstring>
+#include <span>
+#include <unordered_map>
+
 #include "actors/replicator/replicator.hpp"
 #include "messages/msgpack/fields.hpp"
 
@@ -35,6 +42,7 @@ template <class T>
 concept Plain = wire::Number<T> || wire::Enumerator<T> || wire::StrongNumber<T> ||
     std::same_as<T, Duration> || std::same_as<T, std::string>;
 using BodyMemory = std::shared_ptr<char[]>;
+using Seconds = std::chrono::duration<double>;
 
 // For plain structs of lower floors, which know nothing of recordings: see data/forms.hpp.
 template <class T>
@@ -69,16 +77,28 @@ enum class Form : std::uint8_t {
     bodies,  // are kept
 };
 
+// Each request passes through here, so it writes msgpack itself, into a buffer on the stack. `to`
+// is complete once it is destroyed.
 class Writer {
 public:
-    Writer(std::string& to, Form form)
-        : sink_{to}, named_(form == Form::named), keeps_all_(form == Form::bodies) {}
+    struct TooLong {};  // is thrown soon after `to` would have more than `bytes_max`
+    Writer(std::string& to, Form form, std::size_t bytes_max = SIZE_MAX)
+        : to_(to),
+          bytes_max_(bytes_max),
+          named_(form == Form::named),
+          keeps_all_(form == Form::bodies) {}
+    Writer(Writer&&) = delete;
+    ~Writer() { flush(); }
 
-    void array(std::size_t size) { packer_.pack_array(static_cast<std::uint32_t>(size)); }
+    // Of the bodies of kInlineBytesMax and more that were written.
+    std::size_t long_bytes() const { return long_bytes_; }
+    void array(std::size_t size) {
+        size <= kFixArrayMax ? byte(kFixArray | size) : head(kArray32, std::uint32_t(size));
+    }
     template <class T>
     void put(const T& v) {
         if constexpr (std::same_as<T, bool>) {
-            v ? packer_.pack_true() : packer_.pack_false();
+            byte(v ? kTrue : kFalse);
         } else if constexpr (wire::Number<T>) {
             std::is_signed_v<T> ? signed_number(std::int64_t(v)) : number(std::uint64_t(v));
         } else if constexpr (wire::Enumerator<T>) {
@@ -89,20 +109,34 @@ public:
             put(v.count());
         } else if constexpr (std::same_as<T, Moment>) {
             put(v.time_since_epoch());
-        } else if constexpr (std::same_as<T, std::string> || std::same_as<T, std::string_view>) {
+        } else if constexpr (std::same_as<T, Seconds>) {
+            number(std::bit_cast<std::uint64_t>(v.count()));
+        } else if constexpr (std::same_as<T, std::string>) {
             text(v);
+        } else if constexpr (std::same_as<T, std::string_view>) {
+            bytes(v);
         } else if constexpr (std::same_as<T, SharedBytes>) {
             keeps_bodies_ || keeps_all_ ? bytes(v.view()) : number(v.size());
         } else if constexpr (std::same_as<T, BodyMemory>) {
-            packer_.pack_nil();
+            byte(kNil);
         } else if constexpr (kIsA<T, std::optional>) {
-            v ? put(*v) : void(packer_.pack_nil());
+            v ? put(*v) : byte(kNil);
         } else if constexpr (kIsA<T, std::variant>) {
             array(2), number(v.index());
             std::visit([&](const auto& one) { put(one); }, v);
         } else if constexpr (std::same_as<T, AnyMessage>) {
             array(2), number(v.type());
             v.visit([&](const auto& one) { put(one); });
+        } else if constexpr (std::same_as<T, std::vector<ClientFrame>>) {
+            frames(v);
+        } else if constexpr (std::same_as<T, std::vector<CommandOutcome>>) {
+            outcomes(v);
+        } else if constexpr (kIsA<T, std::unordered_map>) {  // equal ones give equal bytes
+            std::vector<const typename T::value_type*> sorted;
+            for (const auto& item : v) sorted.push_back(&item);
+            std::ranges::sort(sorted, [](auto* a, auto* b) { return a->first < b->first; });
+            array(v.size());
+            for (const auto* item : sorted) put(*item);
         } else if constexpr (std::ranges::range<T>) {
             array(v.size());
             for (const auto& item : v) put(item);
@@ -118,30 +152,66 @@ private:
         if constexpr (std::same_as<T, StateInstalled>) keeps_bodies_ = true;
         // One function serves for reading and writing; here it changes nothing.
         with_members(const_cast<T&>(v), [&](std::string_view names, const auto&... member) {
-            open(sizeof...(member), names);
+            named_ ? open(sizeof...(member), names) : array(sizeof...(member));
             ((named_ ? name(names) : void(), put(member)), ...);
         });
         if constexpr (std::same_as<T, Batch> || std::same_as<T, StateInstalled>)
             keeps_bodies_ = false;
     }
+    // These two have an item for each request, so they have shorter ways.
+    void frames(std::span<const ClientFrame> all);
+    void outcomes(std::span<const CommandOutcome> all);
+    void run_of_frames(std::span<const ClientFrame> run, std::size_t bytes);
     void open(std::size_t count, std::string_view names);
     // Writes the first of "a_, b_" and removes it; nothing if there is no name.
     void name(std::string_view& names);
-    void number(std::uint64_t v);
-    void signed_number(std::int64_t v);
+    void number(std::uint64_t v) {
+        v <= kFixIntMax   ? byte(v)
+        : v <= UINT32_MAX ? head(kUint32, std::uint32_t(v))
+                          : wide(kUint64, v);
+    }
+    void signed_number(std::int64_t v) {
+        v < 0 ? wide(kInt64, std::uint64_t(v)) : number(std::uint64_t(v));
+    }
+    void bytes(std::string_view v) {
+        if (v.size() > UINT8_MAX) return long_bytes(v);
+        char* const place = take(2 + v.size());
+        place[0] = static_cast<char>(kBin8), place[1] = static_cast<char>(v.size());
+        if (!v.empty()) std::memcpy(place + 2, v.data(), v.size());
+    }
     void text(std::string_view v);
-    void bytes(std::string_view v);
+    void long_bytes(std::string_view v);
+    void content(std::string_view v);
+    void head(std::uint8_t type, std::uint32_t v) { typed(type, htobe32(v)); }
+    void wide(std::uint8_t type, std::uint64_t v) { typed(type, htobe64(v)); }
+    void typed(std::uint8_t type, auto big_endian) {
+        char* const place = take(1 + sizeof big_endian);
+        place[0] = static_cast<char>(type);
+        std::memcpy(place + 1, &big_endian, sizeof big_endian);
+    }
+    void byte(std::uint64_t v) { *take(1) = static_cast<char>(v); }
+    // For a few hundred bytes at most.
+    char* take(std::size_t size) {
+        if (size > static_cast<std::size_t>(std::end(buffer_) - next_)) [[unlikely]]
+            make_room(size);
+        return std::exchange(next_, next_ + size);
+    }
+    void make_room(std::size_t more);
+    void flush();
 
-    struct Sink {
-        std::string& bytes;
-        void write(const char* data, std::size_t size) {
-            size == 1 ? bytes.push_back(*data) : void(bytes.append(data, size));
-        }
-    };
-    Sink sink_;
-    msgpack::packer<Sink> packer_{sink_};
+    static constexpr std::uint8_t kFixIntMax = 0x7f, kFixArray = 0x90, kFixArrayMax = 15,
+                                  kFixStr = 0xa0, kFixStrMax = 31, kNil = 0xc0, kFalse = 0xc2,
+                                  kTrue = 0xc3, kBin8 = 0xc4, kBin32 = 0xc6, kUint32 = 0xce,
+                                  kUint64 = 0xcf, kInt64 = 0xd3, kStr32 = 0xdb, kArray32 = 0xdd,
+                                  kMap32 = 0xdf;
+
+    std::string& to_;
+    const std::size_t bytes_max_;
     const bool named_, keeps_all_;
     bool keeps_bodies_ = false;
+    std::size_t long_bytes_ = 0;
+    char* next_ = buffer_;
+    char buffer_[4096];
 };
 
 // Throws wire::Malformed.
@@ -149,6 +219,8 @@ class Reader {
 public:
     // `whole`: the replicator that is being filled, if one is.
     explicit Reader(wire::Unpacker& in, Replicator* whole = nullptr) : in_(in), whole_(whole) {}
+    // True for the zeros that stand for a body of which only the size was kept.
+    static bool is_made_up(const SharedBytes& body);
 
     template <class T>
     void get(T& v) {
@@ -156,39 +228,64 @@ public:
             in_.get(v);
         } else if constexpr (std::same_as<T, Moment>) {
             v = Moment(take<Duration>());
+        } else if constexpr (std::same_as<T, Seconds>) {
+            v = Seconds(std::bit_cast<double>(take<std::uint64_t>()));
+        } else if constexpr (std::same_as<T, std::string_view>) {
+            v = view();
         } else if constexpr (std::same_as<T, SharedBytes>) {
             v = body();
         } else if constexpr (std::same_as<T, BodyMemory>) {
             in_.skip(1);
             v = std::make_shared_for_overwrite<char[]>(BodyReceiver::kBodyBytesMax);
         } else if constexpr (kIsA<T, std::optional>) {
-            in_.next_is(MsgpackKind::nil) ? (in_.skip(1), v.reset()) : get(v.emplace(blank(v)));
+            in_.next_is(MsgpackKind::nil) ? (in_.skip(1), absent(v)) : get(present(v));
         } else if constexpr (kIsA<T, std::variant>) {
             choose(v, choice(std::variant_size_v<T>));
             std::visit([&](auto& one) { get(one); }, v);
         } else if constexpr (std::same_as<T, AnyMessage>) {
             v = AnyMessage(choice(kMessageCount));
             v.visit([&](auto& one) { get(one); });
+        } else if constexpr (std::same_as<T, std::vector<ClientFrame>>) {
+            v = frames();
+        } else if constexpr (std::ranges::range<T> && !requires { v.clear(); }) {
+            expect(v.size());
+            for (auto& item : v) get(item);
         } else if constexpr (std::ranges::range<T>) {
             v.clear();
-            for (std::uint64_t left = in_.array(); left > 0; --left)
-                v.insert(v.end(), take<decltype(blank(v))>());
+            for (std::uint64_t left = in_.array(); left > 0; --left) {
+                auto item = blank(v);
+                get(item);
+                v.insert(v.end(), std::move(item));
+            }
         } else {
             with_members(v, [&](std::string_view, auto&... member) {
                 expect(sizeof...(member));
                 (get(member), ...);
             });
             if constexpr (std::same_as<T, Address>) expect_actor(v.actor);
+            if constexpr (requires { v.link_again(); }) v.link_again();
         }
     }
 
 private:
     template <class T>
     static auto blank(const T&) {
-        if constexpr (kIsA<T, std::map>)
-            return std::pair<typename T::key_type, typename T::mapped_type>();
+        if constexpr (requires { typename T::mapped_type; })
+            return std::pair(typename T::key_type{}, typename T::mapped_type{});
         else
             return typename T::value_type{};
+    }
+    // An optional part that takes references is made by its owner's constructor, or never.
+    template <class T>
+    static T& present(std::optional<T>& v) {
+        if constexpr (requires { T{}; }) v.emplace(T{});
+        if (!v) throw wire::Malformed{"a part is there that the options leave out"};
+        return *v;
+    }
+    template <class T>
+    static void absent(std::optional<T>& v) {
+        if constexpr (requires { T{}; }) v.reset();
+        if (v) throw wire::Malformed{"a part is missing that the options ask for"};
     }
     template <class T>
     T take() {
@@ -208,9 +305,27 @@ private:
     void expect(std::size_t members);
     static void expect_actor(ActorName actor);
     SharedBytes body();
+    std::vector<ClientFrame> frames();
+    std::string_view view();  // into the bytes that are read
 
     wire::Unpacker& in_;
     Replicator* const whole_;
 };
+
+// Throws Writer::TooLong.
+template <class T>
+std::string written(const T& object, Form form, std::size_t bytes_max = SIZE_MAX) {
+    std::string bytes;
+    Writer(bytes, form, bytes_max).put(object);
+    return bytes;
+}
+
+template <class T>
+Status read_into(T& object, const SharedBytes& bytes, Replicator* whole = nullptr) {
+    const auto error = wire::unpack(bytes.view(), bytes, {},
+                                    [&](wire::Unpacker& in) { Reader(in, whole).get(object); });
+    if (error) return *error;
+    return Done{};
+}
 
 }  // namespace raftbus::recording

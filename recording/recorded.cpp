@@ -2,20 +2,22 @@
 #include "recording/recorded.hpp"
 
 #include "messages/check.hpp"
+#include "messages/crc32c.hpp"
 
 namespace raftbus::recording {
 
-Recorded::Recorded(Tape& tape, Context& world, std::function<void()> before_turn)
+Recorded::Recorded(Tape& tape, Context& world, BeforeTurn before_turn)
     : tape_(tape),
       world_(world),
       self_(world.self()),
       before_turn_(std::move(before_turn)),
+      hashes_(tape.thrift().hashes && self_.actor == ActorName::gateway),
       to_tape_([&tape](std::string_view step) { tape.add(step); }) {}
 
 // ---- turns
 
 Listening Recorded::begin(decltype(Turn::given) given) {
-    if (before_turn_) before_turn_();
+    if (before_turn_ && actor_) before_turn_(*this);
     write(Turn{self_.actor, now(), std::move(given)});
     return {tape_, &to_tape_};
 }
@@ -31,10 +33,12 @@ void Recorded::start() {
 }
 
 bool Recorded::receive(const Envelope& envelope, const AnyMessage& message) {
-    if (before_turn_) before_turn_();
-    step_.clear();
-    append_turn(step_, now(), envelope, message);
-    tape_.add(step_);
+    if (before_turn_) before_turn_(*this);
+    if (!rests_) {
+        step_.clear();
+        long_bytes_ += append_turn(step_, now(), envelope, message);
+        add_step();
+    }
     const Listening turn(tape_, &to_tape_);
     return actor_->receive(envelope, message);
 }
@@ -50,6 +54,7 @@ void Recorded::on_job_done(JobId id) {
     CHECK(!jobs.empty(), "a job that is done was begun");
     const std::shared_ptr<Job> job = std::move(jobs.front());
     jobs.pop_front();
+    if (jobs.empty()) jobs_.erase(id);
     if (job->work) job->work();
     if (!job->asked.empty()) tape_.add(job->asked);
     actor_->on_job_done(id);
@@ -68,9 +73,15 @@ WallTime Recorded::wall_time() const {
 }
 
 void Recorded::post(Address to, AnyMessage&& message, const Cause& cause) {
-    step_.clear();
-    append_sent(step_, self_.actor, to, cause, message);
-    tape_.add(step_);
+    constexpr std::size_t kHashedFrom = 256;  // bytes; a short message is of more use than its hash
+    if (!rests_) {
+        step_.clear();
+        long_bytes_ += append_sent(step_, self_.actor, to, cause, message);
+        if (hashes_ && step_.size() >= kHashedFrom)
+            write(Hashed{to, message.type(), step_.size(), crc32c(step_)});
+        else
+            add_step();
+    }
     world_.send(to, std::move(message), cause);
 }
 
@@ -117,9 +128,16 @@ std::uint64_t Recorded::drawn(std::uint64_t number) const {
 }
 
 void Recorded::write(const Step& step) const {
+    if (rests_) return;
     step_.clear();
     append_step(step_, step);
+    add_step();
+}
+
+void Recorded::add_step() const {
+    constexpr std::size_t kKeptBytesMax = 1 << 20;
     tape_.add(step_);
+    if (step_.capacity() > kKeptBytesMax) std::string().swap(step_);
 }
 
 }  // namespace raftbus::recording

@@ -18,14 +18,23 @@ namespace raftbus::recording {
 
 class Recorded final : public Actor, private Context {
 public:
-    // Tape and world outlive it. `before_turn` may be empty.
-    Recorded(Tape& tape, Context& world, std::function<void()> before_turn = {});
+    // Tape and world outlive it. `before_turn` may be empty; it is not called before the actor is
+    // made.
+    using BeforeTurn = std::function<void(Recorded&)>;
+    Recorded(Tape& tape, Context& world, BeforeTurn before_turn = {});
 
     // The context to make the actor with.
     Context& as_context() { return *this; }
     void adopt(std::unique_ptr<Actor> actor) { actor_ = std::move(actor); }
     // The same as a turn of its own, in which `make` is called.
     void adopt(Made made, const std::function<std::unique_ptr<Actor>()>& make);
+
+    // While it rests nothing is written. Only for an actor that asks no witness.
+    void rest(bool rests) { rests_ = rests, long_bytes_ = 0; }
+    bool rests() const { return rests_; }
+    // Of the long bodies that were written since the last call.
+    std::uint64_t take_long_bytes() { return std::exchange(long_bytes_, 0); }
+    bool has_jobs() const { return !jobs_.empty(); }
 
     void start() override;
     bool receive(const Envelope& envelope, const AnyMessage& message) override;
@@ -63,14 +72,18 @@ private:
     std::function<void()> listened_to(JobId id, std::function<void()> work);
     std::uint64_t drawn(std::uint64_t number) const;
     void write(const Step& step) const;
+    void add_step() const;
 
     Tape& tape_;
     Context& world_;
     const Address self_;
-    const std::function<void()> before_turn_;
+    const BeforeTurn before_turn_;
+    const bool hashes_;
     const Tape::Listener to_tape_;
     std::map<JobId, std::deque<std::shared_ptr<Job>>> jobs_;  // those of one id end in order
     mutable std::string step_;                                // only for its memory
+    bool rests_ = false;
+    std::uint64_t long_bytes_ = 0;
     std::unique_ptr<Actor> actor_;
 };
 

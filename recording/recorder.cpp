@@ -12,7 +12,7 @@ static_assert(std::is_same_v<decltype(&Election::on_drained), decltype(&Actor::o
 template <class Inside, class... Arguments>
 std::unique_ptr<Actor> Recorder::make(Inside*& inside, Context& world,
                                       const Arguments&... arguments) {
-    const auto before_turn = [this, &world] { maybe_take_picture(world); };
+    const auto before_turn = [this, &world](Recorded&) { maybe_take_picture(world); };
     auto recorded = tape_ ? std::make_unique<Recorded>(*tape_, world, before_turn) : nullptr;
     auto made =
         std::make_unique<Inside>(recorded ? recorded->as_context() : world, options_, arguments...);

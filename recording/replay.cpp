@@ -3,6 +3,7 @@
 
 #include "actors/election/election.hpp"
 #include "actors/replicator/replicator.hpp"
+#include "messages/crc32c.hpp"
 #include "messages/msgpack/fields.hpp"
 #include "messages/text.hpp"
 #include "recording/data/recorder.hpp"
@@ -24,6 +25,11 @@ Step decoded(std::string_view step) {
 
 std::string step_text(std::string_view step) {
     return step.empty() ? "nothing more" : to_text(decoded(step));
+}
+
+bool is_hash_of(std::string_view hashed, std::string_view step) {
+    const Hashed recorded = std::get<Hashed>(decoded(hashed));
+    return recorded.bytes == step.size() && recorded.crc == crc32c(step);
 }
 
 // The refinement mapping: the two actors, seen as one node.
@@ -58,8 +64,9 @@ struct Script final : Tape {
     void add_picture(std::string_view) override {}
     void add(std::string_view step) override {
         if (!playing) return;
-        if (!rest.starts_with(step)) differs(step);
-        rest.remove_prefix(step.size());
+        const std::string_view recorded = is_hashed(rest) ? first_step(rest) : step;
+        if (is_hashed(rest) ? !is_hash_of(recorded, step) : !rest.starts_with(step)) differs(step);
+        rest.remove_prefix(recorded.size());
         if (watch && !begins_a_turn(step)) watch(step);
     }
     bool replays() const override { return true; }
@@ -118,7 +125,7 @@ private:
     Script& script_;
 };
 
-// Election and replicator from one picture to the next, or a data actor for its life.
+// The actors of one part, from one picture to the next.
 class Replay::Node {
 public:
     explicit Node(NodeId node) : id(node) {}
@@ -133,6 +140,12 @@ public:
         demand_readable(restore(recorder.replicator(), picture.replicator));
     }
 
+    void make_of(const DataPicture& picture) {
+        script.now = picture.now;
+        actors[picture.actor.actor] = data_.make_again(world(picture.actor.actor), picture);
+    }
+    const DataRecorder& data() const { return data_; }
+
     void give(const Turn& turn) {
         script.playing = true;
         script.now = turn.now;
@@ -143,20 +156,10 @@ public:
             return;
         }
         if (!actors.contains(turn.actor)) throw wire::Malformed{"a turn of another actor"};
-        Actor& actor = *actors[turn.actor];
-        if (const auto* delivery = std::get_if<Delivery>(&turn.given)) {
+        if (const auto* delivery = std::get_if<Delivery>(&turn.given))
             script.cause = delivery->envelope.as_cause();
-            actor.receive(delivery->envelope, delivery->message);
-        } else if (const auto* fired = std::get_if<TimerFired>(&turn.given)) {
-            actor.on_timer(fired->timer);
-        } else if (const auto* done = std::get_if<JobDone>(&turn.given)) {
-            actor.on_job_done(done->job);
-        } else if (const auto* drained = std::get_if<Drained>(&turn.given)) {
-            script.cause = drained->cause;
-            actor.on_drained();
-        } else {
-            actor.start();
-        }
+        if (const auto* drained = std::get_if<Drained>(&turn.given)) script.cause = drained->cause;
+        give_to(*actors[turn.actor], turn);
     }
     bool is_raft() const { return actors.contains(ActorName::election); }
 
@@ -175,15 +178,36 @@ public:  // last, since they use all of the above
     std::map<ActorName, std::unique_ptr<Actor>> actors;
 };
 
-Replay::Replay(bool refines, Watch watch) : refines_(refines), watch_(std::move(watch)) {}
+bool Played::begin_turn(Turn turn) {
+    turn_ = std::move(turn);
+    ++turns_;
+    stopped_ = watch_.turn && !watch_.turn(turn_);
+    return !stopped_;
+}
+
+void Played::give_to(Actor& actor, const Turn& turn) {
+    if (const auto* delivery = std::get_if<Delivery>(&turn.given))
+        actor.receive(delivery->envelope, delivery->message);
+    else if (const auto* fired = std::get_if<TimerFired>(&turn.given))
+        actor.on_timer(fired->timer);
+    else if (const auto* done = std::get_if<JobDone>(&turn.given))
+        actor.on_job_done(done->job);
+    else if (std::holds_alternative<Drained>(turn.given))
+        actor.on_drained();
+    else
+        actor.start();
+}
+
+Replay::Replay(bool refines, Watch watch) : Played(std::move(watch)), refines_(refines) {}
 
 Replay::~Replay() = default;
 
 std::optional<ReplayFault> Replay::play(std::string_view steps, End end) try {
     for (std::string_view step; !(step = first_step(steps)).empty();) {
         Step next = decoded(step);
-        if (const auto* picture = std::get_if<Picture>(&next)) {
-            take_picture(*picture);
+        const auto* of_raft = std::get_if<Picture>(&next);
+        if (const auto* of_data = std::get_if<DataPicture>(&next); of_raft || of_data) {
+            of_raft ? take_picture(*of_raft) : take_picture(*of_data);
             steps.remove_prefix(step.size());
             continue;
         }
@@ -193,11 +217,9 @@ std::optional<ReplayFault> Replay::play(std::string_view steps, End end) try {
         std::size_t size = step.size();
         while (!(step = first_step(steps.substr(size))).empty() && !begins_a_turn(step))
             size += step.size();
-        turn_ = std::get<Turn>(std::move(next));
-        ++turns_;
-        if (const auto* made = std::get_if<Made>(&turn_.given)) take_made(*made);
-        stopped_ = watch_.turn && !watch_.turn(turn_);
-        if (stopped_) break;
+        if (const auto* made = std::get_if<Made>(&turn->given))
+            begin_anew(made->node, made->wall, turn->now);
+        if (!begin_turn(std::get<Turn>(std::move(next)))) break;
         take_turn(steps.substr(0, size), step.empty() && end == End::anywhere);
         steps.remove_prefix(size);
     }
@@ -232,12 +254,24 @@ void Replay::take_picture(const Picture& picture) {
             outset_of(picture.node, election(), replicator(), true).value());
 }
 
-void Replay::take_made(const Made& made) {
-    node_ = std::make_unique<Node>(made.node);
+void Replay::take_picture(const DataPicture& picture) {
+    const ActorName actor = picture.actor.actor;
+    if (!disk_failure_.empty()) return;  // as in take_turn()
+    if (node_ && !node_->actors.contains(actor))
+        throw wire::Malformed{"a picture of another actor"};
+    const auto before = std::move(node_);
+    begin_anew(picture.actor.node, picture.wall, picture.now);
+    node_->make_of(picture);
+    if (before && !picture.after_a_rest && before->data().members_of(actor) != picture.members)
+        throw ReplayFault{ReplayFault::differs, "its state is not the recorded one"};
+}
+
+void Replay::begin_anew(NodeId node, WallTime wall, Moment now) {
+    node_ = std::make_unique<Node>(node);
     node_->script.watch = watch_.step;
     one_piece_.reset();
     disk_failure_.clear();
-    wall_ahead_ = Duration(made.wall.value) - turn_.now.time_since_epoch();
+    wall_ahead_ = Duration(wall.value) - now.time_since_epoch();
 }
 
 void Replay::take_turn(std::string_view recorded, bool may_be_cut) {
@@ -246,7 +280,7 @@ void Replay::take_turn(std::string_view recorded, bool may_be_cut) {
     script.rest = recorded;
     script.may_be_cut = may_be_cut;
     try {
-        node_->give(turn_);
+        node_->give(last_turn());
     } catch (const DiskFailed& failed) {
         disk_failure_ = failed.what();
         return;
@@ -258,9 +292,9 @@ void Replay::take_turn(std::string_view recorded, bool may_be_cut) {
 void Replay::judge_turn() {
     if (one_piece_) {
         ++judged_;
-        if (const auto* delivery = std::get_if<Delivery>(&turn_.given))
+        if (const auto* delivery = std::get_if<Delivery>(&last_turn().given))
             one_piece_->hears(delivery->envelope.from, delivery->message);
-        if (turn_.actor == ActorName::replicator) one_piece_->becomes(observed(replicator()));
+        if (last_turn().actor == ActorName::replicator) one_piece_->becomes(observed(replicator()));
         for (const Sent& sent : node_->script.sent) one_piece_->says(sent.to, sent.message);
     } else if (refines_) {
         if (const auto outset = outset_of(node_->id, election(), replicator(), false))
@@ -275,8 +309,11 @@ std::vector<std::pair<ActorName, std::string>> Replay::described() const {
     return all;
 }
 
-WallTime Replay::wall_time() const {
-    return WallTime((turn_.now + wall_ahead_).time_since_epoch().count());
+std::string Replay::members_of(ActorName actor) const {
+    CHECK(node_ && node_->actors.contains(actor), "it is replayed");
+    return actor == ActorName::election     ? picture_of(election(), true)
+           : actor == ActorName::replicator ? picture_of(replicator(), true)
+                                            : node_->data().members_of(actor, true);
 }
 
 const Election& Replay::election() const {

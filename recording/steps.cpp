@@ -15,22 +15,6 @@ constexpr std::size_t place_in(const std::variant<Among...>*) {
 template <class T>
 constexpr std::size_t kStepNumber = place_in<T>(static_cast<Step*>(nullptr));
 
-template <class T>
-std::string written(const T& object, bool named) {
-    std::string bytes;
-    Writer(bytes, named ? Form::named : Form::sizes).put(object);
-    return bytes;
-}
-
-template <class T>
-Status read_into(T& object, std::string_view bytes, Replicator* whole = nullptr) {
-    const SharedBytes head = SharedBytes::copy(bytes);
-    const auto error = wire::unpack(head.view(), head, {},
-                                    [&](wire::Unpacker& in) { Reader(in, whole).get(object); });
-    if (error) return *error;
-    return Done{};
-}
-
 std::string text_of(const Turn& turn) {
     if (const auto* delivery = std::get_if<Delivery>(&turn.given))
         return "<- " + raftbus::to_text(delivery->envelope.from) + " " +
@@ -65,16 +49,23 @@ std::string text_of(const Asked& asked) {
 std::string text_of(const Picture&) {
     return "a picture";
 }
+std::string text_of(const DataPicture&) {
+    return "a picture";
+}
+std::string text_of(const Hashed& sent) {
+    return "-> " + raftbus::to_text(sent.to) + " " + std::string(name_of(sent.type)) + ", " +
+           std::to_string(sent.bytes) + "B with the checksum " + std::to_string(sent.crc);
+}
 
 Form form_for(ActorName actor) {
-    return part_of(actor) == Part::raft ? Form::sizes : Form::bodies;
+    return holds_values(part_of(actor)) ? Form::bodies : Form::sizes;
 }
 
 template <class T>
 void gather_bodies(const T& v, std::vector<SharedBytes>& bodies) {
     const auto gather = [&](const auto&... part) { (gather_bodies(part, bodies), ...); };
     if constexpr (std::same_as<T, SharedBytes>) {
-        if (!v.empty()) bodies.push_back(v);
+        if (!v.empty() && !Reader::is_made_up(v)) bodies.push_back(v);
     } else if constexpr (kIsA<T, std::optional>) {
         if (v) gather(*v);
     } else if constexpr (kIsA<T, std::variant>) {
@@ -100,81 +91,29 @@ std::string_view name_of_part(Part part) {
     return kNames[static_cast<std::size_t>(part)];
 }
 
-// ---- forms
-
-void Writer::open(std::size_t count, std::string_view names) {
-    if (!named_ || names.empty()) return array(count);
-    packer_.pack_map(static_cast<std::uint32_t>(count));
-}
-
-void Writer::name(std::string_view& names) {
-    if (names.empty()) return;
-    const std::string_view first = names.substr(0, names.find(','));
-    names.remove_prefix(std::min(first.size() + 2, names.size()));
-    text(first.substr(0, first.size() - (first.ends_with('_') ? 1 : 0)));
-}
-
-void Writer::number(std::uint64_t v) {
-    packer_.pack_uint64(v);
-}
-
-void Writer::signed_number(std::int64_t v) {
-    packer_.pack_int64(v);
-}
-
-void Writer::text(std::string_view v) {
-    const auto size = static_cast<std::uint32_t>(v.size());
-    packer_.pack_str(size).pack_str_body(v.data(), size);
-}
-
-void Writer::bytes(std::string_view v) {
-    const auto size = static_cast<std::uint32_t>(v.size());
-    packer_.pack_bin(size).pack_bin_body(v.data(), size);
-}
-
-std::size_t Reader::choice(std::size_t among) {
-    expect(2);
-    const auto index = take<std::size_t>();
-    if (index >= among) throw wire::Malformed{"no such kind: " + std::to_string(index)};
-    return index;
-}
-
-void Reader::expect(std::size_t members) {
-    if (in_.array() != members) throw wire::Malformed{"a struct has other members"};
-}
-
-void Reader::expect_actor(ActorName actor) {
-    if (actor > ActorName::bus) throw wire::Malformed{"no such actor"};
-}
-
-SharedBytes Reader::body() {
-    static char zeros[BodyReceiver::kBodyBytesMax];  // never written, so they take no memory
-    SharedBytes kept;
-    if (in_.next_is(MsgpackKind::binary)) return in_.get(kept), kept;
-    const auto size = take<std::size_t>();
-    if (size > sizeof zeros) throw wire::Malformed{"a body is too long"};
-    return {nullptr, {zeros, size}};
-}
-
 // ---- steps
 
 void append_step(std::string& to, const Step& step) {
     Writer(to, std::holds_alternative<Asked>(step) ? Form::bodies : Form::sizes).put(step);
 }
 
-void append_turn(std::string& to, Moment now, const Envelope& envelope, const AnyMessage& message) {
+std::size_t append_turn(std::string& to, Moment now, const Envelope& envelope,
+                        const AnyMessage& message) {
     Writer out(to, form_for(envelope.to.actor));
     out.array(2), out.put(kStepNumber<Turn>);
     out.array(3), out.put(envelope.to.actor), out.put(now);
     out.array(2), out.put(place_in<Delivery>(static_cast<decltype(Turn::given)*>(nullptr)));
     out.array(2), out.put(envelope), out.put(message);
+    return out.long_bytes();
 }
 
-void append_sent(std::string& to, ActorName sender, Address receiver, const Cause& cause,
-                 const AnyMessage& message) {
-    Writer out(to, form_for(sender));
+std::size_t append_sent(std::string& to, ActorName sender, Address receiver, const Cause& cause,
+                        const AnyMessage& message) {
+    // A proposal names the checksum of its body.
+    Writer out(to, message.get_if<Propose>() ? Form::sizes : form_for(sender));
     out.array(2), out.put(kStepNumber<Sent>);
     out.array(3), out.put(receiver), out.put(cause), out.put(message);
+    return out.long_bytes();
 }
 
 std::string_view first_step(std::string_view steps) {
@@ -183,12 +122,17 @@ std::string_view first_step(std::string_view steps) {
 }
 
 bool begins_a_turn(std::string_view step) {
-    return step.size() > 1 && (step[1] == kStepNumber<Picture> || step[1] == kStepNumber<Turn>);
+    return step.size() > 1 && (step[1] == kStepNumber<Picture> || step[1] == kStepNumber<Turn> ||
+                               step[1] == kStepNumber<DataPicture>);
+}
+
+bool is_hashed(std::string_view step) {
+    return step.size() > 1 && step[1] == kStepNumber<Hashed>;
 }
 
 Result<Step> decode_step(std::string_view step) {
     Step decoded;
-    if (const Status read = read_into(decoded, step); !read) return read.error();
+    if (const Status read = read_into(decoded, SharedBytes::copy(step)); !read) return read.error();
     const auto* turn = std::get_if<Turn>(&decoded);
     if (turn && turn->actor >= ActorName::bus)
         return Error{"a turn of an actor that is not recorded"};
@@ -213,23 +157,23 @@ std::vector<SharedBytes> bodies_in(const Step& step) {
 // ---- pictures
 
 std::string picture_of(const RaftOptions& options, bool named) {
-    return written(options, named);
+    return written(options, named ? Form::named : Form::sizes);
 }
 std::string picture_of(const Election& election, bool named) {
-    return written(election, named);
+    return written(election, named ? Form::named : Form::sizes);
 }
 std::string picture_of(const Replicator& replicator, bool named) {
-    return written(replicator, named);
+    return written(replicator, named ? Form::named : Form::sizes);
 }
 
 Status restore(RaftOptions& options, std::string_view picture) {
-    return read_into(options, picture);
+    return read_into(options, SharedBytes::copy(picture));
 }
 Status restore(Election& election, std::string_view picture) {
-    return read_into(election, picture);
+    return read_into(election, SharedBytes::copy(picture));
 }
 Status restore(Replicator& replicator, std::string_view picture) {
-    return read_into(replicator, picture, &replicator);
+    return read_into(replicator, SharedBytes::copy(picture), &replicator);
 }
 
 }  // namespace raftbus::recording

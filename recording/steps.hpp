@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// steps: what a recording is made of (docs/replay.md): a picture of election and replicator, or the
-// making of one other actor; then each turn that they were given, each followed by what the actor
+// steps: what a recording is made of (docs/replay.md): a picture of its actors, or the
+// making of one; then each turn that they were given, each followed by what the actor
 // did in it.
 //
 // Owns: the steps, and their msgpack form. Must not know: where the bytes are kept.
@@ -21,11 +21,14 @@ struct RaftOptions;
 
 namespace raftbus::recording {
 
-// A node has up to four recordings, one for each part. Those of the data actors hold keys and
-// values; that of election and replicator has only the sizes of bodies.
+// A node has up to four recordings, one for each part. Those of state machine and gateway hold
+// keys and values; the other two have only the sizes of bodies.
 enum class Part : std::uint8_t { raft, storage, state_machine, gateway };
 inline constexpr std::array kParts{Part::raft, Part::storage, Part::state_machine, Part::gateway};
 Part part_of(ActorName actor);
+inline bool holds_values(Part part) {
+    return part == Part::state_machine || part == Part::gateway;
+}
 // "raft", or the name of its actor.
 std::string_view name_of_part(Part part);
 
@@ -37,6 +40,16 @@ struct Picture {
     WallTime wall;
     std::string options, election, replicator;  // see picture_of()
     RAFTBUS_STATE(node, at_start, now, wall, options, election, replicator);
+};
+
+// The same of storage or gateway.
+struct DataPicture {
+    Address actor;
+    bool after_a_rest = false;  // turns before it are missing
+    Moment now;
+    WallTime wall;
+    std::string options, members;  // see Made, and data/pictures.hpp
+    RAFTBUS_STATE(actor, after_a_rest, now, wall, options, members);
 };
 
 // ---- turns
@@ -77,6 +90,14 @@ struct Sent {
     AnyMessage message;
     RAFTBUS_STATE(to, cause, message);
 };
+// In place of a Sent that is long. A replay makes the message again.
+struct Hashed {
+    Address to;
+    MessageType type = 0;
+    std::uint64_t bytes = 0;  // of that step
+    std::uint32_t crc = 0;    // its CRC32C
+    RAFTBUS_STATE(to, type, bytes, crc);
+};
 struct TimerSet {
     TimerId timer = 0;
     std::optional<Duration> after;  // nullopt: it was cancelled
@@ -102,20 +123,22 @@ struct Asked {
     RAFTBUS_STATE(call, arguments, ending, answer);
 };
 
-using Step = std::variant<Picture, Turn, Sent, TimerSet, Drawn, Logged, Asked>;
+using Step = std::variant<Picture, Turn, Sent, TimerSet, Drawn, Logged, Asked, DataPicture, Hashed>;
 
 // Appends one msgpack value.
 void append_step(std::string& to, const Step& step);
 // The same for the two frequent steps, without a copy of the message. Whether bodies are kept
-// follows from the actor.
-void append_turn(std::string& to, Moment now, const Envelope& envelope, const AnyMessage& message);
-void append_sent(std::string& to, ActorName sender, Address receiver, const Cause& cause,
-                 const AnyMessage& message);
+// follows from the actor. They return the bytes of the long bodies that were kept.
+std::size_t append_turn(std::string& to, Moment now, const Envelope& envelope,
+                        const AnyMessage& message);
+std::size_t append_sent(std::string& to, ActorName sender, Address receiver, const Cause& cause,
+                        const AnyMessage& message);
 
 // The first step of `steps`, as bytes; empty if there is no whole one.
 std::string_view first_step(std::string_view steps);
 // True for a picture or a turn, false for what an actor does.
 bool begins_a_turn(std::string_view step);
+bool is_hashed(std::string_view step);
 // Bodies that were not kept come back as zeros. Safe for any bytes.
 Result<Step> decode_step(std::string_view step);
 // "<- n1.replicator Heartbeat term=7 …", "-> n2.storage Append …", "timer 1 in 300000us"

@@ -13,7 +13,17 @@ namespace raftbus::recording {
 class Tape {
 public:
     virtual ~Tape() = default;
-    // Asked before each turn of election and replicator but the first, which always gets one.
+    // How a tape that is always on keeps the gateway's recording cheap.
+    struct Thrift {
+        bool hashes = false;  // of the long messages that it sends
+        // The recording rests for a second after more bytes of long bodies than this (0: never),
+        // and as long as a picture would be larger than that.
+        std::uint64_t long_bytes_per_second = 0;
+        std::size_t picture_bytes_max = SIZE_MAX;
+    };
+    virtual Thrift thrift() const { return {}; }
+    // Asked before a turn. The first one of election and replicator always gets a picture, and the
+    // state machine never.
     virtual bool wants_picture() { return false; }
     virtual void add_picture(std::string_view step) { add(step); }
     // One or more whole steps.

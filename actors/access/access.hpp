@@ -51,12 +51,14 @@ private:
         LogIndex granted;  // the budgets belong to the grant of that entry
         std::uint64_t held = 0, held_bytes = 0;
         std::uint64_t unlogged = 0;  // refusals
+        RAFTBUS_STATE(requests, bytes, lines, granted, held, held_bytes, unlogged);
     };
     struct Held {
         RequestKey key;
         auth::Caller caller;
         ReadNumber since;
         ClientFrame frame;
+        RAFTBUS_STATE(key, caller, since, frame);
     };
 
     std::string refusal(auth::Caller caller) const {
@@ -78,6 +80,7 @@ private:
     std::deque<Held> held_;
     std::uint64_t held_bytes_ = 0;
     std::uint64_t refused_ = 0;
+    RAFTBUS_STATE(keys, accounts_, held_, held_bytes_, refused_);
 };
 
 }  // namespace raftbus

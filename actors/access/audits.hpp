@@ -45,6 +45,7 @@ private:
     Replies& replies_;
     std::map<std::uint64_t, std::pair<RequestKey, LogIndex>> asked_;
     std::uint64_t last_ask_ = 0;
+    RAFTBUS_STATE(asked_, last_ask_);
 };
 
 }  // namespace raftbus

@@ -55,12 +55,14 @@ private:
         ReadNumber number;
         Moment at;
         std::optional<LogIndex> index;
+        RAFTBUS_STATE(number, at, index);
     };
 
     std::deque<Question> open_;
     ReadNumber asked_, confirmed_;        // the newest of each
     std::optional<Moment> confirmed_at_;  // when that one was asked
     LogIndex applied_;
+    RAFTBUS_STATE(open_, asked_, confirmed_, confirmed_at_, applied_);
 };
 
 }  // namespace raftbus

@@ -56,6 +56,7 @@ private:
     NodeId leader_;
     std::set<NodeId> peers_;  // that are connected
     std::uint64_t ticks_ = 0;
+    RAFTBUS_STATE(founding_, keyring_, confirmations_, wanted_, leader_, peers_, ticks_);
 };
 
 }  // namespace raftbus

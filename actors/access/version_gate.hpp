@@ -48,6 +48,7 @@ public:
 private:
     std::uint32_t cluster_ = 1;
     std::map<NodeId, Versions> known_;
+    RAFTBUS_STATE(cluster_, known_);
 };
 
 }  // namespace raftbus

@@ -14,6 +14,7 @@
 #include <optional>
 #include <vector>
 
+#include "messages/fields.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -41,9 +42,11 @@ private:
     struct Link {
         Moment at;  // the key of its list
         Thing before = kNone, behind = kNone;
+        RAFTBUS_STATE(at, before, behind);
     };
     struct List {
         Thing first = kNone, last = kNone;
+        RAFTBUS_STATE(first, last);
     };
     using Lists = absl::btree_map<Moment, List>;
 
@@ -52,6 +55,7 @@ private:
     std::vector<Link> links_;  // by thing
     Lists lists_;              // no list is empty
     std::size_t size_ = 0;
+    RAFTBUS_STATE(links_, lists_, size_);
 };
 
 }  // namespace raftbus

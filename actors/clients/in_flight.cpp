@@ -110,4 +110,13 @@ std::vector<ClientLoad> InFlight::busiest() const {
     return most;
 }
 
+void InFlight::link_again() {
+    for (Slot& slot : slots_) {
+        if (slot.generation % 2 == 0) continue;
+        const auto client = clients_.find(client_of(slot.request.route.view()));
+        CHECK(client != clients_.end(), "each request counts for its client");
+        slot.client = &*client;
+    }
+}
+
 }  // namespace raftbus

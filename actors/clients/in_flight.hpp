@@ -31,6 +31,7 @@ struct RequestKey {
     std::uint32_t slot = 0;
     std::uint32_t generation = 0;
     constexpr auto operator<=>(const RequestKey&) const = default;
+    RAFTBUS_STATE(slot, generation);
 };
 
 // The batch of commands that a write was put into, for the life of the batch.
@@ -50,12 +51,15 @@ struct InFlightRequest {
     bool held = false;      // it waits at the gate, and no other part knows it
     bool internal = false;  // the gateway itself has made it: there is no client to answer
     Moment taken = {};      // in flight since then
+    RAFTBUS_STATE(route, id, op, trace, local, request, bytes, deadline, batch, caller, held,
+                  internal, taken);
 };
 
 struct InFlightLimits {
     std::uint64_t requests_max = 0;
     std::uint64_t requests_per_client_max = 0;
     std::uint64_t bytes_max = 0;
+    RAFTBUS_STATE(requests_max, requests_per_client_max, bytes_max);
 };
 
 class InFlight {
@@ -104,6 +108,8 @@ public:
     std::size_t clients() const { return clients_.size(); }
     // Those with the most, in that order.
     std::vector<ClientLoad> busiest() const;
+    // After a picture has filled it: a picture holds no pointers.
+    void link_again();
 
 private:
     struct StringHash {
@@ -119,6 +125,7 @@ private:
         std::uint32_t generation = 0;  // odd while the slot is in use
         InFlightRequest request;
         Clients::pointer client = nullptr;
+        RAFTBUS_STATE(generation, request);
     };
 
     InFlightLimits limits_;
@@ -127,10 +134,12 @@ private:
     Clients clients_;
     struct Share {
         std::uint64_t requests = 0, bytes = 0;
+        RAFTBUS_STATE(requests, bytes);
     };
     std::vector<Share> shares_;  // by the place of a name in the keyring
     Deadlines deadlines_;        // of slots
     std::uint64_t bytes_ = 0;
+    RAFTBUS_STATE(limits_, slots_, free_, clients_, shares_, deadlines_, bytes_);
 };
 
 }  // namespace raftbus

@@ -101,6 +101,7 @@ private:
         SharedBytes route;
         std::size_t begin;  // of the reply in bytes_; it ends where the next one begins
         SharedBytes whole;  // a long reply, which has nothing in bytes_
+        RAFTBUS_STATE(route, begin, whole);
     };
     static constexpr std::size_t kLong = 16 << 10;  // bytes of a reply that gets its own memory
 
@@ -141,6 +142,7 @@ private:
     RequestTally tally_;
     std::map<client::ErrorCode, Moment> next_refusal_note_;
     Moment next_slow_note_;
+    RAFTBUS_STATE(bytes_, frames_, unread_, tally_, next_refusal_note_, next_slow_note_);
 };
 
 }  // namespace raftbus

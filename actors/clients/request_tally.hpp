@@ -51,6 +51,7 @@ private:
     }
 
     std::array<std::vector<TimeBuckets>, 1 + std::size(client::kOpNames)> times_;
+    RAFTBUS_STATE(times_);
 };
 
 }  // namespace raftbus

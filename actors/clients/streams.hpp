@@ -76,6 +76,7 @@ private:
     struct Message {
         SharedBytes body;
         WatchNumber mark;
+        RAFTBUS_STATE(body, mark);
     };
     struct Stream {
         SharedBytes route;
@@ -84,6 +85,7 @@ private:
         std::uint64_t at_the_bus = 0;  // how many of the first messages the bus has
         bool stuck = false;            // the listener was told so
         Moment progress;               // when the queue was begun, or a message was sent last
+        RAFTBUS_STATE(route, queue, bytes, at_the_bus, stuck, progress);
     };
     using Streams = absl::btree_map<std::uint64_t, Stream>;
 
@@ -106,6 +108,8 @@ private:
     // What the bus has: for each burst, the streams and how many messages of each.
     absl::btree_map<std::uint64_t, std::vector<std::pair<std::uint64_t, std::uint64_t>>> bursts_;
     std::uint64_t bytes_ = 0;
+    RAFTBUS_STATE(retry_, streams_, routes_, ready_, next_ready_, blocked_, last_stream_,
+                  last_burst_, bursts_, bytes_);
 };
 
 }  // namespace raftbus

@@ -26,6 +26,7 @@ namespace raftbus {
 struct UnreadLimits {
     std::uint64_t bytes_max = 0;
     std::uint64_t bytes_per_client_max = 0;
+    RAFTBUS_STATE(bytes_max, bytes_per_client_max);
 };
 
 class UnreadReplies {
@@ -80,6 +81,7 @@ private:
     UnreadLimits limits_;
     std::map<std::string, std::uint64_t, std::less<>> clients_;  // by connection
     std::uint64_t bytes_ = 0;
+    RAFTBUS_STATE(limits_, clients_, bytes_);
 };
 
 }  // namespace raftbus

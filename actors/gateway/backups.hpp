@@ -63,6 +63,7 @@ private:
     Replies& replies_;
     std::map<std::uint64_t, RequestKey> asked_;
     std::uint64_t last_ask_ = 0;
+    RAFTBUS_STATE(asked_, last_ask_);
 };
 
 }  // namespace raftbus

@@ -34,6 +34,7 @@ private:
         NodeId target;
         bool asked = false;         // the target was told to campaign
         std::optional<Term> above;  // it campaigns; the new leader's term is above this one
+        RAFTBUS_STATE(key, target, asked, above);
     };
 
     void answer_won();
@@ -43,6 +44,7 @@ private:
     Replies& replies_;
     std::vector<Wanted> wanted_;
     LeaderChanged leader_;
+    RAFTBUS_STATE(wanted_, leader_);
 };
 
 }  // namespace raftbus

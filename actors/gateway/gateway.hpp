@@ -187,6 +187,11 @@ private:
     Timer deadline_;
     Moment deadline_at_;  // when it fires, if it runs
     Timer stop_;
+    RAFTBUS_STATE(options_, limits_, requests_taken_, leader_, applied_, unserved_, stopping_,
+                  stopped_, versions_, in_flight_, replies_, writes_, reads_, renewals_, status_,
+                  log_, elections_, snapshots_, backups_, audits_, members_, watches_, access_,
+                  own_change_, confirm_, early_, early_keys_, prune_early_at_, leader_since_,
+                  early_timer_, deadline_, deadline_at_, stop_);
 };
 
 }  // namespace raftbus

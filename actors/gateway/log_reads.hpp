@@ -39,6 +39,7 @@ private:
         std::vector<Batch> batches = {};     // the entries point into them
         std::deque<std::string> texts = {};  // likewise: configurations as text
         std::vector<client::LogEntry> entries = {};
+        RAFTBUS_STATE(key, next, limit, bytes, full, batches, texts, entries);
     };
 
     void begin_next();
@@ -56,6 +57,7 @@ private:
     std::size_t prune_at_ = InFlight::kPruneFrom;
     std::optional<Reading> reading_;
     StorageNumber last_request_;
+    RAFTBUS_STATE(waiting_, prune_at_, reading_, last_request_);
 };
 
 }  // namespace raftbus

@@ -60,6 +60,7 @@ private:
         ChangeNumber asked;         // of the last request; 0: none yet, or it was refused
         bool may_happen = false;    // an earlier request may have begun the change
         std::string obstacle = {};  // the reason for the last refusal
+        RAFTBUS_STATE(key, change, by, asked, may_happen, obstacle);
     };
 
     void ask(Wanted& wanted);
@@ -80,6 +81,8 @@ private:
     Moment moved_said_;            // when that was
     std::string moved_obstacle_;   // the reason for the last refusal
     Timer retry_;                  // runs while a change is wanted
+    RAFTBUS_STATE(wanted_, last_change_, leader_, moved_, moved_asked_, moved_said_,
+                  moved_obstacle_, retry_);
 };
 
 }  // namespace raftbus

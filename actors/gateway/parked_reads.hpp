@@ -35,6 +35,7 @@ public:
         Query query;
         LogIndex at;  // answered once this is applied
         ReadKind kind = ReadKind::confirmed;
+        RAFTBUS_STATE(key, query, at, kind);
     };
 
     explicit ParkedReads(const InFlight& in_flight) : in_flight_(in_flight) {}
@@ -86,6 +87,7 @@ private:
     std::map<std::string, std::deque<Parked>, std::less<>> clients_;
     std::size_t size_ = 0;
     std::size_t prune_at_ = kPruneAt;
+    RAFTBUS_STATE(clients_, size_, prune_at_);
 };
 
 }  // namespace raftbus

@@ -40,6 +40,7 @@ public:
     struct Outgoing {
         Propose message;
         RequestId request;  // the one in it that traces follow
+        RAFTBUS_STATE(message, request);
     };
     // The oldest waiting batch, as a proposal to `leader` of `term` with a new number; nullopt if
     // none waits. Commands whose clients were answered meanwhile are left out. CHECKs that `term`
@@ -79,6 +80,7 @@ private:
     struct Entry {
         RequestKey key;
         std::size_t end;  // of its command, in the body
+        RAFTBUS_STATE(key, end);
     };
     struct Batch {
         std::vector<Entry> commands;
@@ -90,6 +92,8 @@ private:
         Term term;                   // of the proposal
         NodeId leader;               // to which it was sent
         ProposalNumber proposal;     // 0: the batch waits to be proposed
+        RAFTBUS_STATE(commands, body, body_crc, unanswered, request, traced, term, leader,
+                      proposal);
     };
 
     void sum_up_to(std::size_t end);
@@ -111,6 +115,8 @@ private:
     std::map<ProposalNumber, BatchNumber> proposed_;  // their terms never decrease
     ProposalNumber last_proposal_;
     Term last_term_;
+    RAFTBUS_STATE(batch_bytes_max_, gathering_number_, gathering_, gathering_body_, summed_,
+                  batches_, waiting_, proposed_, last_proposal_, last_term_);
 };
 
 }  // namespace raftbus

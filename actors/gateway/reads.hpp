@@ -68,11 +68,13 @@ private:
         Group();
         bool empty() const { return size() == 0; }
         std::size_t size() const { return heartbeats.size() + newest.size() + reads.size(); }
+        RAFTBUS_STATE(heartbeats, newest, reads, queries, request, traced, patience);
     };
     struct Asked {
         Group group;
         ReadMode mode;
         Moment again_at;  // when to ask again
+        RAFTBUS_STATE(group, mode, again_at);
     };
     struct Reading {
         std::vector<RequestKey> reads;
@@ -80,6 +82,7 @@ private:
         LogIndex at;
         ReadKind kind = ReadKind::confirmed;
         RequestId request = {};  // that traces follow; 0: several groups were joined
+        RAFTBUS_STATE(reads, queries, at, kind, request);
     };
 
     Group& waiting(ReadMode mode) { return waiting_[static_cast<std::size_t>(mode)]; }
@@ -114,6 +117,8 @@ private:
     bool held_ = false;        // after a refusal nothing is asked until the timer fires
     Timer retry_;              // runs while held_, and while a confirmation is awaited
     Moment retry_at_;          // when it fires, if it runs
+    RAFTBUS_STATE(leader_, waiting_, local_, asked_, reading_, put_off_, prune_at_, parked_,
+                  last_read_, expired_, held_, retry_, retry_at_);
 };
 
 }  // namespace raftbus

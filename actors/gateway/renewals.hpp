@@ -47,6 +47,7 @@ private:
     struct Waiting {
         RequestKey key;
         LeaseQuery query;
+        RAFTBUS_STATE(key, query);
     };
     // The renewals of one client's key: an entry has one author.
     struct Entry {
@@ -55,6 +56,7 @@ private:
         std::vector<std::uint64_t> leases = {};  // of all of them, in their order
         Moment deadline = {};                    // the latest of theirs
         Moment sent = {};
+        RAFTBUS_STATE(caller, requests, leases, deadline, sent);
     };
 
     bool covered(const std::vector<std::uint64_t>& leases) const;
@@ -70,6 +72,7 @@ private:
     std::vector<std::pair<Entry, Outcome>> decided_;
     absl::btree_map<std::uint64_t, Moment> covered_until_;  // by lease
     std::deque<std::pair<Moment, std::uint64_t>> to_forget_;
+    RAFTBUS_STATE(gathering_, pause_, sent_, decided_, covered_until_, to_forget_);
 };
 
 }  // namespace raftbus

@@ -54,6 +54,7 @@ private:
     std::size_t prune_at_ = InFlight::kPruneFrom;
     std::map<std::uint64_t, std::vector<RequestKey>> asked_;
     std::uint64_t last_ask_ = 0;
+    RAFTBUS_STATE(arrived_, prune_at_, asked_, last_ask_);
 };
 
 }  // namespace raftbus

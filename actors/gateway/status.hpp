@@ -55,6 +55,7 @@ private:
         std::optional<ReplicatorReport> replicator;
         std::optional<StateReport> state;
         std::optional<GatewayReport> for_bus;
+        RAFTBUS_STATE(keys, election, replicator, state, for_bus);
     };
 
     template <class Report>
@@ -85,6 +86,8 @@ private:
     std::size_t prune_at_ = InFlight::kPruneFrom;
     std::map<std::uint64_t, Asked> asked_;  // by AskReport::ask
     std::uint64_t last_ask_ = 0;
+    RAFTBUS_STATE(started_, introductions_, introduced_, connected_, turn_, settings_, unreachable_,
+                  waiting_, for_bus_, prune_at_, asked_, last_ask_);
 };
 
 }  // namespace raftbus

@@ -64,6 +64,7 @@ private:
         RequestKey key;
         client::Op op;
         CommandOutcome outcome;
+        RAFTBUS_STATE(key, op, outcome);
     };
 
     bool too_much_at_once(std::uint64_t bytes);
@@ -92,6 +93,8 @@ private:
     std::deque<Proposals::Outgoing> huge_;  // for another node, whose bodies go first
     std::optional<BodyTransfer> body_;      // of the first of them
     Timer body_again_;                      // brings turns, in which lost pieces are repeated
+    RAFTBUS_STATE(proposals_, leader_, applied_term_, incarnation_, hold_for_, retry_, late_,
+                  given_, more_, version_, huge_, body_, body_again_);
 };
 
 }  // namespace raftbus

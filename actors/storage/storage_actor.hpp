@@ -55,14 +55,17 @@ private:
     struct Pending {
         Envelope envelope;  // of the request
         AfterSync rest;
+        RAFTBUS_STATE(envelope, rest);
     };
     struct WaitingSave {
         Envelope envelope;
         SaveHardState save;
+        RAFTBUS_STATE(envelope, save);
     };
     struct WaitingChange {
         Envelope envelope;
         std::variant<RestartLog, Append> change;
+        RAFTBUS_STATE(envelope, change);
     };
 
     // What has happened to the log since it was last written to. A write leads back to `active`.
@@ -114,6 +117,9 @@ private:
     std::deque<Sideload> sideloads_;              // the one under way, and the newest after it
     std::shared_ptr<SideloadedBody> sideloaded_;  // shared with the job
     Timer offer_timer_;  // a sideloaded body whose Append does not come is dropped
+    RAFTBUS_STATE(burst_, staged_, waiting_saves_, saves_refused_, refused_from_, waiting_changes_,
+                  room_, nearly_full_, activity_, retry_timer_, idle_timer_, trim_timer_,
+                  sideloads_, offer_timer_);
 };
 
 }  // namespace raftbus

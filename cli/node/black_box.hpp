@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// black_box: the recent past of a node's election and replicator, always recorded.
-// The main thread writes it; any other may read it, also while that one hangs or has crashed.
+// black_box: the recent past of one part of a node, always recorded.
+// That part's thread writes it; any other may read it, also while that one hangs or has crashed.
 #pragma once
 
 #include <mutex>
@@ -9,11 +9,24 @@
 
 namespace raftbus::cli {
 
-class BlackBox final : public recording::Tape {
+// A tape of a node whose jobs run on other threads.
+class ThreadedTape : public recording::Tape {
+public:
+    // A thread works for one actor at a time, so all tapes can share it.
+    const Listener*& listener() override {
+        thread_local const Listener* of_this_thread = nullptr;
+        return of_this_thread;
+    }
+};
+
+class BlackBox final : public ThreadedTape {
 public:
     explicit BlackBox(std::size_t bytes_max) : chapters_(bytes_max) {}
 
-    // Only the main thread changes what this reads.
+    Thrift thrift() const override {
+        return {.hashes = true, .long_bytes_per_second = 64 << 20, .picture_bytes_max = 4 << 20};
+    }
+    // Only the writing thread changes what this reads.
     bool wants_picture() override { return chapters_.wants_picture(); }
     void add_picture(std::string_view step) override {
         const std::scoped_lock lock(mutex_);
@@ -24,17 +37,19 @@ public:
         chapters_.add(step);
     }
 
-    std::string steps() const {
-        std::unique_lock lock(mutex_);
-        const std::vector<SharedBytes> chapters = chapters_.all();
-        lock.unlock();
+    // The steps in pieces, the oldest first.
+    std::vector<SharedBytes> pieces() {
+        const std::scoped_lock lock(mutex_);
+        return chapters_.all();
+    }
+    std::string steps() {
         std::string steps;
-        for (const SharedBytes& chapter : chapters) steps += chapter.view();
+        for (const SharedBytes& piece : pieces()) steps += piece.view();
         return steps;
     }
 
 private:
-    mutable std::mutex mutex_;
+    std::mutex mutex_;
     recording::Chapters chapters_;
 };
 

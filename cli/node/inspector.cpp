@@ -82,7 +82,9 @@ Inspector::Inspector(const Options& options, ReadOptions reread, NodeLogger& log
       reread_(std::move(reread)),
       log_(log),
       slow_from_(settings_.slow_request),
-      black_box_(settings_.recording_bytes) {
+      raft_(settings_.recording_bytes / 6),
+      storage_(settings_.recording_bytes / 12),
+      gateway_(settings_.recording_bytes / 4 * 3) {
     sem_init(&work_, 0, 0);
 }
 
@@ -97,12 +99,18 @@ std::jthread Inspector::start(const http::Observed& observed) {
 }
 
 recording::Tape* Inspector::tape(recording::Part part) {
-    recording::Tape* const ring = settings_.recording_bytes ? &black_box_ : nullptr;
-    if (!settings_.record_values) return part == recording::Part::raft ? ring : nullptr;
+    if (!settings_.record_values) return ring_of(part);
     if (!values_)
-        values_.emplace(settings_.id, settings_.data, settings_.record_values, ring,
-                        *log_.logger());
+        values_.emplace(settings_.id, settings_.data, settings_.record_values,
+                        std::bind_front(&Inspector::ring_of, this), *log_.logger());
     return &values_->tape(part);
+}
+
+// The state machine needs none: it is replayed from its checkpoint and the log.
+recording::Tape* Inspector::ring_of(recording::Part part) {
+    using enum recording::Part;
+    if (!settings_.recording_bytes || part == state_machine) return nullptr;
+    return part == raft ? &raft_ : part == storage ? &storage_ : &gateway_;
 }
 
 // ---- in other threads
@@ -159,11 +167,11 @@ void Inspector::dump_crash() noexcept {
 
 void Inspector::work(const http::Observed& observed, TraceOutlet& outlet) {
     if (crashed_) {
-        dump(observed.node, "crash.rbt");
+        dump(observed.node, "crash");
         crashed_ = false;
     }
     if (dump_.exchange(false)) {
-        dump(observed.node, "dump.rbt");  // first: it may be the log that hangs
+        dump(observed.node, "dump");  // first: it may be the log that hangs
         observed.node.log_recent();
     }
     if (reload_.exchange(false)) reload();
@@ -205,7 +213,9 @@ Value Inspector::answer(const http::Observed& observed, const Value& question) {
     if (ask == "recording") {
         if (!settings_.recording_bytes)
             throw Failure(Exit::refused, "it runs with --recording-bytes 0");
-        return Value::Map{{"build", build_id()}, {"steps", Blob{black_box_.steps()}}};
+        return Value::Map{{"build", build_id()},
+                          {"steps", Blob{raft_.steps()}},
+                          {"storage", Blob{storage_.steps()}}};
     }
     if (ask == "log") return log_.end();
     if (ask == "machine") return machine_facts(settings_.data);
@@ -231,19 +241,33 @@ void Inspector::cause_faults(Node& node, const Value& faults) {
 
 void Inspector::dump(const Node& node, const std::string& name) try {
     if (values_) values_->flush();
-    const std::string path = settings_.data + "/" + name, steps = black_box_.steps();
+    const std::string path = settings_.data + "/" + name + ".rbt";
+    const std::string with_values = settings_.data + "/" + name + "-gateway.rbt";
+    const auto raft = raft_.pieces(), storage = storage_.pieces(), gateway = gateway_.pieces();
+    const auto add = [&](TraceWriter& file, recording::Part part, const auto& pieces) {
+        for (const SharedBytes& piece : pieces)
+            if (!piece.empty()) file.add_steps({settings_.id, part}, build_id(), piece.view());
+        file.flush();
+    };
     const Recorded recorded =
         node.recorded([](const FlightEvent& event) { return event.kind <= FlightKind::handled; });
     const Duration wall_ahead = Duration(wall_now().value) - steady_now().time_since_epoch();
     std::filesystem::remove(path);
+    std::filesystem::remove(with_values);
     TraceWriter file(path);
-    if (!steps.empty()) file.add_steps({settings_.id}, build_id(), steps);
-    file.flush();  // first, in case time or room runs out
+    add(file, recording::Part::raft, raft);  // first, in case time or room runs out
+    add(file, recording::Part::storage, storage);
     std::uint64_t sequence = 0;
     for (const FlightEvent& event : recorded.events)
         file.add(recalled(settings_.id, ++sequence, event, wall_ahead));
     file.flush();
-    log_.logger()->warn("wrote the recent past to {}: see raftbus replay --help", path);
+    if (settings_.recording_bytes) {
+        TraceWriter second(with_values);
+        add(second, recording::Part::gateway, gateway);
+    }
+    log_.logger()->warn(
+        "wrote the recent past to {}{}: see raftbus replay --help", path,
+        settings_.recording_bytes ? ", and with keys and values to " + with_values : "");
     log_.logger()->flush();
 } catch (const std::exception& failed) {
     log_.logger()->error("the recent past is not kept: {}", failed.what());

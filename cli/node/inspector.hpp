@@ -3,7 +3,7 @@
 //
 // Owns: the answers to questions at the trace port (docs/trace-format.md), the lines about slow
 // requests, dumps of the recorders, and the settings that can change at run time. Must not know:
-// any key or value.
+// any key or value. The gateway's recording holds them, so it goes to the data directory only.
 #pragma once
 
 #include <semaphore.h>
@@ -51,6 +51,7 @@ private:
     void cause_faults(Node& node, const Value& faults);
     void reload();
     void dump(const Node& node, const std::string& name);
+    recording::Tape* ring_of(recording::Part part);
 
     const NodeSettings settings_;  // as at the start
     Options options_;              // in force
@@ -58,7 +59,7 @@ private:
     NodeLogger& log_;
     TimeMeter syncs_;
     std::atomic<Duration> slow_from_, sync_delay_{Duration()};
-    BlackBox black_box_;
+    BlackBox raft_, storage_, gateway_;
     std::optional<ValueRecording> values_;
     Journal* journal_ = nullptr;  // from the start on
     std::atomic<bool> reload_{false}, dump_{false}, crashed_{false};

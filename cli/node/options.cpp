@@ -141,7 +141,7 @@ void read_endpoints(const Options& options, NodeSettings& settings) {
 }
 
 // A recording has to fit into the queues of the trace port.
-constexpr std::uint64_t kRecordingBytesMax = 64 << 20;
+constexpr std::uint64_t kRecordingBytesMax = 256 << 20;
 
 void read_security(const Options& options, NodeSettings& settings) {
     settings.keys = options.text("keys");
@@ -330,7 +330,7 @@ NodeSettings node_settings(const Options& options) {
         options.duration("slow-request", std::chrono::milliseconds(1)).value_or(Duration());
     settings.recording_bytes = options.bytes("recording-bytes").value_or(settings.recording_bytes);
     if (settings.recording_bytes > kRecordingBytesMax)
-        refuse_option(options, "recording-bytes", "must be at most 64MiB", "");
+        refuse_option(options, "recording-bytes", "must be at most 256MiB", "");
     settings.record_values = options.bytes("record-values").value_or(0);
     settings.allow_faults = options.on("allow-faults");
     return settings;

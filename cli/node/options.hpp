@@ -57,9 +57,9 @@ struct NodeSettings {
     std::string log_format = "auto";
     std::string log_file;  // empty: stderr
     std::optional<Endpoint> http;
-    Duration slow_request{};                  // 0: none are logged
-    std::uint64_t recording_bytes = 8 << 20;  // 0: election and replicator are not recorded
-    std::uint64_t record_values = 0;          // bytes of values.rbt; 0: there is no such file
+    Duration slow_request{};                   // 0: none are logged
+    std::uint64_t recording_bytes = 48 << 20;  // of all rings; 0: there are none
+    std::uint64_t record_values = 0;           // bytes of values.rbt; 0: there is no such file
     bool allow_faults = false;
 };
 

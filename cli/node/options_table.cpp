@@ -224,8 +224,8 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
              "log requests that take this long, at least 1ms, with their path (default 0, which "
              "logs none)"),
         spec("recording-bytes", "SIZE",
-             "memory for the recent past of election and replicator, for raftbus replay; 0: none "
-             "(default 8MiB)"),
+             "memory for the recent past of the actors, for raftbus replay; 0: none (default "
+             "48MiB)"),
         spec("record-values", "SIZE",
              "record all actors from the start, with keys and values, in values.rbt of --data, "
              "until it has this size; for raftbus replay; 0: none (default 0)"),

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "cli/ids.hpp"
+#include "cli/node/black_box.hpp"
 #include "client/failure.hpp"
 #include "process/thread.hpp"
 
@@ -11,7 +12,7 @@ namespace raftbus::cli {
 
 using recording::Part;
 
-class ValueRecording::PartTape final : public recording::Tape {
+class ValueRecording::PartTape final : public ThreadedTape {
 public:
     PartTape(ValueRecording& whole, Part part, Tape* also)
         : whole_(whole), part_(part), also_(also) {}
@@ -25,11 +26,6 @@ public:
         if (also_) also_->add(steps);
         whole_.add(part_, steps);
     }
-    // A thread works for one actor at a time, so all tapes can share it.
-    const Listener*& listener() override {
-        thread_local const Listener* of_this_thread = nullptr;
-        return of_this_thread;
-    }
 
 private:
     ValueRecording& whole_;
@@ -38,14 +34,13 @@ private:
 };
 
 ValueRecording::ValueRecording(NodeId node, const std::string& directory, std::uint64_t bytes_max,
-                               recording::Tape* ring, spdlog::logger& log)
+                               const Rings& ring_of, spdlog::logger& log)
     : node_(node), path_(directory + "/values.rbt"), log_(log), bytes_left_(bytes_max) {
     std::error_code none_yet;
     std::filesystem::rename(path_, directory + "/values.old.rbt", none_yet);
     file_.emplace(path_);
     for (const Part part : recording::kParts)
-        tapes_.push_back(
-            std::make_unique<PartTape>(*this, part, part == Part::raft ? ring : nullptr));
+        tapes_.push_back(std::make_unique<PartTape>(*this, part, ring_of(part)));
     log.warn("--record-values: {} will hold every key and value that this node sees", path_);
     writer_ = std::jthread([this](const std::stop_token& stop) {
         enter_thread("raftbus-record");

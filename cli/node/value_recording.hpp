@@ -18,10 +18,11 @@ namespace raftbus::cli {
 
 class ValueRecording {
 public:
-    // Begins values.rbt in `directory`, and keeps the last one as values.old.rbt. `ring` gets the
-    // steps of election and replicator, too; it may be null. Throws Failure.
+    using Rings = std::function<recording::Tape*(recording::Part)>;
+    // Begins values.rbt in `directory`, and keeps the last one as values.old.rbt. `ring_of` names
+    // the tape that gets the steps of a part, too; or null. Throws Failure.
     ValueRecording(NodeId node, const std::string& directory, std::uint64_t bytes_max,
-                   recording::Tape* ring, spdlog::logger& log);
+                   const Rings& ring_of, spdlog::logger& log);
     ~ValueRecording();
 
     recording::Tape& tape(recording::Part part) { return *tapes_[static_cast<std::size_t>(part)]; }

@@ -54,22 +54,24 @@ Recordings recordings_of_nodes(const Session& session) {
     for (const auto& [node, answer] :
          ask_nodes(client, nodes, {{"ask", "recording"}}, 2 * client.timeout())) {
         all.whole = all.whole && answer.error.empty();
-        if (answer.error.empty())
-            all[{NodeId(NodeId::rep(node))}] = {escaped(answer.value["build"].text()),
-                                                std::string(answer.value["steps"].text())};
-        else
+        if (!answer.error.empty())
             session.output.note(fmt::format("n{}: no recording: {}", node, answer.error));
+        for (const auto& [field, part] : {std::pair("steps", recording::Part::raft),
+                                          std::pair("storage", recording::Part::storage)})
+            if (const Value& steps = answer.value[field]; !steps.empty())
+                all[{NodeId(NodeId::rep(node)), part}] = {escaped(answer.value["build"].text()),
+                                                          std::string(steps.text())};
     }
     return all;
 }
 
-std::string turn_line(NodeId node, const Replay& replay) {
+std::string turn_line(NodeId node, const recording::Played& replay) {
     return fmt::format("{} {} turn={} {}", time_of_day(replay.wall_time()),
                        to_text(Address{node, replay.last_turn().actor}), replay.turns(),
                        escaped(recording::to_text(replay.last_turn())));
 }
 
-Failure replay_failure(Whose whose, const Recording& recording, const Replay& replay,
+Failure replay_failure(Whose whose, const Recording& recording, const recording::Played& replay,
                        const ReplayFault& fault, const std::string& path) {
     std::string what, next;
     for (const std::string& line : split(fault.what, '\n')) what += "\n  " + escaped(line);
@@ -109,13 +111,11 @@ recording::Part part_wanted(const Options& options) {
 
 Value replayed_state(const Replay& replay, std::string_view actor) {
     Value::Map state;
-    const auto add = [&](const char* name, const auto& object) {
-        if (!actor.empty() && actor != name) return;
-        const Result<Value> members = unpack(recording::picture_of(object, true));
-        state.emplace_back(name, members ? *members : Value(members.error().message));
-    };
-    add("election", replay.election());
-    add("replicator", replay.replicator());
+    for (const auto& [name, description] : replay.described()) {
+        if (!actor.empty() && actor != to_string(name)) continue;
+        const Result<Value> members = unpack(replay.members_of(name));
+        state.emplace_back(to_string(name), members ? *members : Value(members.error().message));
+    }
     return state;
 }
 

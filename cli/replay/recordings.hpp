@@ -19,16 +19,17 @@ Recordings recordings_in(const Session& session, const std::string& path);
 Recordings recordings_of_nodes(const Session& session);
 
 // "14:02:11.048123 n2.replicator turn=812 <- n1.replicator Heartbeat term=7 …"
-std::string turn_line(NodeId node, const recording::Replay& replay);
-// Says what went wrong, in which turn, and how to look at it. `path` is empty without a file.
-Failure replay_failure(Whose whose, const Recording& recording, const recording::Replay& replay,
+std::string turn_line(NodeId node, const recording::Played& replay);
+// Says what went wrong, in which turn, and how to look at it. `path` is what the command
+// needs to find the recording; empty without a file.
+Failure replay_failure(Whose whose, const Recording& recording, const recording::Played& replay,
                        const recording::ReplayFault& fault, const std::string& path);
 
 // "n2" for election and replicator, else "n2.gateway".
 std::string whose_text(Whose whose);
 // The part that --actor belongs to; without one, election and replicator.
 recording::Part part_wanted(const Options& options);
-// All members of election or replicator, or of both if `actor` is empty, by their names.
+// All members of the replayed actors by their names; only of `actor`, unless that is empty.
 Value replayed_state(const recording::Replay& replay, std::string_view actor);
 
 // `raftbus trace check [FILE]`.

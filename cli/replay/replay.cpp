@@ -1,17 +1,21 @@
 // SPDX-License-Identifier: MPL-2.0
 // replay: the verb: plays one node's recording, and stops where it is told to, also in a debugger.
 #include <fmt/format.h>
+#include <spawn.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <csignal>
 #include <filesystem>
 
 #include "cli/files.hpp"
+#include "cli/replay/checkpoint.hpp"
 #include "cli/replay/recordings.hpp"
 #include "cli/trace/draw.hpp"
 #include "cli/trace/filter.hpp"
 #include "client/display.hpp"
 #include "client/interrupt.hpp"
+#include "recording/data/log_replay.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -85,6 +89,10 @@ bool is_after(WallTime wall, Duration until) {
     return beyond > 0h && beyond < 12h;
 }
 
+std::uint64_t whole_turns(const recording::Played& replay) {
+    return replay.turns() - (replay.stopped() ? 1 : 0);
+}
+
 class Player {
 public:
     Player(Session& session, NodeId node)
@@ -97,18 +105,21 @@ public:
           values_(session.options.on("values")),
           debugged_(under_a_debugger()) {}
 
-    recording::Replay replay{false,
-                             {[this](const Turn& turn) { return before(turn); },
-                              [this](std::string_view step) { show(step); }}};
+    // For the replay that is then named in `played`.
+    recording::Played::Watch watch() {
+        return {[this](const Turn& turn) { return before(turn); },
+                [this](std::string_view step) { show(step); }};
+    }
+    const recording::Played* played = nullptr;
     std::string broke;  // the line of the turn that has matched
 
 private:
     bool before(const Turn& turn) {
         throw_if_interrupted();
-        if (until_ && is_after(replay.wall_time(), *until_)) return false;
+        if (until_ && is_after(played->wall_time(), *until_)) return false;
         chosen_ = actor_.empty() || actor_ == to_string(turn.actor);
         if (!chosen_ || (!verbose_ && break_.empty())) return true;
-        const std::string line = turn_line(node_, replay) + bodies_text(turn);
+        const std::string line = turn_line(node_, *played) + bodies_text(turn);
         if (verbose_) output_.out << line << '\n';
         if (break_.empty() || !turn_matches(break_, line)) return true;
         broke = line;
@@ -142,13 +153,18 @@ private:
     bool chosen_ = false;  // the actor of this turn
 };
 
-// Becomes gdb, which plays the file again up to the handler of that turn.
-[[noreturn]] void become_gdb(const Session& session, NodeId node, const recording::Replay& replay) {
+// Runs gdb, which plays the file again up to the handler of that turn. It usually ends by killing
+// that process, so this one removes what that has left in its temporary directory. `data`:
+// for --data, unless it is empty.
+Exit run_gdb(const Session& session, NodeId node, const recording::Played& replay,
+             const std::string& data = {}) {
     constexpr const char* kLeaveInlinedFrames =
         "python while gdb.selected_frame().type() == gdb.INLINE_FRAME: "
         "gdb.selected_frame().older().select()";
     std::vector<std::string> words = {"gdb",
                                       "-q",
+                                      "-ex",
+                                      "set print thread-events off",
                                       "-ex",
                                       "run",
                                       "-ex",
@@ -168,24 +184,31 @@ private:
                                       "--actor",
                                       std::string(to_string(replay.last_turn().actor)),
                                       "--break",
-                                      fmt::format("turn={}", replay.turns()),
-                                      "--",
-                                      session.options.words[0]};
+                                      fmt::format("turn={}", replay.turns())};
+    if (!data.empty()) words.insert(words.end(), {"--data", data});
+    words.insert(words.end(), {"--", session.options.words[0]});
     std::vector<char*> arguments(words.size() + 1);
     std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
     session.output.out.flush();
-    execvp(arguments[0], arguments.data());
-    throw Failure(Exit::refused, with_reason("cannot start gdb"),
-                  "install it: apt-get install gdb");
+    const ScratchDirectory scratch("raftbus-gdb");
+    setenv("TMPDIR", scratch.path.c_str(), 1);
+    pid_t gdb = 0;
+    if ((errno = posix_spawnp(&gdb, arguments[0], nullptr, nullptr, arguments.data(), environ)) !=
+        0)
+        throw Failure(Exit::refused, with_reason("cannot start gdb"),
+                      "install it: apt-get install gdb");
+    std::signal(SIGINT, SIG_IGN);  // Ctrl-C is for gdb
+    int status = 0;
+    while (waitpid(gdb, &status, 0) < 0 && errno == EINTR) continue;
+    return status == 0 ? Exit::done : Exit::answered_no;
 }
 
-void print_end(const Session& session, NodeId node, const Player& player) {
-    const recording::Replay& replay = player.replay;
-    if (session.options.on("state"))
-        return print_json(session.output, replayed_state(replay, session.options.text("actor")));
-    const std::uint64_t turns = replay.turns() - (replay.stopped() ? 1 : 0);
-    Value::Map record{{"node", std::uint64_t{node.value}}, {"turns", turns}};
-    std::string text = fmt::format("{}: {} turns replay exactly", to_text(node), grouped(turns));
+// `summary`: what has gone well so far.
+void print_end(const Session& session, NodeId node, const Player& player,
+               const std::string& summary) {
+    const recording::Played& replay = *player.played;
+    Value::Map record{{"node", std::uint64_t{node.value}}, {"turns", whole_turns(replay)}};
+    std::string text = fmt::format("{}: {}", to_text(node), summary);
     for (const auto& [actor, state] : replay.described()) {
         record.emplace_back(to_string(actor), state);
         text += fmt::format("\n  {:<10}  {}", to_string(actor), state);
@@ -194,55 +217,121 @@ void print_end(const Session& session, NodeId node, const Player& player) {
     if (next.empty() && replay.stopped()) next = turn_line(node, replay);
     record.emplace_back("next", replay.stopped() ? Value(next) : Value());
     if (replay.stopped()) text += "\nstopped before " + next;
-    if (!replay.disk_failure().empty())
-        session.output.note("its disk failed in the end: " + escaped(replay.disk_failure()));
     print_record(session.output, record, text);
 }
 
-// The one that --node and --actor name.
-std::pair<Whose, Recording> recording_wanted(const Session& session, const std::string& path) {
-    Recordings all = recordings_in(session, path);
-    const Whose whose{all.begin()->first.node, part_wanted(session.options)};
-    if (all.rbegin()->first.node != whose.node)
-        throw Failure(Exit::refused, "one node is replayed at a time",
-                      fmt::format("choose one: --node {}", whose.node.value));
-    if (!all.contains(whose))
-        throw Failure(Exit::refused,
-                      fmt::format("{} is not recorded in {}", whose_text(whose), path),
-                      "storage, state_machine and gateway work on keys and values: start the node "
-                      "with --record-values SIZE, and replay values.rbt of its data directory");
-    return {whose, std::move(all[whose])};
-}
-
-Exit run_replay(Session& session) {
-    const Options& options = session.options;
-    const std::string& path = options.words[0];
-    const bool raft = part_wanted(options) == recording::Part::raft;
-    if (options.on("state") && !raft)
-        throw Failure(Exit::refused, "--state is for election and replicator",
-                      "look at the others with --break and --gdb");
-    if (options.on("values") && raft)
-        throw Failure(Exit::refused, "election and replicator are recorded without values",
-                      "add --actor storage, state_machine or gateway");
-    if (options.on("gdb") && !options.given("break"))
-        throw Failure(Exit::refused, "--gdb needs --break", "say where to stop: --break 'term=7'");
-    if (options.on("verbose") && session.output.format == Format::json)
-        throw Failure(Exit::refused, "--verbose prints text", "leave out -o json");
-    const auto [whose, recording] = recording_wanted(session, path);
-    const NodeId node = whose.node;
-    Player player(session, node);
-    if (const auto fault = player.replay.play(recording.steps, recording::Replay::End::anywhere))
-        throw replay_failure(whose, recording, player.replay, *fault, path);
-    if (player.replay.turns() == 0)
-        throw Failure(Exit::refused,
-                      fmt::format("the recording of {} has no whole turn", to_text(node)));
-    if (!player.broke.empty() && options.on("gdb")) become_gdb(session, node, player.replay);
-    print_end(session, node, player);
+Exit verdict(const Options& options, const Player& player) {
     if (options.given("break") && player.broke.empty())
         throw Failure(Exit::answered_no,
                       "no turn matches --break " + in_quotes(options.text("break")),
                       "--verbose lists them all");
     return Exit::done;
+}
+
+Exit replay_steps(Session& session, Whose whose, const Recording& recording) {
+    const Options& options = session.options;
+    Player player(session, whose.node);
+    recording::Replay replay(false, player.watch());
+    player.played = &replay;
+    if (const auto fault = replay.play(recording.steps, recording::Replay::End::anywhere))
+        throw replay_failure(whose, recording, replay, *fault, options.words[0]);
+    if (replay.turns() == 0)
+        throw Failure(Exit::refused,
+                      fmt::format("the recording of {} has no whole turn", whose_text(whose)));
+    if (!player.broke.empty() && options.on("gdb")) return run_gdb(session, whose.node, replay);
+    if (!replay.disk_failure().empty())
+        session.output.note("its disk failed in the end: " + escaped(replay.disk_failure()));
+    if (options.on("state"))
+        print_json(session.output, replayed_state(replay, options.text("actor")));
+    else
+        print_end(session, whose.node, player,
+                  grouped(whole_turns(replay)) + " turns replay exactly");
+    return verdict(options, player);
+}
+
+// --data, or else the directory of the file.
+std::string data_directory(const Options& options) {
+    if (options.given("data")) return options.text("data");
+    const std::string directory = std::filesystem::path(options.words[0]).parent_path();
+    if (Checkpoint::is_in(directory.empty() ? "." : directory))
+        return directory.empty() ? "." : directory;
+    throw Failure(Exit::refused, "the state machine is replayed from a checkpoint and the log",
+                  "name the node's data directory with --data");
+}
+
+// `recording` is that of the node's election and replicator.
+Exit replay_log(Session& session, NodeId node, const Recording& recording) {
+    const Options& options = session.options;
+    const std::string directory = data_directory(options);
+    const recording::AppliedPast past = recording::applied_past_in(recording.steps);
+    std::optional<ScratchDirectory> for_gdb;  // it has to find the same, though the node may flush
+    if (options.on("gdb")) Checkpoint::copy(directory, for_gdb.emplace("raftbus-data").path);
+    const Checkpoint checkpoint(for_gdb ? for_gdb->path : directory);
+    const LogIndex flushed = checkpoint.state().applied().index,
+                   last = checkpoint.log().last().index;
+    if (past.last() <= flushed)
+        throw Failure(Exit::refused,
+                      fmt::format("the recording applies nothing after entry {}, up to which the "
+                                  "state in {} is flushed",
+                                  flushed.value, directory),
+                      "replay before the node flushes or stops, or use --data of another node");
+    if (past.last() > last)
+        throw Failure(Exit::refused,
+                      fmt::format("the recording applies entry {}, but the log in {} ends with {}",
+                                  past.last().value, directory, last.value),
+                      "use --data of a node that has those entries");
+    Player player(session, node);
+    recording::LogReplay replay(node, checkpoint.state(), checkpoint.log(), player.watch());
+    player.played = &replay;
+    if (const auto fault = replay.play(past))
+        throw replay_failure({node, recording::Part::state_machine}, recording, replay, *fault,
+                             options.words[0] + " --data " + directory);
+    if (!player.broke.empty() && for_gdb) return run_gdb(session, node, replay, for_gdb->path);
+    print_end(session, node, player,
+              fmt::format("applied the log after entry {} again; {} recorded digests are equal",
+                          flushed.value, grouped(replay.compared())));
+    return verdict(options, player);
+}
+
+void refuse_conflicts(const Session& session, recording::Part part) {
+    const Options& options = session.options;
+    const bool machine = part == recording::Part::state_machine;
+    if (options.on("state") && machine)
+        throw Failure(Exit::refused, "--state cannot show the state machine",
+                      "look at it with --break and --gdb");
+    if (options.given("data") && !machine)
+        throw Failure(Exit::refused, "only the state machine needs --data",
+                      "add --actor state_machine");
+    if (options.on("values") && !holds_values(part))
+        throw Failure(Exit::refused, "election, replicator and storage are recorded without values",
+                      "add --actor state_machine or gateway");
+    if (options.on("gdb") && !options.given("break"))
+        throw Failure(Exit::refused, "--gdb needs --break", "say where to stop: --break 'term=7'");
+    if (options.on("verbose") && session.output.format == Format::json)
+        throw Failure(Exit::refused, "--verbose prints text", "leave out -o json");
+}
+
+Exit run_replay(Session& session) {
+    using enum recording::Part;
+    const std::string& path = session.options.words[0];
+    const recording::Part part = part_wanted(session.options);
+    refuse_conflicts(session, part);
+    const Recordings all = recordings_in(session, path);
+    const Whose first = all.begin()->first, whose{first.node, part};
+    if (all.rbegin()->first.node != first.node)
+        throw Failure(Exit::refused, "one node is replayed at a time",
+                      fmt::format("choose one: --node {}", first.node.value));
+    if (all.contains(whose) && !session.options.given("data"))
+        return replay_steps(session, whose, all.at(whose));
+    if (part == state_machine && first.part == raft)
+        return replay_log(session, first.node, all.at(first));
+    throw Failure(Exit::refused, fmt::format("{} is not recorded in {}", whose_text(whose), path),
+                  part == gateway
+                      ? "its recording holds keys and values, so it stays in the node's data "
+                        "directory: SIGUSR1 makes dump-gateway.rbt there, a crash crash-gateway.rbt"
+                  : first.part == gateway
+                      ? "add --actor gateway, or use the file without -gateway in its name"
+                      : "raftbus trace check " + path + " lists what it has");
 }
 
 }  // namespace
@@ -257,17 +346,24 @@ Verb replay_verb() {
             "Gives the real classes the recorded messages, timers, clock and random numbers, and "
             "compares all that they do with the recording, byte for byte. Exits with 1 at the "
             "first difference, or where a check fails.\n"
-            "Nodes always record the recent past of election and replicator. raftbus trace last -w "
-            "FILE fetches it; a node "
-            "that crashes leaves crash.rbt in its data directory, and SIGUSR1 makes dump.rbt "
-            "there. The other actors are in values.rbt of a node with --record-values, and in the "
-            "file of raftbus sim -w FILE (docs/replay.md).",
+            "Nodes always record their recent past. raftbus trace last -w FILE fetches that of "
+            "election, replicator and storage; a node that crashes leaves it in crash.rbt in its "
+            "data "
+            "directory, and SIGUSR1 makes dump.rbt there. The gateway's holds keys and values, and "
+            "is only written beside these, as crash-gateway.rbt and dump-gateway.rbt. The state "
+            "machine runs again from a copy of the node's checkpoint and log, and its digests are "
+            "compared. The files of --record-values and raftbus sim -w have each turn of all five "
+            "(docs/replay.md).",
         .options =
             {{.name = "node", .value = "N", .help = "whose recording, if the file has several"},
              {.name = "actor",
               .value = "ACTOR",
               .help = "replay, show and stop this one (default: election and replicator)",
               .choices = "election|replicator|storage|state_machine|gateway"},
+             {.name = "data",
+              .value = "DIR",
+              .help = "the state machine's checkpoint and log: a node's data directory (default: "
+                      "that of FILE)"},
              {.name = "values",
               .value = "",
               .help = "lines also show the bodies of messages, and what the disk answers"},
@@ -281,7 +377,7 @@ Verb replay_verb() {
              {.name = "gdb", .value = "", .help = "start gdb, stopped in the handler of that turn"},
              {.name = "state",
               .value = "",
-              .help = "print all members of election and replicator at the end, as JSON"},
+              .help = "print all members of the actors at the end, as JSON"},
              {.name = "verbose",
               .value = "",
               .help = "print each turn, and what the actor does in it",
@@ -292,8 +388,8 @@ Verb replay_verb() {
               .letter = 'o',
               .choices = "text|json"}},
         .examples = {{{"raftbus replay data/crash.rbt", "fail again, as the node did"},
-                      {"raftbus replay f.rbt --node 2 --actor election -v",
-                       "each step of its elections"},
+                      {"raftbus replay data/dump.rbt --actor state_machine",
+                       "find where its state went wrong"},
                       {"raftbus replay f.rbt --node 2 --break 'Lead term=7' --gdb",
                        "debug how it begins to lead"}}},
         .words_min = 1,

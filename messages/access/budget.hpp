@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "messages/fields.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus::auth {
@@ -24,6 +25,7 @@ public:
 private:
     using Seconds = std::chrono::duration<double>;
     Seconds spent_until_ = Seconds::min();
+    RAFTBUS_STATE(spent_until_);
 };
 
 // True if a name that holds `own` may take more of something of which `all` out of `max` is taken.

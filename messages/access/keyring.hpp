@@ -33,6 +33,7 @@ struct Caller {
     std::uint32_t holder = 0;     // its place in the keyring, from 1; 0: it has no name
     std::uint32_t rotations = 0;  // when that key was the current one
     explicit operator bool() const { return holder != 0; }
+    RAFTBUS_STATE(holder, rotations);
 };
 
 enum class Action : std::uint8_t {
@@ -143,6 +144,7 @@ private:
 
     Content content_;
     std::map<std::string, Caller, std::less<>> by_key_, by_name_;
+    RAFTBUS_STATE(content_, by_key_, by_name_);
 };
 
 }  // namespace raftbus::auth

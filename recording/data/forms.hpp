@@ -6,6 +6,8 @@
 // the member is named here.
 #pragma once
 
+#include "messages/client/codec.hpp"
+#include "messages/client/replies.hpp"
 #include "recording/data/recorder.hpp"
 #include "recording/forms.hpp"
 
@@ -33,6 +35,11 @@ RAFTBUS_PARTS(GatewayOptions, cluster, version, versions, client, trace, moved, 
               proxied_silence_scarce, watch_leaderless_max, streams, pieces, timeout_default,
               timeout_max, history, collect_rate);
 
+RAFTBUS_PARTS(client::Limits, key_bytes_max, value_bytes_max, leases);
+RAFTBUS_PARTS(client::Failure, code, message, current, unknown, first, told, seq, incarnation,
+              needs, time);
+RAFTBUS_PARTS(client::LogEntry, index, term, leader, kind, key, value);
+
 RAFTBUS_PARTS(OutcomeNoteLimits, page_bytes, bytes_max);
 RAFTBUS_PARTS(SessionLimits, sessions_max, numbers_max, outcome_bytes_max, bytes_max);
 RAFTBUS_PARTS(LargeValueOptions, threshold, cache_bytes, index_bytes_max, file_bytes, slack_bytes,
@@ -47,12 +54,14 @@ RAFTBUS_PARTS(ValuePlace, file, offset);
 
 #undef RAFTBUS_PARTS
 
-// The values one after the other, with their bodies.
-template <class... T>
+// The values one after the other.
+template <Form form = Form::bodies, class... T>
 std::string packed(const T&... values) {
     std::string bytes;
-    [[maybe_unused]] Writer out(bytes, Form::bodies);
-    (out.put(values), ...);
+    if constexpr (sizeof...(T) > 0) {
+        Writer out(bytes, form);
+        (out.put(values), ...);
+    }
     return bytes;
 }
 
@@ -60,9 +69,8 @@ std::string packed(const T&... values) {
 template <class T>
 T unpacked(const SharedBytes& bytes) {
     T value{};
-    const auto error =
-        wire::unpack(bytes.view(), bytes, {}, [&](wire::Unpacker& in) { Reader(in).get(value); });
-    if (error) throw wire::Malformed{error->message};
+    if (const Status read = read_into(value, bytes); !read)
+        throw wire::Malformed{read.error().message};
     return value;
 }
 

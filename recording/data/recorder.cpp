@@ -47,9 +47,26 @@ void DataRecorder::open_state(const std::function<void()>& open) {
 std::unique_ptr<Actor> DataRecorder::recorded(Context& world, Made made, const Make& make) const {
     Tape* const to = tape(part_of(world.self().actor));
     if (!to) return make(world);
-    auto outer = std::make_unique<Recorded>(*to, world);
+    auto outer = std::make_unique<Recorded>(*to, world, pictures(*to, world, made));
     outer->adopt(std::move(made), [&] { return make(outer->as_context()); });
     return outer;
+}
+
+// Storage has no options. In their place is the log's end, which only describe() needs.
+Recorded::BeforeTurn DataRecorder::pictures(Tape& tape, Context& world, const Made& made) const {
+    const ActorName actor = world.self().actor;
+    if (actor == ActorName::state_machine || tape.replays()) return {};
+    const auto options = [this, actor, given = made.options] {
+        return actor == ActorName::storage ? packed(log_->last()) : given;
+    };
+    const auto members = [this, actor](std::size_t most) { return members_of(actor, false, most); };
+    return std::bind_front(&Photographer::before_turn, Photographer(tape, world, options, members));
+}
+
+std::string DataRecorder::members_of(ActorName actor, bool named, std::size_t bytes_max) const {
+    CHECK(actor == ActorName::storage || actor == ActorName::gateway, "the others have none here");
+    return actor == ActorName::storage ? picture_of(*storage_, named)
+                                       : picture_of(*gateway_, named, bytes_max);
 }
 
 std::unique_ptr<Actor> DataRecorder::make_storage(Context& world, Log& log) {
@@ -57,9 +74,9 @@ std::unique_ptr<Actor> DataRecorder::make_storage(Context& world, Log& log) {
                     [&](Context& context) { return new_storage(context, &log); });
 }
 
-std::unique_ptr<Actor> DataRecorder::new_storage(Context& context, Log* log) {
+std::unique_ptr<Actor> DataRecorder::new_storage(Context& context, Log* log, EntryId last) {
     if (Tape* const to = tape(Part::storage)) {
-        log_ = witnessed_log(*to, log);
+        log_ = witnessed_log(*to, log, last);
         log = log_.get();
         log->last();  // for describe()
     }
@@ -93,9 +110,30 @@ std::unique_ptr<Actor> DataRecorder::new_state_machine(Context& context, KvState
 }
 
 std::unique_ptr<Actor> DataRecorder::make_gateway(Context& world, const GatewayOptions& options) {
-    return recorded(world, made_with(world, packed(options)), [&](Context& context) {
-        return std::unique_ptr<Actor>(gateway_ = new Gateway(context, options));
-    });
+    return recorded(world, made_with(world, packed(options)),
+                    [&](Context& context) { return new_gateway(context, options); });
+}
+
+std::unique_ptr<Actor> DataRecorder::new_gateway(Context& context, const GatewayOptions& options) {
+    return std::unique_ptr<Actor>(gateway_ = new Gateway(context, options));
+}
+
+// ---- in a replay
+
+std::unique_ptr<Actor> DataRecorder::make_again(Context& world, const DataPicture& picture) {
+    const Part part = part_of(picture.actor.actor);
+    if (part != Part::storage && part != Part::gateway)
+        throw wire::Malformed{"a picture of an actor that has none"};
+    const SharedBytes options = SharedBytes::copy(picture.options);
+    auto outer = std::make_unique<Recorded>(*tape(part), world);
+    outer->adopt(part == Part::storage
+                     ? new_storage(outer->as_context(), nullptr, unpacked<EntryId>(options))
+                     : new_gateway(outer->as_context(), unpacked<GatewayOptions>(options)));
+    replayed_picture_ = SharedBytes::copy(picture.members);
+    const Status restored = part == Part::storage ? restore(*storage_, replayed_picture_)
+                                                  : restore(*gateway_, replayed_picture_);
+    if (!restored) throw wire::Malformed{restored.error().message};
+    return outer;
 }
 
 std::unique_ptr<Actor> DataRecorder::make_again(Context& world, const Made& made) {
@@ -104,8 +142,7 @@ std::unique_ptr<Actor> DataRecorder::make_again(Context& world, const Made& made
     if (part == Part::raft) throw wire::Malformed{"election and replicator begin with a picture"};
     return recorded(world, made, [&](Context& context) -> std::unique_ptr<Actor> {
         if (part == Part::storage) return new_storage(context, nullptr);
-        if (part == Part::gateway)
-            return std::make_unique<Gateway>(context, unpacked<GatewayOptions>(bytes));
+        if (part == Part::gateway) return new_gateway(context, unpacked<GatewayOptions>(bytes));
         const auto options = unpacked<MachineOptions>(bytes);
         Tape& from = *tape(part);
         replayed_state_ = std::make_unique<KvLayers>(witnessed_base(from, nullptr), options.state,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
-// recorder: makes a node's data actors (storage, state machine, gateway), so that each writes its
-// whole life to a tape of its own, with keys and values (docs/replay.md).
+// recorder: makes a node's data actors (storage, state machine, gateway), so that each writes to a
+// tape of its own (docs/replay.md): storage and gateway with pictures, the state machine its whole
+// life.
 //
 // Owns: the witnesses between those actors and the disk. The state's tables, sessions, leases and
 // cache are on the actor's side of them, so a replay computes all of that again. Must not know:
@@ -8,7 +9,7 @@
 #pragma once
 
 #include "actors/options.hpp"
-#include "recording/recorded.hpp"
+#include "recording/data/pictures.hpp"
 #include "storage/audit/files.hpp"
 #include "storage/kv/layers.hpp"
 #include "storage/log/log.hpp"
@@ -52,6 +53,10 @@ public:
     std::unique_ptr<Actor> make_gateway(Context& context, const GatewayOptions& options);
     // In a replay, in place of those. Throws wire::Malformed.
     std::unique_ptr<Actor> make_again(Context& context, const Made& made);
+    std::unique_ptr<Actor> make_again(Context& context, const DataPicture& picture);
+    // Of storage or gateway, as a DataPicture has it; see picture_of().
+    std::string members_of(ActorName actor, bool named = false,
+                           std::size_t bytes_max = SIZE_MAX) const;
 
     StorageActor& storage() const { return *storage_; }
     StateMachine& state_machine() const { return *state_machine_; }
@@ -60,7 +65,9 @@ public:
 private:
     using Make = std::function<std::unique_ptr<Actor>(Context&)>;
     std::unique_ptr<Actor> recorded(Context& world, Made made, const Make& make) const;
-    std::unique_ptr<Actor> new_storage(Context& context, Log* log);
+    Recorded::BeforeTurn pictures(Tape& tape, Context& world, const Made& made) const;
+    std::unique_ptr<Actor> new_storage(Context& context, Log* log, EntryId last = {});
+    std::unique_ptr<Actor> new_gateway(Context& context, const GatewayOptions& options);
     std::unique_ptr<Actor> new_state_machine(Context& context, KvState& state,
                                              const MachineOptions& options, TrailFiles* audit,
                                              TrailFiles* archive);
@@ -71,6 +78,7 @@ private:
     std::unique_ptr<Log> log_;
     std::vector<std::unique_ptr<TrailFiles>> trails_;
     std::unique_ptr<KvState> replayed_state_;
+    SharedBytes replayed_picture_;  // the gateway may point into it
     StorageActor* storage_ = nullptr;
     StateMachine* state_machine_ = nullptr;
     Gateway* gateway_ = nullptr;

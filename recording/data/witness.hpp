@@ -18,14 +18,14 @@ public:
     // Returns what `real` returns, or throws what it throws; a replay never calls it. What `real`
     // asks in turn is not noted. Outside of turns and jobs nothing is noted, and a replay returns
     // an empty value. `arguments` are only compared.
-    template <class Real, class... Arguments>
+    template <Form form = Form::bodies, class Real, class... Arguments>
     auto ask(std::string_view call, Real real, const Arguments&... arguments) const {
         using Answer = decltype(real());
         if (!tape_.listener()) return tape_.replays() ? Answer{} : real();
-        Asked asked{.call = std::string(call), .arguments = crc32c(packed(arguments...))};
+        Asked asked{.call = std::string(call), .arguments = crc32c(packed<form>(arguments...))};
         if (tape_.replays()) return unpacked<Answer>(recall(std::move(asked)));
         Answer answer{};
-        note(std::move(asked), [&] { return packed(answer = real()); });
+        note(std::move(asked), [&] { return packed<form>(answer = real()); });
         return answer;
     }
     // The same for a call without a result.
@@ -53,8 +53,9 @@ private:
     Tape& tape_;
 };
 
-// Each of these notes all calls on the tape, and passes them on; in a replay `real` is null.
-std::unique_ptr<Log> witnessed_log(Tape& tape, Log* real);
+// Each of these notes all calls on the tape, and passes them on; in a replay `real` is null. Of the
+// log's bodies only the sizes are noted. `last`: the log's end, in a replay that begins later.
+std::unique_ptr<Log> witnessed_log(Tape& tape, Log* real, EntryId last = {});
 std::shared_ptr<KvBase> witnessed_base(Tape& tape, std::shared_ptr<KvBase> real);
 std::shared_ptr<ValueFiles> witnessed_files(Tape& tape, std::shared_ptr<ValueFiles> real);
 std::unique_ptr<TrailFiles> witnessed_trail(Tape& tape, TrailFiles* real, std::string name);

@@ -7,14 +7,14 @@ namespace {
 
 class WitnessedLog final : public Log {
 public:
-    WitnessedLog(Tape& tape, Log* real) : witness_(tape), real_(real) {}
+    WitnessedLog(Tape& tape, Log* real, EntryId last) : witness_(tape), real_(real), last_(last) {}
 
     bool stage(const HardState& state) override {
         return witness_.ask(
             "log.stage", [&] { return real_->stage(state); }, state);
     }
     bool stage(LogIndex from, const std::vector<Batch>& batches) override {
-        return witness_.ask(
+        return witness_.ask<Form::sizes>(
             "log.stage", [&] { return real_->stage(from, batches); }, from, batches);
     }
     // The actor only carries the result to offer().
@@ -52,7 +52,7 @@ public:
             "log.restart_after", [&] { return real_->restart_after(entry); }, entry);
     }
     std::vector<Batch> read(LogIndex from, std::uint64_t most) override {
-        return witness_.ask(
+        return witness_.ask<Form::sizes>(
             "log.read", [&] { return real_->read(from, most); }, from, most);
     }
     EntryId before_first() const override {
@@ -78,8 +78,8 @@ private:
 
 }  // namespace
 
-std::unique_ptr<Log> witnessed_log(Tape& tape, Log* real) {
-    return std::make_unique<WitnessedLog>(tape, real);
+std::unique_ptr<Log> witnessed_log(Tape& tape, Log* real, EntryId last) {
+    return std::make_unique<WitnessedLog>(tape, real, last);
 }
 
 }  // namespace raftbus::recording

@@ -102,9 +102,29 @@ TEST(Replay, ChaptersAreBoundedAndStillReplay) {
             chapters.add(step);
     std::string kept;
     for (const SharedBytes& chapter : chapters.all()) kept += chapter.view();
-    EXPECT_EQ(chapters.all().size(), 2U);
+    std::size_t pictures = 0;
+    for (std::string_view rest = kept; !rest.empty(); rest.remove_prefix(first_step(rest).size()))
+        pictures += std::holds_alternative<Picture>(*decode_step(first_step(rest)));
+    EXPECT_EQ(pictures, 2U);
     EXPECT_LT(kept.size(), joined(0, steps().size()).size());
     EXPECT_FALSE(played(kept));
+}
+
+TEST(Replay, AChapterThatWasGivenOutIsNotWrittenOver) {
+    Chapters chapters(1 << 20);
+    const auto fill = [&](char letter) {
+        for (int i = 0; i < 40; ++i) {
+            chapters.add_picture("p");
+            while (!chapters.wants_picture()) chapters.add(std::string(1'000, letter));
+        }
+    };
+    fill('a');
+    const std::vector<SharedBytes> given = chapters.all();
+    fill('b');
+    for (const SharedBytes& chapter : given) EXPECT_EQ(chapter.view().find('b'), std::string::npos);
+    std::size_t kept = 0;
+    for (const SharedBytes& chapter : chapters.all()) kept += chapter.size();
+    EXPECT_TRUE(kept <= 1 << 20 && kept > 3 << 18) << kept;
 }
 
 // ---- the data actors
@@ -141,9 +161,36 @@ TEST(Replay, EachDataActorReplaysWithoutADiskAndEndsAnywhere) {
         EXPECT_EQ(part_of(replay.described().at(0).first), part);
         for (std::size_t size = 0; size < 3'000; size += 97)
             EXPECT_FALSE(played(bytes.substr(0, size))) << size;
-        EXPECT_EQ(played(bytes.substr(steps(part)[0].size())).value().kind,
-                  ReplayFault::unreadable);
     }
+    const std::string machine = whole(Part::state_machine);
+    EXPECT_EQ(played(machine.substr(first_step(machine).size())).value().kind,
+              ReplayFault::unreadable);
+}
+
+TEST(Replay, StorageAndGatewayBeginAtAnyPicture) {
+    for (const Part part : {Part::storage, Part::gateway}) {
+        const std::string bytes = whole(part);
+        std::size_t begin = 0, pictures = 0;
+        for (const std::string& step : steps(part)) {
+            if (std::holds_alternative<DataPicture>(*decode_step(step)) && ++pictures > 1) {
+                EXPECT_FALSE(played(bytes.substr(begin, step.size() + 20'000)));
+            }
+            begin += step.size();
+        }
+        EXPECT_GT(pictures, 1U) << name_of_part(part);
+    }
+}
+
+TEST(Replay, NoticesAnotherStateOfTheGateway) {
+    std::string bytes, earlier;
+    for (const std::string& one : steps(Part::gateway)) {
+        Step step = *decode_step(one);
+        auto* picture = std::get_if<DataPicture>(&step);
+        if (picture && earlier.empty()) earlier = picture->members;
+        if (picture) picture->members = earlier;
+        picture ? append_step(bytes, step) : void(bytes += one);
+    }
+    EXPECT_EQ(played(bytes).value().what, "its state is not the recorded one");
 }
 
 TEST(Replay, NoticesThatOtherBytesGoToTheDisk) {
@@ -181,6 +228,11 @@ TEST(Replay, TheStepsOfTwoPartsDoNotMix) {
     const std::string& a_turn = steps()[place_of<Turn>(1)];
     EXPECT_EQ(played(whole(Part::gateway) + a_turn).value().kind, ReplayFault::unreadable);
     EXPECT_EQ(played(whole(Part::gateway) + steps()[0]).value().kind, ReplayFault::unreadable);
+    const std::string storage = whole(Part::storage);
+    for (const std::string& step : steps(Part::gateway))
+        if (std::holds_alternative<DataPicture>(*decode_step(step))) {
+            EXPECT_EQ(played(storage + step).value().kind, ReplayFault::unreadable);
+        }
 }
 
 }  // namespace replay_test

@@ -7,6 +7,7 @@ Owns: which test runs which block, the reasons not to run one, and what a page t
 import contextlib
 import functools
 import re
+import signal
 import subprocess
 import unittest
 
@@ -177,8 +178,6 @@ class Security(Scene):
 
 
 class Replay(Scene):
-    CLUSTER = functools.partial(Cluster, options=["--record-values", "64MiB"])
-
     def before(self, command):
         self.reader.varying = re.compile(r"\d[\d,]*")
         if "-w past.rbt" in command:
@@ -187,12 +186,12 @@ class Replay(Scene):
             self.instead["term=5"] = f"term={self.cluster.status(2)['term']}"
         if "crash.rbt" in command:
             self.reader.succeed("cp past.rbt crash.rbt")
-        if "values.rbt" in command:
+        if "dump-gateway.rbt" in command:
+            node = self.cluster.node(2)
             self.cluster.ask(2, "GET", key="colour")
-            eventually(lambda: b"colour" in (self.cluster.node(2).data / "values.rbt").read_bytes(), "it is recorded")
-            self.cluster.node(2).pause()  # or the file may end within a piece
-            self.reader.succeed("mkdir -p data && cp n2/values.rbt data")
-            self.cluster.node(2).resume()
+            node.process.send_signal(signal.SIGUSR1)
+            eventually(lambda: "wrote the recent past" in node.log.read_text(), "it dumps")
+            self.reader.succeed("ln -s n2 data")
 
 
 class Traces(Scene):

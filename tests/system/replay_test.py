@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Recordings of real nodes under faults: they replay exactly, also in gdb, and hold data only on request
-(docs/replay.md).
+"""Recordings of real nodes under faults: they replay exactly, also in gdb, and no data leaves the data
+directory (docs/replay.md).
 
 RAFTBUS_REPLAY_SECONDS: how long the faults last (default: one of each kind). With it, nodes also idle for a minute.
 """
@@ -16,7 +16,10 @@ import unittest
 
 import msgpack
 
+from client import Client
 from cluster import PROGRAM, Cluster, eventually
+from digest_test import diverged, spoil
+from secure import SecureCluster
 
 SECONDS = int(os.environ.get("RAFTBUS_REPLAY_SECONDS", "0"))
 
@@ -28,9 +31,9 @@ class Replay(unittest.TestCase):
         self.endpoints = ",".join(node.client for node in self.cluster.nodes.values())
         return self.cluster.wait_until_ready()
 
-    def cli(self, *words, exits=0, **more):
+    def cli(self, *words, exits=0, variables=(), **more):
         done = subprocess.run([PROGRAM, *map(str, words)], capture_output=True, text=True, timeout=100, check=False,
-                              env={**os.environ, "RAFTBUS_ENDPOINTS": self.endpoints}, **more)
+                              env={**os.environ, "RAFTBUS_ENDPOINTS": self.endpoints, **dict(variables)}, **more)
         self.assertEqual(done.returncode, exits, done.stdout[-2000:] + done.stderr)
         return done.stdout + done.stderr if exits else done.stdout
 
@@ -41,6 +44,11 @@ class Replay(unittest.TestCase):
         self.assertEqual(done.returncode, 3 * ("the rest cannot be read" in done.stderr), done.stderr)
         self.assertEqual([json.loads(line)["part"] for line in done.stdout.splitlines()],
                          ["raft", "storage", "state_machine", "gateway"])
+
+    def dump(self, node):
+        before = node.log.read_text().count("wrote the recent past")
+        node.process.send_signal(signal.SIGUSR1)
+        eventually(lambda: node.log.read_text().count("wrote the recent past") > before, "it dumps")
 
     def test_under_load_and_faults_with_a_ring_that_wraps(self):
         self.start("--recording-bytes", "256KiB", "--record-values", "256MiB" if SECONDS else "8MiB",
@@ -60,6 +68,10 @@ class Replay(unittest.TestCase):
             self.cluster.wait_until_ready()
             checked = [json.loads(line) for line in self.cli("trace", "check", "-o", "json").splitlines()]
             self.assertEqual([one["node"] for one in checked if one["judged"] > 0], [1, 2, 3])
+            self.assertEqual([one["node"] for one in checked if one["part"] == "storage"], [1, 2, 3])
+            for each in self.cluster.nodes.values():
+                self.dump(each)
+                self.cli("trace", "check", each.data / "dump-gateway.rbt")
             load.wait()
             if turn >= 2 and time.monotonic() > until:
                 break
@@ -103,8 +115,76 @@ class Replay(unittest.TestCase):
             self.assertIn(says, self.cli(*replay, *words, exits=exits))
         self.assertIn("choose one", self.cli("replay", self.file, exits=2))
         self.assertIn("has no recording", self.cli("replay", self.file, "--node", old, exits=2))
-        self.assertIn("--record-values", self.cli("replay", self.file, "--node", new, "--actor", "gateway", exits=2))
+        self.assertIn("dump-gateway.rbt", self.cli("replay", self.file, "--node", new, "--actor", "gateway", exits=2))
+        self.assertIn("--data", self.cli("replay", self.file, "--node", new, "--actor", "state_machine", exits=2))
+        self.assertRegex(self.cli("replay", self.file, "--node", new, "--actor", "storage", "--break", f"SaveHardState term={term}",
+                                  "--gdb", input="frame\nkill\nquit\n"), r"\(gdb\) #\d+ .*raftbus::StorageActor::on ?\(")
         self.assertFalse((self.cluster.node(new).data / "values.rbt").exists())
+
+    def test_the_gateway_replays_from_a_ring_that_has_wrapped(self):
+        """With keys, watches, sessions, leases and long values, which its pictures have to hold."""
+        self.cluster = self.enterContext(SecureCluster(options=["--recording-bytes", "1MiB"]))
+        self.endpoints, node = self.cluster.node(2).client, self.cluster.node(2)
+        with self.cluster.client(2) as watcher, Client(node.client, key=self.cluster.add("app", "--write", "")) as app:
+            watcher.done("WATCH", prefix="")
+            session, lease = app.done("SESSION")["session"], app.done("LEASE", ttl_ms=60_000)["lease"]
+            for turn in range(30):
+                app.ask_all([("SET", {"key": f"k{i}", "value": "secret" * 3 * i, "session": session, "seq": 100 * turn + i + 1})
+                             for i in range(100)] + [("SCAN", {"prefix": ""}), ("RENEW", {"lease": lease})])
+                self.cluster.done(2, "LOG", limit=100)
+            app.done("GET", key="colour")
+            self.dump(node)
+        self.assertNotIn(b"secret", (node.data / "dump.rbt").read_bytes())
+        file = node.data / "dump-gateway.rbt"
+        self.assertEqual(file.stat().st_mode & 0o777, 0o600)
+        self.assertLess(file.stat().st_size, 2 << 20)
+        replay = ["replay", file, "--actor", "gateway"]
+        turns = self.cli(*replay, "-v")
+        self.assertNotIn(" starts\n", turns)
+        self.assertIn("-> n2.bus ClientReplies", turns)
+        state = json.loads(self.cli(*replay, "--state"))["gateway"]
+        self.assertEqual(len(state["watches"]["watches"]), 1, "it began long before the ring")
+        self.assertRegex(self.cli(*replay, "--values", "--break", "ClientRequests *colour*", "--gdb", input="frame\nkill\nquit\n"),
+                         r"\(gdb\) #\d+ .*raftbus::Gateway::on ?\(")
+        self.assertIn("add --actor gateway", self.cli("replay", file, exits=2))
+
+    def test_the_state_machine_replays_from_its_checkpoint_and_the_log(self):
+        self.start("--segment-bytes", "1MiB", nodes=1)
+        node = self.cluster.node(1)
+        with self.cluster.client(1) as client:
+            client.done("SET", key="old", value="v")
+            flushed = client.done("SNAPSHOT", timeout_ms=19_000)["index"]
+            client.done("SET", key="large", value=(large := os.urandom(100_000)))
+            both = [{"key": "old", "value": "v"}, {"key": "large", "value": large}]  # in the checkpoint; in a segment
+            self.assertTrue(client.done("TXN", then=[{"op": "DELETE", "key": "old"}], **{"if": both})["succeeded"])
+            client.ask_all([("SET", {"key": f"k{i}", "value": "v" * 1000}) for i in range(3000)])
+            client.done("DELETE", prefix="k")  # many turns
+            client.done("SET", key="colour", value="red")
+        self.dump(node)
+        scratch = self.cluster.directory / "scratch"
+        scratch.mkdir()
+        replay, more = ["replay", node.data / "dump.rbt", "--actor", "state_machine"], {"TMPDIR": str(scratch)}
+        self.assertRegex(self.cli(*replay, variables=more), rf"after entry {flushed} again; [1-9][\d,]* recorded digests are equal")
+        self.assertRegex(self.cli(*replay, "--values", "--break", "Apply *colour*", "--gdb", input="frame\nkill\nquit\n", variables=more),
+                         r"\(gdb\) #\d+ .*raftbus::StateMachine::on ?\(")
+        self.assertEqual(list(scratch.iterdir()), [], "no copy of the data is left")
+        self.assertIn("not the data directory", self.cli(*replay, "--data", scratch, exits=2))
+        self.assertTrue(self.cluster.ask(1, "SNAPSHOT", timeout_ms=19_000)["ok"], "the node has run all the while")
+        self.assertIn("is flushed", self.cli(*replay, exits=2))
+
+    def test_a_replay_names_the_entry_at_which_a_state_went_wrong(self):
+        leader = self.start("--election-timeout", "1s-2s")
+        wrong, sound = map(self.cluster.node, self.cluster.others(leader))
+        spoil(self.cluster, wrong.number)
+        eventually(lambda: diverged(self.cluster, wrong.number), "it knows that it differs")
+        entry = self.cluster.ask(sound.number, "GET", key="forgotten")["revision"]
+        self.cli("trace", "last", "-w", self.file)
+        replay = ["replay", self.file, "--actor", "state_machine", "--data", sound.data, "--node"]
+        self.assertIn("digests are equal", self.cli(*replay, sound.number))
+        said = self.cli(*replay, wrong.number, exits=1)
+        self.assertRegex(said, rf"n{wrong.number}.state_machine does something else than was recorded:\n.*Apply .*\n +recorded: Applied index={entry} ")
+        hint = re.search(r"raftbus (replay .* --gdb)", said)[1].split()
+        self.assertRegex(self.cli(*hint, input="frame\nkill\nquit\n"), r"\(gdb\) #\d+ .*raftbus::StateMachine::on ?\(")
 
     def test_the_data_actors_replay_with_rocksdb_jobs_a_snapshot_and_an_audit(self):
         leader = self.start("--record-values", "1GiB", "--segment-bytes", "1MiB", "--flush-bytes", "1MiB",
@@ -168,23 +248,25 @@ class Replay(unittest.TestCase):
         self.cluster.start()
         eventually(lambda: node.process.poll() is not None or self.cluster.status(1), "it runs")
         with self.cluster.client(1) as client:
-            client.send("SET", key="k", value="v")
+            client.send("SET", key="k", value="overflow")
             self.assertEqual(node.process.wait(30), -signal.SIGSEGV)
         # It may have sent something in that turn: an early write shares an Apply with the entries of the start.
         handled = re.findall(r"state_machine +← \w+ +(\w+)", self.cli("trace", "read", node.data / "crash.rbt"))
         self.assertEqual(handled[-1], "Apply")
         self.cli("replay", node.data / "crash.rbt")
+        self.cli("replay", node.data / "crash.rbt", "--actor", "state_machine", "--values", "--break", "Apply *overflow*")
 
     def test_a_signal_and_a_crash_leave_a_file(self):
         self.start(nodes=1)
         node = self.cluster.node(1)
-        node.process.send_signal(signal.SIGUSR1)
-        eventually(lambda: "wrote the recent past" in node.log.read_text(), "it dumps")
+        self.dump(node)
         node.process.send_signal(signal.SIGABRT)
         self.assertEqual(node.process.wait(30), -signal.SIGABRT)
         for name in ("dump.rbt", "crash.rbt"):
             self.assertIn("leader of term 1", self.cli("replay", node.data / name))
             self.assertIn("Lead term=1", self.cli("trace", "read", node.data / name))
+            self.assertIn("storage, log to", self.cli("replay", node.data / name, "--actor", "storage"))
+            self.cli("replay", node.data / name.replace(".", "-gateway."), "--actor", "gateway")
         self.cluster.start()
         self.cluster.wait_until_ready()
 

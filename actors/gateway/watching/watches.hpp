@@ -125,12 +125,16 @@ private:
         bool present = false;     // all changes up to applied_ are
         Moment spoke;             // when the last message was queued
         Moment due;               // its place in due_
+        RAFTBUS_STATE(route, id, key, prefix, only, previous, caller, request, progress, keepalive,
+                      from, from_part, incarnation, checked, newest, revision, parts, seq, told,
+                      present, spoke, due);
     };
     using ByNumber = absl::btree_map<WatchNumber, Watched>;
     struct Client {
         absl::btree_map<std::string, WatchNumber> ids;
         absl::btree_set<WatchNumber> left_behind;  // they continue when the queue is empty
         Moment heard;                              // when its last request arrived
+        RAFTBUS_STATE(ids, left_behind, heard);
     };
     struct StringHash {
         using is_transparent = void;
@@ -205,6 +209,10 @@ private:
     absl::btree_map<RequestKey, WatchNumber> unanswered_;  // those that have not begun
     WatchNumber last_watch_;
     LogIndex applied_;
+    RAFTBUS_STATE(streams_, progress_timer_, progress_at_, awaits_report_, news_, share_, said_,
+                  waiting_events_, more_news_, leader_, leaderless_, watches_, clients_,
+                  by_connection_, bytes_, by_name_, expelled_, room_again_, due_, unanswered_,
+                  last_watch_, applied_);
 };
 
 template <class Reply>

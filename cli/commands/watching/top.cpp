@@ -176,6 +176,7 @@ Exit print_states(const Session& session, const std::vector<NodeView>& only) {
         if (name == actor) return print_reported(session, actor, reported, only);
     Value::Map states;
     for (const auto& [whose, recording] : recordings_of_nodes(session)) {
+        if (whose.part != recording::Part::raft) continue;
         recording::Replay replay(false);
         if (const auto fault = replay.play(recording.steps, recording::Replay::End::anywhere))
             throw replay_failure(whose, recording, replay, *fault, {});
