@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "messages/msgpack/reader.hpp"
 
+#include <endian.h>
+
+#include <cstring>
+
 namespace raftbus {
 namespace {
 
@@ -25,6 +29,16 @@ std::string_view to_string(MsgpackKind kind) {
                                           "a map",
                                           "an extension"};
     return names[static_cast<std::size_t>(kind)];
+}
+
+template <std::size_t Bytes>
+[[gnu::always_inline]] inline bool MsgpackReader::fixed_number(std::uint64_t& number) {
+    if (rest_.size() < Bytes) return false;
+    std::uint64_t big_endian = 0;
+    std::memcpy(&big_endian, rest_.data(), Bytes);
+    number = be64toh(big_endian) >> (64 - 8 * Bytes);
+    rest_.remove_prefix(Bytes);
+    return true;
 }
 
 // One head; with strings, binaries and extensions their content too.
@@ -59,6 +73,13 @@ std::string_view to_string(MsgpackKind kind) {
         value.kind = MsgpackKind::negative_integer;
         value.number = ~std::uint64_t{0xff} | type;
         return true;
+    }
+    // Most numbers have one of these sizes.
+    if (type >= 0xcd && type <= 0xcf) {
+        value.kind = MsgpackKind::unsigned_integer;
+        return type == 0xce   ? fixed_number<4>(value.number)
+               : type == 0xcd ? fixed_number<2>(value.number)
+                              : fixed_number<8>(value.number);
     }
     return wide_head(type, value);
 }
@@ -137,12 +158,9 @@ bool MsgpackReader::wide_head(std::uint8_t type, MsgpackValue& value) {
         case 0xcb:
             value.kind = MsgpackKind::floating;
             return skip(type == 0xca ? 4 : 8);
-        case 0xcc:
-        case 0xcd:
-        case 0xce:
-        case 0xcf:
+        case 0xcc:  // head() has read the wider ones
             value.kind = MsgpackKind::unsigned_integer;
-            return number(std::size_t{1} << (type - 0xcc), value.number);
+            return number(1, value.number);
         case 0xd0:
         case 0xd1:
         case 0xd2:

@@ -82,6 +82,8 @@ private:
         return true;
     }
 
+    template <std::size_t Bytes>
+    bool fixed_number(std::uint64_t& number);
     bool number(std::size_t bytes, std::uint64_t& number);
     bool content(std::size_t length_bytes, std::size_t extra, MsgpackValue& value);
     bool skip(std::size_t bytes);
