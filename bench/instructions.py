@@ -4,7 +4,8 @@
 
 usage: bench/instructions.py [ROUNDS] [set|get]     (default 3, set; needs valgrind)
 
-The leader of three nodes runs under callgrind, and has 256 requests in flight. Counts vary far less than times do.
+The leader of three nodes runs under callgrind, and has 256 requests in flight. Run it on a quiet machine:
+the counts depend on the sizes of the batches.
 """
 
 import os

@@ -146,6 +146,7 @@ void Calls::ask(Pending& call, Link& link, Body& body) {
     call.sent = steady_now();
     const Duration time = std::clamp(call.deadline - call.sent, {}, call.patience);
     if (!call.request.has_timeout_ms || &call == opener_) body.add("timeout_ms", to_ms(time));
+    link.set_reading(call.request.kind == Request::Kind::read);
     call.exchange.begin(link, body, time + kSlack, call.sent);
 }
 

@@ -19,10 +19,10 @@ constexpr Duration kConnectPatience = 2s;    // of a standing link; others wait 
 constexpr Duration kHandshakePatience = 1s;  // of those others
 constexpr int kPingMs = 500, kPingTimeoutMs = 2000;
 constexpr int kReconnectMs = 600'000;  // of libzmq, in effect never: a failed socket is replaced
-// After this many replies the requests that they have led to are sent, so the node works on those
-// while the rest is read. Before a request is given up, all that windows admit is read.
-constexpr std::size_t kRepliesPerTurn = 128, kRepliesBeforeGivingUp = 2048;
-constexpr std::size_t kUnsentBytesMax = 32 << 10, kParcelBytesMax = 8 << 10;
+// After the replies of a turn the requests that they have led to are sent. A node can work on some
+// reads while the rest is read here; but each batch of writes costs it a sync.
+constexpr std::size_t kReadsPerTurn = 128, kRepliesPerTurn = 2048;
+constexpr std::size_t kUnsentBytesMax = 128 << 10, kParcelBytesMax = 8 << 10;
 constexpr int kEvents = ZMQ_EVENT_CONNECT_DELAYED | ZMQ_EVENT_CONNECTED | ZMQ_EVENT_CLOSED |
                         ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_DISCONNECTED |
                         ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
@@ -160,7 +160,7 @@ void Link::flush() {
 // Sending may use up the signal that replies have come.
 void Link::flush_and_read() {
     flush();
-    read_replies(kRepliesPerTurn);
+    read_some_replies();
 }
 
 void Link::keep_watches_alive() {
@@ -224,7 +224,7 @@ void Link::open_socket() {
     monitor_ = zmq::socket_t(*rules_.context, zmq::socket_type::pair);
     monitor_socket(socket_, kEvents, monitor_);
 
-    loop_.add_reader(socket_.get(zmq::sockopt::fd), [this] { read_replies(kRepliesPerTurn); });
+    loop_.add_reader(socket_.get(zmq::sockopt::fd), [this] { read_some_replies(); });
     loop_.add_reader(monitor_.get(zmq::sockopt::fd), [this] { read_events(); });
     read_events();  // a socket signals only after it was found empty
     socket_.connect(address_);
@@ -285,7 +285,7 @@ void Link::read_events() {
             on_event(event, value);
             continue;
         }
-        read_replies(kRepliesBeforeGivingUp);
+        read_replies(kRepliesPerTurn);
         if (up()) fail(kBroke);
     }
 }
@@ -321,6 +321,10 @@ void Link::on_event(std::uint16_t event, std::uint32_t value) {
     }
 }
 
+void Link::read_some_replies() {
+    read_replies(reading_ ? kReadsPerTurn : kRepliesPerTurn);
+}
+
 void Link::read_replies(std::size_t enough) {
     zmq::message_t frame;
     std::vector<std::string_view> opened;
@@ -351,7 +355,7 @@ void Link::on_reply(const Reply& reply) {
 
 // If this thread was kept waiting, the reply may have come long ago.
 void Link::time_out(std::uint64_t id) {
-    read_replies(kRepliesBeforeGivingUp);
+    read_replies(kRepliesPerTurn);
     const auto found = exchanges_.find(id);
     if (found != exchanges_.end() && !found->second->timer_.running()) found->second->give_up();
 }

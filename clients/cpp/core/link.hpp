@@ -89,6 +89,8 @@ public:
 
     // Begins to connect. The link must be down, and not a standing one.
     void open();
+    // Whether its client is reading, as far as the last request shows. Only a matter of speed.
+    void set_reading(bool reading) { reading_ = reading; }
 
     const std::string& endpoint() const { return endpoint_; }
     bool up() const { return state_ == State::up; }
@@ -120,6 +122,7 @@ private:
     std::string why_not_connected() const;
     void read_events();
     void on_event(std::uint16_t event, std::uint32_t value);
+    void read_some_replies();
     void read_replies(std::size_t enough);
     void on_reply(const Reply& reply);
     void time_out(std::uint64_t id);
@@ -146,6 +149,7 @@ private:
     std::vector<zmq::message_t> unsent_;
     Parcel parcel_;  // the requests after those
     std::size_t unsent_bytes_ = 0;
+    bool reading_ = false;
     bool takes_parcels_ = false;  // the node has said so on this connection
     Exchange asking_;             // for STATUS
 
