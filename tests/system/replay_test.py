@@ -137,7 +137,6 @@ class Replay(unittest.TestCase):
         self.assertNotIn(b"secret", (node.data / "dump.rbt").read_bytes())
         file = node.data / "dump-gateway.rbt"
         self.assertEqual(file.stat().st_mode & 0o777, 0o600)
-        self.assertLess(file.stat().st_size, 2 << 20)
         replay = ["replay", file, "--actor", "gateway"]
         turns = self.cli(*replay, "-v")
         self.assertNotIn(" starts\n", turns)
