@@ -48,7 +48,7 @@ enum class ClientFault : std::uint8_t {
     bytes,        // more than twice the limit of one frame
     route_bytes,  // more than kRouteBytesMax before the body
     routing_id,   // it has a key, but not a routing id that the node gave it
-    parcel,       // its body begins like a parcel, but is none
+    parcel,       // its body begins like a parcel, but is malformed
 };
 // One request of a client, or one reply. `route` is every frame up to and including the first empty
 // one, packed; the reply carries it unchanged.
