@@ -103,6 +103,18 @@ class Vectors(unittest.TestCase):
         if os.environ.get("RAFTBUS_REWRITE"):
             rewrite(self.vectors["dialogue"])
 
+    def test_a_node_answers_the_parcels_as_listed(self):
+        cluster = self.enterContext(SecureCluster(1))
+        client = self.enterContext(cluster.client(1))
+        for vector in self.vectors["parcels"]:
+            client.send_body(bytes.fromhex(vector["hex"]))
+            replies = []
+            while len(replies) < len(vector["answered"]):
+                body = unpack(client.receive_frames()[1])
+                replies += body.get("parcel", [body])
+            answered = [{name: reply[name] for name in ("ok", "id") if name in reply} for reply in replies]
+            self.assertCountEqual(answered, vector["answered"], vector["about"])
+
     def test_each_op_error_and_event_of_the_page_has_a_vector(self):
         page = (ROOT / "docs/protocol.md").read_text()
         operations, failures = (re.search(rf"^## {name}\n(.*?)^## ", page, re.M | re.S)[1]
