@@ -348,12 +348,11 @@ Verb replay_verb() {
             "first difference, or where a check fails.\n"
             "Nodes always record their recent past. raftbus trace last -w FILE fetches that of "
             "election, replicator and storage; a node that crashes leaves it in crash.rbt in its "
-            "data "
-            "directory, and SIGUSR1 makes dump.rbt there. The gateway's holds keys and values, and "
-            "is only written beside these, as crash-gateway.rbt and dump-gateway.rbt. The state "
-            "machine runs again from a copy of the node's checkpoint and log, and its digests are "
-            "compared. The files of --record-values and raftbus sim -w have each turn of all five "
-            "(docs/replay.md).",
+            "data directory, and SIGUSR1 makes dump.rbt there. The gateway's holds keys and "
+            "values, and is only written beside these, as crash-gateway.rbt and dump-gateway.rbt. "
+            "The state machine runs again from a copy of the node's checkpoint and log, and its "
+            "digests are compared. The files of --record-values and raftbus sim -w have each turn "
+            "of all five (docs/replay.md).",
         .options =
             {{.name = "node", .value = "N", .help = "whose recording, if the file has several"},
              {.name = "actor",
