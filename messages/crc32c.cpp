@@ -88,6 +88,7 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(std::string_view by
             std::uint64_t second = 0, third = 0;
             // The processor does not foresee three strides.
             const char* ahead = left >= 9 * kStride ? p + 6 * kStride : p;
+#pragma GCC unroll 8
             for (std::size_t at = 0; at < kStride; at += 8) {
                 __builtin_prefetch(ahead + 3 * at);
                 crc = _mm_crc32_u64(crc, word_at(p + at));
@@ -97,6 +98,7 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(std::string_view by
             crc = behind_stride(behind_stride(crc) ^ second) ^ third;
         }
     }
+#pragma GCC unroll 8
     for (; left >= 8; p += 8, left -= 8) crc = _mm_crc32_u64(crc, word_at(p));
     auto narrow = static_cast<std::uint32_t>(crc);
     for (; left > 0; ++p, --left) narrow = _mm_crc32_u8(narrow, static_cast<std::uint8_t>(*p));

@@ -6,21 +6,16 @@ namespace {
 
 char zeros[BodyReceiver::kBodyBytesMax];  // never written, so they take no memory
 
-// The first frames, as far as they are short bodies of one client; and the bytes of those bodies.
-std::pair<std::span<const ClientFrame>, std::size_t> first_run(std::span<const ClientFrame> all) {
-    const std::string_view route = all[0].route.view(), key = all[0].public_key.view();
-    const auto same = [](const SharedBytes& a, std::string_view b) {
-        return a.size() == b.size() && (a.data() == b.data() || a.view() == b);
-    };
-    std::size_t bytes = 0;
-    const auto end = std::ranges::find_if_not(all, [&](const ClientFrame& frame) {
-        if (!frame.body || frame.body->size() >= kInlineBytesMax) return false;  // no body: a fault
-        if (!same(frame.route, route) || !same(frame.public_key, key)) return false;
-        bytes += frame.body->size();
-        return true;
-    });
-    return {{all.begin(), end}, bytes};
+bool same(const SharedBytes& a, std::string_view b) {
+    if (a.data() == b.data()) [[likely]]
+        return a.size() == b.size();
+    return a.view() == b;
 }
+
+template <auto... kByte>
+constexpr char kBytes[] = {static_cast<char>(kByte)...};
+template <auto... kByte>
+constexpr std::string_view kHead{kBytes<kByte...>, sizeof...(kByte)};
 
 }  // namespace
 
@@ -36,14 +31,13 @@ void Writer::name(std::string_view& names) {
     text(first.substr(0, first.size() - (first.ends_with('_') ? 1 : 0)));
 }
 
-void Writer::flush() {
-    to_.append(buffer_, static_cast<std::size_t>(next_ - buffer_));
-    next_ = buffer_;
-}
-
-void Writer::make_room(std::size_t more) {
-    flush();
-    if (to_.size() + more > bytes_max_) throw TooLong{};
+void Writer::make_room(std::size_t size) {
+    constexpr std::size_t kAheadMax = 4096;
+    const std::size_t used = written().size();
+    if (used + size > bytes_max_) throw TooLong{};
+    memory_.resize(used + size + std::min(used, kAheadMax));
+    next_ = memory_.data() + used;
+    end_ = memory_.data() + memory_.size();
 }
 
 void Writer::text(std::string_view v) {
@@ -55,12 +49,6 @@ void Writer::long_bytes(std::string_view v) {
     head(kBin32, static_cast<std::uint32_t>(v.size()));
     if (v.size() >= kInlineBytesMax) long_bytes_ += v.size();
     content(v);
-}
-
-void Writer::content(std::string_view v) {
-    if (v.size() <= UINT8_MAX) return void(v.copy(take(v.size()), v.size()));
-    make_room(v.size());
-    to_ += v;
 }
 
 std::string_view Reader::view() {
@@ -102,32 +90,48 @@ bool Reader::is_made_up(const SharedBytes& body) {
 // bytes each, the bodies in one piece]. Any other frame is written as [frame].
 
 void Writer::frames(std::span<const ClientFrame> all) {
-    std::vector<std::pair<std::span<const ClientFrame>, std::size_t>> runs;
-    for (; !all.empty(); all = all.subspan(runs.back().first.size())) {
-        runs.push_back(first_run(keeps_all_ ? all : all.first(1)));
-        if (runs.back().first.empty()) runs.back().first = all.first(1);
+    head(kArray32, 0);
+    const std::size_t place_of_count = written().size() - sizeof(std::uint32_t);
+    std::uint32_t runs = 0;
+    for (; !all.empty(); ++runs) {
+        const std::size_t taken = keeps_all_ ? run_of_frames(all) : 0;
+        if (taken == 0) array(1), put(all[0]);
+        all = all.subspan(std::max<std::size_t>(taken, 1));
     }
-    array(runs.size());
-    for (const auto& [run, bytes] : runs)
-        run.size() == 1 ? (array(1), put(run[0])) : run_of_frames(run, bytes);
+    runs = htobe32(runs);
+    std::memcpy(memory_.data() + place_of_count, &runs, sizeof runs);
 }
 
-// Bodies that lie side by side, as most do, are copied at once.
-void Writer::run_of_frames(std::span<const ClientFrame> run, std::size_t bytes) {
-    array(4), put(run[0].route), put(run[0].public_key);
-    head(kBin32, static_cast<std::uint32_t>(2 * run.size()));
-    make_room(2 * run.size() + bytes);
-    to_.reserve(to_.size() + 2 * run.size() + bytes + 1 +
-                sizeof(std::uint32_t));  // `size` stays valid
-    to_.append(2 * run.size(), '\0');
-    char* size = to_.data() + to_.size() - 2 * run.size();
+// Writes the first frames and returns their count, or 0 if they make no run.
+std::size_t Writer::run_of_frames(std::span<const ClientFrame> all) {
+    const std::string_view route = all[0].route.view(), key = all[0].public_key.view();
+    std::array<std::uint16_t, 512> sizes;
+    const char *begin = nullptr, *next = nullptr;  // of the last bodies that lie side by side
+    std::size_t count = 0, apart = 0;              // bytes before those; mostly none
+    for (const ClientFrame& frame : all.first(std::min(all.size(), sizes.size()))) {
+        if (!frame.body || frame.body->size() >= kInlineBytesMax) break;  // no body: a fault
+        if (!same(frame.route, route) || !same(frame.public_key, key)) break;
+        const std::string_view body = frame.body->view();
+        if (body.data() != next) [[unlikely]]
+            apart += static_cast<std::size_t>(next - std::exchange(begin, body.data()));
+        next = body.data() + body.size();
+        sizes[count++] = htobe16(static_cast<std::uint16_t>(body.size()));
+    }
+    const std::size_t bytes = apart + static_cast<std::size_t>(next - begin);
+    if (count < 2) return 0;
+    array(4), put(all[0].route), put(all[0].public_key);
+    head(kBin32, static_cast<std::uint32_t>(2 * count));
+    content({reinterpret_cast<const char*>(sizes.data()), 2 * count});
     head(kBin32, static_cast<std::uint32_t>(bytes));
+    apart == 0 ? content({begin, next}) : bodies_of(all.first(count));
+    return count;
+}
+
+void Writer::bodies_of(std::span<const ClientFrame> run) {
     const char *begin = nullptr, *end = nullptr;
     for (const ClientFrame& frame : run) {
         const std::string_view body = frame.body->view();
-        const std::uint16_t packed = htobe16(static_cast<std::uint16_t>(body.size()));
-        std::memcpy(std::exchange(size, size + 2), &packed, 2);
-        if (body.data() != end) [[unlikely]] {
+        if (body.data() != end) {
             content({begin, end});
             begin = body.data();
         }
@@ -159,26 +163,53 @@ std::vector<ClientFrame> Reader::frames() {
     return all;
 }
 
-// ---- outcomes
+// ---- outcomes, queries and answers
+//
+// Most are of their variant's first kind. quickly() gives such an item the bytes that put() would,
+// but for the width of its revision; or it returns null, and leaves the item to put().
 
-// A Written gets the bytes that put() would give it, but for the width of its revision.
-void Writer::outcomes(std::span<const CommandOutcome> all) {
-    static_assert(Written::kFieldNames == "revision, found");
+template <class Variant>
+void Writer::mostly_first(const std::vector<Variant>& all) {
+    constexpr std::size_t kItemBytesMax = UINT8_MAX + 32;
+    const bool quick = keeps_all_;
     array(all.size());
-    for (const CommandOutcome& outcome : all) {
-        const Written* const written = std::get_if<0>(&outcome);
-        if (!written || named_) {
-            put(outcome);
-            continue;
+    for (auto item = all.begin(), end = all.end(); item != end;) {
+        char* at = room(kItemBytesMax);
+        const char* const last = end_ - kItemBytesMax;
+        for (; quick && item != end && at <= last && item->index() == 0; ++item) {
+            char* const behind = quickly(at, *std::get_if<0>(&*item));
+            if (!behind) break;
+            at = behind;
         }
-        constexpr std::uint8_t kHead[] = {kFixArray | 2, 0, kFixArray | 2, kUint64};
-        const std::uint64_t revision = htobe64(written->revision);
-        const bool found = written->found;
-        char* const place = take(sizeof kHead + sizeof revision + 1);
-        std::memcpy(place, kHead, sizeof kHead);
-        std::memcpy(place + sizeof kHead, &revision, sizeof revision);
-        place[sizeof kHead + sizeof revision] = static_cast<char>(found ? kTrue : kFalse);
+        next_ = at;
+        if (item != end && at <= last) put(*item++);
     }
+}
+
+template void Writer::mostly_first(const std::vector<CommandOutcome>&);
+template void Writer::mostly_first(const std::vector<Query>&);
+template void Writer::mostly_first(const std::vector<Answer>&);
+
+inline char* Writer::quickly(char* at, const Written& written) {
+    const auto [revision, found] = written;
+    at = typed(with(at, kHead<kFixArray | 2, 0, kFixArray | 2>), kUint64, htobe64(revision));
+    return flat(at, found);
+}
+
+inline char* Writer::quickly(char* at, const GetQuery& query) {
+    const auto& [key, as_of] = query;
+    if (key.size() > UINT8_MAX) return nullptr;
+    at = with(at, kHead<kFixArray | 2, 0, kFixArray | 2, kBin8>);
+    return flat(with_short(at, key.view()), as_of);
+}
+
+inline char* Writer::quickly(char* at, const GetAnswer& answer) {
+    const auto& [item, as_of] = answer;
+    if (!item) return nullptr;
+    const auto& [key, value, revision] = *item;
+    if (!key.empty() || value.size() > UINT8_MAX) return nullptr;
+    at = with(at, kHead<kFixArray | 2, 0, kFixArray | 2, kFixArray | 3, kBin8, 0, kBin8>);
+    return flat(typed(with_short(at, value.view()), kUint64, htobe64(revision)), as_of);
 }
 
 }  // namespace raftbus::recording

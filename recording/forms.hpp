@@ -77,38 +77,47 @@ enum class Form : std::uint8_t {
     bodies,  // are kept
 };
 
-// Each request passes through here, so it writes msgpack itself, into a buffer on the stack. `to`
-// is complete once it is destroyed.
+template <class T>
+concept Scalar = wire::Number<T> || wire::Enumerator<T> || wire::StrongNumber<T> ||
+    std::same_as<T, Duration> || std::same_as<T, Moment>;
+// Frequent structs that have only scalars, and structs of them.
+template <class T>
+concept Flat = std::same_as<T, Envelope> || std::same_as<T, Cause> || std::same_as<T, Address> ||
+    std::same_as<T, BatchHeader>;
+
+// Each request passes through here, so it writes msgpack itself.
 class Writer {
 public:
-    struct TooLong {};  // is thrown soon after `to` would have more than `bytes_max`
-    Writer(std::string& to, Form form, std::size_t bytes_max = SIZE_MAX)
-        : to_(to),
+    struct TooLong {};  // is thrown soon after it has written more than `bytes_max`
+    // Writes over `memory` from its beginning, and makes it longer if it has to.
+    Writer(std::string& memory, Form form, std::size_t bytes_max = SIZE_MAX)
+        : memory_(memory),
           bytes_max_(bytes_max),
           named_(form == Form::named),
           keeps_all_(form == Form::bodies) {}
     Writer(Writer&&) = delete;
-    ~Writer() { flush(); }
 
+    std::string_view written() const { return {memory_.data(), next_}; }
     // Of the bodies of kInlineBytesMax and more that were written.
     std::size_t long_bytes() const { return long_bytes_; }
     void array(std::size_t size) {
         size <= kFixArrayMax ? byte(kFixArray | size) : head(kArray32, std::uint32_t(size));
     }
+    template <std::size_t>
+    struct Array {};  // the head of one with that many items
+    // Writes scalars, flat structs without their names, and heads of arrays.
+    template <class... T>
+    [[gnu::flatten]] void flats(const T&... v) {
+        char* at = room(((Scalar<T> ? kNumberBytesMax : kNumberBytesMax * sizeof v) + ...));
+        ((at = flat(at, v)), ...);
+        next_ = at;
+    }
     template <class T>
     void put(const T& v) {
-        if constexpr (std::same_as<T, bool>) {
-            byte(v ? kTrue : kFalse);
-        } else if constexpr (wire::Number<T>) {
-            std::is_signed_v<T> ? signed_number(std::int64_t(v)) : number(std::uint64_t(v));
-        } else if constexpr (wire::Enumerator<T>) {
-            number(static_cast<std::uint64_t>(v));
-        } else if constexpr (wire::StrongNumber<T>) {
-            put(v.value);
-        } else if constexpr (std::same_as<T, Duration>) {
-            put(v.count());
-        } else if constexpr (std::same_as<T, Moment>) {
-            put(v.time_since_epoch());
+        if constexpr (Scalar<T>) {
+            flats(v);
+        } else if constexpr (Flat<T>) {
+            named_ ? members(v) : flats(v);
         } else if constexpr (std::same_as<T, Seconds>) {
             number(std::bit_cast<std::uint64_t>(v.count()));
         } else if constexpr (std::same_as<T, std::string>) {
@@ -129,8 +138,10 @@ public:
             v.visit([&](const auto& one) { put(one); });
         } else if constexpr (std::same_as<T, std::vector<ClientFrame>>) {
             frames(v);
-        } else if constexpr (std::same_as<T, std::vector<CommandOutcome>>) {
-            outcomes(v);
+        } else if constexpr (std::same_as<T, std::vector<CommandOutcome>> ||
+                             std::same_as<T, std::vector<Query>> ||
+                             std::same_as<T, std::vector<Answer>>) {
+            mostly_first(v);
         } else if constexpr (kIsA<T, std::unordered_map>) {  // equal ones give equal bytes
             std::vector<const typename T::value_type*> sorted;
             for (const auto& item : v) sorted.push_back(&item);
@@ -158,60 +169,92 @@ private:
         if constexpr (std::same_as<T, Batch> || std::same_as<T, StateInstalled>)
             keeps_bodies_ = false;
     }
-    // These two have an item for each request, so they have shorter ways.
+    // These have an item for each request, so they have shorter ways.
     void frames(std::span<const ClientFrame> all);
-    void outcomes(std::span<const CommandOutcome> all);
-    void run_of_frames(std::span<const ClientFrame> run, std::size_t bytes);
+    std::size_t run_of_frames(std::span<const ClientFrame> all);
+    void bodies_of(std::span<const ClientFrame> run);
+    template <class Variant>
+    void mostly_first(const std::vector<Variant>& all);
     void open(std::size_t count, std::string_view names);
     // Writes the first of "a_, b_" and removes it; nothing if there is no name.
     void name(std::string_view& names);
-    void number(std::uint64_t v) {
-        v <= kFixIntMax   ? byte(v)
-        : v <= UINT32_MAX ? head(kUint32, std::uint32_t(v))
-                          : wide(kUint64, v);
-    }
-    void signed_number(std::int64_t v) {
-        v < 0 ? wide(kInt64, std::uint64_t(v)) : number(std::uint64_t(v));
-    }
+    void number(std::uint64_t v) { put(v); }
     void bytes(std::string_view v) {
         if (v.size() > UINT8_MAX) return long_bytes(v);
-        char* const place = take(2 + v.size());
-        place[0] = static_cast<char>(kBin8), place[1] = static_cast<char>(v.size());
-        if (!v.empty()) std::memcpy(place + 2, v.data(), v.size());
+        next_ = with_short(with_byte(room(2 + v.size()), kBin8), v);
     }
     void text(std::string_view v);
     void long_bytes(std::string_view v);
-    void content(std::string_view v);
-    void head(std::uint8_t type, std::uint32_t v) { typed(type, htobe32(v)); }
-    void wide(std::uint8_t type, std::uint64_t v) { typed(type, htobe64(v)); }
-    void typed(std::uint8_t type, auto big_endian) {
-        char* const place = take(1 + sizeof big_endian);
-        place[0] = static_cast<char>(type);
-        std::memcpy(place + 1, &big_endian, sizeof big_endian);
+    void content(std::string_view v) { next_ = with(room(v.size()), v); }
+    void head(std::uint8_t type, std::uint32_t v) {
+        next_ = typed(room(kNumberBytesMax), type, htobe32(v));
     }
-    void byte(std::uint64_t v) { *take(1) = static_cast<char>(v); }
-    // For a few hundred bytes at most.
-    char* take(std::size_t size) {
-        if (size > static_cast<std::size_t>(std::end(buffer_) - next_)) [[unlikely]]
+    void byte(std::uint64_t v) { next_ = with_byte(room(1), v); }
+    // Where the next `size` bytes go.
+    char* room(std::size_t size) {
+        if (size > static_cast<std::size_t>(end_ - next_)) [[unlikely]]
             make_room(size);
-        return std::exchange(next_, next_ + size);
+        return next_;
     }
-    void make_room(std::size_t more);
-    void flush();
+    void make_room(std::size_t size);
 
+    // These write at a place that has room, and return the place behind. It stays in a register,
+    // which next_ cannot: any byte that is written might change a member.
+    template <std::size_t size>
+    static char* flat(char* at, Array<size>) {
+        static_assert(size <= kFixArrayMax);
+        return with_byte(at, kFixArray | size);
+    }
+    template <class T>
+    static char* flat(char* at, const T& v) {
+        if constexpr (std::same_as<T, bool>) {
+            return with_byte(at, kFalse + v);
+        } else if constexpr (wire::StrongNumber<T>) {
+            return flat(at, v.value);
+        } else if constexpr (std::same_as<T, Duration>) {
+            return flat(at, v.count());
+        } else if constexpr (std::same_as<T, Moment>) {
+            return flat(at, v.time_since_epoch());
+        } else if constexpr (Scalar<T>) {
+            const auto n = static_cast<std::uint64_t>(v);
+            const bool negative = std::is_signed_v<T> && n > INT64_MAX;
+            return n <= kFixIntMax   ? with_byte(at, n)
+                   : n <= UINT32_MAX ? typed(at, kUint32, htobe32(std::uint32_t(n)))
+                                     : typed(at, negative ? kInt64 : kUint64, htobe64(n));
+        } else {
+            with_members(const_cast<T&>(v), [&](std::string_view, const auto&... member) {
+                at = flat(at, Array<sizeof...(member)>());
+                ((at = flat(at, member)), ...);
+            });
+            return at;
+        }
+    }
+    static char* quickly(char* at, const Written& written);
+    static char* quickly(char* at, const GetQuery& query);
+    static char* quickly(char* at, const GetAnswer& answer);
+    static char* typed(char* at, std::uint8_t type, auto big_endian) {
+        std::memcpy(with_byte(at, type), &big_endian, sizeof big_endian);
+        return at + 1 + sizeof big_endian;
+    }
+    static char* with_byte(char* at, std::uint64_t v) { return *at = static_cast<char>(v), at + 1; }
+    static char* with(char* at, std::string_view v) { return at + v.copy(at, v.size()); }
+    static char* with_short(char* at, std::string_view v) {
+        return with(with_byte(at, v.size()), v);
+    }
+
+    static constexpr std::size_t kNumberBytesMax = 9;
     static constexpr std::uint8_t kFixIntMax = 0x7f, kFixArray = 0x90, kFixArrayMax = 15,
                                   kFixStr = 0xa0, kFixStrMax = 31, kNil = 0xc0, kFalse = 0xc2,
-                                  kTrue = 0xc3, kBin8 = 0xc4, kBin32 = 0xc6, kUint32 = 0xce,
-                                  kUint64 = 0xcf, kInt64 = 0xd3, kStr32 = 0xdb, kArray32 = 0xdd,
-                                  kMap32 = 0xdf;
+                                  kBin8 = 0xc4, kBin32 = 0xc6, kUint32 = 0xce, kUint64 = 0xcf,
+                                  kInt64 = 0xd3, kStr32 = 0xdb, kArray32 = 0xdd, kMap32 = 0xdf;
 
-    std::string& to_;
+    std::string& memory_;
     const std::size_t bytes_max_;
     const bool named_, keeps_all_;
     bool keeps_bodies_ = false;
     std::size_t long_bytes_ = 0;
-    char* next_ = buffer_;
-    char buffer_[4096];
+    char* next_ = memory_.data();
+    char* end_ = next_ + memory_.size();
 };
 
 // Throws wire::Malformed.
@@ -316,7 +359,9 @@ private:
 template <class T>
 std::string written(const T& object, Form form, std::size_t bytes_max = SIZE_MAX) {
     std::string bytes;
-    Writer(bytes, form, bytes_max).put(object);
+    Writer out(bytes, form, bytes_max);
+    out.put(object);
+    bytes.resize(out.written().size());
     return bytes;
 }
 

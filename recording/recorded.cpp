@@ -16,10 +16,17 @@ Recorded::Recorded(Tape& tape, Context& world, BeforeTurn before_turn)
 
 // ---- turns
 
-Listening Recorded::begin(decltype(Turn::given) given) {
+// `write_it` returns the bytes of the turn.
+Listening Recorded::begin_with(auto write_it) {
     if (before_turn_ && actor_) before_turn_(*this);
-    write(Turn{self_.actor, now(), std::move(given)});
+    if (!rests_) add(write_it());
     return {tape_, &to_tape_};
+}
+
+Listening Recorded::begin(decltype(Turn::given) given) {
+    return begin_with([&] {
+        return write_step(memory_, Turn{self_.actor, now(), std::move(given)});
+    });
 }
 
 void Recorded::adopt(Made made, const std::function<std::unique_ptr<Actor>()>& make) {
@@ -33,13 +40,8 @@ void Recorded::start() {
 }
 
 bool Recorded::receive(const Envelope& envelope, const AnyMessage& message) {
-    if (before_turn_) before_turn_(*this);
-    if (!rests_) {
-        step_.clear();
-        long_bytes_ += append_turn(step_, now(), envelope, message);
-        add_step();
-    }
-    const Listening turn(tape_, &to_tape_);
+    const Listening turn =
+        begin_with([&] { return write_turn(memory_, now(), envelope, message); });
     return actor_->receive(envelope, message);
 }
 
@@ -62,7 +64,8 @@ void Recorded::on_job_done(JobId id) {
 
 void Recorded::on_drained() {
     if (self_.actor == ActorName::election) return;  // it answers each message at once
-    const Listening turn = begin(Drained{cause()});
+    const Listening turn =
+        begin_with([&] { return write_drained(memory_, self_.actor, now(), cause()); });
     actor_->on_drained();
 }
 
@@ -75,12 +78,12 @@ WallTime Recorded::wall_time() const {
 void Recorded::post(Address to, AnyMessage&& message, const Cause& cause) {
     constexpr std::size_t kHashedFrom = 256;  // bytes; a short message is of more use than its hash
     if (!rests_) {
-        step_.clear();
-        long_bytes_ += append_sent(step_, self_.actor, to, cause, message);
-        if (hashes_ && step_.size() >= kHashedFrom)
-            write(Hashed{to, message.type(), step_.size(), crc32c(step_)});
-        else
-            add_step();
+        StepBytes sent = write_sent(memory_, self_.actor, to, cause, message);
+        if (hashes_ && sent.bytes.size() >= kHashedFrom) {
+            const Hashed hashed{to, message.type(), sent.bytes.size(), crc32c(sent.bytes)};
+            sent.bytes = write_step(memory_, hashed).bytes;
+        }
+        add(sent);
     }
     world_.send(to, std::move(message), cause);
 }
@@ -128,16 +131,13 @@ std::uint64_t Recorded::drawn(std::uint64_t number) const {
 }
 
 void Recorded::write(const Step& step) const {
-    if (rests_) return;
-    step_.clear();
-    append_step(step_, step);
-    add_step();
+    if (!rests_) add(write_step(memory_, step));
 }
 
-void Recorded::add_step() const {
-    constexpr std::size_t kKeptBytesMax = 1 << 20;
-    tape_.add(step_);
-    if (step_.capacity() > kKeptBytesMax) std::string().swap(step_);
+void Recorded::add(const StepBytes& step) const {
+    long_bytes_ += step.long_bodies;
+    tape_.add(step.bytes);
+    if (memory_.size() > kStepMemoryMax) std::string().swap(memory_);
 }
 
 }  // namespace raftbus::recording

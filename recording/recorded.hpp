@@ -69,10 +69,11 @@ private:
     void mark(RequestId request, std::string_view text) override { world_.mark(request, text); }
 
     [[nodiscard]] Listening begin(decltype(Turn::given) given);
+    [[nodiscard]] Listening begin_with(auto write_it);
     std::function<void()> listened_to(JobId id, std::function<void()> work);
     std::uint64_t drawn(std::uint64_t number) const;
     void write(const Step& step) const;
-    void add_step() const;
+    void add(const StepBytes& step) const;
 
     Tape& tape_;
     Context& world_;
@@ -81,9 +82,9 @@ private:
     const bool hashes_;
     const Tape::Listener to_tape_;
     std::map<JobId, std::deque<std::shared_ptr<Job>>> jobs_;  // those of one id end in order
-    mutable std::string step_;                                // only for its memory
+    mutable std::string memory_;                              // for one step
     bool rests_ = false;
-    std::uint64_t long_bytes_ = 0;
+    mutable std::uint64_t long_bytes_ = 0;
     std::unique_ptr<Actor> actor_;
 };
 

@@ -36,11 +36,9 @@ void Recorder::maybe_take_picture(const Context& context) {
     const bool at_start = !std::exchange(begun_, true);
     if (!at_start && !tape_->wants_picture()) return;
     CHECK(election_ && replicator_, "both are made before either is started");
-    std::string step;
-    append_step(step,
-                Picture{context.self().node, at_start, context.now(), context.wall_time(),
-                        picture_of(options_), picture_of(*election_), picture_of(*replicator_)});
-    tape_->add_picture(step);
+    tape_->add_picture(
+        bytes_of(Picture{context.self().node, at_start, context.now(), context.wall_time(),
+                         picture_of(options_), picture_of(*election_), picture_of(*replicator_)}));
 }
 
 }  // namespace raftbus::recording

@@ -61,6 +61,14 @@ Form form_for(ActorName actor) {
     return holds_values(part_of(actor)) ? Form::bodies : Form::sizes;
 }
 
+// Writes a Turn up to what it was given.
+template <class Given>
+void open_turn(Writer& out, ActorName actor, Moment now) {
+    constexpr std::size_t kGiven = place_in<Given>(static_cast<decltype(Turn::given)*>(nullptr));
+    out.flats(Writer::Array<2>(), kStepNumber<Turn>, Writer::Array<3>(), actor, now,
+              Writer::Array<2>(), kGiven);
+}
+
 template <class T>
 void gather_bodies(const T& v, std::vector<SharedBytes>& bodies) {
     const auto gather = [&](const auto&... part) { (gather_bodies(part, bodies), ...); };
@@ -93,27 +101,41 @@ std::string_view name_of_part(Part part) {
 
 // ---- steps
 
-void append_step(std::string& to, const Step& step) {
-    Writer(to, std::holds_alternative<Asked>(step) ? Form::bodies : Form::sizes).put(step);
+StepBytes write_step(std::string& memory, const Step& step) {
+    Writer out(memory, std::holds_alternative<Asked>(step) ? Form::bodies : Form::sizes);
+    out.put(step);
+    return {out.written(), out.long_bytes()};
 }
 
-std::size_t append_turn(std::string& to, Moment now, const Envelope& envelope,
-                        const AnyMessage& message) {
-    Writer out(to, form_for(envelope.to.actor));
-    out.array(2), out.put(kStepNumber<Turn>);
-    out.array(3), out.put(envelope.to.actor), out.put(now);
-    out.array(2), out.put(place_in<Delivery>(static_cast<decltype(Turn::given)*>(nullptr)));
-    out.array(2), out.put(envelope), out.put(message);
-    return out.long_bytes();
+std::string bytes_of(const Step& step) {
+    std::string bytes;
+    bytes.resize(write_step(bytes, step).bytes.size());
+    return bytes;
 }
 
-std::size_t append_sent(std::string& to, ActorName sender, Address receiver, const Cause& cause,
-                        const AnyMessage& message) {
+StepBytes write_turn(std::string& memory, Moment now, const Envelope& envelope,
+                     const AnyMessage& message) {
+    Writer out(memory, form_for(envelope.to.actor));
+    open_turn<Delivery>(out, envelope.to.actor, now);
+    out.flats(Writer::Array<2>(), envelope);
+    out.put(message);
+    return {out.written(), out.long_bytes()};
+}
+
+StepBytes write_drained(std::string& memory, ActorName actor, Moment now, const Cause& cause) {
+    Writer out(memory, Form::sizes);
+    open_turn<Drained>(out, actor, now);
+    out.flats(Writer::Array<1>(), cause);
+    return {out.written()};
+}
+
+StepBytes write_sent(std::string& memory, ActorName sender, Address receiver, const Cause& cause,
+                     const AnyMessage& message) {
     // A proposal names the checksum of its body.
-    Writer out(to, message.get_if<Propose>() ? Form::sizes : form_for(sender));
-    out.array(2), out.put(kStepNumber<Sent>);
-    out.array(3), out.put(receiver), out.put(cause), out.put(message);
-    return out.long_bytes();
+    Writer out(memory, message.get_if<Propose>() ? Form::sizes : form_for(sender));
+    out.flats(Writer::Array<2>(), kStepNumber<Sent>, Writer::Array<3>(), receiver, cause);
+    out.put(message);
+    return {out.written(), out.long_bytes()};
 }
 
 std::string_view first_step(std::string_view steps) {

@@ -125,14 +125,22 @@ struct Asked {
 
 using Step = std::variant<Picture, Turn, Sent, TimerSet, Drawn, Logged, Asked, DataPicture, Hashed>;
 
-// Appends one msgpack value.
-void append_step(std::string& to, const Step& step);
-// The same for the two frequent steps, without a copy of the message. Whether bodies are kept
-// follows from the actor. They return the bytes of the long bodies that were kept.
-std::size_t append_turn(std::string& to, Moment now, const Envelope& envelope,
-                        const AnyMessage& message);
-std::size_t append_sent(std::string& to, ActorName sender, Address receiver, const Cause& cause,
-                        const AnyMessage& message);
+// A step as one msgpack value. It is written over `memory`, which a caller may use again and again.
+struct StepBytes {
+    std::string_view bytes;
+    std::size_t long_bodies = 0;  // how many of those bytes belong to long bodies
+};
+StepBytes write_step(std::string& memory, const Step& step);
+// The same for the frequent steps, without a copy of the message. Whether bodies are kept
+// follows from the actor.
+StepBytes write_turn(std::string& memory, Moment now, const Envelope& envelope,
+                     const AnyMessage& message);
+StepBytes write_sent(std::string& memory, ActorName sender, Address receiver, const Cause& cause,
+                     const AnyMessage& message);
+StepBytes write_drained(std::string& memory, ActorName actor, Moment now, const Cause& cause);
+// The same in memory of its own.
+std::string bytes_of(const Step& step);
+inline constexpr std::size_t kStepMemoryMax = 1 << 20;  // more is not worth keeping
 
 // The first step of `steps`, as bytes; empty if there is no whole one.
 std::string_view first_step(std::string_view steps);

@@ -36,10 +36,15 @@ public:
     // Takes what the calling thread asks now; null outside of turns and jobs. A tape whose actor
     // has its jobs run on other threads has one for each thread.
     using Listener = std::function<void(std::string_view step)>;
-    virtual const Listener*& listener() { return listener_; }
+    const Listener*& listener() { return of_thread().listener; }
+    struct OfThread {
+        const Listener* listener = nullptr;
+        std::string values, step;  // only for their memory
+    };
+    virtual OfThread& of_thread() { return of_thread_; }
 
 private:
-    const Listener* listener_ = nullptr;
+    OfThread of_thread_;
 };
 
 // Sets the calling thread's listener for as long as it lives.

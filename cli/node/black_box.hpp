@@ -13,8 +13,8 @@ namespace raftbus::cli {
 class ThreadedTape : public recording::Tape {
 public:
     // A thread works for one actor at a time, so all tapes can share it.
-    const Listener*& listener() override {
-        thread_local const Listener* of_this_thread = nullptr;
+    OfThread& of_thread() override {
+        thread_local OfThread of_this_thread;
         return of_this_thread;
     }
 };

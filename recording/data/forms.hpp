@@ -61,6 +61,7 @@ std::string packed(const T&... values) {
     if constexpr (sizeof...(T) > 0) {
         Writer out(bytes, form);
         (out.put(values), ...);
+        bytes.resize(out.written().size());
     }
     return bytes;
 }

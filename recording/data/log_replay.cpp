@@ -50,9 +50,7 @@ public:
     }
     void log(LogLevel level, std::string_view text) override {
         last_line = text;
-        std::string step;
-        append_step(step, Logged{level, last_line});
-        if (watch_.step) watch_.step(step);
+        if (watch_.step) watch_.step(bytes_of(Logged{level, last_line}));
     }
     bool traced() const override { return false; }
     void mark(RequestId, std::string_view) override {}
@@ -66,9 +64,9 @@ public:
 private:
     void post(Address to, AnyMessage&& message, const Cause& cause) override {
         if (const auto* told = message.get_if<Applied>()) applied = *told;
-        std::string step;
-        append_sent(step, ActorName::state_machine, to, cause, message);
-        if (watch_.step) watch_.step(step);
+        if (!watch_.step) return;
+        std::string memory;
+        watch_.step(write_sent(memory, ActorName::state_machine, to, cause, message).bytes);
     }
 
     const NodeId node_;

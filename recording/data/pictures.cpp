@@ -37,11 +37,10 @@ void Photographer::before_turn(Recorded& recorded) {
     } else if (now < rests_until_) {
         return;
     }
-    std::string members = members_(thrift.picture_bytes_max), step;
+    std::string members = members_(thrift.picture_bytes_max);
     if (members.empty()) return rest(recorded);
-    append_step(step, DataPicture{world_.self(), recorded.rests(), now, world_.wall_time(),
-                                  options_(), std::move(members)});
-    tape_.add_picture(step);
+    tape_.add_picture(bytes_of(DataPicture{world_.self(), recorded.rests(), now, world_.wall_time(),
+                                           options_(), std::move(members)}));
     recorded.rest(false);
 }
 

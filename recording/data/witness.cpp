@@ -15,10 +15,10 @@ SharedBytes Witness::recall(Asked asked) const {
     return asked.answer;
 }
 
-void Witness::note(Asked asked, const std::function<std::string()>& real) const {
+void Witness::note(Asked asked, const std::function<std::string_view()>& real) const {
     try {
         const Listening unheard(tape_, nullptr);
-        asked.answer = SharedBytes::own(real());
+        asked.answer = SharedBytes(nullptr, real());
     } catch (const DiskFailed& failed) {
         const bool damaged = dynamic_cast<const StateDamaged*>(&failed) != nullptr;
         asked.ending = damaged ? Asked::state_damaged : Asked::disk_failed;
@@ -26,13 +26,16 @@ void Witness::note(Asked asked, const std::function<std::string()>& real) const 
         write(asked);
         throw;
     }
-    write(asked);
+    write(std::move(asked));
 }
 
-void Witness::write(const Asked& asked) const {
-    std::string step;
-    append_step(step, asked);
-    (*tape_.listener())(step);
+void Witness::write(Asked asked) const {
+    Tape::OfThread& kept = tape_.of_thread();
+    (*kept.listener)(write_step(kept.step, std::move(asked)).bytes);
+    if (kept.step.size() + kept.values.size() > kStepMemoryMax) {
+        std::string().swap(kept.step);
+        std::string().swap(kept.values);
+    }
 }
 
 }  // namespace raftbus::recording

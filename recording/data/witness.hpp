@@ -22,10 +22,10 @@ public:
     auto ask(std::string_view call, Real real, const Arguments&... arguments) const {
         using Answer = decltype(real());
         if (!tape_.listener()) return tape_.replays() ? Answer{} : real();
-        Asked asked{.call = std::string(call), .arguments = crc32c(packed<form>(arguments...))};
+        Asked asked{.call = std::string(call), .arguments = crc32c(pack<form>(arguments...))};
         if (tape_.replays()) return unpacked<Answer>(recall(std::move(asked)));
         Answer answer{};
-        note(std::move(asked), [&] { return packed<form>(answer = real()); });
+        note(std::move(asked), [&] { return pack<form>(answer = real()); });
         return answer;
     }
     // The same for a call without a result.
@@ -46,9 +46,16 @@ public:
     }
 
 private:
+    // As packed(), but without an allocation: the bytes last until this thread's next call.
+    template <Form form, class... T>
+    std::string_view pack(const T&... values) const {
+        Writer out(tape_.of_thread().values, form);
+        (out.put(values), ...);
+        return out.written();
+    }
     SharedBytes recall(Asked asked) const;
-    void note(Asked asked, const std::function<std::string()>& real) const;
-    void write(const Asked& asked) const;
+    void note(Asked asked, const std::function<std::string_view()>& real) const;
+    void write(Asked asked) const;
 
     Tape& tape_;
 };

@@ -12,6 +12,7 @@ raftbus_test(sim_test
         shrink_test.cpp
         sim_disk_test.cpp
         simulation_test.cpp
+        steps_test.cpp
         thrift_test.cpp
     LIBRARIES raftbus_sim
 )

@@ -52,9 +52,7 @@ std::optional<ReplayFault> played_with(Change change) {
     const std::size_t place = place_of<Kind>(1);
     Step step = *decode_step(steps()[place]);
     change(std::get<Kind>(step));
-    std::string bytes = joined(0, place);
-    append_step(bytes, step);
-    return played(bytes + joined(place + 1, place + 20));
+    return played(joined(0, place) + bytes_of(step) + joined(place + 1, place + 20));
 }
 
 TEST(Replay, RefiningChangesNoRun) {
@@ -88,8 +86,9 @@ TEST(Replay, NoticesAnotherMessageTimeOrState) {
 }
 
 TEST(Replay, FailsTheCheckThatTheNodeFailed) {
-    std::string bytes = joined(0, place_of<Picture>(1));
-    append_turn(bytes, {}, {.to = {NodeId(1), ActorName::election}}, HardStateSaved{});
+    std::string bytes = joined(0, place_of<Picture>(1)), memory;
+    bytes +=
+        write_turn(memory, {}, {.to = {NodeId(1), ActorName::election}}, HardStateSaved{}).bytes;
     EXPECT_EQ(played(bytes).value().kind, ReplayFault::crashes);
 }
 
@@ -142,7 +141,7 @@ std::string with_asked(Part part, std::string_view call,
             continue;
         }
         change(*asked);
-        append_step(bytes, step);
+        bytes += bytes_of(step);
     }
     EXPECT_TRUE(changed) << call;
     return bytes;
@@ -188,7 +187,7 @@ TEST(Replay, NoticesAnotherStateOfTheGateway) {
         auto* picture = std::get_if<DataPicture>(&step);
         if (picture && earlier.empty()) earlier = picture->members;
         if (picture) picture->members = earlier;
-        picture ? append_step(bytes, step) : void(bytes += one);
+        bytes += picture ? bytes_of(step) : one;
     }
     EXPECT_EQ(played(bytes).value().what, "its state is not the recorded one");
 }

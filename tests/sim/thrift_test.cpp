@@ -59,9 +59,7 @@ TEST_F(Thrift, ALongReplyIsKeptAsItsHashAndStillCompared) {
 
     Hashed other = recorded<Hashed>()[0];
     ++other.crc;
-    std::string& step = *std::ranges::find_if(tape.steps, is_hashed);
-    step.clear();
-    append_step(step, other);
+    *std::ranges::find_if(tape.steps, is_hashed) = bytes_of(other);
     EXPECT_EQ(played().value().kind, ReplayFault::differs);
     EXPECT_NE(played()->what.find("ClientReplies"), std::string::npos);
 }
