@@ -20,6 +20,7 @@
 namespace raftbus::cli {
 namespace {
 
+using namespace std::chrono_literals;
 using recording::Turn;
 
 bool under_a_debugger() {
