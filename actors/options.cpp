@@ -12,7 +12,7 @@ namespace {
 constexpr std::uint32_t kPriorityMax = 1'000'000;
 constexpr std::uint64_t kClockDriftPercentMax = 90;
 constexpr std::uint64_t kSnapshotRateMin = 64 << 10;
-// For a key and two values. A client's message has up to 16 MiB (docs/protocol.md).
+// For a key and two values. A client's message has up to 16 MiB (docs/reference/protocol.md).
 constexpr std::uint64_t kPayloadBytesMax = 15 << 20;
 
 std::optional<OptionFault> fault_in_timing(const RaftOptions& options) {

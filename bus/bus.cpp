@@ -118,7 +118,7 @@ void Bus::warn_of_plain_ports() {
     if (security == "insecure")
         context_.log(LogLevel::warning,
                      "--insecure-bind: anyone who reaches this node can read, write and remove "
-                     "nodes; raftbus keys init makes keys (docs/security.md)");
+                     "nodes; raftbus keys init makes keys (docs/operations/security.md)");
     if (security == "transition")
         context_.log(LogLevel::warning,
                      "this node has keys, but still takes plain connections: it is safe only "

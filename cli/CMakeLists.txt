@@ -147,7 +147,7 @@ add_executable(raftbus main.cpp)
 target_link_libraries(raftbus PRIVATE raftbus_cli)
 set_target_properties(raftbus PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
-# The same program with hooks for tests/system, which no release contains (docs/hacking.md). Its
+# The same program with hooks for tests/system, which no release contains (docs/internals/development.md). Its
 # test_hooks.cpp comes before the library's, which is compiled alone so that it is not linked.
 add_executable(raftbus_test_program EXCLUDE_FROM_ALL $<TARGET_OBJECTS:raftbus> node/test_hooks.cpp)
 target_compile_definitions(raftbus_test_program PRIVATE RAFTBUS_TEST_HOOKS)

@@ -89,7 +89,7 @@ private:
     bool knows_sessions_ = true;  // whether the cluster has sessions, as far as is known
 };
 
-// A node closes the connection on a longer message (docs/protocol.md, Limits).
+// A node closes the connection on a longer message (docs/reference/protocol.md, Limits).
 inline constexpr std::size_t kMessageBytesMax = 16 << 20;
 
 // `tried` names each endpoint, and why it is of no use.

@@ -1,4 +1,4 @@
-# install: what `cmake --install` puts where for the program (docs/install.md). The library's part is
+# install: what `cmake --install` puts where for the program (docs/start/install.md). The library's part is
 # in clients/cpp.
 include(GNUInstallDirs)
 set(RAFTBUS_UNIT_DIR lib/systemd/system CACHE STRING "where the systemd unit is installed")

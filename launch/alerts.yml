@@ -1,4 +1,4 @@
-# Alerting rules for Prometheus, with one job for each cluster (docs/metrics.md).
+# Alerting rules for Prometheus, with one job for each cluster (docs/operations/monitoring.md).
 groups:
   - name: raftbus
     rules:
@@ -48,7 +48,7 @@ groups:
         expr: raftbus_check_passing{check="digest"} == 0
         labels: {severity: critical}
         annotations:
-          summary: The node's state differs from the others'. See docs/operations.md.
+          summary: The node's state differs from the others'. See docs/operations/recovery.md.
       - alert: RaftbusNotReady
         expr: raftbus_check_passing{check!~"digest|leader"} == 0
         for: 2m

@@ -1,4 +1,4 @@
-# Three nodes with keys on one machine (docs/install.md):
+# Three nodes with keys on one machine (docs/start/install.md):
 #   docker compose -f launch/compose.yaml up -d
 #   docker compose -f launch/compose.yaml run --rm cli status
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // requests: the bodies of a load's requests, and what it reads of the replies.
 //
-// Owns: both forms, by docs/protocol.md. A body is made once; then only its number, key and value
-// change, so that sending costs next to nothing. Must not know: sockets, time.
+// Owns: both forms, by docs/reference/protocol.md. A body is made once; then only its number, key
+// and value change, so that sending costs next to nothing. Must not know: sockets, time.
 #pragma once
 
 #include <array>

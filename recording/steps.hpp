@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// steps: what a recording is made of (docs/replay.md): a picture of its actors, or the
+// steps: what a recording is made of (docs/operations/replay.md): a picture of its actors, or the
 // making of one; then each turn that they were given, each followed by what the actor
 // did in it.
 //

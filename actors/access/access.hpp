@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // access: decides about each request that comes with a key: it passes, is refused, or is held until
-// a majority has confirmed the keyring (docs/security.md).
+// a majority has confirmed the keyring (docs/operations/security.md).
 //
 // A refusal is held, too, unless the name is revoked: this node may lag behind the entry that
 // permits the request. Owns: the held requests, the rate limits of names, the count of refusals and

@@ -13,7 +13,7 @@
 //   Fence, TermSaved, Lead (replicator); SaveHardState (storage); LeaderChanged, ElectionReport
 //   (gateway); TransferLeadership (the leader's replicator); Stopped (bus).
 // Implements: Raft §5.2, §5.4.1, §6; Diss. §3.10 (transfer), §9.6 (pre-vote); the fence of
-//   docs/architecture.md.
+//   docs/internals/architecture.md.
 #pragma once
 
 #include <algorithm>

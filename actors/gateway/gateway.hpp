@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// gateway: the actor that clients talk to (docs/protocol.md).
+// gateway: the actor that clients talk to (docs/reference/protocol.md).
 //
 // Owns: the requests in flight, and the limits on them. The work is done by its parts, one for each
 // kind of request. Each request is answered exactly once: it is refused at once; or it is taken in

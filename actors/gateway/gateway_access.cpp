@@ -92,8 +92,9 @@ void Gateway::check_watches() {
 // Clients of a plain port pass no gate, and may do everything but this.
 client::Failure Gateway::keyless() {
     if (access_) return access_->unauthorized({}, "role admin");
-    return {client::ErrorCode::unsupported,
-            "this node runs without keys: raftbus keys init makes them (docs/security.md)"};
+    return {
+        client::ErrorCode::unsupported,
+        "this node runs without keys: raftbus keys init makes them (docs/operations/security.md)"};
 }
 
 void Gateway::list_keys(RequestKey key, const Author& by) {

@@ -15,7 +15,8 @@
 // Sends: Fenced, TermSeen, LeaderHeard (election); NewerTerm (peers); ProposeRefused, ReadRefused,
 //   ChangeRefused (gateways of all nodes); ReplicatorReport, StateFlushed (gateway); LogCompacted
 //   (state machine); and what Follower, Leader, RaftLog and ConfigurationNews send.
-// Implements: the fence of docs/architecture.md, rules 1 to 8. There are two terms: `fence`, below
+// Implements: the fence of docs/internals/architecture.md, rules 1 to 8. There are two terms:
+// `fence`, below
 //   which nothing is done, and `saved`, the newest that election has saved. Work is done only in a
 //   term that is both.
 #pragma once

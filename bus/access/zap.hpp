@@ -2,8 +2,9 @@
 // zap: answers libzmq's question whether a connection may be made (rfc.zeromq.org/spec/27).
 //
 // Owns: the one socket on which libzmq asks, and that every message names the key which its
-// connection has proved, and a routing id that no other connection ever gets (docs/decisions.md,
-// 103). Must not know: which keys are good; each port has a judge for that.
+// connection has proved, and a routing id that no other connection ever gets
+// (docs/internals/design.md, 103). Must not know: which keys are good; each port has a judge for
+// that.
 #pragma once
 
 #include <map>

@@ -76,10 +76,11 @@ void ClientGate::on_disconnected(int fd, Moment now) {
     const bool told =
         std::exchange(failed_, false) || count_.served(fd) || shaken_hands_ > count_.all_served();
     if (!told)
-        complaints_.say(LogLevel::warning, "older protocol",
-                        "cut off a client that speaks ZMTP 1.0 or 2.0, or is not a ZeroMQ program: "
-                        "this node speaks ZMTP 3 (libzmq 4.0 and later; docs/protocol.md)",
-                        now);
+        complaints_.say(
+            LogLevel::warning, "older protocol",
+            "cut off a client that speaks ZMTP 1.0 or 2.0, or is not a ZeroMQ program: "
+            "this node speaks ZMTP 3 (libzmq 4.0 and later; docs/reference/protocol.md)",
+            now);
     else if (shaken_hands_ > 0)
         --shaken_hands_;
     count_.closed(fd);

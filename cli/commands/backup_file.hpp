@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// backup_file: a backup as a file (docs/log-format.md).
+// backup_file: a backup as a file (docs/reference/formats.md).
 //
 // Owns: the header, the checksums, and the rule that a file under its final name is complete. Must
 // not know: where the bytes come from, what the state's files contain.

@@ -137,7 +137,8 @@ Verb check_verb() {
             "Exit 0: sound. Exit 1: damaged. Exit 2: there is nothing to check, or a node is using "
             "the directory.\n"
             "live, ready: asks each of --endpoints whether it answers, or whether it can serve "
-            "clients (docs/metrics.md). Exits as Nagios expects: 0 all do, 1 some, 2 none, 3 this "
+            "clients (docs/operations/monitoring.md). Exits as Nagios expects: 0 all do, 1 some, 2 "
+            "none, 3 this "
             "key is refused.",
         .examples = {{{"raftbus check ./raftbus-data/n1", "check one directory"},
                       {"raftbus check ready -e 127.0.0.1:7238", "as a probe of one running node"},

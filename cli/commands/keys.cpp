@@ -92,7 +92,8 @@ Verb keys_verb() {
             "refresh: write the current keys of all nodes into the --node-file of one that was "
             "away.\n"
             "recover: make a new admin if the last one's key is lost, at a majority of the nodes.\n"
-            "All but init and recover need an admin's key. docs/security.md has the runbooks.",
+            "All but init and recover need an admin's key. docs/operations/security.md has the "
+            "runbooks.",
         .options =
             {{.name = "read",
               .value = "PREFIX…",

@@ -338,12 +338,12 @@ Verb trace_verb() {
                 "keep names, terms and causes, and no other fields.\n"
                 "around REQUEST: the same, from 50 ms before a request to 50 ms after it.\n"
                 "record -w FILE, read FILE: keep a live trace, and look at it later "
-                "(docs/trace-format.md).\n"
+                "(docs/operations/tracing.md).\n"
                 "diff FILE FILE: the first event in which two files differ; then exit 1.\n"
                 "why leader|term|commit|refused|slow [REQUEST]: the chain of causes, in sentences; "
                 "exit 1 if its end is not known.\n"
                 "check [FILE]: whether a Raft node in one piece may do what the nodes did lately "
-                "(docs/replay.md).",
+                "(docs/operations/replay.md).",
             .options = trace_options(),
             .examples = {{{"raftbus trace why leader", "what led to the last election"},
                           {"raftbus trace last 1m --type '*Vote*' --view ladder",

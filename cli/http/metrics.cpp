@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// metrics: every metric of a node, with its help. docs/metrics.md repeats them, and a test
-// compares.
+// metrics: every metric of a node, with its help. docs/operations/monitoring.md repeats them, and a
+// test compares.
 #include <ctime>
 #include <filesystem>
 #include <fstream>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// paths: what a node's HTTP port answers (docs/metrics.md). Called by the port's threads.
+// paths: what a node's HTTP port answers (docs/operations/monitoring.md). Called by the port's
+// threads.
 //
 // Must not know: any key or value of the store.
 #pragma once

@@ -8,8 +8,8 @@
 
 namespace raftbus::cli {
 
-// Names are those of docs/metrics.md without `raftbus_`. `label` is one such as actor="storage";
-// without it, all series of the name count.
+// Names are those of docs/operations/monitoring.md without `raftbus_`. `label` is one such as
+// actor="storage"; without it, all series of the name count.
 class Figures {
 public:
     Figures() = default;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// join: how a node becomes a member of a cluster that runs (docs/architecture.md, "Membership").
+// join: how a node becomes a member of a cluster that runs (docs/internals/architecture.md,
+// "Membership").
 //
 // Owns: the requests to the cluster, their order, and what the data directory says meanwhile. Must
 // not know: how a member is added.

@@ -350,7 +350,7 @@ std::optional<Endpoint> http_endpoint(const Options& options) {
                "write 127.0.0.1:7240");
     if (!http::is_local_host(endpoint->host))
         refuse(setting->where, setting->value, "is not on loopback, and HTTP has no keys",
-               "write 127.0.0.1:7240, and put a proxy before it (docs/metrics.md)");
+               "write 127.0.0.1:7240, and put a proxy before it (docs/operations/monitoring.md)");
     return *endpoint;
 }
 

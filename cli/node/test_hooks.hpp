@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// test_hooks: what tests can make a node pretend, or do wrong (docs/hacking.md).
+// test_hooks: what tests can make a node pretend, or do wrong (docs/internals/development.md).
 //
 // Only the program `raftbus-test` reads the environment variables named here. test_hooks.cpp is
 // compiled a second time for it, with RAFTBUS_TEST_HOOKS; in `raftbus` these functions do nothing.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // value_recording: the file of `--record-values`: all turns of all five actors since the process
-// began, with keys and values (docs/replay.md).
+// began, with keys and values (docs/operations/replay.md).
 //
 // Owns: the file, its bound, and a thread that writes it, so that no actor waits for that. Must not
 // know: what a step is.

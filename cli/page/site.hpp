@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// site: the page's paths, and who may use them (docs/page.md). Thread-safe.
+// site: the page's paths, and who may use them (docs/operations/web-ui.md). Thread-safe.
 //
 // Owns: the tokens. Must not know: what is in the frames, or what a call does.
 #pragma once

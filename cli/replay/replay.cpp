@@ -353,7 +353,7 @@ Verb replay_verb() {
             "values, and is only written beside these, as crash-gateway.rbt and dump-gateway.rbt. "
             "The state machine runs again from a copy of the node's checkpoint and log, and its "
             "digests are compared. The files of --record-values and raftbus sim -w have each turn "
-            "of all five (docs/replay.md).",
+            "of all five (docs/operations/replay.md).",
         .options =
             {{.name = "node", .value = "N", .help = "whose recording, if the file has several"},
              {.name = "actor",

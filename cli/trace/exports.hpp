@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// exports: a trace as a tree, and in the formats of other tools (docs/trace-format.md). Pure.
+// exports: a trace as a tree, and in the formats of other tools (docs/operations/tracing.md). Pure.
 //
 // All take events in their merged order. Either event of a message may be missing, and a node that
 // has restarted uses its messages' numbers again.

@@ -49,9 +49,10 @@ void check_type(const std::string& glob) {
     if (std::any_of(names.begin(), names.end(), fits)) return;
     const std::string meant = nearest(glob, names);
     refuse("--type", glob, "matches no message",
-           meant.empty() ? "write a name from docs/architecture.md, such as AppendEntries, or a "
-                           "pattern, such as '*Vote*'"
-                         : fmt::format("did you mean {}?", meant));
+           meant.empty()
+               ? "write a name from docs/internals/architecture.md, such as AppendEntries, or a "
+                 "pattern, such as '*Vote*'"
+               : fmt::format("did you mean {}?", meant));
 }
 
 NodeId traced_node(std::string_view word) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // chain: an answer to "why": what is so, then its cause, then the cause of that. Pure.
 //
-// Owns: which incident explains which (docs/trace-format.md, "Why"). A chain never guesses: where
-// the evidence ends, its last link says so. Must not know: how the evidence was gathered.
+// Owns: which incident explains which (docs/operations/tracing.md, "Why"). A chain never guesses:
+// where the evidence ends, its last link says so. Must not know: how the evidence was gathered.
 #pragma once
 
 #include "cli/why/evidence.hpp"

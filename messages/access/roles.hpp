@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// roles: what a name may do (docs/security.md).
+// roles: what a name may do (docs/operations/security.md).
 //
 // Owns: the roles, the permissions of each, and whether prefixes cover a range of keys. Pure.
 // Must not know: requests, commands, which names there are.

@@ -2,7 +2,7 @@
 // parcel: several requests, or several replies, in one body: {"parcel": [body, body, …]}.
 //
 // ZeroMQ's price is for each frame, and for a short request it is more than that of the work.
-// Owns: this form (docs/protocol.md, "Parcels"). Must not know: what the bodies say.
+// Owns: this form (docs/reference/protocol.md, "Parcels"). Must not know: what the bodies say.
 #pragma once
 
 #include <cstddef>

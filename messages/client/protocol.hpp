@@ -2,8 +2,8 @@
 // protocol: what clients ask of a node, and how that fails, as plain structs. answers.hpp has the
 // other replies.
 //
-// Owns: the vocabulary of the client protocol (docs/protocol.md). Requests are views into the frame
-// they came in. Must not know: msgpack, sockets, how requests are carried out.
+// Owns: the vocabulary of the client protocol (docs/reference/protocol.md). Requests are views into
+// the frame they came in. Must not know: msgpack, sockets, how requests are carried out.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // fence: what election and replicator of one node say to each other. The fence does the work of
 // the lock that a Raft in one piece would hold over term, vote and log. Its rules are numbered in
-// docs/architecture.md.
+// docs/internals/architecture.md.
 #pragma once
 
 #include <optional>

@@ -135,7 +135,8 @@ struct ClientLoad {
     std::uint64_t requests = 0;
     RAFTBUS_FIELDS(ClientLoad, client, requests);
 };
-// gateway -> bus: the report, for those who watch the node from outside (docs/metrics.md).
+// gateway -> bus: the report, for those who watch the node from outside
+// (docs/operations/monitoring.md).
 struct GatewayReport {
     std::uint64_t ask = 0;
     SharedBytes status;  // a reply to STATUS

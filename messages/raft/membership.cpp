@@ -149,7 +149,7 @@ std::string why_not_to_update(const Configuration& now, const MemberChange& chan
     return {};
 }
 
-// The voters stay the same, so one configuration is enough (docs/decisions.md).
+// The voters stay the same, so one configuration is enough (docs/internals/design.md).
 Result<Configuration> plan_update(Configuration now, const MemberChange& change) {
     if (std::string why = why_not_to_update(now, change); !why.empty()) return Error{why};
     for (Member& member : now.members) {

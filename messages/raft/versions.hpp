@@ -4,7 +4,8 @@
 //
 // A node knows a range. Two nodes work together if their ranges overlap. The cluster speaks one
 // version, which is stored in the configuration: all members know it, and it never decreases.
-// Whatever needs a newer one waits until all members know that (docs/operations.md, "Upgrades").
+// Whatever needs a newer one waits until all members know that (docs/operations/recovery.md,
+// "Upgrades").
 #pragma once
 
 #include <algorithm>

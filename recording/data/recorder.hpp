@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // recorder: makes a node's data actors (storage, state machine, gateway), so that each writes to a
-// tape of its own (docs/replay.md): storage and gateway with pictures, the state machine its whole
-// life.
+// tape of its own (docs/operations/replay.md): storage and gateway with pictures, the state machine
+// its whole life.
 //
 // Owns: the witnesses between those actors and the disk. The state's tables, sessions, leases and
 // cache are on the actor's side of them, so a replay computes all of that again. Must not know:

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // register_moves: operations on one key, translated into moves of a register.
 //
-// Owns: what outcomes mean (docs/protocol.md). Must not know: time, the search.
+// Owns: what outcomes mean (docs/reference/protocol.md). Must not know: time, the search.
 #pragma once
 
 #include <span>

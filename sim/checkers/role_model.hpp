@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 // role_model: what each name was allowed to do at each index, told from the committed log.
 //
-// A second, small reading of docs/security.md, which shares no rule with the keyring. It knows only
-// what KeyClients uses: apps whose prefixes are whole areas, and rotations without a grace time.
+// A second, small reading of docs/operations/security.md, which shares no rule with the keyring. It
+// knows only what KeyClients uses: apps whose prefixes are whole areas, and rotations without a
+// grace time.
 #pragma once
 
 #include <map>

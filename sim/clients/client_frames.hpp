@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// client_frames: requests and replies of simulated clients as bytes, after docs/protocol.md.
+// client_frames: requests and replies of simulated clients as bytes, after
+// docs/reference/protocol.md.
 //
 // Owns: the client's side of the encoding, as far as simulated clients need it.
 #pragma once

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // lock_clients: clients that take locks, keep them, give them back, and wait for each other, as
-// docs/locks.md says.
+// docs/clients/coordination.md says.
 //
 // Owns: these clients, and what locks promise: one holder at a time, tokens that grow with each
 // holder, and an answer for all that wait. Must not know: faults, Raft.

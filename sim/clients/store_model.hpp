@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // store_model: the keys under one prefix that only one client writes, with all their past, as
-// docs/protocol.md describes them. It shares no code with the state.
+// docs/reference/protocol.md describes them. It shares no code with the state.
 //
 // Owns: what each request on them has to answer. Must not know: nodes, time, leases.
 #pragma once

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // watch_clients: clients that watch keys, each moving to another node now and then, as
-// docs/protocol.md says, and what they were told.
+// docs/reference/protocol.md says, and what they were told.
 //
 // Owns: these clients, and the judgement of what they were told: exactly the committed changes, in
 // order, none missed and none twice. Must not know: faults, Raft.

@@ -114,9 +114,9 @@ void Nemesis::restore(const Strike& strike, Random& random) {
                   ChangeMembers{ChangeNumber(strike.number + 1), change});
 }
 
-// As docs/operations.md says: a node that is down is demoted; once that and a later entry are
-// committed without it, its data is removed; and it starts empty, in a later term than any in which
-// it may have promised something.
+// As docs/operations/recovery.md says: a node that is down is demoted; once that and a later entry
+// are committed without it, its data is removed; and it starts empty, in a later term than any in
+// which it may have promised something.
 void Nemesis::repair(const Strike& strike, Random& random) {
     const auto now = cluster_.configuration();
     if (repairing_ || !now || now->joint()) return;

@@ -31,7 +31,7 @@ bool Nemesis::may_survive(std::uint32_t node) const {
            cluster_.node(node).base().sound();
 }
 
-// As docs/operations.md says. An old node may come back, but too few to be a majority
+// As docs/operations/recovery.md says. An old node may come back, but too few to be a majority
 // by their own configuration.
 void Nemesis::recover(const Strike& strike, Random& random) {
     Nodes nodes = shuffled(random);

@@ -3,7 +3,8 @@
 //
 // The kernel then copies nothing into pages of its own, and has none to write back or to search
 // when the file is synced: a small sync takes two thirds of the processor time, and ends sooner
-// (docs/performance.md). The price is that whole blocks must be written, from aligned memory.
+// (docs/reference/performance.md). The price is that whole blocks must be written, from aligned
+// memory.
 //
 // Owns: that memory, and the beginning of the last block, which is written again with what follows
 // it.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // forgetful: a state that skips commands it was told to apply: fault injection, for tests of how a
-// node notices that and says so (docs/hacking.md).
+// node notices that and says so (docs/internals/development.md).
 //
 // Owns: nothing but which batches it skips; everything else is up to the state beneath.
 #pragma once

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// format: the bytes of a log segment. docs/log-format.md describes them, and a test compares the
-// two.
+// format: the bytes of a log segment. docs/reference/formats.md describes them, and a test compares
+// the two.
 //
 // Owns: the segment header and the record, their checksums and payloads. All integers are little
 // endian. Must not know: files, recovery, which record follows which.

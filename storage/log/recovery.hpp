@@ -2,8 +2,8 @@
 // recovery: reads the log's segments when a node starts.
 //
 // Owns: the replay of all records, and the distinction between an unfinished write, which is cut
-// off, and damage, which is refused (docs/log-format.md gives the reasoning). Creates the first
-// segment of a new log. Must not know: how records are written.
+// off, and damage, which is refused (docs/reference/formats.md gives the reasoning). Creates the
+// first segment of a new log. Must not know: how records are written.
 #pragma once
 
 #include "messages/result.hpp"

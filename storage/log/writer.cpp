@@ -15,7 +15,7 @@ constexpr std::uint64_t kHardStateRecordBytes = record_bytes(12);
 constexpr std::uint64_t kRestartRecordBytes = record_bytes(16);
 // Bytes per sync. From there on it costs more to write the blocks twice, with zeros first, than to
 // write metadata with each sync: half as fast with 64 KiB values, and a tenth with 1 KiB
-// (docs/performance.md).
+// (docs/reference/performance.md).
 constexpr std::uint64_t kLargeSync = 48 << 10;
 
 static_assert(kReserveBytesMax / 2 >= 1'000 * kHardStateRecordBytes,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// leases: times to live that many keys share (Gray and Cheriton 1989; docs/protocol.md, "LEASE").
+// leases: times to live that many keys share (Gray and Cheriton 1989; docs/reference/protocol.md,
+// "LEASE").
 //
 // Owns: the leases, which keys go with each, and what has changed since the last flush. All of it
 // is replicated state, in memory: only commands and the log's time change it. So a lease is exact

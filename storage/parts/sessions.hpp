@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // sessions: what clients were told, so that a write that is sent again is not executed again
-// (docs/protocol.md, "Exactly once"; Diss. §6.3).
+// (docs/reference/protocol.md, "Exactly once"; Diss. §6.3).
 //
 // Owns: the sessions, each with the outcomes of its newest numbers; which of them are dropped; what
 // has changed since the last flush. All of it is replicated state: only commands, their indexes and

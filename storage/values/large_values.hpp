@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // large_values: the values of a state that stay where the log has written them. The state's tables
-// hold an empty value under such a key; its reference is here. docs/architecture.md, "Large
-// values".
+// hold an empty value under such a key; its reference is here. docs/internals/architecture.md,
+// "Large values".
 //
 // Owns: which values those are, the index, the cache, and how much garbage is too much. Nothing
 // here waits for the disk, except fetch_now(). Must not know: commands, threads, clocks.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // reference: where on this node's disk a large value is, and the note in the state that says so.
 //
-// Owns: that note's bytes, and the names of value files (docs/log-format.md). A reference means
-// nothing on another node. Must not know: who reads or moves values.
+// Owns: that note's bytes, and the names of value files (docs/reference/formats.md). A reference
+// means nothing on another node. Must not know: who reads or moves values.
 #pragma once
 
 #include <cstdint>

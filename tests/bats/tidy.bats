@@ -158,7 +158,7 @@ for name in sys.argv[1:]:
     if name in ("CHANGELOG.md", "tests/bats/tidy.bats") or name.startswith("findings/"):
         continue
     text = open(name, encoding="utf-8").read()
-    if name == "docs/decisions.md":
+    if name == "docs/internals/design.md":
         text = re.sub("^#.*", "", text, flags=re.M)  # headings stay as they were
     for found in given_up.finditer(text):
         if found[0] != "is None":  # Python

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// docs/architecture.md lists every message with its fields; this compares the page with the
-// structs.
+// docs/internals/architecture.md lists every message with its fields; this compares the page with
+// the structs.
 
 #include <gtest/gtest.h>
 
@@ -27,7 +27,7 @@ std::vector<std::string> cells(const std::string& row) {
 
 // Message name to fields, in the order of the page.
 std::vector<std::pair<std::string, std::string>> page() {
-    std::ifstream in(RAFTBUS_SOURCE_DIR "/docs/architecture.md");
+    std::ifstream in(RAFTBUS_SOURCE_DIR "/docs/internals/architecture.md");
     std::vector<std::pair<std::string, std::string>> rows;
     bool inside = false;
     for (std::string line; std::getline(in, line);) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// The client protocol's page, docs/protocol.md, against the code; and docs/protocol-vectors.json,
-// the bodies that every client's author can check against.
+// The client protocol's page, docs/reference/protocol.md, against the code; and
+// docs/protocol-vectors.json, the bodies that every client's author can check against.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -120,10 +120,10 @@ TEST(ProtocolVectors, RepliesAreWrittenAsTheySay) {
         EXPECT_EQ(to_hex(reply_of(vector)), vector.at("hex").get<std::string>()) << vector;
 }
 
-// ---- docs/protocol.md
+// ---- docs/reference/protocol.md
 
 std::string page() {
-    std::ifstream file(RAFTBUS_SOURCE_DIR "/docs/protocol.md");
+    std::ifstream file(RAFTBUS_SOURCE_DIR "/docs/reference/protocol.md");
     return {std::istreambuf_iterator<char>(file), {}};
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// Scenes of what clients are told: G3 and G4 of docs/hacking.md, "Scenarios".
+// Scenes of what clients are told: G3 and G4 of docs/internals/development.md, "Scenarios".
 
 #include "sim/checkers/linearizability.hpp"
 #include "sim/checkers/revision_order.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// Scenes of disks that are full, slow, or damaged: P5, P6, D2 and D3 of docs/hacking.md,
-// "Scenarios".
+// Scenes of disks that are full, slow, or damaged: P5, P6, D2 and D3 of
+// docs/internals/development.md, "Scenarios".
 
 #include "sim/faults/bit_rot.hpp"
 #include "storage/log/format.hpp"

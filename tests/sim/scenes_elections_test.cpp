@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// Scenes of elections: E1 to E9 of docs/hacking.md, "Scenarios".
+// Scenes of elections: E1 to E9 of docs/internals/development.md, "Scenarios".
 
 #include "tests/sim/scene.hpp"
 

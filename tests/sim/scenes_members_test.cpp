@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// Scenes of the membership: M1 to M6 of docs/hacking.md, "Scenarios". The cluster's rules check
-// after every step that there are never two majorities that decide without each other.
+// Scenes of the membership: M1 to M6 of docs/internals/development.md, "Scenarios". The cluster's
+// rules check after every step that there are never two majorities that decide without each other.
 
 #include "tests/sim/scene.hpp"
 

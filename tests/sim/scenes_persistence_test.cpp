@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// Scenes of processes and machines that die: P1 to P4, P7 and D1 of docs/hacking.md, "Scenarios".
+// Scenes of processes and machines that die: P1 to P4, P7 and D1 of docs/internals/development.md,
+// "Scenarios".
 
 #include <algorithm>
 #include <set>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// Scenes of reads: L1 to L4 of docs/hacking.md, "Scenarios". (L2 message by message:
+// Scenes of reads: L1 to L4 of docs/internals/development.md, "Scenarios". (L2 message by message:
 // tests/scenarios/read_needs_the_no_op.txt.)
 
 #include "tests/sim/scene.hpp"

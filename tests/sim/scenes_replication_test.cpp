@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// Scenes of replication: R1 to R6 and O3 of docs/hacking.md, "Scenarios". (R1, R2 and R7 message by
-// message: tests/scenarios/replication_*.txt; R4: paper_test, Append5.)
+// Scenes of replication: R1 to R6 and O3 of docs/internals/development.md, "Scenarios". (R1, R2 and
+// R7 message by message: tests/scenarios/replication_*.txt; R4: paper_test, Append5.)
 
 #include <set>
 

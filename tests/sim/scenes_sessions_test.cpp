@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// Scenes of sessions, C1 to C3 of docs/hacking.md, "Scenarios", and of keys that expire.
+// Scenes of sessions, C1 to C3 of docs/internals/development.md, "Scenarios", and of keys that
+// expire.
 
 #include "sim/checkers/linearizability.hpp"
 #include "sim/checkers/revision_order.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // Scenes of a follower that needs entries which the leader's log no longer has: S1 to S6 of
-// docs/hacking.md, "Scenarios".
+// docs/internals/development.md, "Scenarios".
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {

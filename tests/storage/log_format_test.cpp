@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// docs/log-format.md against the code: its tables, its sizes and its example are read and compared.
+// docs/reference/formats.md against the code: its tables, its sizes and its example are read and
+// compared.
 #include <gtest/gtest.h>
 
 #include <cctype>
@@ -15,7 +16,7 @@ namespace raftbus::testing {
 namespace log_format_test {
 
 std::string the_page() {
-    std::ifstream file(std::string(RAFTBUS_SOURCE_DIR) + "/docs/log-format.md");
+    std::ifstream file(std::string(RAFTBUS_SOURCE_DIR) + "/docs/reference/formats.md");
     std::ostringstream text;
     text << file.rdbuf();
     return text.str();

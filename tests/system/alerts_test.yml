@@ -93,7 +93,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, check: digest}
             exp_annotations:
-              summary: The node's state differs from the others'. See docs/operations.md.
+              summary: The node's state differs from the others'. See docs/operations/recovery.md.
   - interval: 1m
     input_series:
       - {series: 'raftbus_check_passing{check="room"}', values: 1x10 0x15}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""A client written from docs/protocol.md alone: pyzmq and msgpack, nothing of the project's code.
+"""A client written from docs/reference/protocol.md alone: pyzmq and msgpack, nothing of the project's code.
 
 Owns: sockets towards one node. Must not know: where the nodes run, or what they are made of.
 """

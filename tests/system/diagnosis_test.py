@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Twelve faults on real nodes: the page of a node names each, and then lets it go (docs/page.md).
+"""Twelve faults on real nodes: the page of a node names each, and then lets it go (docs/operations/web-ui.md).
 
 RAFTBUS_SHOW_TIMES=1 prints how long that took.
 """
@@ -21,7 +21,7 @@ from metrics_test import get, with_http
 
 
 def ask_node(node, **question):
-    """As docs/trace-format.md describes it."""
+    """As docs/operations/tracing.md describes it."""
     name, text = random.randrange(1, 2**53), ""
     with zmq.Context.instance().socket(zmq.SUB) as port:
         port.rcvtimeo = 30_000

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Every code block of README.md and docs/ is run, or says why not (docs/hacking.md, "The docs").
+"""Every code block of README.md and docs/ is run, or says why not (docs/internals/development.md, "The docs").
 
 Owns: which test runs which block, the reasons not to run one, and what a page takes for granted.
 """
@@ -27,13 +27,13 @@ RUN_ELSEWHERE = [
     ("docs/clients/javascript.md", "system/clients_test.py", "js", False),
     ("docs/clients/cpp.md", "system/library_test.py", "cpp", False),
     ("docs/clients/c.md", "system/library_test.py", "c", False),
-    ("docs/clients/recipes.md", "system/recipes_test.py",
+    ("docs/clients/raw-zeromq.md", "system/recipes_test.py",
      "python js perl php ruby java rust cpp c lua go", True),
     ("docs/clients/keys.md", "system/recipes_test.py",
      "python js perl php ruby rust cpp c lua go", True),
-    ("docs/trace-format.md", "system/trace_test.py", "python", True),
-    ("docs/protocol.md", "messages/protocol_page_test.cpp", "hex", False),
-    ("docs/log-format.md", "storage/log_format_test.cpp", "hex", True),
+    ("docs/operations/tracing.md", "system/trace_test.py", "python", True),
+    ("docs/reference/protocol.md", "messages/protocol_page_test.cpp", "hex", False),
+    ("docs/reference/formats.md", "storage/log_format_test.cpp", "hex", True),
 ]
 # reason: (the language of a block that may give it, what that block has to contain)
 NOT_RUN = {
@@ -239,8 +239,8 @@ class MovingIn(Scene):
                                  "b1,b2,b3": target.node(1).client + " --once"})
 
 
-SCENES = {"docs/moving-in.md": MovingIn, "docs/operations.md": Operations, "docs/security.md": Security,
-          "docs/replay.md": Replay, "docs/trace-format.md": Traces}
+SCENES = {"docs/start/migrate/import.md": MovingIn, "docs/operations/recovery.md": Operations, "docs/operations/security.md": Security,
+          "docs/operations/replay.md": Replay, "docs/operations/tracing.md": Traces}
 
 
 class Pages(unittest.TestCase):

@@ -117,7 +117,7 @@ class Cpp(Library, unittest.TestCase):
             listed.write_text("".join(f"{line}\n" for line in names + sizes))
         self.maxDiff = None
         self.assertEqual(listed.read_text().splitlines(), names + sizes,
-                         "a line that leaves or changes needs a new SOVERSION; see docs/hacking.md")
+                         "a line that leaves or changes needs a new SOVERSION; see docs/internals/development.md")
         declared = re.findall(r"(raftbus_\w+)\(", (self.prefix / "include/raftbus.h").read_text())
         self.assertEqual(sorted(declared), [name for name in names if name.startswith("raftbus_")])
 

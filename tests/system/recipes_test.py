@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The programs of docs/clients/recipes.md and README.md against a real cluster, with the lines of
+"""The programs of docs/clients/raw-zeromq.md and README.md against a real cluster, with the lines of
 docs/clients/keys.md put in.
 
 A language that is not installed is skipped, and so is JavaScript where npm's registry cannot be
@@ -94,7 +94,7 @@ class Recipes(unittest.TestCase):
         path = self.folder / file
         key = program("docs/clients/keys.md", language) if with_key else ""
         path.write_text(re.sub(r".*connect\((?!void)", lambda line: key + line[0],
-                               program("docs/clients/recipes.md", language)))
+                               program("docs/clients/raw-zeromq.md", language)))
         return str(path)
 
     def build(self, *command, folder=None):

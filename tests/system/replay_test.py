@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
 """Recordings of real nodes under faults: they replay exactly, also in gdb, and no data leaves the data
-directory (docs/replay.md).
+directory (docs/operations/replay.md).
 
 RAFTBUS_REPLAY_SECONDS: how long the faults last (default: one of each kind). With it, nodes also idle for a minute.
 """

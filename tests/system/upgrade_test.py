@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Plays the table of docs/operations.md, "Upgrades": nodes change between an old release and this
+"""Plays the table of docs/operations/recovery.md, "Upgrades": nodes change between an old release and this
 one while clients write.
 
 Owns: the writers, and the faults of the mixed cluster. RAFTBUS_OLD_BIN names the old program, which
@@ -29,7 +29,7 @@ PASSING = {"TIMEOUT", "NO_LEADER", "BUSY"}
 
 def table(first_column):
     """The rows, as lists of cells, of the table in "Upgrades" that begins with this column."""
-    text = (ROOT / "docs/operations.md").read_text().partition("\n## Upgrades\n")[2]
+    text = (ROOT / "docs/operations/recovery.md").read_text().partition("\n## Upgrades\n")[2]
     rows = re.search(rf"^\| {first_column} \|.*\n.*\n((?:\|.*\n)+)", text, re.MULTILINE)[1]
     return [[cell.strip(" `") for cell in row.split("|")[1:-1]] for row in rows.splitlines()]
 

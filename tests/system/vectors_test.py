@@ -116,7 +116,7 @@ class Vectors(unittest.TestCase):
             self.assertCountEqual(answered, vector["answered"], vector["about"])
 
     def test_each_op_error_and_event_of_the_page_has_a_vector(self):
-        page = (ROOT / "docs/protocol.md").read_text()
+        page = (ROOT / "docs/reference/protocol.md").read_text()
         operations, failures = (re.search(rf"^## {name}\n(.*?)^## ", page, re.M | re.S)[1]
                                 for name in ("Operations", "Failures"))
         ops = set(re.findall(r"[A-Z][A-Z-]+", " ".join(re.findall("^### .*", operations, re.M))))

@@ -47,7 +47,7 @@ class Proxy:
 
 
 class Watcher:
-    """Compares numbers, and watches again where something is missing, as docs/protocol.md says."""
+    """Compares numbers, and watches again where something is missing, as docs/reference/protocol.md says."""
 
     def __init__(self, address, prefix):
         self.client = Client(address)

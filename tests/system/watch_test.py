@@ -14,7 +14,7 @@ from scene import OnThreeNodes
 
 
 class Watcher:
-    """One watch that goes on at other nodes, as docs/protocol.md says. `seen`: (revision, key, value)."""
+    """One watch that goes on at other nodes, as docs/reference/protocol.md says. `seen`: (revision, key, value)."""
 
     def __init__(self, cluster, numbers, prefix, start):
         self.cluster, self.numbers, self.prefix = cluster, list(numbers), prefix

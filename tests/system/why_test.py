@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Incidents on real nodes: `raftbus trace why` names the first cause of each (docs/trace-format.md)."""
+"""Incidents on real nodes: `raftbus trace why` names the first cause of each (docs/operations/tracing.md)."""
 
 import glob
 import json

@@ -117,7 +117,7 @@ Verb txn_verb() {
                 "A condition has a key and one of value, revision (0: the key does not exist) or "
                 "present (true or false); or a prefix and one of count or unchanged_since (a "
                 "revision); or a lease. The ops are SET, DELETE, GET, SCAN, COUNT, INCREMENT and "
-                "APPEND, with the fields of docs/protocol.md. "
+                "APPEND, with the fields of docs/reference/protocol.md. "
                 "Bytes that are not UTF-8 are written as {\"base64\": \"...\"}.\n"
                 "Exit 1: a condition did not hold, and the ops of else were executed.",
             .options = {kNoRetry},

@@ -45,7 +45,7 @@ Verb page_verb() {
             "Serves the page on this machine, and prints a link that works once. The page reaches "
             "the cluster through this command, with its key, so it sees and does only what that "
             "key may. Nodes need no --http for it, but --trace for messages and charts "
-            "(docs/page.md).",
+            "(docs/operations/web-ui.md).",
         .options = {{.name = "write",
                      .value = "",
                      .help = "let the page set and delete keys, elect, and take snapshots"},

@@ -139,7 +139,7 @@ void print_top(const Session& session, const Looks& looks, const std::vector<Nod
     output.out.flush();
 }
 
-// What the data actors report of themselves: names of docs/metrics.md.
+// What the data actors report of themselves: names of docs/operations/monitoring.md.
 constexpr std::pair<std::string_view, std::string_view> kReported[] = {
     {"storage", "raft_first_index raft_durable_index log_bytes disk_free_bytes"},
     {"state_machine",

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// body: the bytes of requests and replies (docs/protocol.md).
+// body: the bytes of requests and replies (docs/reference/protocol.md).
 //
 // Owns: how a request gets the fields of one attempt, and how a failure is read. Must not know:
 // sockets, retries, what an op means.

@@ -11,7 +11,7 @@
 
 namespace raftbus::v1::detail {
 
-// A node closes the connection on a longer message (docs/protocol.md, Limits).
+// A node closes the connection on a longer message (docs/reference/protocol.md, Limits).
 inline constexpr std::size_t kMessageBytesMax = 16 << 20;
 
 // What a call has sent last.

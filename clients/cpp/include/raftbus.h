@@ -28,7 +28,7 @@ typedef struct raftbus_lock raftbus_lock;
 
 typedef enum raftbus_code {
     RAFTBUS_OK = 0,
-    /* From a node: docs/protocol.md, "Failures". */
+    /* From a node: docs/reference/protocol.md, "Failures". */
     RAFTBUS_OTHER = 1, /* a code that this release does not know; the message names it */
     RAFTBUS_BAD_REQUEST,
     RAFTBUS_TOO_LARGE,
@@ -90,7 +90,7 @@ raftbus_code raftbus_get(raftbus_client* client, const void* key, size_t key_siz
 raftbus_code raftbus_delete(raftbus_client* client, const void* key, size_t key_size,
                             uint64_t* revision, raftbus_error* error);
 
-/* ---- values: maps with the fields of docs/protocol.md */
+/* ---- values: maps with the fields of docs/reference/protocol.md */
 
 /* A new map, with the field "op" unless `op` is NULL. NULL: no memory. */
 raftbus_value* raftbus_map(const char* op);
@@ -195,7 +195,7 @@ int raftbus_lease_alive(const raftbus_lease* lease);
 /* Ends the lease and its keys, and frees it in any case. RAFTBUS_LEASE_EXPIRED: it was lost. */
 raftbus_code raftbus_lease_revoke(raftbus_lease* lease, raftbus_error* error);
 
-/* ---- locks (docs/locks.md) */
+/* ---- locks (docs/clients/coordination.md) */
 
 /* Takes a lock, which is renewed in the background and outlasts a dead holder by `ttl_ms`. Blocks
  * for `wait_ms` at most while another holder has it; negative: without a limit. */

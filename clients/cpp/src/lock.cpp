@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// lock: locks, as docs/locks.md describes them and `raftbus lock` takes them.
+// lock: locks, as docs/clients/coordination.md describes them and `raftbus lock` takes them.
 //
 // Owns: taking, renewing and giving back. Must not know: sockets, sessions.
 #include <unistd.h>

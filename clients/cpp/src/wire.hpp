@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// wire: the public types, and the fields of requests and replies (docs/protocol.md).
+// wire: the public types, and the fields of requests and replies (docs/reference/protocol.md).
 //
 // Owns: how replies are read into these types. Must not know: sockets, retries.
 #pragma once

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // client: what programs call.
-// Owns: a method for each op of docs/protocol.md. Must not know: sockets, retries.
+// Owns: a method for each op of docs/reference/protocol.md. Must not know: sockets, retries.
 
 import { Calls, type Favourite } from "./calls.js";
 import { Lease } from "./lease.js";

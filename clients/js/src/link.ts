@@ -29,7 +29,7 @@ let lastId = 0;
 /** The body of a request, in a new buffer: zeromq.js sends from it later. */
 export const pack = (request: Fields) => Buffer.from(encoder.encodeSharedRef(request));
 
-/** The same requests in the same order, the short ones in parcels (docs/protocol.md). */
+/** The same requests in the same order, the short ones in parcels (docs/reference/protocol.md). */
 export function* inParcels(bodies: Buffer[]): Generator<Buffer> {
   for (let next = 0; next < bodies.length;) {
     const some = [];

@@ -5,7 +5,7 @@
 /** A key or value. Text is sent as UTF-8. Bytes must stay unchanged until the call has ended. */
 export type Data = string | Uint8Array;
 
-/** A request or reply, with the names of docs/protocol.md. */
+/** A request or reply, with the names of docs/reference/protocol.md. */
 export type Fields = Record<string, any>;
 
 /** The keys with a prefix, or from `start` to before `end`. */

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """The client for asyncio.
 
-Owns: a method for each op of docs/protocol.md. Must not know: sockets, retries.
+Owns: a method for each op of docs/reference/protocol.md. Must not know: sockets, retries.
 """
 
 from collections.abc import AsyncGenerator, Iterable

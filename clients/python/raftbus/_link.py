@@ -33,7 +33,7 @@ def pack(request: Fields) -> bytes:
 
 
 def in_parcels(bodies: list[bytes]) -> Iterator[bytes]:
-    """The same requests in the same order, the short ones in parcels (docs/protocol.md)."""
+    """The same requests in the same order, the short ones in parcels (docs/reference/protocol.md)."""
     for short, same in itertools.groupby(bodies, lambda body: len(body) <= PARCEL_BODY_BYTES_MAX):
         if not short:
             yield from same

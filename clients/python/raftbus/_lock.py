@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Locks, as docs/locks.md describes them and `raftbus lock` takes them.
+"""Locks, as docs/clients/coordination.md describes them and `raftbus lock` takes them.
 
 Owns: taking, renewing and giving back. Must not know: more of the client than its users do.
 """

@@ -35,7 +35,7 @@ struct Settings {
 // The time for a call with all its attempts. nullopt: that of the Settings.
 using Timeout = std::optional<Milliseconds>;
 
-enum class Consistency { linearizable, lease, local };  // docs/protocol.md, "Consistency"
+enum class Consistency { linearizable, lease, local };  // docs/reference/protocol.md, "Consistency"
 
 struct ReadOptions {
     Consistency consistency = Consistency::linearizable;
@@ -170,8 +170,8 @@ public:
     // Takes a lock. Code::lock_held: another holder has kept it for LockOptions::wait.
     Call<Lock> lock(std::string_view name, const LockOptions& options = {}) const;
 
-    // Any op of docs/protocol.md but WATCH, with its fields ("op" among them); gives the whole
-    // reply.
+    // Any op of docs/reference/protocol.md but WATCH, with its fields ("op" among them); gives the
+    // whole reply.
     Call<Value> request(Value::Map fields, const RequestOptions& options = {}) const;
 
 private:

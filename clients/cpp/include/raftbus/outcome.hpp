@@ -18,7 +18,7 @@ inline namespace v1 {
 
 // The numbers are those of raftbus.h, and never change.
 enum class Code {
-    // From a node: docs/protocol.md, "Failures".
+    // From a node: docs/reference/protocol.md, "Failures".
     other = 1,  // a code that this release does not know; Failure::reply has its name
     bad_request,
     too_large,
