@@ -1,17 +1,19 @@
 # SPDX-License-Identifier: MPL-2.0
 """What mkdocs needs to know of docs/ (mkdocs.yml).
 
-Owns: the menu, which is the lists of docs/index.md, and links to files outside of docs/, which are
-copied into the site as text. Must not know: any other page.
+Owns: the menu, which is the lists of docs/index.md; code blocks in numbered steps; and links to files
+outside of docs/, which are copied into the site as text. Must not know: any other page.
 """
 
 import pathlib
 import re
 import shutil
+import textwrap
 
 TOP = pathlib.Path(__file__).resolve().parents[1]
 DOCS = TOP / "docs"
 UPWARD_LINK = re.compile(r"\]\((\.\./[^)#]+)\)")
+FENCED = re.compile(r"(^ *```\w*\n.*?^ *```\n)", re.M | re.S)
 
 
 def on_config(config):
@@ -28,6 +30,20 @@ def outside(folder, link):
     return None if target.is_relative_to(DOCS) else target.relative_to(TOP)
 
 
+def nest_in_steps(markdown: str) -> str:
+    """Rewrites the contents of list items for mkdocs, which needs an indentation of four spaces
+    there and accepts no fences."""
+    parts = FENCED.split(markdown)
+    for i, part in enumerate(parts):
+        if i % 2 == 0:
+            part = re.sub(r"^ +<!--.*-->\n", "", part, flags=re.M)
+            parts[i] = re.sub(r"(?<=\n\n) {2,3}(?=\S)|(?<=\A\n) {2,3}(?=\S)", " " * 4, part)
+        elif part.startswith(" "):
+            code = textwrap.dedent("".join(part.splitlines(keepends=True)[1:-1]))
+            parts[i] = "\n" + textwrap.indent(code, " " * 8) + "\n"
+    return "".join(parts)
+
+
 def on_page_markdown(markdown, page, **_):
     """A link to a source becomes one to its copy. mkdocs leaves HTML as it is."""
     folder = (DOCS / page.file.src_path).parent
@@ -36,7 +52,7 @@ def on_page_markdown(markdown, page, **_):
     def to_copy(link):
         source = outside(folder, link[2])
         return f'<a href="{up}tree/{source}.txt">{link[1]}</a>' if source else link[0]
-    return re.sub(r"\[([^][]*)" + UPWARD_LINK.pattern, to_copy, markdown)
+    return re.sub(r"\[([^][]*)" + UPWARD_LINK.pattern, to_copy, nest_in_steps(markdown))
 
 
 def complete_theme(scripts):

@@ -108,6 +108,13 @@ class Marks(unittest.TestCase):
             with self.assertRaises(AssertionError, msg=text):
                 blocks_run("here", "docs/new.md", text)
 
+    def test_blocks_in_numbered_steps_keep_their_marks_and_commands(self) -> None:
+        text = ("1. Look.\n\n   ```console\n   $ echo a\n   a\n   ```\n\n"
+                "2. Act.\n\n   <!-- not run: needs root -->\n   ```sh\n   sudo true\n   ```\n")
+        [block] = blocks_run("here", "docs/new.md", text)
+        self.assertEqual(list(block.steps()), [("echo a", ["a"])])
+        self.assertEqual(len(blocks_run("nowhere", "docs/new.md", text)), 1)
+
     def test_the_reader_notices_differences(self):
         cluster = Cluster()
         self.addCleanup(cluster.close)
@@ -239,12 +246,18 @@ class MovingIn(Scene):
                                  "b1,b2,b3": target.node(1).client + " --once"})
 
 
-SCENES = {"docs/start/migrate/import.md": MovingIn, "docs/operations/recovery.md": Operations, "docs/operations/security.md": Security,
-          "docs/operations/replay.md": Replay, "docs/operations/tracing.md": Traces}
+SCENES = {
+    "docs/start/migrate/import.md": MovingIn,
+
+    "docs/operations/recovery.md": Operations,
+    "docs/operations/security.md": Security,
+    "docs/operations/replay.md": Replay,
+    "docs/operations/tracing.md": Traces,
+}
 
 
 class Pages(unittest.TestCase):
-    """Has a test for each page with blocks to run, such as test_docs_tutorials_lock."""
+    """Has a test for each page with blocks to run, such as test_docs_start_tutorials_lock."""
 
     def follow(self, page):
         blocks = blocks_run("here", page)

@@ -7,6 +7,7 @@ stands for anything. Must not know: how a block is run.
 
 import dataclasses
 import re
+import textwrap
 
 from cluster import ROOT
 
@@ -15,7 +16,7 @@ VARYING = re.compile(r"\b[0-9a-f]{16}\b|n\d-\w+-\d+|\d+\.\d+(?![.\d:])|(?<![\d.]
                      r"|\d+\.\.\d+|\b(leader|follower)\b")
 # For pages whose other numbers mean something.
 REVISIONS = re.compile(r"(?<=revision )(is )?\d+|^\d+(?=\t)|\d{16}")
-BLOCK = re.compile(r"^(?:<!-- ([^\n]*) -->\n)?( *)```(\w*)\n(.*?)^\2```\n", re.MULTILINE | re.DOTALL)
+BLOCK = re.compile(r"^(?: *<!-- ([^\n]*) -->\n)?( *)```(\w*)\n(.*?)^\2```\n", re.MULTILINE | re.DOTALL)
 
 
 @dataclasses.dataclass
@@ -50,11 +51,12 @@ def blocks_of(page, text=None):
     text = text or (ROOT / page).read_text()
     blocks, end = [], None
     for found in BLOCK.finditer(text):
+        body = textwrap.dedent(found[4]) if found[2] else found[4]  # a block in a numbered step
         if found.start() == end and found[3] == "text" and not found[1]:
-            blocks[-1].output = found[4]
+            blocks[-1].output = body
         else:
             line = text.count("\n", 0, found.start(3)) + 1
-            blocks.append(Block(page, line, found[1] or "", found[3], found[4]))
+            blocks.append(Block(page, line, found[1] or "", found[3], body))
         end = found.end()
     assert not re.search("^ *(```|~~~)", BLOCK.sub("", text), re.MULTILINE), f"{page}: a stray fence"
     return blocks
