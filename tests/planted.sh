@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 # planted.sh: has the simulator search for every planted bug, and prints a table of the results.
 #
-# Owns: the table's head, and its place in docs/internals/testing.md. Must not know: the single bugs.
+# Owns: the table's head, and its place in tests/planted/results.md. Must not know: the single bugs.
 set -euo pipefail
 
 usage() {
@@ -11,8 +11,8 @@ usage: tests/planted.sh [--write]
 
 Builds the planted bugs for release in build/ (or RAFTBUS_BUILD), plays seeds until each of them is
 found, and prints a table. Begins with the seeds that found them last time, by the table in
-docs/internals/testing.md.
-  --write   begins with seed 1, and writes the table into docs/internals/testing.md
+tests/planted/results.md.
+  --write   begins with seed 1, and writes the table into tests/planted/results.md
 
 Exit code 1 if a bug was not found within its bound, or if a run without a bug failed.
 END
@@ -33,7 +33,7 @@ case ${1:-} in
 esac
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-page=docs/internals/testing.md
+page=tests/planted/results.md
 build=${RAFTBUS_BUILD:-build}
 program=$build/tests/planted/planted
 # shellcheck source=launch/jobs.sh
