@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// docs/internals/architecture.md lists every message with its fields; this compares the page with
-// the structs.
+// catalog.md lists every message with its fields. This test compares that table with the structs.
 
 #include <gtest/gtest.h>
 
@@ -27,7 +26,7 @@ std::vector<std::string> cells(const std::string& row) {
 
 // Message name to fields, in the order of the page.
 std::vector<std::pair<std::string, std::string>> page() {
-    std::ifstream in(RAFTBUS_SOURCE_DIR "/docs/internals/architecture.md");
+    std::ifstream in(RAFTBUS_SOURCE_DIR "/tests/messages/catalog.md");
     std::vector<std::pair<std::string, std::string>> rows;
     bool inside = false;
     for (std::string line; std::getline(in, line);) {
@@ -35,7 +34,7 @@ std::vector<std::pair<std::string, std::string>> page() {
         if (!inside || line.empty() || line.front() != '|') continue;
         const auto row = cells(line);
         if (row.at(0) == "message" || row.at(0).starts_with("---")) continue;
-        rows.emplace_back(row.at(0), row.at(4));
+        rows.emplace_back(row.at(0), row.back());
     }
     return rows;
 }
@@ -45,7 +44,7 @@ std::vector<std::pair<std::string, std::string>> code(Messages<M...>) {
     return {{std::string(M::kName), std::string(M::kFieldNames)}...};
 }
 
-TEST(ArchitecturePage, ListsEveryMessageInOrderWithItsFields) {
+TEST(MessageCatalog, ListsEveryMessageInOrderWithItsFields) {
     EXPECT_EQ(page(), code(AllMessages()));
 }
 

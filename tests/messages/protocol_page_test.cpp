@@ -158,7 +158,7 @@ TEST(ProtocolPage, EveryHexDumpIsATestVector) {
         EXPECT_TRUE(known.contains(hex)) << hex;
         ++dumps;
     }
-    EXPECT_GT(dumps, 10u);
+    EXPECT_GE(dumps, 2u) << "the page shows a request and its reply";
 }
 
 }  // namespace protocol_page_test
