@@ -128,7 +128,7 @@ END
 }
 
 @test "so does every script" {
-    files '*.py' '*.sh' '*.bash' '*.bats' '*.c' '*.go' '*.mjs' '*.js' '*.ts' ':!findings' |
+    files '*.py' '*.sh' '*.bash' '*.bats' '*.c' '*.go' '*.mjs' '*.js' '*.ts' |
         xargs grep -L 'SPDX-License-Identifier' | none
 }
 
@@ -155,7 +155,7 @@ WORDS = [r"the own\b", r"any more\b", r"can not\b", r"whoever\b", r"befall", r"(
 GAP = r"[\\s/#*>|]+"  # also from one line of a comment to the next
 given_up = re.compile("|".join(r"\b" + re.sub(r"(?<!there) ", GAP, word) for word in WORDS), re.I)
 for name in sys.argv[1:]:
-    if name in ("CHANGELOG.md", "tests/bats/tidy.bats") or name.startswith("findings/"):
+    if name == "tests/bats/tidy.bats":
         continue
     text = open(name, encoding="utf-8").read()
     if name == "docs/internals/design.md":
