@@ -106,7 +106,7 @@ class Python(Package, unittest.TestCase):
     def install(cls):
         cls.call("/usr/bin/python3", "-m", "pip", "install", "--no-index", "--no-build-isolation",
                  "--no-deps", "--target", cls.app, cls.source)
-        page = (ROOT / "docs/clients/concurrency.md").read_text()
+        page = (ROOT / "docs/clients/coordination.md").read_text()
         cls.recipes = dict(re.findall(r"```python\n# (\w+\.py)\n(.*?)```", page, re.DOTALL))
         for file, code in cls.recipes.items():
             (cls.app / file).write_text(code)

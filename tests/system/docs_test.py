@@ -12,7 +12,7 @@ import subprocess
 import unittest
 
 from cluster import NEWEST, PROGRAM, ROOT, Cluster, eventually
-from pages import VARYING, blocks_of, pages
+from pages import LOCAL_CLUSTER, VARYING, blocks_of, pages
 from reader import Reader, file_of
 from secure import SecureCluster
 
@@ -20,17 +20,13 @@ RUN_HERE = {"console", "sh", "python"}
 NOTATIONS = {"mermaid", "abnf"}
 # (page, the test that reads it, the languages that it takes, only the first block of each)
 RUN_ELSEWHERE = [
-    ("README.md", "system/readme_test.py", "console", False),
-    ("README.md", "system/recipes_test.py", "python", True),
     ("docs/clients/python.md", "system/clients_test.py", "python", False),
-    ("docs/clients/concurrency.md", "system/clients_test.py", "python", False),
+    ("docs/clients/coordination.md", "system/clients_test.py", "python", False),
     ("docs/clients/javascript.md", "system/clients_test.py", "js", False),
     ("docs/clients/cpp.md", "system/library_test.py", "cpp", False),
     ("docs/clients/c.md", "system/library_test.py", "c", False),
     ("docs/clients/raw-zeromq.md", "system/recipes_test.py",
-     "python js perl php ruby java rust cpp c lua go", True),
-    ("docs/clients/keys.md", "system/recipes_test.py",
-     "python js perl php ruby rust cpp c lua go", True),
+     "python js perl php ruby java rust cpp c lua go", False),
     ("docs/operations/tracing.md", "system/trace_test.py", "python", True),
     ("docs/reference/protocol.md", "messages/protocol_page_test.cpp", "hex", False),
     ("docs/reference/formats.md", "storage/log_format_test.cpp", "hex", True),
@@ -56,6 +52,9 @@ def fate(block, before):
     if block.mark.startswith("quoted from "):
         source = (ROOT / block.mark.removeprefix("quoted from ")).read_text()
         assert set(block.text.splitlines()) <= set(source.splitlines()), f"{block}: a wrong quotation"
+        return "elsewhere"
+    if block.mark == LOCAL_CLUSTER:
+        assert block.language == "console", f"{block}: readme_test.py types only console blocks"
         return "elsewhere"
     if block.mark:
         reason = block.mark.removeprefix("not run: ")

@@ -16,6 +16,8 @@ VARYING = re.compile(r"\b[0-9a-f]{16}\b|n\d-\w+-\d+|\d+\.\d+(?![.\d:])|(?<![\d.]
                      r"|\d+\.\.\d+|\b(leader|follower)\b")
 # For pages whose other numbers mean something.
 REVISIONS = re.compile(r"(?<=revision )(is )?\d+|^\d+(?=\t)|\d{16}")
+# Marks a block that needs launch/cluster.sh and the default ports. readme_test.py runs these.
+LOCAL_CLUSTER = "on the local cluster"
 BLOCK = re.compile(r"^(?: *<!-- ([^\n]*) -->\n)?( *)```(\w*)\n(.*?)^\2```\n", re.MULTILINE | re.DOTALL)
 
 

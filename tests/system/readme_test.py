@@ -1,16 +1,15 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The console blocks of README.md, typed word for word, and compared with what they show.
+"""Types the blocks of the README and the quickstart that are marked "on the local cluster", and
+compares their output with what the pages show.
 
-Owns: how a reader types them. The README's ports are fixed, so the replay has a network of its own;
-it is skipped where the system gives no namespaces.
+Owns: how a reader types them. Their ports are fixed, so the replay has a network of its own; it is
+skipped where the system gives no namespaces.
 """
 
 import fcntl
-import itertools
 import os
 import pathlib
 import re
-import signal
 import socket
 import struct
 import subprocess
@@ -19,15 +18,15 @@ import tempfile
 import unittest
 
 from cluster import PATIENCE, PROGRAM, ROOT, eventually
-from pages import blocks_of, general, missing
+from pages import LOCAL_CLUSTER, blocks_of, missing, pages
 
 ALONE = ["unshare", "--map-root-user", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
 
 
 def steps():
-    """(command, the lines that it shows) of all console blocks."""
-    for block in blocks_of("README.md"):
-        for command, shown in block.steps() if block.language == "console" else ():
+    """(command, the lines that it shows) of all marked blocks."""
+    for block in (block for page in pages() for block in blocks_of(page)):
+        for command, shown in block.steps() if block.mark == LOCAL_CLUSTER else ():
             yield command, [line for line in shown if line.strip() != "…"]
 
 
@@ -43,27 +42,16 @@ def output_of(command, exits=(0,)):
     return done.stdout
 
 
-def output_until_ctrl_c(command, lines):
-    with subprocess.Popen(["bash", "-c", f"exec timeout {PATIENCE} {command}"], text=True,
-                          stdout=subprocess.PIPE) as running:
-        printed = "".join(running.stdout.readline() for _ in range(lines))
-        running.send_signal(signal.SIGINT)
-        return printed
-
-
 def replay(command, shown):
     if command.endswith("&"):  # the reader waits until the new node votes, as the text says
         subprocess.run(["bash", "-c", command], check=True, stdout=subprocess.DEVNULL)
         eventually(lambda: output_of("build/raftbus members").count("voter") == 4, "it votes")
         return
-    if command == "build/raftbus log":  # a start takes one config entry or several
-        shown = [next(same) for _, same in itertools.groupby(shown, general)]
-    if command.endswith((" status", " log")):  # a reader types more slowly than news spreads
+    if command.endswith(" status"):  # a reader types more slowly than news spreads
         eventually(lambda: not missing(shown, output_of(command, (0, 1))),
                    lambda: output_of(command, (0, 1)))
         return
-    endless = " watch " in command
-    printed = output_until_ctrl_c(command, len(shown)) if endless else output_of(command)
+    printed = output_of(command)
     if command.endswith("--trace"):
         lacking = missing(skeleton("\n".join(shown)).splitlines(), skeleton(printed), in_order=False)
     else:
@@ -76,8 +64,9 @@ def replay_all():
     set_flags, up = 0x8914, 1
     with socket.socket() as any_socket:
         fcntl.ioctl(any_socket, set_flags, struct.pack("16sH22x", b"lo", up))
+    output_of("launch/cluster.sh up")  # the README's first command
     for command, shown in steps():
-        if command == "launch/cluster.sh kill 1":  # in the README it is the leader
+        if command == "launch/cluster.sh kill 1":  # in the quickstart it is the leader
             output_of("build/raftbus elect 1")
         replay(command, shown)
         print(f"$ {command}")
@@ -91,15 +80,14 @@ class Readme(unittest.TestCase):
         (folder / "launch").symlink_to(ROOT / "launch")
         (folder / "build").mkdir()
         (folder / "build/raftbus").symlink_to(os.path.abspath(PROGRAM))
-        (folder / "backup.sh").write_text('#!/bin/sh\ntest "$RAFTBUS_FENCING_TOKEN" -gt 0\n')
-        (folder / "backup.sh").chmod(0o755)
-        environment = {"PATH": os.environ["PATH"], "HOME": folder, "LANG": "C.UTF-8",
+        environment = {"PATH": f"{folder}/build:{os.environ['PATH']}", "HOME": folder, "LANG": "C.UTF-8",
                        "RAFTBUS_BIN": folder / "build/raftbus", "RAFTBUS_HOME": folder / ".cluster"}
         done = subprocess.run([*ALONE, sys.executable, __file__, "--replay"], cwd=folder, text=True,
                               env=environment, stdin=subprocess.DEVNULL, capture_output=True,
                               check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("$ build/raftbus members remove", done.stdout)
+        for command in "build/raftbus get colour", "raftbus members remove 2":
+            self.assertIn(f"$ {command}", done.stdout)
 
     def test_another_word_or_port_is_a_difference(self):
         self.assertEqual(missing(["OK revision 6", "n1 … 127.0.0.1:7238"],

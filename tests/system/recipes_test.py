@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The programs of docs/clients/raw-zeromq.md and README.md against a real cluster, with the lines of
-docs/clients/keys.md put in.
+"""The programs of docs/clients/raw-zeromq.md against a real cluster, with their authentication
+blocks inserted.
 
 A language that is not installed is skipped, and so is JavaScript where npm's registry cannot be
 reached; the reason says what is missing.
@@ -18,9 +18,9 @@ import tempfile
 import unittest
 from unittest import mock
 
+from pages import blocks_of
 from secure import SecureCluster
 
-TOP = pathlib.Path(__file__).resolve().parents[2]
 WRITTEN = "00ff726564"
 LIMIT = 600  # seconds; a compiler or program that takes longer hangs
 JARS = [f"/usr/share/java/{name}.jar" for name in ("jzmq", "msgpack-core")]
@@ -51,9 +51,9 @@ NO_REGISTRY = re.compile(r"\bcode (ENOTFOUND|EAI_AGAIN|ECONN\w+|ENET\w+|EHOST\w+
                          r"|ERR_SOCKET_TIMEOUT|E5\d\d)\b")
 
 
-def program(page, language):
-    """The first program of the language on the page."""
-    return re.search(rf"```{language}\n(.*?)```", (TOP / page).read_text(), re.DOTALL).group(1)
+def blocks(language: str) -> list[str]:
+    """The language's program, its authentication block, and any further example."""
+    return [one.text for one in blocks_of("docs/clients/raw-zeromq.md") if one.language == language]
 
 
 def run(*command, folder=None):
@@ -92,9 +92,9 @@ class Recipes(unittest.TestCase):
 
     def write(self, language, file, with_key=True):
         path = self.folder / file
-        key = program("docs/clients/keys.md", language) if with_key else ""
-        path.write_text(re.sub(r".*connect\((?!void)", lambda line: key + line[0],
-                               program("docs/clients/raw-zeromq.md", language)))
+        program, authentication, *_ = blocks(language)
+        key = authentication if with_key else ""
+        path.write_text(re.sub(r".*connect\((?!void)", lambda line: key + line[0], program))
         return str(path)
 
     def build(self, *command, folder=None):
@@ -207,8 +207,8 @@ class Recipes(unittest.TestCase):
                    "-lzmq", "-o", built)
         self.check("cpp", built)
 
-    def test_readme_goes_on_at_the_second_node_when_the_first_is_dead(self):
-        code = program("README.md", "python")
+    def test_the_failover_example_continues_at_the_second_node_when_the_first_is_dead(self):
+        _, _, code = blocks("python")
         for number, port in ((1, 7238), (2, 7248)):
             code = code.replace(f"tcp://127.0.0.1:{port}", self.plain[number])
         # As good as dead: an endpoint that nobody answers at, without waiting for six seconds.
