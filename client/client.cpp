@@ -122,11 +122,12 @@ Reply Client::call(Value::Map request, Effect effect) {
         knows_sessions_ = false;
         return call(std::move(request), effect);
     }
-    if (fate.doubtful && reply.body["executed"].text() == "no")
+    if (fate.doubtful && fate.last.refused)
         throw Failure(Exit::unknown,
-                      fmt::format("{}: {}, and an earlier attempt was not answered; whether it was "
-                                  "executed is unknown",
-                                  short_form(reply.endpoint), reply.error()),
+                      fmt::format("{}: {} ({}), and an earlier attempt was not answered; whether "
+                                  "it was executed is unknown",
+                                  short_form(reply.endpoint), reply.error(),
+                                  escaped(reply.body["message"].text())),
                       kReadFirst);
     return reply;
 }

@@ -210,6 +210,18 @@ TEST(ClientSession, ARefusalAfterAnAttemptWithoutAnAnswerLeavesTheWriteUnknown) 
         << "the session's answer";
 }
 
+TEST(ClientSession, ARefusalThatPrecedesTheSessionDoesNotSettleAnEarlierAttempt) {
+    for (const char* code :
+         {"TOO_LARGE", "BAD_REQUEST", "UNSUPPORTED", "UNAUTHORIZED", "NO_SPACE"}) {
+        TestServer breaks(with_session([](const Value&) { return hang_up(); }));
+        TestServer refuses([code](const Value&) { return refuse_with(code); });
+        Client client({breaks.endpoint(), refuses.endpoint()}, 5s);
+        const Failure failure = failure_of(client, kSet, Effect::writes_once);
+        EXPECT_EQ(failure.exit, Exit::unknown) << code;
+        EXPECT_THAT(failure.what(), HasSubstr(code));
+    }
+}
+
 TEST(ClientSession, AWriteWhoseLastNodeDiesUnderItIsUnknownRatherThanUnreachable) {
     TestServer breaks(with_session([](const Value&) { return hang_up(); }));
     Client client({breaks.endpoint()}, 5s);

@@ -39,6 +39,21 @@ Value::Map without_nil(Value::Map fields) {
     return fields;
 }
 
+// A node reports these only after it has consulted the session, so they are the outcome of every
+// attempt of a write. Any other refusal, such as TOO_LARGE, applies to one attempt only.
+bool settles(Code code) {
+    return code == Code::condition_failed || code == Code::lease_expired ||
+           code == Code::quota_exceeded;
+}
+
+// The node's "executed: no" describes the last attempt, but callers read it as the call's outcome.
+void mark_earlier_doubt(Failure& refusal) {
+    refusal.message += "; an earlier attempt may have been executed";
+    if (auto* fields = std::get_if<Value::Map>(&refusal.reply.data))
+        for (auto& [name, value] : *fields)
+            if (name == "executed") value = "unknown";
+}
+
 }  // namespace
 
 Request::Request(Value::Map fields, Duration timeout, std::string endpoint)
@@ -158,7 +173,8 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
     }
     const Link& link = call.exchange.link();
     if (call.request.last != nullptr)
-        *call.request.last = {link.endpoint(), steady_now() - call.sent, opening, !link.up()};
+        *call.request.last = {link.endpoint(), steady_now() - call.sent, opening, !link.up(),
+                              !reply && reply.failure().executed == Executed::no};
     if (call.request.favourite) *call.request.favourite = reply ? link.endpoint() : "";
     if (reply && !opening) return finish(call, std::move(reply));
     if (reply) {
@@ -189,12 +205,11 @@ void Calls::on_failure(Pending& call, Failure failure) {
 }
 
 void Calls::give_up(Pending& call, Failure failure) {
-    // In a session these hold for the earlier attempts, too.
-    const bool settles =
-        call.request.kind == Request::Kind::write &&
-        (failure.code == Code::condition_failed || failure.code == Code::too_large ||
-         failure.code == Code::lease_expired || failure.code == Code::quota_exceeded);
-    failure.executed = call.doubtful && !settles ? Executed::unknown : Executed::no;
+    const bool settled = call.request.kind == Request::Kind::write && settles(failure.code);
+    if (!call.doubtful || settled)
+        failure.executed = Executed::no;
+    else if (std::exchange(failure.executed, Executed::unknown) == Executed::no)
+        mark_earlier_doubt(failure);
     finish(call, std::move(failure));
 }
 

@@ -20,6 +20,7 @@ struct Attempt {
     Duration took{};           // until its reply, or its end
     bool for_session = false;  // it asked for a session, so the request itself was not sent
     bool broke = false;        // its connection has
+    bool refused = false;      // the node did not execute this attempt
 };
 
 struct Request {

@@ -16,8 +16,9 @@ const READS = new Set(["GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QU
 // A node that is slow with these is not waited for.
 const QUICK = new Set([...WRITES, ...READS, "SESSION"]);
 const REPEATABLE = new Set([...QUICK, "SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"]);
-// These hold for earlier attempts, too.
-const SETTLING = new Set(["CONDITION_FAILED", "TOO_LARGE", "LEASE_EXPIRED", "QUOTA_EXCEEDED"]);
+// A node reports these only after it has consulted the session, so they are the outcome of every
+// attempt of a write. Any other refusal, such as TOO_LARGE, applies to one attempt only.
+const SETTLING = new Set(["CONDITION_FAILED", "LEASE_EXPIRED", "QUOTA_EXCEEDED"]);
 
 const REQUEST_BYTES_MAX = (16 << 20) - 100; // leaves room for id, timeout_ms, session and seq
 const SLACK_MS = 250; // for the reply that a node sends at the deadline
@@ -37,6 +38,16 @@ interface Call {
   signal?: AbortSignal;
   inSession?: boolean;
   doubtful?: boolean; // an attempt may have been executed
+}
+
+/** The failure of a whole call, given the refusal of its last attempt. */
+function verdict({ doubtful, request }: Call, refusal: Fields): Fields {
+  if (!doubtful || (WRITES.has(request.op) && SETTLING.has(refusal.error))) {
+    return { ...refusal, executed: "no" };
+  }
+  if (refusal.executed === "unknown") return refusal;
+  const message = `${refusal.message}; an earlier attempt may have been executed`;
+  return { ...refusal, executed: "unknown", message };
 }
 
 /** All requests of one client, except watches. */
@@ -79,10 +90,8 @@ export class Calls {
       if (reply.ok) return reply;
       const again = this.#mayRepeat(call, reply.error) && now() + pause < call.deadline;
       if (again) await sleep(pause, call.signal);
-      if (!again || now() >= call.deadline) { // a busy loop may wake it late
-        const unknown = call.doubtful && !SETTLING.has(reply.error);
-        throw new RaftbusError({ ...reply, executed: unknown ? "unknown" : "no" });
-      }
+      // A busy event loop may end the pause after the deadline.
+      if (!again || now() >= call.deadline) throw new RaftbusError(verdict(call, reply));
     }
   }
 

@@ -20,8 +20,9 @@ READS = {"GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS
          "LOG", "MEMBERS"}
 QUICK = WRITES | READS | {"SESSION"}  # a node that is slow with these is not waited for
 REPEATABLE = QUICK | {"SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"}
-# These hold for earlier attempts, too.
-SETTLING = {"CONDITION_FAILED", "TOO_LARGE", "LEASE_EXPIRED", "QUOTA_EXCEEDED"}
+# A node reports these only after it has consulted the session, so they are the outcome of every
+# attempt of a write. Any other refusal, such as TOO_LARGE, applies to one attempt only.
+SETTLING = {"CONDITION_FAILED", "LEASE_EXPIRED", "QUOTA_EXCEEDED"}
 
 REQUEST_BYTES_MAX = (16 << 20) - 100  # leaves room for id, timeout_ms, session and seq
 SLACK = 0.25  # seconds for the reply that a node sends at the deadline
@@ -43,6 +44,16 @@ class _Call:
     in_session: bool = False
     doubtful: bool = False  # an attempt may have been executed
     patience: float = 1.0  # seconds for one attempt
+
+
+def _verdict(call: _Call, refusal: Fields) -> Fields:
+    """The failure of a whole call, given the refusal of its last attempt."""
+    if not call.doubtful or (call.request["op"] in WRITES and refusal["error"] in SETTLING):
+        return {**refusal, "executed": "no"}
+    if refusal.get("executed") == "unknown":
+        return refusal
+    return {**refusal, "executed": "unknown",
+            "message": f"{refusal['message']}; an earlier attempt may have been executed"}
 
 
 class Calls:
@@ -84,8 +95,7 @@ class Calls:
             if again:
                 await asyncio.sleep(pause)
             if not again or monotonic() >= call.deadline:  # a busy loop may wake it late
-                unknown = call.doubtful and reply["error"] not in SETTLING
-                raise Error({**reply, "executed": "unknown" if unknown else "no"})
+                raise Error(_verdict(call, reply))
             pause = min(2 * pause, LONGEST_PAUSE)
         return reply
 
