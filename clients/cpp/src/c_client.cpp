@@ -163,7 +163,15 @@ Value map_of(Page page) {
     return map;
 }
 
+void check_flags(unsigned flags, unsigned known) {
+    if ((flags & ~known) != 0)
+        throw Failed({Code::bad_call, "flags has the bits " + std::to_string(flags & ~known) +
+                                          ", which this function does not take: see raftbus.h"});
+}
+
 WatchOptions watch_options(unsigned flags, std::uint64_t after) {
+    check_flags(flags,
+                RAFTBUS_PREFIX | RAFTBUS_PREVIOUS | RAFTBUS_ONLY_SETS | RAFTBUS_ONLY_DELETES);
     const bool sets = (flags & RAFTBUS_ONLY_SETS) != 0,
                deletes = (flags & RAFTBUS_ONLY_DELETES) != 0;
     if (sets && deletes)
@@ -210,6 +218,7 @@ raftbus_code raftbus_open(const char* endpoints, const char* key_file, uint32_t 
                           unsigned flags, raftbus_client** client, raftbus_error* error) {
     return c::guarded(error, [&] {
         c::given(client, "client") = nullptr;
+        c::check_flags(flags, RAFTBUS_NO_DISCOVERY);
         raftbus::Settings settings{.discover = (flags & RAFTBUS_NO_DISCOVERY) == 0};
         if (endpoints != nullptr) settings.endpoints = endpoints;
         if (key_file != nullptr) settings.key_file = key_file;
@@ -317,6 +326,7 @@ raftbus_code raftbus_pages(raftbus_client* client, const void* prefix, size_t pr
                            raftbus_error* error) {
     return c::guarded(error, [&] {
         c::given(stream, "stream") = nullptr;
+        c::check_flags(flags, RAFTBUS_REVERSE | RAFTBUS_ANY_REVISION);
         const raftbus::ScanOptions options{.reverse = (flags & RAFTBUS_REVERSE) != 0,
                                            .at = at,
                                            .one_revision = (flags & RAFTBUS_ANY_REVISION) == 0};

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "clients/cpp/src/engine.hpp"
 
+#include <pthread.h>
+
+#include <atomic>
+
 #include "clients/cpp/src/threads.hpp"
 #include "process/thread.hpp"
 
@@ -9,6 +13,14 @@ namespace {
 
 constexpr int kRoundsPerTurn = 1024;  // of jobs that post further jobs
 thread_local const detail::Engine* engine_of_thread = nullptr;
+
+// The number of forks between the process that made the first client and this process.
+std::uint32_t fork_depth() {
+    static std::atomic<std::uint32_t> depth{0};
+    [[maybe_unused]] static const int registered =
+        pthread_atfork(nullptr, nullptr, [] { ++depth; });
+    return depth.load(std::memory_order_relaxed);
+}
 
 }  // namespace
 
@@ -24,7 +36,11 @@ std::shared_ptr<Activity> Activity::leave() {
     return self;
 }
 
-Engine::Engine(Duration timeout) : timeout_(timeout), wakeup_([] {}) {}
+Engine::Engine(Duration timeout) : timeout_(timeout), fork_depth_(fork_depth()), wakeup_([] {}) {}
+
+bool Engine::inherited() const {
+    return fork_depth_ != fork_depth();
+}
 
 SharedEngine Engine::start(Cluster cluster, Duration timeout) {
     auto engine = std::make_shared<Engine>(timeout);
@@ -38,6 +54,9 @@ void Engine::post(Job job) {
 }
 
 void Engine::post(Request&& request, Calls::Finish&& finish) {
+    if (inherited())
+        return finish(Failure{
+            Code::closed, "the client belongs to the parent process: open a new one after fork()"});
     enqueue(Start{std::move(request), std::move(finish)});
 }
 
@@ -48,6 +67,7 @@ void Engine::Start::operator()(Core* core) {
 
 template <class Kind>
 void Engine::enqueue(Kind job) {
+    if (inherited()) return job(nullptr);
     std::unique_lock lock(mutex_);
     if (closed_) {
         lock.unlock();
@@ -60,6 +80,7 @@ void Engine::enqueue(Kind job) {
 }
 
 void Engine::close() {
+    if (inherited()) return;
     std::unique_lock lock(mutex_);
     if (std::exchange(closed_, true)) return;
     lock.unlock();

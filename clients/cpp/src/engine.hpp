@@ -68,6 +68,9 @@ public:
     // As a job that starts this call, but cheaper.
     void post(Request&& request, Calls::Finish&& finish);
     void close();
+    // Whether this process is a fork of the one that started the engine. The thread does not exist
+    // here, so the engine counts as closed.
+    bool inherited() const;
     Duration time_for(Timeout timeout) const { return timeout ? bounded(*timeout) : timeout_; }
 
 private:
@@ -84,6 +87,7 @@ private:
     void run_jobs(Core& core);
 
     const Duration timeout_;
+    const std::uint32_t fork_depth_;
     Wakeup wakeup_;
     std::mutex mutex_;
     Jobs jobs_;

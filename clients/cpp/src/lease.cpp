@@ -12,7 +12,7 @@ namespace detail {
 class Keeper;
 
 struct LeaseState {
-    bool alive() const { return steady_now() < certain_until.load(); }
+    bool alive() const { return !engine->inherited() && steady_now() < certain_until.load(); }
     Outcome<Nothing> end() const {
         if (intact) return Nothing();
         return Failure{Code::lease_expired, "lease " + std::to_string(id) + " was lost in use",

@@ -15,7 +15,7 @@ namespace detail {
 class Holder;
 
 struct LockState {
-    bool held() const { return steady_now() < certain_until.load(); }
+    bool held() const { return !engine->inherited() && steady_now() < certain_until.load(); }
     Failure loss() const {
         return {Code::lock_lost, key + " was lost while in use", Executed::unknown};
     }
