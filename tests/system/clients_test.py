@@ -20,6 +20,7 @@ from cluster import ROOT, Cluster
 from lossy_proxy import lossy_proxy
 from recipes_test import LIMIT, NO_REGISTRY
 from secure import SecureCluster
+from shrinking_proxy import shrinking_proxy
 from torture import torture
 
 BUILT = shutil.ignore_patterns("node_modules", "dist", "build", "*.tgz", "*.egg-info", ".*_cache")
@@ -70,6 +71,12 @@ class Package:
         with lossy_proxy(endpoints[0], self.app / "proxy.key") as proxy:
             self.call(*self.command(f"client_test.{self.SUFFIX}"), LOSSY_PROXY=proxy,
                       RAFTBUS_ENDPOINTS=",".join(endpoints))
+
+    def test_lowered_limits(self):
+        with Cluster(1) as cluster, shrinking_proxy(cluster) as proxy:
+            cluster.wait_until_ready()
+            self.call(*self.command(f"limits_test.{self.SUFFIX}"), SHRINKING_PROXY=proxy,
+                      RAFTBUS_ENDPOINTS=cluster.node(1).client)
 
     def test_vectors(self):
         self.call(*self.command(f"vectors_test.{self.SUFFIX}"),

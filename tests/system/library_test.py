@@ -124,7 +124,7 @@ class Cpp(Library, unittest.TestCase):
 
 class C(Library, unittest.TestCase):
     NAME, PAGE, SUFFIX, COMPILER = "c", "c.md", "c", ["gcc", "-std=c99"]
-    test_vectors = None  # Cpp.test_vectors has them
+    test_vectors = test_lowered_limits = None  # the tests of Cpp cover both interfaces
 
     def linked_by(self, file, *options):
         return self.statically() if file == "example1.c" else super().linked_by(file, *options)

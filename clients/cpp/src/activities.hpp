@@ -8,9 +8,9 @@
 
 namespace raftbus::v1::detail {
 
-// T is KeyValue or Page.
+// T is KeyValue or Page. Without `end`, `start` must be a prefix that no key follows.
 template <class T>
-Stream<T> scan(const SharedEngine& engine, std::string start, std::string end,
+Stream<T> scan(const SharedEngine& engine, std::string start, std::optional<std::string> end,
                const ScanOptions& options);
 
 // `field` is "key" or "prefix".

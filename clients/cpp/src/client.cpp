@@ -11,8 +11,6 @@ namespace raftbus::v1 {
 namespace detail {
 namespace {
 
-constexpr std::size_t kKeyBytesMax = 4096;
-
 std::optional<std::string> variable(const std::string& name) {
     const char* value = std::getenv(name.c_str());
     if (value == nullptr || *value == '\0') return std::nullopt;
@@ -30,10 +28,10 @@ Outcome<Cluster> cluster_of(const Settings& settings) {
     return Cluster{*seeds, {.key = *key}, settings.discover};
 }
 
-// The first bytes after all keys with this prefix.
-std::string end_of_keys(std::string_view prefix) {
+// The first bytes after all keys with this prefix; nullopt if the range has no end.
+std::optional<std::string> end_of_keys(std::string_view prefix) {
     std::string end(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
-    if (end.empty()) return std::string(kKeyBytesMax + 1, '\xff');
+    if (end.empty()) return std::nullopt;
     end.back() = static_cast<char>(static_cast<unsigned char>(end.back()) + 1);
     return end;
 }
@@ -204,7 +202,7 @@ Stream<KeyValue> Client::scan_range(std::string_view start, std::string_view end
 }
 
 Stream<Page> Client::pages(std::string_view prefix, const ScanOptions& options) const {
-    return pages_range(prefix, detail::end_of_keys(prefix), options);
+    return detail::scan<Page>(engine_, std::string(prefix), detail::end_of_keys(prefix), options);
 }
 
 Stream<Page> Client::pages_range(std::string_view start, std::string_view end,

@@ -8,11 +8,20 @@
 namespace raftbus::v1::detail {
 namespace {
 
+// Nodes that do not know ranges without an end need a bound above the longest key they accept.
+std::string end_for_older_node(const Reply& reply) {
+    const Value status = reply.whole();
+    std::uint64_t longest = 4096;
+    for (const Value& setting : status["settings"].list())
+        if (setting["name"].text() == "key-bytes-max") longest = setting["value"].number();
+    return std::string(longest + 1, '\xff');
+}
+
 template <class T>
 class Scanner final : public Producer {
 public:
     Scanner(Core& core, SharedEngine engine, std::shared_ptr<Feed<T>> feed, std::string start,
-            std::string end, const ScanOptions& options)
+            std::optional<std::string> end, const ScanOptions& options)
         : Producer(core),
           engine_(std::move(engine)),
           feed_(std::move(feed)),
@@ -23,8 +32,9 @@ public:
     void produce() override {
         if (std::exchange(fetching_, true)) return;
         Request request({{"op", "SCAN"},
-                         {"start", blob(start_)},
-                         {"end", blob(end_)},
+                         {first_page_ && !end_ ? "prefix" : "start", blob(start_)},
+                         {"end", end_ ? blob(*end_) : Value()},
+                         {"no_end", if_true(!first_page_ && !end_)},
                          {"limit", options_.page_size},
                          {"keys_only", options_.keys_only},
                          {"reverse", if_true(options_.reverse)},
@@ -46,7 +56,10 @@ public:
 private:
     void on_page(Outcome<Page> page) {
         fetching_ = false;
+        if (!page && page.failure().code == Code::bad_request && !first_page_ && !end_)
+            return retry_with_end();
         if (!page) return stop(page.failure());
+        first_page_ = false;
         const bool more = page->more && !page->items.empty();
         if (more && options_.reverse) end_ = page->items.back().key;
         if (more && !options_.reverse) start_ = page->items.back().key + '\0';
@@ -59,10 +72,26 @@ private:
         if (feed_->awaited()) produce();
     }
 
+    void retry_with_end() {
+        fetching_ = true;
+        call(engine_, {Value::Map{{"op", "STATUS"}}, engine_->time_for(options_.timeout)},
+             end_for_older_node)
+            .then([this, alive = weak_from_this()](Outcome<std::string> end) {
+                const auto self = alive.lock();
+                if (!self) return;
+                if (!end) return stop(end.failure());
+                end_ = std::move(end).value();
+                fetching_ = false;
+                produce();
+            });
+    }
+
     const SharedEngine engine_;
     const std::shared_ptr<Feed<T>> feed_;
     ScanOptions options_;
-    std::string start_, end_;
+    std::string start_;
+    std::optional<std::string> end_;
+    bool first_page_ = true;
     // Only the node that has sent a page keeps its revision for the next one.
     const std::shared_ptr<std::string> favourite_ = std::make_shared<std::string>();
     bool fetching_ = false;
@@ -71,7 +100,7 @@ private:
 }  // namespace
 
 template <class T>
-Stream<T> scan(const SharedEngine& engine, std::string start, std::string end,
+Stream<T> scan(const SharedEngine& engine, std::string start, std::optional<std::string> end,
                const ScanOptions& options) {
     const auto feed = std::make_shared<Feed<T>>(engine);
     engine->post([=](Core* core) {
@@ -81,7 +110,9 @@ Stream<T> scan(const SharedEngine& engine, std::string start, std::string end,
     return Stream<T>(feed);
 }
 
-template Stream<KeyValue> scan(const SharedEngine&, std::string, std::string, const ScanOptions&);
-template Stream<Page> scan(const SharedEngine&, std::string, std::string, const ScanOptions&);
+template Stream<KeyValue> scan(const SharedEngine&, std::string, std::optional<std::string>,
+                               const ScanOptions&);
+template Stream<Page> scan(const SharedEngine&, std::string, std::optional<std::string>,
+                           const ScanOptions&);
 
 }  // namespace raftbus::v1::detail

@@ -9,8 +9,8 @@ import { Nodes } from "./nodes.js";
 import { readEndpoints, readKey } from "./settings.js";
 import { readTxn, type Txn, type TxnResult } from "./txn.js";
 import {
-  readAppended, readCounted, readDeleted, readDeletedKeys, readHistory, readIncremented, readItem,
-  readLeases, readPage, readWritten,
+  is, readAppended, readCounted, readDeleted, readDeletedKeys, readHistory, readIncremented,
+  readItem, readLeases, readPage, readWritten,
 } from "./values.js";
 import type {
   Appended, CallOptions, Change, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, History,
@@ -178,17 +178,27 @@ export class Client {
   /** The keys of a range in order, as one page or more. */
   async *pages(range: Range, options: ScanOptions = {}): AsyncGenerator<Page, void> {
     const { pageSize, keysOnly, reverse, oneRevision = true } = options;
-    const { start, end } =
+    let { start, end } =
       "prefix" in range ? { start: range.prefix, end: endOf(range.prefix) } : range;
     const favourite = {}; // only that node keeps the revision for the next page
-    for (;;) {
-      const fields = { ...range, limit: pageSize, keys_only: keysOnly, reverse };
-      const page = readPage(await this.#read("SCAN", fields, options, favourite));
+    for (let first = true; ; first = false) {
+      const bounds = first ? range : { start, end, no_end: end === undefined || undefined };
+      const fields = { ...bounds, limit: pageSize, keys_only: keysOnly, reverse };
+      let page: Page;
+      try {
+        page = readPage(await this.#read("SCAN", fields, options, favourite));
+      } catch (error) {
+        if (!is(error, "BAD_REQUEST") || first || end !== undefined) throw error;
+        const { timeoutMs, signal } = options;
+        end = endForOlderNode(await this.status({ timeoutMs, signal }));
+        continue;
+      }
       const last = page.more && Buffer.from(page.items.at(-1)!.key);
       if (oneRevision) options = { ...options, at: page.at || undefined };
       yield page;
       if (!last) return;
-      range = reverse ? { start, end: last } : { start: Buffer.concat([last, Buffer.of(0)]), end };
+      if (reverse) end = last;
+      else start = Buffer.concat([last, Buffer.of(0)]);
     }
   }
 
@@ -341,10 +351,16 @@ export class Client {
   }
 }
 
-/** The first bytes after all keys with this prefix. */
-function endOf(prefix: Data): Buffer {
+/** The first bytes after all keys with this prefix; undefined if the range has no end. */
+function endOf(prefix: Data): Buffer | undefined {
   const stem = [...Buffer.from(prefix)];
   while (stem.at(-1) === 0xff) stem.pop();
   const last = stem.pop();
-  return last === undefined ? Buffer.alloc(4097, 0xff) : Buffer.from([...stem, last + 1]);
+  return last === undefined ? undefined : Buffer.from([...stem, last + 1]);
+}
+
+/** Nodes that do not know ranges without an end need a bound above their longest key. */
+function endForOlderNode({ settings = [] }: Fields): Buffer {
+  const limit = settings.find(({ name }: Fields) => name === "key-bytes-max");
+  return Buffer.alloc((limit?.value ?? 4096) + 1, 0xff);
 }

@@ -13,8 +13,8 @@ from ._lock import Lock
 from ._nodes import Nodes
 from ._settings import Endpoints, KeyPath, read_endpoints, read_key
 from ._txn import Txn, TxnResult, read_txn
-from ._values import (Appended, Change, Consistency, Counted, Data, Deleted, DeletedKeys, Fields,
-                      History, Incremented, Item, LeaseInfo, Member, Page, Written,
+from ._values import (Appended, Change, Consistency, Counted, Data, Deleted, DeletedKeys, Error,
+                      Fields, History, Incremented, Item, LeaseInfo, Member, Page, Written,
                       read_deleted_keys, read_history, read_item, read_leases, read_members,
                       read_page, read_written, to_bytes, to_ms)
 from ._watch import watch
@@ -157,16 +157,25 @@ class Client:
         All are as of the revision `at`, or of the first page's; COMPACTED is raised if that is
         gone. Without `one_revision` each page is of its own moment, and the reader may be slow."""
         favourite = Favourite()  # only that node keeps the revision for the next page
+        no_end = None
         while True:
-            page = read_page(await self._read(
-                "SCAN", timeout, favourite, prefix=prefix, start=start, end=end, limit=page_size,
-                keys_only=keys_only, reverse=reverse, at=at, consistency=consistency))
+            try:
+                page = read_page(await self._read(
+                    "SCAN", timeout, favourite, prefix=prefix, start=start, end=end, no_end=no_end,
+                    limit=page_size, keys_only=keys_only, reverse=reverse, at=at,
+                    consistency=consistency))
+            except Error as error:
+                if error.code != "BAD_REQUEST" or not no_end:
+                    raise
+                end, no_end = _end_for_older_node(await self.request("STATUS", timeout)), None
+                continue
             if prefix is not None:
                 start, end, prefix = prefix, _end_of(to_bytes(prefix)), None
             if page.more and reverse:
                 end = page.items[-1].key
             elif page.more:
                 start = page.items[-1].key + b"\0"
+            no_end = end is None or None
             if one_revision:
                 at = page.at or None
             yield page
@@ -299,7 +308,13 @@ class Client:
         return read_members(reply)
 
 
-def _end_of(prefix: bytes) -> bytes:
-    """The first bytes after all keys with this prefix."""
+def _end_of(prefix: bytes) -> bytes | None:
+    """The first bytes after all keys with this prefix; None if the range has no end."""
     stem = prefix.rstrip(b"\xff")
-    return stem[:-1] + bytes([stem[-1] + 1]) if stem else b"\xff" * 4097
+    return stem[:-1] + bytes([stem[-1] + 1]) if stem else None
+
+
+def _end_for_older_node(status: Fields) -> bytes:
+    """Nodes that do not know ranges without an end need a bound above their longest key."""
+    limits = {setting["name"]: setting["value"] for setting in status.get("settings", [])}
+    return b"\xff" * int(limits.get("key-bytes-max", 4096) + 1)
