@@ -158,8 +158,6 @@ for name in sys.argv[1:]:
     if name == "tests/bats/tidy.bats":
         continue
     text = open(name, encoding="utf-8").read()
-    if name == "docs/internals/design.md":
-        text = re.sub("^#.*", "", text, flags=re.M)  # headings stay as they were
     for found in given_up.finditer(text):
         if found[0] != "is None":  # Python
             print(f"{name}:{text.count(chr(10), 0, found.start()) + 1}: {found[0]!r}")

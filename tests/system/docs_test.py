@@ -27,7 +27,7 @@ RUN_ELSEWHERE = [
     ("docs/clients/c.md", "system/library_test.py", "c", False),
     ("docs/clients/raw-zeromq.md", "system/recipes_test.py",
      "python js perl php ruby java rust cpp c lua go", False),
-    ("docs/operations/tracing.md", "system/trace_test.py", "python", True),
+    ("docs/reference/formats.md", "system/trace_test.py", "python", True),
     ("docs/reference/protocol.md", "messages/protocol_page_test.cpp", "hex", False),
     ("docs/reference/formats.md", "storage/log_format_test.cpp", "hex", True),
 ]

@@ -155,7 +155,7 @@ class Trace(unittest.TestCase):
         self.assertEqual({event["request"] for event in self.events("read", file, "--key", "colour")}, {request})
         self.assertIn("slowest step", self.trace("read", file, "--request", request, "--view", "path").stdout)
         events = self.events("read", file)
-        reader = re.search(r"```python\n(.*?)```", (ROOT / "docs/operations/tracing.md").read_text(), re.S)[1]
+        reader = re.search(r"```python\n(.*?)```", (ROOT / "docs/reference/formats.md").read_text(), re.S)[1]
         lines = subprocess.check_output([sys.executable, "-c", reader, file], text=True).splitlines()
         self.assertEqual([line for line in lines if "left out" not in line],
                          ["{node} {actor} {kind} {text}".format(**event) for event in events])
