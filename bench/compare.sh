@@ -178,17 +178,29 @@ begin_results() {
     printf 'round\tcontestant\twork\tconcurrency\tvalue_bytes\tmetric\tvalue\n' >"$out/results.tsv"
 }
 
+# The file system under the data, and the size and model of its device where the kernel knows them.
+describe_disk() {
+    local device
+    device=$(findmnt -nv -o SOURCE -T "$work" | tail -n 1)
+    {
+        echo "$(findmnt -n -o FSTYPE -T "$work" | tail -n 1) on $device,"
+        lsblk -nrs -o SIZE,MODEL "$device" 2>/dev/null | tail -n 1 | sed 's/\\x20/ /g' | grep . ||
+            echo "unknown device"
+    } | xargs
+}
+
 write_settings() {
     local contestant
     {
         echo "date      $(date -u '+%Y-%m-%d %H:%M UTC')"
         echo "kernel    $(uname -sr), $(sed -n 's/^PRETTY_NAME="\(.*\)"/\1/p' /etc/os-release)"
-        echo "cpus      $(nproc), $(sed -n '/^model name/ {s/.*: //p; q}' /proc/cpuinfo)"
+        echo "cpus      $(nproc), $(lscpu | sed -n 's/^Model name: *//p' | head -n 1)$(
+            lscpu | sed -n 's/^Hypervisor vendor: */, virtualized by /p')"
         echo "memory    $(awk '/^MemTotal/ {printf "%.0f GiB", $2 / 1048576}' /proc/meminfo)"
-        echo "disk      $(findmnt -no FSTYPE,SOURCE -T "$work")"
+        echo "disk      $(describe_disk)"
         echo "load      at the start $(cut -d ' ' -f 1-3 /proc/loadavg)"
         echo "loads     $rounds rounds, $seconds s after $warm_up s, up to $connections connections"
-        echo "keys      16 bytes, of $keys; values of 64 bytes unless the table says otherwise"
+        echo "keys      $keys keys of 16 bytes, with values of 64 bytes unless a row says otherwise"
         for contestant in "${contestants[@]}"; do
             printf '\n%s\n' "$contestant"
             call "$contestant" version | sed 's/^/  version   /'

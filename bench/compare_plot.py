@@ -22,7 +22,7 @@ SOURCES = {
     "redis, pipelined": ("redis", "-pipelined"),
     "redis, replicated": ("redis-replicated", ""),
 }
-OPS = (("set", "durable SET"), ("get", "linearizable GET (redis: of its only node)"))
+OPS = (("set", "durable SET"), ("get", "linearizable GET (Redis: single node)"))
 
 HEAD = """\
 set terminal svg size 1100,{height} font 'sans-serif,13' background 'white'
@@ -74,7 +74,7 @@ def plot(curves):
 
 def throughput_plot(results, file):
     text = HEAD.format(file=file, height=520, y_format="%.0s%c")
-    text += "set xlabel 'requests in flight'\nset ylabel 'operations a second'\n"
+    text += "set xlabel 'requests in flight'\nset ylabel 'operations per second'\n"
     text += "set xrange [0.8:1300]\nset xtics (1, 16, 64, 256, 1024)\n"
     for op, title in OPS:
         data, lines = blocks(results, op)
@@ -85,7 +85,7 @@ def throughput_plot(results, file):
 
 def latency_plot(results, file):
     text = HEAD.format(file=file, height=560, y_format="%g")
-    text += "set xlabel 'operations a second'\nset format x '%.0s%c'\n"
+    text += "set xlabel 'operations per second'\nset format x '%.0s%c'\n"
     text += "set ylabel 'latency, ms: median (solid), p99 (dashed)'\n"
     for op, title in OPS:
         data, lines = blocks(results, op)

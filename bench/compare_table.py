@@ -141,12 +141,12 @@ def tail_of_half(results, label, work):
 
 
 def beside_large(results):
-    label = "small GETs while large ones are read: p99"
+    label = "p99 of small GETs during large GETs"
     alone, beside = (results.at("raftbus", work, "p99", 256, VALUE_BYTES)
                      for work in ("get-calm", "get-beside-large"))
     if not alone or not beside:
         return [label, {}]
-    return [label, {"raftbus": f"{latency(beside)} = {ratio(beside / alone)} that of them alone"}]
+    return [label, {"raftbus": f"{latency(beside)} = {ratio(beside / alone)} the p99 without them"}]
 
 
 def connections(results):
@@ -160,7 +160,7 @@ def connections(results):
          {"raftbus": f"{short(figure('connection_KiB'))} KiB"}],
         [f"{figure('watches'):,.0f} watches, memory of each",
          {"raftbus": f"{short(max(0, figure('watch_KiB')))} KiB"}],
-        ["a write until all of them are told", {"raftbus": milliseconds(figure("all_told_ms"))}],
+        ["one write delivered to all watches", {"raftbus": milliseconds(figure("all_told_ms"))}],
     ]
 
 
@@ -174,8 +174,8 @@ def overwriting(results):
     rows = {
         f"{short(all_set / 2**30)} GiB over {short(live / 2**30)} GiB of 64 KiB values: last quarter":
             f"{megabytes_a_second(last * 65536)} = {ratio(last / figure('quarter_1'))} the first",
-        "bytes that a node wrote meanwhile": f"{ratio(figure('written_bytes') / all_set)} the values'",
-        "its data directory at most": f"{ratio(figure('disk_bytes') / live)} what is live",
+        "disk writes per node during that load": f"{ratio(figure('written_bytes') / all_set)} the values' size",
+        "peak disk usage during that load": f"{ratio(figure('disk_bytes') / live)} the live data",
     }
     return [[label, {"raftbus": cell}] for label, cell in rows.items()]
 
@@ -188,7 +188,7 @@ def sizes(results):
     with_keys = f"with {keys:,.0f} keys"
     memory = compared(results, f"memory of the largest node {with_keys}", megabytes, "memory", "MB",
                       of=max)
-    disk = compared(results, "disk of the same; × its keys and values", megabytes, "disk", "MB",
+    disk = compared(results, "disk usage of that node; ratio to the data size", megabytes, "disk", "MB",
                     of=max)
     for column, cell in disk[1].items():
         times = results.at(column, "disk", "MB", of=max) * 1e6 / (keys * (KEY_BYTES + VALUE_BYTES))
@@ -224,12 +224,12 @@ def work_rows(results):
         tail_of_half(results, "SET at half of the top throughput: p99", "set"),
         tail_of_half(results, "GET at half of the top throughput: p99", "get"),
         compared(results, "failover after kill -9 of the leader", milliseconds, "failover", "ms"),
-        compared(results, "the same, until 1,000 clients have connected anew and written",
+        compared(results, "failover until 1,000 clients have reconnected and written",
                  milliseconds, "reconnect", "ms"),
-        compared(results, "memory for a crowd of half-open connections, at its peak", megabytes,
+        compared(results, "peak memory with half-open connections", megabytes,
                  "connections", "half_open_MB"),
         *sizes(results),
-        compared(results, "idle cluster: of one core a node", percent, "idle", "percent"),
+        compared(results, "idle CPU per node, as a share of one core", percent, "idle", "percent"),
         *connections(results),
     ]
     return [row for row in rows if row[1]]
@@ -265,8 +265,8 @@ def page(results):
     lines = []
     works = works_table(results)
     if len(works) > 2:
-        lines += ["Medians of all rounds. In brackets: raftbus' figure divided by this one.", "",
-                  *works]
+        lines += ["Medians of all rounds. Parentheses show the figure of raftbus divided by the figure "
+                  "in that column.", "", *works]
     loads = loads_table(results)
     if len(loads) > 2:
         lines += ["", "## All loads", "", *loads]
