@@ -36,7 +36,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   library     tests the C++ and C library under ASan and UBSan, and under TSan
   packages    builds the Debian packages in a bare Debian; installs, upgrades and purges them under
               systemd; plays the Dockerfile and the compose file. Needs root
-  upgrade     builds earlier revisions (default: those in docs/operations/recovery.md, "Upgrades"), and takes a
+  upgrade     builds earlier revisions (default: tests/system/old_releases.txt), and takes a
               cluster of each to build/raftbus, back, and there again, node by node under load. It
               stays mixed under faults for SECONDS (default 3600)
   fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5); does nothing if
@@ -140,8 +140,8 @@ if [[ ${1:-} == upgrade ]]; then
     fi
     revisions=("${@:3}")
     ((${#revisions[@]})) ||
-        mapfile -t revisions < <(sed -n 's/^| revision .\([0-9a-f]*\). |.*/\1/p' docs/operations/recovery.md)
-    for revision in "${revisions[@]:-none in docs/operations/recovery.md}"; do
+        mapfile -t revisions < <(awk '/^[0-9a-f]/ {print $1}' tests/system/old_releases.txt)
+    for revision in "${revisions[@]:-none in tests/system/old_releases.txt}"; do
         revision=$(git rev-parse --short=7 "$revision^{commit}")
         echo "==== from $revision"
         build_old "$revision"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // chain: an answer to "why": what is so, then its cause, then the cause of that. Pure.
 //
-// Owns: which incident explains which (docs/operations/tracing.md, "Why"). A chain never guesses:
+// Owns: which incident explains which (docs/operations/tracing.md). A chain never guesses:
 // where the evidence ends, its last link says so. Must not know: how the evidence was gathered.
 #pragma once
 

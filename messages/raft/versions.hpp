@@ -4,8 +4,7 @@
 //
 // A node knows a range. Two nodes work together if their ranges overlap. The cluster speaks one
 // version, which is stored in the configuration: all members know it, and it never decreases.
-// Whatever needs a newer one waits until all members know that (docs/operations/recovery.md,
-// "Upgrades").
+// Whatever needs a newer one waits until all members know that (docs/operations/upgrade.md).
 #pragma once
 
 #include <algorithm>

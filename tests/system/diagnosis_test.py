@@ -21,7 +21,7 @@ from metrics_test import get, with_http
 
 
 def ask_node(node, **question):
-    """As docs/operations/tracing.md describes it."""
+    """As docs/reference/formats.md describes it."""
     name, text = random.randrange(1, 2**53), ""
     with zmq.Context.instance().socket(zmq.SUB) as port:
         port.rcvtimeo = 30_000

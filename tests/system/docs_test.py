@@ -28,6 +28,8 @@ RUN_ELSEWHERE = [
     ("docs/clients/raw-zeromq.md", "system/recipes_test.py",
      "python js perl php ruby java rust cpp c lua go", False),
     ("docs/reference/formats.md", "system/trace_test.py", "python", True),
+    *((f"docs/operations/{page}.md", "system/runbooks_test.py", "sh", False)
+      for page in ("deploy", "membership", "recovery", "credentials", "backup")),
     ("docs/reference/protocol.md", "messages/protocol_page_test.cpp", "hex", False),
     ("docs/reference/formats.md", "storage/log_format_test.cpp", "hex", True),
 ]
@@ -156,21 +158,6 @@ class Scene:
                 self.reader.succeed(command)
 
 
-class Operations(Scene):
-    def before(self, command):
-        if " backup monday" in command:
-            self.reader.succeed("raftbus set colour red")
-        if " restore " in command:
-            empty = self.stack.enter_context(Cluster(size=1))
-            empty.wait_until_ready()
-            self.instead["10.0.0.1:7238"] = empty.node(1).client
-        if " repair " in command:
-            self.cluster.node(2).kill()
-            self.cluster.wait_for_leader()
-            self.reader.succeed("rm -r n2/*")
-            self.instead["10.0.0.1:7238"] = self.cluster.node(1).client
-
-
 class Security(Scene):
     CLUSTER = SecureCluster
 
@@ -248,7 +235,6 @@ class MovingIn(Scene):
 SCENES = {
     "docs/start/migrate/import.md": MovingIn,
 
-    "docs/operations/recovery.md": Operations,
     "docs/operations/security.md": Security,
     "docs/operations/replay.md": Replay,
     "docs/operations/tracing.md": Traces,

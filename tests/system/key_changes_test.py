@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The runbooks of docs/operations/security.md, on real nodes."""
+"""The changes of credentials in docs/operations/credentials.md and security.md, on real nodes."""
 
 import json
 import re

@@ -32,7 +32,7 @@ REQUESTS = {
 def role_table():
     """{op: {role: cell}} of docs/operations/security.md."""
     page = (ROOT / "docs/operations/security.md").read_text()
-    lines = re.search(r"^\| ops .*?\n\n", page, re.M | re.S)[0].strip().splitlines()
+    lines = re.search(r"^\| Operations .*?\n\n", page, re.M | re.S)[0].strip().splitlines()
     head, _, *rows = ([cell.strip() for cell in line.strip("|").split("|")] for line in lines)
     return {op: dict(zip(head[1:5], row[1:5])) for row in rows for op in re.findall("`(.*?)`", row[0])}
 

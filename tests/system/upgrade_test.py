@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Plays the table of docs/operations/recovery.md, "Upgrades": nodes change between an old release and this
-one while clients write.
+"""The rolling upgrade of docs/operations/upgrade.md: nodes change between an old release and this one
+while clients write.
 
 Owns: the writers, and the faults of the mixed cluster. RAFTBUS_OLD_BIN names the old program, which
-`tests/soak.sh upgrade` builds; without it this one pretends to know only version 1.
+`tests/soak.sh upgrade` builds from old_releases.txt;
+without it this one pretends to know only version 1.
 RAFTBUS_MIXED_SECONDS: how long the mixed cluster lasts (default: each fault once).
 """
 
@@ -17,7 +18,7 @@ import time
 import unittest
 
 from client import NoAnswer
-from cluster import NEWEST, PATIENCE, PROGRAM, ROOT, Cluster, eventually
+from cluster import NEWEST, PATIENCE, PROGRAM, Cluster, eventually
 
 OLD = os.environ.get("RAFTBUS_OLD_BIN")
 MIXED_SECONDS = float(os.environ.get("RAFTBUS_MIXED_SECONDS", "0"))
@@ -25,13 +26,15 @@ SHORT_LOGS = ["--segment-bytes", "1MiB", "--log-keep-bytes", "1MiB", "--log-keep
 SIZES = [1, 10, 100, 5_000] * 4  # of a writer's values; from version 4 on the large stay in the log
 AT_REST = [(b"rest/%05d" % i, b"%d" % i) for i in range(1_000)]
 PASSING = {"TIMEOUT", "NO_LEADER", "BUSY"}
-
-
-def table(first_column):
-    """The rows, as lists of cells, of the table in "Upgrades" that begins with this column."""
-    text = (ROOT / "docs/operations/recovery.md").read_text().partition("\n## Upgrades\n")[2]
-    rows = re.search(rf"^\| {first_column} \|.*\n.*\n((?:\|.*\n)+)", text, re.MULTILINE)[1]
-    return [[cell.strip(" `") for cell in row.split("|")[1:-1]] for row in rows.splitlines()]
+# (the releases of n1 to n3, whether faults follow, the cluster's version, the last safe point in `status`)
+STEPS = [
+    (["old", "old", "old"], False, "old", ""),
+    (["old", "old", "new"], False, "old", "before the last of n1, n2 is upgraded"),
+    (["old", "new", "new"], True, "old", "before n1 is upgraded"),
+    (["old", "old", "old"], False, "old", ""),
+    (["new", "new", "old"], False, "old", "before n3 is upgraded"),
+    (["new", "new", "new"], False, "new", ""),
+]
 
 
 class Writer(threading.Thread):
@@ -186,11 +189,10 @@ class Upgrade(unittest.TestCase):
 
     # ---- the tests
 
-    def test_the_steps_of_the_page(self):
-        rows = table("step")
-        for step, *releases, speaks, last_safe_point in rows:
+    def test_upgrade_downgrade_and_upgrade_again(self):
+        for releases, with_faults, speaks, last_safe_point in STEPS:
             self.change(releases)
-            if "stay" in step:
+            if with_faults:
                 self.stay_mixed()
                 self.change(releases)
             self.status_says(speaks, last_safe_point)

@@ -1,0 +1,215 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Types the procedures of docs/operations word for word, against the secured cluster of deploy.md.
+
+Owns: the failure that precedes each procedure, and the result that must follow it.
+Must not know: how hosts are mapped to loopback (hosts.py).
+"""
+
+import datetime
+import json
+import shutil
+import signal
+import unittest
+from collections.abc import Callable
+
+import hosts
+from cluster import PROGRAM, ROOT, Cluster, eventually, free_ports
+from pages import Block, blocks_of
+from reader import Reader
+
+PAGES = ["deploy.md", "membership.md", "recovery.md", "credentials.md", "backup.md"]
+UNAUTHORIZED = 6  # exit code
+Scene = Callable[["Runbooks"], None]
+tested: set[str] = set()
+
+
+def read_procedures() -> dict[str, list[Block]]:
+    """The shell blocks of PAGES, by the heading above them."""
+    procedures: dict[str, list[Block]] = {}
+    for page in (f"docs/operations/{name}" for name in PAGES):
+        lines = (ROOT / page).read_text().splitlines()
+        for block in blocks_of(page):
+            if block.language == "sh":
+                heading = next(line for line in reversed(lines[:block.line]) if line.startswith("## "))
+                procedures.setdefault(heading.removeprefix("## "), []).append(block)
+    return procedures
+
+
+PROCEDURES = read_procedures()
+
+
+def covers(*headings: str) -> Callable[[Scene], Scene]:
+    tested.update(headings)
+    return lambda scene: scene
+
+
+class Coverage(unittest.TestCase):
+    def test_every_procedure_has_a_scene(self) -> None:
+        self.assertEqual(set(PROCEDURES), tested)
+
+
+class Runbooks(unittest.TestCase):
+    def setUp(self) -> None:
+        place = Cluster(size=0)
+        self.addCleanup(place.close)
+        first_port = free_ports(hosts.PORTS_PER_HOST * len(hosts.NAMES))
+        top = place.directory / "hosts"
+        commands = hosts.install(top, first_port, PROGRAM)
+        self.hosts = {name: hosts.Host(top, first_port, name) for name in hosts.NAMES}
+        self.shell = self.enterContext(Reader(place))  # Its end also ends the nodes.
+        self.shell.succeed(f"PATH={commands}:$PATH; set -o pipefail; trap 'failed+=(\"$BASH_COMMAND\")' ERR")
+        self.follow("Set up three hosts")
+
+    def follow(self, heading: str, steps: slice = slice(None)) -> None:
+        """Every command of these steps must succeed."""
+        for block in PROCEDURES[heading][steps]:
+            code, printed = self.shell.enter(
+                f'failed=()\n{block.text}((${{#failed[@]}} == 0)) || ! printf "failed: %s\\n" "${{failed[@]}}"')
+            if code != 0:
+                self.fail("\n".join([f"{block}:", *printed, self.log_tails()]))
+
+    def log_tails(self) -> str:
+        return "\n".join(f"{name}: {line}" for name, host in self.hosts.items() if host.log().exists()
+                         for line in host.log().read_text().splitlines()[-12:])
+
+    def output(self, command: str) -> str:
+        return "\n".join(self.shell.succeed(command))
+
+    def lose(self, name: str) -> None:
+        """Kills the node and destroys its data."""
+        self.hosts[name].signal(signal.SIGKILL)
+        shutil.rmtree(self.hosts[name].path("/var/lib/raftbus"))
+        self.hosts[name].path("/var/lib/raftbus").mkdir()
+
+    def assert_refused(self, command: str) -> None:
+        code, printed = self.shell.enter(command)
+        self.assertEqual(code, UNAUTHORIZED, printed)
+
+    def assert_serves(self, *voters: int) -> None:
+        """Exactly these nodes vote, and the application can read its old data and write at each."""
+        for n in voters:
+            options = f"-e db{n}:7238 --key-file shop.key --timeout 20s"
+            self.output(f"raftbus set shop/at {n} {options}")
+            self.assertEqual(self.output(f"raftbus get shop/greeting {options}"), "hello")
+        members = json.loads(self.output("raftbus members -o json"))
+        self.assertEqual([(m["node"], m["kind"]) for m in members], [(n, "voter") for n in voters])
+
+    def write(self, key: str) -> int:
+        """Returns the revision."""
+        return json.loads(self.output(f"raftbus set {key} value -o json"))["revision"]
+
+    def wait_for_archive(self, key: str) -> None:
+        files = self.hosts["db1"].path("/var/lib/raftbus-archive").iterdir
+        eventually(lambda: any(key.encode() in file.read_bytes() for file in files()), f"{key} is archived")
+
+    def node_credentials(self) -> dict[int, str]:
+        return {node["node"]: node["public_key"]
+                for node in json.loads(self.output("raftbus keys list -o json"))["nodes"]}
+
+    @covers("Set up three hosts", "Manage users", "Rotate a user's credential")
+    def test_users(self) -> None:
+        self.assert_refused("raftbus get shop/greeting --key-file none")
+        self.assert_refused("raftbus set config/colour red --key-file shop.key")
+        self.output("raftbus log-level info --key-file ops.key")  # It needs the trace ports.
+        self.follow("Manage users")
+        self.assert_refused("raftbus count billing/ --key-file billing.key")
+        self.output("cp -p shop.key old.key")
+        self.follow("Rotate a user's credential")
+        self.output("! cmp -s shop.key old.key && raftbus get shop/greeting --key-file old.key")
+        self.assert_serves(1, 2, 3)
+
+    @covers("Rotate a node's credential", "Change the server key")
+    def test_a_leaked_node_key_file(self) -> None:
+        before = self.node_credentials()
+        self.follow("Rotate a node's credential")
+        self.assertEqual([n for n, key in self.node_credentials().items() if key != before[n]], [2])
+        eventually(lambda: "new key" in self.hosts["db2"].log().read_text(), self.log_tails)
+        self.output("cp -p shop.key old.key")
+        self.follow("Change the server key")
+        self.assert_refused("raftbus status --key-file old.key")
+        self.assert_serves(1, 2, 3)
+
+    @covers("Replace a lost admin credential")
+    def test_a_lost_admin_credential(self) -> None:
+        self.output("mv keys/admin.key lost.key")
+        self.follow("Replace a lost admin credential")
+        self.assert_refused("raftbus keys list --key-file lost.key")
+        self.assert_serves(1, 2, 3)
+
+    @covers("Replace a node", "Remove a node")
+    def test_replace_and_remove(self) -> None:
+        self.lose("db2")
+        self.follow("Replace a node")
+        self.output("ssh db4 systemctl restart raftbus")  # It no longer has the operator's key file.
+        self.assert_serves(1, 3, 4)
+        self.follow("Remove a node")
+        self.assert_serves(1, 4)
+        self.assertEqual(list(self.node_credentials()), [1, 4])
+
+    @covers("Repair a node")
+    def test_repair_of_a_damaged_node_and_of_an_empty_one(self) -> None:
+        self.hosts["db2"].signal(signal.SIGTERM)
+        self.hosts["db2"].path("/var/lib/raftbus/state/CURRENT").write_text("damaged")
+        self.output("! ssh db2 systemctl start raftbus")
+        self.follow("Repair a node")
+        self.assert_serves(1, 2, 3)
+        self.lose("db2")
+        self.output("! ssh db2 systemctl start raftbus")
+        self.follow("Repair a node")
+        self.assert_serves(1, 2, 3)
+
+    @covers("Recover from quorum loss", "Add a node")
+    def test_quorum_loss(self) -> None:
+        self.assert_serves(1, 2, 3)
+        self.lose("db2")
+        self.lose("db3")
+        self.follow("Recover from quorum loss")
+        self.follow("Replace a node", slice(3))
+        self.follow("Add a node")
+        self.assert_serves(1, 4)
+        self.assertEqual(list(self.node_credentials()), [1, 4])
+
+    @covers("Back up", "Restore")
+    def test_restore(self) -> None:
+        self.follow("Back up")
+        last = self.write("shop/late")
+        self.output("cp -p shop.key old.key")
+        for name in "db1", "db2", "db3":
+            self.lose(name)
+        self.follow("Restore")
+        self.assertEqual(self.output("raftbus scan shop/ --keys-only"), "shop/greeting")
+        self.assertGreater(self.write("shop/new"), last)
+        self.assert_refused("raftbus status --key-file old.key")
+        self.assert_serves(1, 2, 3)
+
+    @covers("Point-in-time restore")
+    def test_restore_to_the_moment_before_a_mistake(self) -> None:
+        self.follow("Back up")
+        self.write("shop/late")
+        self.wait_for_archive("shop/late")
+        moment = datetime.datetime.now().replace(microsecond=0) + datetime.timedelta(seconds=1)
+        eventually(lambda: datetime.datetime.now() > moment + datetime.timedelta(seconds=1), "the moment has passed")
+        self.output(f"MOMENT='{moment}'; raftbus delete --prefix shop/")
+        self.write("shop/mistake")
+        self.wait_for_archive("shop/mistake")
+        self.follow("Restore", slice(3))
+        self.follow("Point-in-time restore")
+        self.follow("Restore", slice(4, None))
+        self.assertEqual(self.output("raftbus scan shop/ --keys-only").split(), ["shop/greeting", "shop/late"])
+
+    @covers("Restore volume snapshots")
+    def test_volume_snapshots(self) -> None:
+        def stop_all_and(command: str) -> None:
+            self.output(f"for n in 1 2 3; do ssh db$n 'systemctl stop raftbus && {command}'; done")
+        stop_all_and("cp -a /var/lib/raftbus volume")
+        self.follow("Restore volume snapshots", slice(1))
+        last = self.write("shop/late")
+        stop_all_and("rm -r /var/lib/raftbus && mv volume /var/lib/raftbus")
+        self.follow("Restore volume snapshots")
+        self.assertEqual(self.output("raftbus scan shop/ --keys-only"), "shop/greeting")
+        self.assertGreater(self.write("shop/new"), last + 2**39)
+        self.assert_serves(1, 2, 3)
+
+
+if __name__ == "__main__":
+    unittest.main()
