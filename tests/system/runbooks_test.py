@@ -13,12 +13,16 @@ import unittest
 from collections.abc import Callable
 
 import hosts
-from cluster import PROGRAM, ROOT, Cluster, eventually, free_ports
+from cluster import PATIENCE, PROGRAM, ROOT, Cluster, eventually, free_ports
 from pages import Block, blocks_of
 from reader import Reader
 
 PAGES = ["deploy.md", "membership.md", "recovery.md", "credentials.md", "backup.md"]
 UNAUTHORIZED = 6  # exit code
+# Collects the commands that fail. An `until …; do sleep 1; done` polls faster, and gives up in the end.
+SHELL_SETUP = f"""set -o pipefail
+trap 'failed+=("$BASH_COMMAND")' ERR
+sleep() {{ ((SECONDS < {PATIENCE})) || exit; command sleep 0.1; }}"""
 Scene = Callable[["Runbooks"], None]
 tested: set[str] = set()
 
@@ -57,14 +61,14 @@ class Runbooks(unittest.TestCase):
         commands = hosts.install(top, first_port, PROGRAM)
         self.hosts = {name: hosts.Host(top, first_port, name) for name in hosts.NAMES}
         self.shell = self.enterContext(Reader(place))  # Its end also ends the nodes.
-        self.shell.succeed(f"PATH={commands}:$PATH; set -o pipefail; trap 'failed+=(\"$BASH_COMMAND\")' ERR")
+        self.shell.succeed(f"PATH={commands}:$PATH\n{SHELL_SETUP}")
         self.follow("Set up three hosts")
 
     def follow(self, heading: str, steps: slice = slice(None)) -> None:
         """Every command of these steps must succeed."""
         for block in PROCEDURES[heading][steps]:
             code, printed = self.shell.enter(
-                f'failed=()\n{block.text}((${{#failed[@]}} == 0)) || ! printf "failed: %s\\n" "${{failed[@]}}"')
+                f'failed=() SECONDS=0\n{block.text}((${{#failed[@]}} == 0)) || ! printf "failed: %s\\n" "${{failed[@]}}"')
             if code != 0:
                 self.fail("\n".join([f"{block}:", *printed, self.log_tails()]))
 
