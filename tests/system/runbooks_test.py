@@ -5,7 +5,6 @@ Owns: the failure that precedes each procedure, and the result that must follow 
 Must not know: how hosts are mapped to loopback (hosts.py).
 """
 
-import datetime
 import json
 import shutil
 import signal
@@ -191,14 +190,11 @@ class Runbooks(unittest.TestCase):
         self.follow("Back up")
         self.write("shop/late")
         self.wait_for_archive("shop/late")
-        moment = datetime.datetime.now().replace(microsecond=0) + datetime.timedelta(seconds=1)
-        eventually(lambda: datetime.datetime.now() > moment + datetime.timedelta(seconds=1), "the moment has passed")
-        self.output(f"MOMENT='{moment}'; raftbus delete --prefix shop/")
+        self.output("MOMENT=$(date '+%F %T.%6N'); raftbus delete --prefix shop/")
         self.write("shop/mistake")
         self.wait_for_archive("shop/mistake")
-        self.follow("Restore", slice(3))
+        self.follow("Restore", slice(4))
         self.follow("Point-in-time restore")
-        self.follow("Restore", slice(4, None))
         self.assertEqual(self.output("raftbus scan shop/ --keys-only").split(), ["shop/greeting", "shop/late"])
 
     @covers("Restore volume snapshots")
