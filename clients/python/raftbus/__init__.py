@@ -1,17 +1,20 @@
 # SPDX-License-Identifier: MPL-2.0
 """The client of raftbus: `Client` for asyncio, `SyncClient` for programs that block.
 
-Owns: which names are public.
+Owns: which names are public, and the package's version.
 """
 
 from ._client import Client
 from ._lease import Lease
 from ._lock import Lock
 from ._sync import SyncClient
+from ._sync_handles import Stream, SyncLease, SyncLock
 from ._txn import Op, Txn, TxnResult, When
 from ._values import (Appended, Change, Counted, Deleted, DeletedKeys, Error, History, Incremented,
-                      Item, LeaseInfo, Member, Page, Written)
+                      Item, LeaseInfo, Member, Page, Quota, Written)
+
+__version__ = "0.1.0"
 
 __all__ = ["Appended", "Change", "Client", "Counted", "Deleted", "DeletedKeys", "Error", "History",
-           "Incremented", "Item", "Lease", "LeaseInfo", "Lock", "Member", "Op", "Page",
-           "SyncClient", "Txn", "TxnResult", "When", "Written"]
+           "Incremented", "Item", "Lease", "LeaseInfo", "Lock", "Member", "Op", "Page", "Quota",
+           "Stream", "SyncClient", "SyncLease", "SyncLock", "Txn", "TxnResult", "When", "Written"]

@@ -8,16 +8,17 @@ import asyncio
 from dataclasses import dataclass
 from time import monotonic
 
+from ._arguments import to_ms
 from ._link import pack, wait
 from ._nodes import PASSING, Nodes
-from ._values import Error, Fields, failure, to_ms
+from ._values import Error, Fields, failure
 from ._window import Window
 
 WRITES = {"SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND", "LEASE", "REVOKE",
           "QUOTA", "CONFIG"}
 # A renewal is repeated like a read; one that has failed may have lengthened its lease all the same.
 READS = {"GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS", "HEARTBEAT",
-         "LOG", "MEMBERS"}
+         "LOG", "MEMBERS", "KEYS", "AUDIT"}
 QUICK = WRITES | READS | {"SESSION"}  # a node that is slow with these is not waited for
 REPEATABLE = QUICK | {"SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"}
 # A node reports these only after it has consulted the session, so they are the outcome of every

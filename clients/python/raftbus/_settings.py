@@ -27,9 +27,14 @@ class Key:
 
 def read_endpoints(given: Endpoints) -> list[str]:
     """ZeroMQ's form of each endpoint. A port alone belongs to the host before it."""
+    if given is not None and not isinstance(given, str):
+        items = list(given)
+        if not items or not all(item and isinstance(item, str) for item in items):
+            raise ValueError(f"endpoints must be 'host:port' or a list of such, not {given!r}")
+        given = ",".join(items)
     given = given or os.environ.get("RAFTBUS_ENDPOINTS") or "127.0.0.1:7238,7248,7258"
     endpoints, host = [], "127.0.0.1"
-    for item in given.split(",") if isinstance(given, str) else given:
+    for item in given.split(","):
         item = item.strip().removeprefix("tcp://")
         if item.startswith("ipc://"):
             endpoints.append(item)
@@ -39,6 +44,14 @@ def read_endpoints(given: Endpoints) -> list[str]:
         else:
             raise ValueError(f"'{item}' is not host:port")
     return endpoints
+
+
+def read_endpoint(given: str) -> str:
+    """The same for an argument that selects one node."""
+    endpoints = read_endpoints(given)
+    if len(endpoints) > 1:
+        raise ValueError(f"'{given}' must be the endpoint of one node")
+    return endpoints[0]
 
 
 def read_key(path: KeyPath, endpoint: str) -> Key | None:

@@ -1,21 +1,19 @@
 # SPDX-License-Identifier: MPL-2.0
 """The client for programs that block.
 
-Owns: the thread whose event loop runs a Client. Must not know: the protocol.
+Owns: the blocking form of each method of Client. Must not know: the protocol.
 """
 
-import asyncio
 import functools
-import threading
-from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Iterator
-from contextlib import AbstractAsyncContextManager, AbstractContextManager, contextmanager, suppress
+from collections.abc import AsyncGenerator, Awaitable, Callable
 from typing import Concatenate, ParamSpec, TypeVar
 
+from ._arguments import Duration
 from ._client import Client
-from ._lease import Lease
-from ._lock import Lock
+from ._loop_thread import Runner
 from ._settings import Endpoints, KeyPath
-from ._values import Error, failure
+from ._sync_handles import Stream, SyncLease, SyncLock
+from ._values import Data
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -25,31 +23,27 @@ def _blocking(method: Callable[Concatenate[Client, P], Awaitable[T]]
               ) -> Callable[Concatenate["SyncClient", P], T]:
     @functools.wraps(method)
     def call(self: "SyncClient", /, *args: P.args, **kwargs: P.kwargs) -> T:
-        return self._run(lambda: method(self._client, *args, **kwargs))
+        client = self._client
+        return self._runner.thread().run(lambda: method(client, *args, **kwargs))
     return call
 
 
 def _iterating(method: Callable[Concatenate[Client, P], AsyncGenerator[T, None]]
-               ) -> Callable[Concatenate["SyncClient", P], Generator[T, None, None]]:
+               ) -> Callable[Concatenate["SyncClient", P], Stream[T]]:
     @functools.wraps(method)
-    def call(self: "SyncClient", /, *args: P.args, **kwargs: P.kwargs) -> Generator[T, None, None]:
-        items = method(self._client, *args, **kwargs)  # the loop closes it once it is dropped
-        with suppress(StopAsyncIteration):
-            while True:
-                yield self._run(lambda: anext(items))
+    def call(self: "SyncClient", /, *args: P.args, **kwargs: P.kwargs) -> Stream[T]:
+        return Stream(self._runner, method(self._client, *args, **kwargs))
     return call
 
 
 class SyncClient:
-    """A Client whose methods block, with the same arguments. Threads may share it."""
+    """A Client whose methods block, with the same arguments. Threads, greenlets, signal handlers
+    and the children of a fork may share it."""
 
-    def __init__(self, endpoints: Endpoints = None, *, key: KeyPath = None, timeout: float = 10,
+    def __init__(self, endpoints: Endpoints = None, *, key: KeyPath = None, timeout: Duration = 10,
                  discover: bool = True) -> None:
         self._client = Client(endpoints, key=key, timeout=timeout, discover=discover)
-        self._loop = asyncio.SelectorEventLoop()
-        self._closing = threading.Lock()
-        self._thread = threading.Thread(target=self._loop.run_forever, name="raftbus", daemon=True)
-        self._thread.start()
+        self._runner = Runner(self._client.close)
 
     def __enter__(self) -> "SyncClient":
         return self
@@ -59,21 +53,15 @@ class SyncClient:
 
     def close(self) -> None:
         """Closes all connections. Calls and watches of other threads fail with CLOSED."""
-        with self._closing:
-            if not self._loop.is_closed():
-                asyncio.run_coroutine_threadsafe(self._finish(), self._loop).result()
-                self._loop.call_soon_threadsafe(self._loop.stop)
-                self._thread.join()
-                self._loop.close()
+        self._runner.close()
 
-    def lock(self, name: str, *, ttl: float = 10,
-             wait: float | None = None) -> AbstractContextManager[Lock]:
-        """As Client.lock, for `with`. It is renewed in the background; `held` tells of a loss."""
-        return self._within(self._client.lock(name, ttl=ttl, wait=wait))
+    def lock(self, name: Data, *, ttl: Duration = 10, wait: Duration | None = None) -> SyncLock:
+        """As Client.lock, for `with`. It is renewed in the background."""
+        return SyncLock(self._runner, self._client.lock(name, ttl=ttl, wait=wait))
 
-    def lease(self, ttl: float = 10) -> AbstractContextManager[Lease]:
-        """As Client.lease, for `with`. It is renewed in the background; `alive` tells of a loss."""
-        return self._within(self._client.lease(ttl))
+    def lease(self, ttl: Duration = 10) -> SyncLease:
+        """As Client.lease, for `with`. It is renewed in the background."""
+        return SyncLease(self._runner, self._client.lease(ttl))
 
     request = _blocking(Client.request)
     get = _blocking(Client.get)
@@ -110,34 +98,10 @@ class SyncClient:
     promote_member = _blocking(Client.promote_member)
     demote_member = _blocking(Client.demote_member)
     update_member = _blocking(Client.update_member)
-
-    @contextmanager
-    def _within(self, block: AbstractAsyncContextManager[T]) -> Iterator[T]:
-        entered = self._run(block.__aenter__)
-        try:
-            yield entered
-        except BaseException:
-            self._run(lambda: block.__aexit__(BaseException, None, None))
-            raise
-        self._run(lambda: block.__aexit__(None, None, None))
-
-    def _run(self, begin: Callable[[], Awaitable[T]]) -> T:
-        async def call() -> T:
-            return await begin()
-
-        with self._closing:
-            if self._loop.is_closed():
-                raise Error(failure("CLOSED", "the client is closed"))
-            outcome = asyncio.run_coroutine_threadsafe(call(), self._loop)
-        try:
-            return outcome.result()
-        finally:
-            outcome.cancel()  # after Ctrl-C it is still under way
-
-    async def _finish(self) -> None:
-        await self._client.close()
-        while others := asyncio.all_tasks() - {asyncio.current_task()}:
-            _, sleeping = await asyncio.wait(others, timeout=1)  # calls end sooner than renewals
-            for task in sleeping:
-                task.cancel()
-        await self._loop.shutdown_asyncgens()
+    set_quota = _blocking(Client.set_quota)
+    quotas = _blocking(Client.quotas)
+    set_config = _blocking(Client.set_config)
+    unset_config = _blocking(Client.unset_config)
+    keys = _blocking(Client.keys)
+    change_key = _blocking(Client.change_key)
+    audit = _blocking(Client.audit)

@@ -6,8 +6,9 @@ Owns: their form in requests and replies. Must not know: how they are sent.
 
 from dataclasses import dataclass
 
+from ._arguments import Duration, LeaseLike, Value, lease_id, to_ms, to_value
 from ._values import (Appended, Counted, Data, Deleted, DeletedKeys, Fields, Incremented, Item,
-                      Page, Written, read_deleted_keys, read_item, read_page, read_written, to_ms)
+                      Page, Written, read_deleted_keys, read_item, read_page, read_written)
 
 OpResult = (int | Deleted | DeletedKeys | Written | Incremented | Appended | Item | Page | Counted
             | None)
@@ -19,9 +20,9 @@ class When:
     fields: Fields
 
     @staticmethod
-    def value(key: Data, value: Data) -> "When":
+    def value(key: Data, value: Value) -> "When":
         """The key exists with this value."""
-        return When({"key": key, "value": value})
+        return When({"key": key, "value": to_value(value)})
 
     @staticmethod
     def revision(key: Data, revision: int) -> "When":
@@ -44,9 +45,9 @@ class When:
         return When({"prefix": prefix, "count": count})
 
     @staticmethod
-    def alive(lease: int) -> "When":
+    def alive(lease: LeaseLike) -> "When":
         """The lease has neither expired nor been revoked."""
-        return When({"lease": lease})
+        return When({"lease": lease_id(lease)})
 
 
 @dataclass(frozen=True)
@@ -55,18 +56,21 @@ class Op:
     fields: Fields
 
     @staticmethod
-    def set(key: Data, value: Data, *, ttl: float | None = None, lease: int | None = None) -> "Op":
+    def set(key: Data, value: Value, *, ttl: Duration | None = None,
+            lease: LeaseLike | None = None) -> "Op":
         """Writes a key. Its result is the revision."""
-        return Op({"op": "SET", "key": key, "value": value, "ttl_ms": to_ms(ttl), "lease": lease})
+        return Op({"op": "SET", "key": key, "value": to_value(value), "ttl_ms": to_ms(ttl),
+                   "lease": lease_id(lease)})
 
     @staticmethod
-    def swap(key: Data, value: Data, *, ttl: float | None = None, lease: int | None = None) -> "Op":
+    def swap(key: Data, value: Value, *, ttl: Duration | None = None,
+             lease: LeaseLike | None = None) -> "Op":
         """As set. Its result is a Written, with what the key held."""
         return Op({**Op.set(key, value, ttl=ttl, lease=lease).fields, "prev": True})
 
     @staticmethod
-    def set_sequential(prefix: Data, value: Data, *, ttl: float | None = None,
-                       lease: int | None = None) -> "Op":
+    def set_sequential(prefix: Data, value: Value, *, ttl: Duration | None = None,
+                       lease: LeaseLike | None = None) -> "Op":
         """Writes the key of `prefix` and the revision in 16 digits. Its result is a Written."""
         return Op({**Op.set(prefix, value, ttl=ttl, lease=lease).fields, "sequence": True})
 
@@ -116,29 +120,42 @@ class Op:
                    "keys_only": keys_only, "reverse": reverse})
 
 
+def _fields_of(kind: type[When] | type[Op], parts: tuple[When | Op, ...]) -> list[Fields]:
+    """A node would read a step in the place of a condition as a test of the key's value."""
+    for part in parts:
+        if not isinstance(part, kind):
+            raise TypeError(f"expected {kind.__name__}, not {type(part).__name__}: write "
+                            "Txn(When, ...).then(Op, ...).otherwise(Op, ...)")
+    return [part.fields for part in parts]
+
+
 class Txn:
     """Conditions, and the steps that are carried out as one write if all hold, or if not."""
 
     def __init__(self, *conditions: When) -> None:
-        self.fields: Fields = {"if": [when.fields for when in conditions], "then": [], "else": []}
+        self.fields: Fields = {"if": _fields_of(When, conditions), "then": [], "else": []}
 
     def then(self, *ops: Op) -> "Txn":
         """Adds steps for the case that all conditions hold."""
-        self.fields["then"] = self.fields["then"] + [op.fields for op in ops]
+        self.fields["then"] = self.fields["then"] + _fields_of(Op, ops)
         return self
 
     def otherwise(self, *ops: Op) -> "Txn":
         """Adds steps for the case that a condition does not hold."""
-        self.fields["else"] = self.fields["else"] + [op.fields for op in ops]
+        self.fields["else"] = self.fields["else"] + _fields_of(Op, ops)
         return self
 
 
 @dataclass(frozen=True, slots=True)
 class TxnResult:
-    """Whether the conditions held, and the result of each step that was carried out."""
+    """Whether the conditions held, and the result of each step that was carried out. It is true
+    only if the conditions held."""
     succeeded: bool
     revision: int
     results: list[OpResult]
+
+    def __bool__(self) -> bool:
+        return self.succeeded
 
 
 def read_txn(txn: Txn, reply: Fields) -> TxnResult:

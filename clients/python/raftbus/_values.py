@@ -4,7 +4,6 @@
 Owns: these types, and how they are read from replies. Must not know: how a reply arrives.
 """
 
-import math
 from dataclasses import dataclass
 from typing import Any, Literal
 
@@ -126,17 +125,23 @@ class Member:
     client: str
 
 
+@dataclass(frozen=True, slots=True)
+class Quota:
+    """The limits on the keys with a prefix (0: no limit), and their current number and size."""
+    prefix: bytes
+    keys_max: int
+    bytes_max: int
+    keys: int
+    bytes: int
+
+
 def failure(code: str, message: str, executed: str = "no") -> Fields:
     """A failure that the client has found, in the form of a node's."""
     return {"ok": False, "error": code, "message": message, "executed": executed}
 
 
 def to_bytes(data: Data) -> bytes:
-    return data.encode() if isinstance(data, str) else data
-
-
-def to_ms(seconds: float | None) -> int | None:
-    return None if seconds is None else math.ceil(seconds * 1000)
+    return data.encode() if isinstance(data, str) else bytes(data)
 
 
 def read_item(key: Data, reply: Fields) -> Item | None:
@@ -178,3 +183,8 @@ def read_leases(reply: Fields) -> list[LeaseInfo]:
 
 def read_members(reply: Fields) -> list[Member]:
     return [Member(m["node"], m["kind"], m["peer"], m["client"]) for m in reply["members"]]
+
+
+def read_quotas(reply: Fields) -> list[Quota]:
+    return [Quota(one["prefix"], one["keys_max"], one["bytes_max"], one["keys"], one["bytes"])
+            for one in reply["quotas"]]

@@ -5,12 +5,13 @@ Owns: how far it has come. Must not know: sockets, sessions.
 """
 
 import asyncio
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Callable
 from contextlib import closing
 from time import monotonic
 
+from ._connection import Connection
 from ._link import SILENCE, Exchange, Link
-from ._nodes import PASSING, Nodes
+from ._nodes import PASSING
 from ._values import Change, Error, Fields, failure, read_change
 
 RESUME_AFTER = 0.02  # seconds
@@ -18,12 +19,14 @@ RESUME_AFTER = 0.02  # seconds
 WATCH = {"op": "WATCH", "timeout_ms": 2000, "progress_ms": 1000, "keepalive_ms": 5000}
 
 
-async def watch(nodes: Nodes, fields: Fields, timeout: float) -> AsyncGenerator[Change, None]:
+async def watch(connect: Callable[[], Connection], fields: Fields,
+                timeout: float) -> AsyncGenerator[Change, None]:
     """Each change once, in order. `timeout` limits the time until a first node has begun."""
     request = {**WATCH, **fields}
     deadline = monotonic() + timeout
     compacted: set[Link] = set()  # the others may have longer logs
     while True:
+        nodes = connect().nodes
         if link := nodes.pick(avoid=compacted) or nodes.pick():
             with closing(Exchange(link, request)) as exchange:
                 seq = 0

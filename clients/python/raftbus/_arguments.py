@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The forms that arguments may take.
+
+Owns: their conversion to the protocol's types. A form that is not listed here is passed on, and the
+node refuses it. Must not know: how a request is sent.
+"""
+
+import math
+from datetime import timedelta
+from typing import Protocol
+
+from ._values import Data, LeaseInfo, Member
+
+
+class GrantedLease(Protocol):
+    """The lease object of either client."""
+
+    @property
+    def id(self) -> int: ...
+
+
+Value = Data | int  # an integer is stored in decimal digits, as increment() stores it
+Duration = float | timedelta  # a number counts seconds
+LeaseLike = int | LeaseInfo | GrantedLease
+NodeLike = int | Member
+
+
+def to_value(value: Value | None) -> Data | None:
+    if isinstance(value, bool):
+        raise TypeError("a value must be str, bytes or int, not bool")
+    return b"%d" % value if isinstance(value, int) else value
+
+
+def to_seconds(name: str, duration: Duration) -> float:
+    if isinstance(duration, timedelta):
+        return duration.total_seconds()
+    if isinstance(duration, bool) or not hasattr(duration, "__float__"):
+        raise TypeError(f"{name} must be a number of seconds or a timedelta, not {duration!r}")
+    if math.isnan(duration):
+        raise ValueError(f"{name} must be a number of seconds, not NaN")
+    return float(duration)
+
+
+def to_ms(ttl: Duration | None) -> int | None:
+    return None if ttl is None else math.ceil(to_seconds("ttl", ttl) * 1000)
+
+
+def lease_id(lease: LeaseLike | None) -> int | None:
+    if lease is None or isinstance(lease, int):
+        return lease
+    if isinstance(lease, LeaseInfo):
+        return lease.lease
+    if not hasattr(lease, "id"):
+        raise TypeError(f"a lease must be a lease object or its id, not {lease!r}")
+    if not lease.id:
+        raise ValueError("the lease has not been granted: use `with`, or call grant()")
+    return lease.id
+
+
+def node_id(node: NodeLike) -> int:
+    return node.node if isinstance(node, Member) else node
+
+
+def lock_key(name: object) -> bytes:
+    """The key of a lock. Names such as numbers, paths and UUIDs are used in their text form."""
+    if isinstance(name, (bytes, bytearray, memoryview)):
+        return b"lock/" + name
+    text = f"{name}"
+    if name is None or text == object.__repr__(name):  # an address differs between processes
+        raise TypeError(f"the name of a lock must be str or bytes, not {name!r}")
+    return b"lock/" + text.encode()

@@ -1,0 +1,392 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The operations of the protocol, for asyncio.
+
+Owns: a method for each op of docs/reference/protocol.md. Must not know: sockets, retries, locks.
+"""
+
+import weakref
+from collections.abc import AsyncGenerator, Iterable, Sequence
+from typing import Any, Literal, Self
+
+from ._arguments import (Duration, LeaseLike, NodeLike, Value, lease_id, node_id, to_ms, to_seconds,
+                         to_value)
+from ._calls import Favourite
+from ._connection import Connection
+from ._nodes import Nodes
+from ._settings import Endpoints, KeyPath, read_endpoint, read_endpoints, read_key
+from ._txn import Txn, TxnResult, read_txn
+from ._values import (Appended, Change, Consistency, Counted, Data, Deleted, DeletedKeys, Error,
+                      Fields, History, Incremented, Item, LeaseInfo, Member, Page, Quota, Written,
+                      read_deleted_keys, read_history, read_item, read_leases, read_members,
+                      read_page, read_quotas, read_written, to_bytes)
+from ._watch import watch
+
+Seconds = Duration | None
+
+
+class Operations:
+    """The base of Client, on which locks and leases are built."""
+
+    def __init__(self, endpoints: Endpoints = None, *, key: KeyPath = None, timeout: Duration = 10,
+                 discover: bool = True) -> None:
+        self._seeds = read_endpoints(endpoints)
+        self._key, self._discover = read_key(key, self._seeds[0]), discover
+        self._timeout = to_seconds("timeout", timeout)
+        self._connection: Connection | None = None
+        self._discard_connection: Any = None  # runs by itself when this client is collected
+        self._closed = False
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    async def close(self) -> None:
+        """Closes all connections. Calls and watches that are under way fail with CLOSED."""
+        connection = self._connect()
+        self._closed = True
+        await connection.close()
+
+    async def request(self, /, op: str, timeout: Seconds = None, endpoint: str | None = None,
+                      **fields: Any) -> Fields:
+        """Any op but WATCH, with the protocol's fields. `endpoint`: ask only the node there."""
+        if op == "WATCH":
+            raise ValueError("WATCH has many replies: call watch()")
+        return await self._connect().calls.call({"op": op, **fields}, self._time_for(timeout),
+                                                read_endpoint(endpoint) if endpoint else None)
+
+    async def _read(self, op: str, timeout: Seconds, favourite: Favourite | None = None,
+                    **fields: Any) -> Fields:
+        """As request(), for ops whose field `at` is a revision."""
+        return await self._connect().calls.call({"op": op, **fields}, self._time_for(timeout), None,
+                                                favourite)
+
+    def _time_for(self, timeout: Seconds) -> float:
+        return self._timeout if timeout is None else to_seconds("timeout", timeout)
+
+    def _connect(self) -> Connection:
+        """The connection of the running event loop. After a fork, or in a later asyncio.run(), the
+        client starts again with new sockets and a new session."""
+        if self._connection and self._connection.is_current():
+            return self._connection
+        if self._connection and self._connection.is_in_use():
+            raise RuntimeError("this Client is in use by another event loop: create a Client for "
+                               "each loop, or share a SyncClient")
+        if self._connection:
+            self._discard_connection()
+        self._connection = Connection(Nodes(self._seeds, self._key, self._discover))
+        self._discard_connection = weakref.finalize(self, self._connection.discard)
+        self._discard_connection.atexit = False
+        if self._closed:
+            self._connection.nodes.close()
+        return self._connection
+
+    # ---- keys
+
+    async def get(self, key: Data, *, at: int | None = None, consistency: Consistency | None = None,
+                  timeout: Seconds = None) -> Item | None:
+        """Reads a key, as of the revision `at` if that is given; None if it is absent."""
+        return read_item(key, await self._read("GET", timeout, key=key, at=at,
+                                               consistency=consistency))
+
+    async def history(self, key: Data, *, limit: int | None = None,
+                      timeout: Seconds = None) -> History:
+        """The changes of a key that the cluster still knows."""
+        return read_history(await self.request("HISTORY", timeout, key=key, limit=limit))
+
+    async def set(self, key: Data, value: Value, *, if_revision: int | None = None,
+                  if_value: Value | None = None, ttl: Seconds = None,
+                  lease: LeaseLike | None = None, timeout: Seconds = None) -> int:
+        """Writes a key if the conditions hold, and returns the revision. It expires after `ttl`,
+        or with the `lease`."""
+        reply = await self.request(
+            "SET", timeout, key=key, value=to_value(value), if_revision=if_revision,
+            if_value=to_value(if_value), ttl_ms=to_ms(ttl), lease=lease_id(lease))
+        return int(reply["revision"])
+
+    async def swap(self, key: Data, value: Value, *, if_revision: int | None = None,
+                   if_value: Value | None = None, ttl: Seconds = None,
+                   lease: LeaseLike | None = None, timeout: Seconds = None) -> Written:
+        """As set(), and tells what the key held."""
+        return read_written(key, await self.request(
+            "SET", timeout, key=key, value=to_value(value), if_revision=if_revision,
+            if_value=to_value(if_value), ttl_ms=to_ms(ttl), lease=lease_id(lease), prev=True))
+
+    async def set_sequential(self, prefix: Data, value: Value, *, ttl: Seconds = None,
+                             lease: LeaseLike | None = None, timeout: Seconds = None) -> Written:
+        """Writes a new key: `prefix`, and the revision in 16 digits."""
+        return read_written(prefix, await self.request(
+            "SET", timeout, key=prefix, value=to_value(value), ttl_ms=to_ms(ttl),
+            lease=lease_id(lease), sequence=True))
+
+    async def increment(self, key: Data, by: int = 1, *, timeout: Seconds = None) -> Incremented:
+        """Adds to a decimal number. An absent key counts as 0."""
+        reply = await self.request("INCREMENT", timeout, key=key, by=by)
+        return Incremented(reply["revision"], int(reply["value"]))
+
+    async def append(self, key: Data, value: Data, *, timeout: Seconds = None) -> Appended:
+        """Adds bytes at the end of a value. An absent key counts as empty."""
+        reply = await self.request("APPEND", timeout, key=key, value=value)
+        return Appended(reply["revision"], reply["size"])
+
+    async def delete(self, key: Data, *, if_revision: int | None = None,
+                     if_value: Value | None = None, timeout: Seconds = None) -> Deleted:
+        """Deletes a key if the conditions hold."""
+        reply = await self.request("DELETE", timeout, key=key, if_revision=if_revision,
+                                   if_value=to_value(if_value))
+        return Deleted(reply["revision"], reply["found"])
+
+    async def take(self, key: Data, *, if_revision: int | None = None,
+                   if_value: Value | None = None, timeout: Seconds = None) -> Written:
+        """As delete(), and tells what the key held."""
+        return read_written(key, await self.request(
+            "DELETE", timeout, key=key, if_revision=if_revision, if_value=to_value(if_value),
+            prev=True))
+
+    async def noop(self, *, timeout: Seconds = None) -> int:
+        """Commits an entry that changes nothing, and returns its revision."""
+        return int((await self.request("NO-OP", timeout))["revision"])
+
+    async def txn(self, txn: Txn, *, timeout: Seconds = None) -> TxnResult:
+        """Carries out a transaction."""
+        return read_txn(txn, await self.request("TXN", timeout, **txn.fields))
+
+    # ---- ranges: the keys with a prefix, or from `start` to before `end`
+
+    async def delete_range(self, prefix: Data | None = None, *, start: Data | None = None,
+                           end: Data | None = None, timeout: Seconds = None) -> DeletedKeys:
+        """Deletes all keys of a range, at one revision."""
+        return read_deleted_keys(
+            await self.request("DELETE", timeout, prefix=prefix, start=start, end=end))
+
+    async def count(self, prefix: Data | None = None, *, start: Data | None = None,
+                    end: Data | None = None, at: int | None = None,
+                    consistency: Consistency | None = None, timeout: Seconds = None) -> Counted:
+        """Counts the keys of a range, as of the revision `at` if that is given."""
+        reply = await self._read("COUNT", timeout, prefix=prefix, start=start, end=end, at=at,
+                                 consistency=consistency)
+        return Counted(reply["count"], reply["at"])
+
+    async def pages(self, prefix: Data | None = None, *, start: Data | None = None,
+                    end: Data | None = None, page_size: int | None = None,
+                    keys_only: bool | None = None, reverse: bool | None = None,
+                    at: int | None = None, one_revision: bool = True,
+                    consistency: Consistency | None = None,
+                    timeout: Seconds = None) -> AsyncGenerator[Page, None]:
+        """The keys of a range in order, as one page or more; each has `timeout` to itself.
+
+        All are as of the revision `at`, or of the first page's; COMPACTED is raised if that is
+        gone. Without `one_revision` each page is of its own moment, and the reader may be slow."""
+        favourite = Favourite()  # only that node keeps the revision for the next page
+        no_end = None
+        while True:
+            try:
+                page = read_page(await self._read(
+                    "SCAN", timeout, favourite, prefix=prefix, start=start, end=end, no_end=no_end,
+                    limit=page_size, keys_only=keys_only, reverse=reverse, at=at,
+                    consistency=consistency))
+            except Error as error:
+                if error.code != "BAD_REQUEST" or not no_end:
+                    raise
+                end, no_end = _end_for_older_node(await self.request("STATUS", timeout)), None
+                continue
+            if prefix is not None:
+                start, end, prefix = prefix, _end_of(to_bytes(prefix)), None
+            if page.more and reverse:
+                end = page.items[-1].key
+            elif page.more:
+                start = page.items[-1].key + b"\0"
+            no_end = end is None or None
+            if one_revision:
+                at = page.at or None
+            yield page
+            if not page.more:
+                return
+
+    async def scan(self, prefix: Data | None = None, *, start: Data | None = None,
+                   end: Data | None = None, page_size: int | None = None,
+                   keys_only: bool | None = None, reverse: bool | None = None,
+                   at: int | None = None, one_revision: bool = True,
+                   consistency: Consistency | None = None,
+                   timeout: Seconds = None) -> AsyncGenerator[Item, None]:
+        """The items of pages(), one by one."""
+        async for page in self.pages(prefix, start=start, end=end, page_size=page_size,
+                                     keys_only=keys_only, reverse=reverse, at=at,
+                                     one_revision=one_revision, consistency=consistency,
+                                     timeout=timeout):
+            for item in page.items:
+                yield item
+
+    def watch(self, key: Data | None = None, *, prefix: Data | None = None,
+              after: int | None = None, incarnation: int | None = None, prev: bool | None = None,
+              only: Literal["set", "delete"] | None = None,
+              timeout: Seconds = None) -> AsyncGenerator[Change, None]:
+        """Every change of a key or prefix after the revision `after` (of that `incarnation`), or
+        from the first iteration on. Once it has begun within `timeout`, it outlasts any outage.
+        With `prev` changes tell what the key held before; `only` leaves out the other kind."""
+        fields = {"key": key, "prefix": prefix, "incarnation": incarnation, "prev": prev,
+                  "only": only, "from": None if after is None else after + 1}
+        return watch(self._connect, fields, self._time_for(timeout))
+
+    # ---- leases
+
+    async def grant_lease(self, ttl: Duration, *, timeout: Seconds = None) -> int:
+        """Returns the id of a new lease, which expires unless it is renewed within `ttl`."""
+        return int((await self.request("LEASE", timeout, ttl_ms=to_ms(ttl)))["lease"])
+
+    async def renew_lease(self, lease: LeaseLike, *, timeout: Seconds = None) -> float:
+        """Gives a lease its whole time again, and returns that. LEASE_EXPIRED: it is gone."""
+        reply = await self.request("RENEW", timeout, lease=lease_id(lease))
+        return float(reply["ttl_ms"] / 1000)
+
+    async def renew_leases(self, leases: Iterable[LeaseLike], *,
+                           timeout: Seconds = None) -> list[int]:
+        """Renews many leases with one request, and returns those that are gone."""
+        reply = await self.request("RENEW", timeout, leases=list(map(lease_id, leases)))
+        return [one["lease"] for one in reply["leases"] if not one["ttl_ms"]]
+
+    async def revoke_lease(self, lease: LeaseLike, *, timeout: Seconds = None) -> DeletedKeys:
+        """Ends a lease, and deletes its keys at one revision."""
+        return read_deleted_keys(await self.request("REVOKE", timeout, lease=lease_id(lease)))
+
+    async def leases(self, *, timeout: Seconds = None) -> list[LeaseInfo]:
+        """All leases that are alive."""
+        found = read_leases(reply := await self.request("LEASES", timeout))
+        while reply.get("more"):
+            reply = await self.request("LEASES", timeout, after=found[-1].lease)
+            found += read_leases(reply)
+        return found
+
+    # ---- quotas, settings and credentials
+
+    async def set_quota(self, prefix: Data, *, keys_max: int = 0, bytes_max: int = 0,
+                        timeout: Seconds = None) -> int:
+        """Limits the keys with a prefix, and returns the revision. A limit of 0 means no limit, and
+        two of them remove the quota."""
+        reply = await self.request("QUOTA", timeout, prefix=prefix, keys_max=keys_max,
+                                   bytes_max=bytes_max)
+        return int(reply["revision"])
+
+    async def quotas(self, *, timeout: Seconds = None) -> list[Quota]:
+        """All quotas, with their current usage."""
+        return read_quotas(await self.request("QUOTAS", timeout))
+
+    async def set_config(self, name: str, value: int, *, timeout: Seconds = None) -> int:
+        """Changes a setting on all nodes, and returns the revision. `value` is a count, bytes or
+        milliseconds. status() lists the settings."""
+        if value is None:
+            raise TypeError("a setting needs a value: unset_config() removes it")
+        return int((await self.request("CONFIG", timeout, name=name, value=value))["revision"])
+
+    async def unset_config(self, name: str, *, timeout: Seconds = None) -> int:
+        """Reverts each node to its local value of a setting, and returns the revision."""
+        return int((await self.request("CONFIG", timeout, name=name))["revision"])
+
+    async def keys(self, *, timeout: Seconds = None) -> Fields:
+        """The credentials of a secured cluster: `names` and `nodes`. scan() lists stored keys."""
+        return await self.request("KEYS", timeout)
+
+    async def change_key(self,
+                         action: Literal["add", "grant", "rotate", "revoke", "suspend", "resume"],
+                         name: str | None = None, *, public_key: str | None = None,
+                         role: Literal["watcher", "app", "operator", "admin"] | None = None,
+                         read: Data | Sequence[Data] | None = None,
+                         write: Data | Sequence[Data] | None = None, rate: int | None = None,
+                         bytes_per_second: int | None = None, expires: Seconds = None,
+                         grace: Seconds = None, timeout: Seconds = None) -> int:
+        """Changes a user's credential or permissions, and returns the revision. `read` and `write`
+        are prefixes; `public_key` is in Z85."""
+        reply = await self.request(
+            "CHANGE-KEY", timeout, action=action, name=name, public_key=public_key, role=role,
+            read=_as_list(read), write=_as_list(write), rate=rate,
+            bytes_per_second=bytes_per_second, expires_ms=to_ms(expires), grace_ms=to_ms(grace))
+        return int(reply["revision"])
+
+    async def audit(self, at: str | None = None, *, first: int | None = None,
+                    key: Data | None = None, by: str | None = None,
+                    timeout: Seconds = None) -> Fields:
+        """A page of a node's audit `records`, from the revision `first` on. Continue from `next`
+        until that is above `applied`."""
+        return await self.request("AUDIT", timeout, at, key=key, by=by, **{"from": first})
+
+    # ---- the cluster
+
+    async def status(self, at: str | None = None, *, timeout: Seconds = None) -> Fields:
+        """The view of the node at the endpoint `at`, or of any."""
+        return await self.request("STATUS", timeout, at)
+
+    async def heartbeat(self, *, timeout: Seconds = None) -> Fields:
+        """Has a majority confirm the leader: `leader`, `term`, `round_trip_us`."""
+        return await self.request("HEARTBEAT", timeout)
+
+    async def log(self, at: str | None = None, *, first: int = 0, limit: int | None = None,
+                  timeout: Seconds = None) -> Fields:
+        """A page of a node's log, from the index `first` on."""
+        return await self.request("LOG", timeout, at, **{"from": first, "limit": limit})
+
+    async def elect(self, node: NodeLike, *, timeout: Seconds = None) -> int:
+        """Has a node campaign, and returns the one that was elected."""
+        return int((await self.request("ELECT", timeout, node=node_id(node)))["leader"])
+
+    async def snapshot(self, at: str, *, timeout: Seconds = None) -> int:
+        """Has a node flush its state and compact its log, and returns the index that is on disk."""
+        return int((await self.request("SNAPSHOT", timeout, at))["index"])
+
+    async def backup(self, at: str, *, timeout: Seconds = None) -> AsyncGenerator[Fields, None]:
+        """The pieces of a node's backup, which holds every write that was acknowledged so far."""
+        await self.request("SCAN", timeout, at, prefix="", limit=1, keys_only=True)
+        yield (piece := await self.request("BACKUP", timeout, at))
+        while (offset := piece["offset"] + len(piece["bytes"])) < piece["size"]:
+            piece = await self.request("BACKUP", timeout, at, backup=piece["backup"], offset=offset)
+            yield piece
+
+    async def incarnate(self, above: int | None = None, *, timeout: Seconds = None) -> Fields:
+        """Begins another incarnation, which ends the sessions and watches of all clients."""
+        return await self.request("INCARNATE", timeout, above=above)
+
+    async def members(self, *, timeout: Seconds = None) -> list[Member]:
+        """The nodes of the cluster."""
+        return read_members(await self.request("MEMBERS", timeout))
+
+    async def add_member(self, node: int, *, peer: str, client: str, learner: bool | None = None,
+                         timeout: Seconds = None) -> list[Member]:
+        """Adds a node. It votes once it has caught up, unless it is to stay a `learner`."""
+        return read_members(await self.request("ADD", timeout, node=node, peer=peer, client=client,
+                                               learner=learner))
+
+    async def remove_member(self, node: NodeLike, *, timeout: Seconds = None) -> list[Member]:
+        """Removes a node for good."""
+        return read_members(await self.request("REMOVE", timeout, node=node_id(node)))
+
+    async def promote_member(self, node: NodeLike, *, timeout: Seconds = None) -> list[Member]:
+        """Makes a learner a voter."""
+        return read_members(await self.request("PROMOTE", timeout, node=node_id(node)))
+
+    async def demote_member(self, node: NodeLike, *, learner: bool | None = None,
+                            timeout: Seconds = None) -> list[Member]:
+        """Makes a voter a learner: until it has caught up, or for good with `learner`."""
+        return read_members(await self.request("DEMOTE", timeout, node=node_id(node),
+                                               learner=learner))
+
+    async def update_member(self, node: NodeLike, *, peer: str | None = None,
+                            client: str | None = None, timeout: Seconds = None) -> list[Member]:
+        """Says where a node is reached from now on."""
+        reply = await self.request("UPDATE", timeout, node=node_id(node), peer=peer, client=client)
+        return read_members(reply)
+
+
+def _as_list(prefixes: Data | Sequence[Data] | None) -> Sequence[Data] | None:
+    return [prefixes] if isinstance(prefixes, (str, bytes)) else prefixes
+
+
+def _end_of(prefix: bytes) -> bytes | None:
+    """The first bytes after all keys with this prefix; None if the range has no end."""
+    stem = prefix.rstrip(b"\xff")
+    return stem[:-1] + bytes([stem[-1] + 1]) if stem else None
+
+
+def _end_for_older_node(status: Fields) -> bytes:
+    """Nodes that do not know ranges without an end need a bound above their longest key."""
+    limits = {setting["name"]: setting["value"] for setting in status.get("settings", [])}
+    return b"\xff" * int(limits.get("key-bytes-max", 4096) + 1)

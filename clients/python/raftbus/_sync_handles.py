@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The streams, locks and leases of SyncClient.
+
+Owns: their blocking form. Must not know: the protocol.
+"""
+
+import asyncio
+import os
+from collections.abc import AsyncGenerator, Generator
+from contextlib import suppress
+from types import TracebackType
+from typing import Any, Generic, Self, TypeVar
+
+from ._arguments import Duration, to_seconds
+from ._lease import Lease
+from ._lock import Lock
+from ._loop_thread import Runner
+from ._renewal import Claim
+from ._txn import When
+from ._values import Error, failure
+
+T = TypeVar("T")
+C = TypeVar("C", bound=Claim)
+
+
+class Stream(Generator[T, None, None]):
+    """The elements of a scan, a watch or a backup. Any thread may close() it, which ends the loop
+    of a thread that waits for the next element. The end of a `with` block closes it."""
+
+    def __init__(self, runner: Runner, items: AsyncGenerator[T, None]) -> None:
+        self._runner = runner
+        self._items: AsyncGenerator[T, None] | None = items  # the loop closes it once it is dropped
+        self._pid = 0  # of the process that has begun to read
+        self._readers: set[asyncio.Task[Any] | None] = set()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def send(self, _: None, /) -> T:
+        if self._items is None:
+            raise StopIteration
+        self._pid = self._pid or os.getpid()
+        if self._pid != os.getpid():
+            raise Error(failure("CLOSED", "the stream belongs to the parent process"))
+        try:
+            return self._runner.thread().run(self._next)
+        except BaseException as error:
+            closed = self._items is None and isinstance(error, Error)
+            self.close()  # an interrupted read may have consumed an element
+            if closed or isinstance(error, StopAsyncIteration):
+                raise StopIteration from None
+            raise
+
+    def throw(self, kind: type[BaseException] | BaseException, value: object = None,
+              traceback: TracebackType | None = None, /) -> T:
+        self.close()
+        raise value if isinstance(value, BaseException) else kind
+
+    def close(self) -> None:
+        if self._pid in (0, os.getpid()):
+            self._items = None
+            self._runner.post(self._cancel_readers)
+
+    async def _next(self) -> T:
+        if (items := self._items) is None:
+            raise StopAsyncIteration
+        self._readers.add(reader := asyncio.current_task())
+        try:
+            return await anext(items)
+        finally:
+            self._readers.discard(reader)
+
+    def _cancel_readers(self) -> None:
+        for reader in filter(None, self._readers):
+            reader.cancel()
+
+
+class LossEvent:
+    """Set when a lock or lease may have been lost. It is read like a threading.Event."""
+
+    def __init__(self, runner: Runner, claim: Claim) -> None:
+        self._runner, self._claim = runner, claim
+
+    def is_set(self) -> bool:
+        return self._claim.lost.is_set() or self._claim._inherited()
+
+    def wait(self, timeout: Duration | None = None) -> bool:
+        """Returns True at the loss; False after `timeout`, or once the claim is given back."""
+        seconds = None if timeout is None else to_seconds("timeout", timeout)
+        with suppress(TimeoutError, Error):  # Error: the client is closed
+            if not self.is_set():
+                self._runner.thread().run(
+                    lambda: asyncio.wait_for(self._claim._ended.wait(), seconds))
+        return self.is_set()
+
+
+class _SyncClaim(Generic[C]):
+    def __init__(self, runner: Runner, claim: C) -> None:
+        self._runner, self._claim = runner, claim
+        self.lost = LossEvent(runner, claim)
+
+    def __enter__(self) -> Self:
+        self._runner.thread().run(self._claim._begin, undo=self._claim._abandon)
+        return self
+
+    def __exit__(self, kind: object, *_: object) -> None:
+        self._runner.thread().run(lambda: self._claim._end(report_loss=kind is None))
+
+
+class SyncLock(_SyncClaim[Lock]):
+    """A Lock for `with`, or for acquire() and release(). The client's thread renews it."""
+
+    @property
+    def held(self) -> bool:
+        """Whether the last renewal still lasts."""
+        return self._claim.held
+
+    @property
+    def token(self) -> int:
+        """The fencing token: a later holder has a greater one."""
+        return self._claim.token
+
+    @property
+    def guard(self) -> When:
+        """The condition for a transaction that the lock is still held."""
+        return self._claim.guard
+
+    def acquire(self) -> Self:
+        """Takes the lock, and renews it until release(). Raises LOCK_HELD after `wait`."""
+        return self.__enter__()
+
+    def release(self) -> None:
+        """Gives the lock back. Raises LOCK_LOST if it was lost before."""
+        self.__exit__(None)
+
+
+class SyncLease(_SyncClaim[Lease]):
+    """A Lease for `with`, or for grant() and revoke(). The client's thread renews it."""
+
+    @property
+    def alive(self) -> bool:
+        """Whether the last renewal still lasts."""
+        return self._claim.alive
+
+    @property
+    def id(self) -> int:
+        """The id of the lease; 0 before it is granted."""
+        return self._claim.id
+
+    @property
+    def guard(self) -> When:
+        """The condition for a transaction that the lease is still alive."""
+        return self._claim.guard
+
+    def grant(self) -> Self:
+        """Obtains the lease, and renews it until revoke()."""
+        return self.__enter__()
+
+    def revoke(self) -> None:
+        """Ends the lease and deletes its keys. Raises LEASE_EXPIRED if it was lost before."""
+        self.__exit__(None)

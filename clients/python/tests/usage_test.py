@@ -1,0 +1,257 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The package as programs really use it: arguments in other forms, forks, signals, cancellation.
+
+tests/system/clients_test.py runs it against one node with authentication.
+"""
+
+import ast
+import asyncio
+import gc
+import graphlib
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import textwrap
+import threading
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
+from unittest import mock
+
+import zmq
+
+import raftbus
+from raftbus import Client, Error, Op, Quota, SyncClient, Txn, When, _calls, _nodes
+
+PACKAGE = pathlib.Path(raftbus.__file__).parent
+
+
+def eventually(condition):
+    deadline = time.monotonic() + 30
+    while not condition():
+        assert time.monotonic() < deadline, "the condition did not become true"
+        time.sleep(0.01)
+
+
+class WithClient(unittest.TestCase):
+    def setUp(self):
+        self.client = self.enterContext(SyncClient(timeout=30))
+
+    def run_program(self, text):
+        done = subprocess.run([sys.executable, "-c", textwrap.dedent(text)], capture_output=True,
+                              text=True, timeout=60, check=False)
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        return done.stdout.split()
+
+
+class Arguments(WithClient):
+    def test_a_name_in_bytes_is_the_same_lock(self):
+        with self.client.lock("job"):
+            for name in b"job", bytearray(b"job"), pathlib.Path("job"):
+                self.assertRaisesRegex(Error, "^LOCK_HELD",
+                                       self.client.lock(name, wait=False).acquire)
+
+    def test_a_failed_transaction_is_false(self):
+        self.assertFalse(self.client.txn(Txn(When.present("absent"))))
+        self.assertTrue(self.client.txn(Txn(When.present("absent", False))))
+
+    def test_results_are_valid_arguments(self):
+        count = self.client.increment("count", 7).value
+        with self.client.lease(timedelta(minutes=10)) as lease:
+            self.client.set("count", count + 1, if_value=count, lease=lease)
+            self.assertTrue(self.client.txn(Txn(When.value("count", 8), When.alive(lease))))
+            listed, = (one for one in self.client.leases() if one.lease == lease.id)
+            self.assertEqual(self.client.renew_lease(listed), 600)
+        self.assertIsNone(self.client.get("count"))
+        self.assertEqual(self.client.elect(self.client.members()[0]), 1)
+
+    def test_an_ambiguous_argument_is_refused(self):
+        client = self.client
+        for call in (lambda: SyncClient([]), lambda: client.lock(None),
+                     lambda: client.lock(object()), lambda: Txn(Op.set("refused", "v")),
+                     lambda: Txn().then(When.present("k")), lambda: client.status("1,2"),
+                     lambda: client.set("refused", "v", ttl=True),
+                     lambda: client.set("refused", "v", lease=client.lease()),
+                     lambda: client.set("refused", "v", timeout=float("nan"))):
+            self.assertRaises((TypeError, ValueError), call)
+        self.assertIsNone(client.get("refused"))
+
+    def test_quotas_settings_and_credentials_have_methods(self):
+        client = self.client
+        client.set_quota("q/", keys_max=1)
+        written = client.set("q/a", "1")
+        self.assertEqual(client.quotas(), [Quota(b"q/", 1, 0, 1, 4)])
+        client.set_config("value-bytes-max", 1000)
+        self.assertRaisesRegex(Error, "^TOO_LARGE", client.set, "large", bytes(1001))
+        client.unset_config("value-bytes-max")
+        client.set("large", bytes(1001))
+        client.change_key("add", "app", public_key=zmq.curve_keypair()[0].decode(), read="q/")
+        self.assertIn(("app", [b"q/"]), [(n["name"], n["read"]) for n in client.keys()["names"]])
+        records = client.audit(first=written, key="q/a")["records"]
+        self.assertEqual([record["revision"] for record in records], [written])
+
+
+class Claims(WithClient):
+    def test_acquire_and_release(self):
+        lock = self.client.lock("manual")
+        self.assertRaisesRegex(RuntimeError, "not been taken", lock.release)
+        self.assertTrue(lock.acquire().held)
+        self.assertEqual(self.client.get("lock/manual").revision, lock.token)
+        lock.release()
+        self.assertEqual((lock.held, lock.lost.wait()), (False, False))
+        self.assertIsNone(self.client.get("lock/manual"))
+
+    def test_waiting_for_a_loss_blocks_until_the_loss(self):
+        lease = self.client.lease(3).grant()
+        self.assertIs(lease.lost.wait(0.01), False)
+        self.client.revoke_lease(lease)
+        self.assertIs(lease.lost.wait(30), True)
+        self.assertRaisesRegex(Error, "^LEASE_EXPIRED", lease.revoke)
+
+    def test_a_suspend_counts_against_the_time_to_live(self):
+        def after_suspend(clock, real=time.clock_gettime):
+            return real(clock) + (3600 if clock == time.CLOCK_BOOTTIME else 0)
+
+        lock, lease = self.client.lock("asleep", ttl=600).acquire(), self.client.lease(600).grant()
+        with mock.patch("time.clock_gettime", after_suspend):
+            self.assertFalse(lock.held or lease.alive)
+            self.assertTrue(lock.lost.wait(30) and lease.lost.wait(30))
+        self.assertRaisesRegex(Error, "^LOCK_LOST", lock.release)
+        self.assertRaisesRegex(Error, "^LEASE_EXPIRED", lease.revoke)
+
+    def test_a_cancelled_task_leaves_nothing_behind(self):
+        async def use(claim):
+            async with claim:
+                pass
+
+        async def cancel_at_each_step():
+            async with Client(timeout=30) as client:
+                await client.noop()
+                for steps in range(100):
+                    claims = client.lock(f"cancelled/{steps}", ttl=777), client.lease(777)
+                    tasks = [asyncio.create_task(use(claim)) for claim in claims]
+                    for _ in range(steps):
+                        await asyncio.sleep(0)
+                    for task in tasks:
+                        task.cancel()
+                    await asyncio.wait(tasks)
+
+        asyncio.run(cancel_at_each_step())
+        self.assertEqual(self.client.count("lock/cancelled/").count, 0)
+        self.assertNotIn(777, [lease.ttl for lease in self.client.leases()])
+
+
+class Processes(WithClient):
+    def test_the_children_of_a_fork_have_sessions_of_their_own(self):
+        self.assertEqual(self.run_program("""
+            import os, sys, raftbus
+            client = raftbus.SyncClient(timeout=30)
+            with client.lock("forked") as lock:
+                for _ in range(2):
+                    if os.fork() == 0:
+                        client.increment("forks")
+                        sys.exit(lock.held)
+                    print(os.wait()[1], flush=True)
+                print(client.increment("forks").value, bool(client.txn(raftbus.Txn(lock.guard))))
+        """), ["0", "0", "3", "True"])
+
+    def test_a_signal_handler_may_call_and_close(self):
+        self.assertEqual(self.run_program("""
+            import signal, raftbus
+            client = raftbus.SyncClient(timeout=30)
+            def handler(*_):
+                if client.increment("signals").value < 300:
+                    signal.setitimer(signal.ITIMER_REAL, 0.001)
+                else:
+                    client.close()
+            signal.signal(signal.SIGALRM, handler)
+            handler()
+            try:
+                while True:
+                    client.get("k")
+            except raftbus.Error as error:
+                print(error.code)
+        """), ["CLOSED"])
+
+    def test_greenlets_wait_without_blocking_each_other(self):
+        self.assertEqual(self.run_program("""
+            from gevent import monkey
+            monkey.patch_all()
+            import asyncio, gevent, raftbus
+            with raftbus.SyncClient(timeout=30) as one, raftbus.SyncClient(timeout=30) as two:
+                watching = gevent.spawn(next, one.watch("green", after=one.noop()))
+                gevent.joinall([gevent.spawn(two.increment, "green") for _ in range(50)])
+                print(int(watching.get().value), int(one.get("green").value))
+                print(asyncio.run(asyncio.sleep(0, "free")))
+        """), ["1", "50", "free"])
+
+    def test_a_call_while_the_interpreter_exits_does_not_hang(self):
+        self.assertEqual(self.run_program("""
+            import raftbus
+            class Service:
+                def __init__(self):
+                    self.client, self.error = raftbus.SyncClient(timeout=30), raftbus.Error
+                def __del__(self):
+                    try:
+                        self.client.noop()
+                    except self.error as error:
+                        print(error.code)
+                    self.client.close()
+            service = Service()
+        """), ["CLOSED"])
+
+    def test_a_client_works_in_one_event_loop_after_another(self):
+        client = Client(timeout=30)
+        self.assertEqual([asyncio.run(client.increment("loops")).value for _ in range(2)], [1, 2])
+        asyncio.run(client.close())
+
+    def test_a_dropped_client_frees_its_thread_and_sockets(self):
+        def resources():
+            gc.collect()
+            return threading.active_count(), len(os.listdir("/proc/self/fd"))
+
+        self.client.noop()
+        threads, files = resources()
+        for _ in range(5):
+            SyncClient(timeout=30).noop()
+            asyncio.run(Client(timeout=30).noop())
+        eventually(lambda: resources()[0] <= threads and resources()[1] <= files)
+
+    def test_another_thread_stops_a_watch(self):
+        changes = self.client.watch("quiet")
+        with ThreadPoolExecutor(1) as pool:
+            reading = pool.submit(list, changes)
+            eventually(lambda: self.client.request("KEEPALIVE")["watches"])
+            changes.close()
+            self.assertEqual(reading.result(30), [])
+        eventually(lambda: not self.client.request("KEEPALIVE")["watches"])
+
+
+class Structure(WithClient):
+    def test_no_module_imports_itself_through_others(self):
+        imports = {path.stem: {node.module for node in ast.walk(ast.parse(path.read_text()))
+                               if isinstance(node, ast.ImportFrom) and node.level}
+                   for path in PACKAGE.glob("*.py")}
+        self.assertIn("_client", graphlib.TopologicalSorter(imports).static_order())
+
+    def test_the_lists_of_operations_and_errors_match_the_node(self):
+        with self.assertRaises(Error) as refusal:
+            self.client.request("unknown")
+        operations = set(re.findall(r"\b[A-Z][A-Z-]+\b", refusal.exception.reply["message"]))
+        self.assertLessEqual(_calls.REPEATABLE - {"NOOP"}, operations)
+        self.assertEqual(operations - _calls.REPEATABLE, {
+            "ELECT", "BACKUP", "INCARNATE", "CHANGE-KEY", "WATCH", "CANCEL", "KEEPALIVE"})
+        source = (PACKAGE / "_operations.py").read_text()
+        self.assertEqual({op for op in operations if f'"{op}"' not in source},
+                         {"SESSION", "CANCEL", "KEEPALIVE"})  # the client sends these by itself
+        vectors = json.dumps(json.loads(pathlib.Path("protocol-vectors.json").read_text()))
+        errors = set(re.findall(r'"error": "(\w+)"', vectors))
+        self.assertEqual((_calls.SETTLING | _nodes.PASSING) - errors, {"UNREACHABLE"})
+
+
+if __name__ == "__main__":
+    unittest.main()
