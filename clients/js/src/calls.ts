@@ -12,13 +12,13 @@ const WRITES = new Set(["SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "A
   "REVOKE", "QUOTA", "CONFIG"]);
 // A renewal is repeated like a read; one that has failed may have lengthened its lease all the same.
 const READS = new Set(["GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS",
-  "HEARTBEAT", "LOG", "MEMBERS"]);
+  "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT"]);
 // A node that is slow with these is not waited for.
 const QUICK = new Set([...WRITES, ...READS, "SESSION"]);
-const REPEATABLE = new Set([...QUICK, "SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"]);
+export const REPEATABLE = new Set([...QUICK, "SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"]);
 // A node reports these only after it has consulted the session, so they are the outcome of every
 // attempt of a write. Any other refusal, such as TOO_LARGE, applies to one attempt only.
-const SETTLING = new Set(["CONDITION_FAILED", "LEASE_EXPIRED", "QUOTA_EXCEEDED"]);
+export const SETTLING = new Set(["CONDITION_FAILED", "LEASE_EXPIRED", "QUOTA_EXCEEDED"]);
 
 const REQUEST_BYTES_MAX = (16 << 20) - 100; // leaves room for id, timeout_ms, session and seq
 const SLACK_MS = 250; // for the reply that a node sends at the deadline
@@ -50,6 +50,9 @@ function verdict({ doubtful, request }: Call, refusal: Fields): Fields {
   return { ...refusal, executed: "unknown", message };
 }
 
+// The client, its calls and its watches refer to Calls. Once they are all gone, nobody can close it.
+const dropped = new FinalizationRegistry<Nodes>((nodes) => nodes.close());
+
 /** All requests of one client, except watches. */
 export class Calls {
   #writes = new Window();
@@ -57,7 +60,9 @@ export class Calls {
   #session?: number;
   #opening = false;
 
-  constructor(private nodes: Nodes) {}
+  constructor(readonly nodes: Nodes) {
+    dropped.register(this, nodes);
+  }
 
   /** The reply if it is `ok`; throws a RaftbusError otherwise. */
   async call(

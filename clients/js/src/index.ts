@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: MPL-2.0
-// index: the client of raftbus. Owns: which names are public.
+// index: the client of raftbus. Owns: which names are public, and the package's version.
 
-export * from "./client.js";
-export type { Lease } from "./lease.js";
+export const version: string = "0.1.0";
+
+export { Client } from "./client.js";
+export type { Lease, LeaseOptions } from "./lease.js";
 export type { Lock, LockOptions } from "./lock.js";
+export * from "./options.js";
 export { Op, Txn, When, type OpResult, type TxnResult } from "./txn.js";
 export { RaftbusError } from "./values.js";
 export type {
   Appended, CallOptions, Change, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, History,
-  Incremented, Item, LeaseInfo, Member, Page, Range, Written,
+  Incremented, Item, LeaseInfo, LeaseLike, Member, NodeLike, Page, Quota, Range, Value, Written,
 } from "./values.js";

@@ -1,26 +1,47 @@
 // SPDX-License-Identifier: MPL-2.0
 // lease: a lease that is kept alive.
-// Owns: granting, renewing and revoking. Must not know: more of the client than its users do.
+// Owns: the requests that grant, renew and revoke it. Must not know: when they are sent.
 
-import type { Client } from "./client.js";
+import { checked } from "./arguments.js";
+import type { Operations } from "./operations.js";
+import { Claim } from "./renewal.js";
 import { When } from "./txn.js";
-import { failure, is, RaftbusError } from "./values.js";
-import { now, sleep } from "./waiter.js";
 
-/** A lease that is renewed. Keys that are written with `lease: lease.id` end with it. */
+/** How a lease is granted. */
+export interface LeaseOptions {
+  /** How long it outlasts a dead program. Default: 10,000. */
+  ttlMs?: number;
+  /** Ends the waiting for it. */
+  signal?: AbortSignal;
+}
+
+/** A lease that is renewed. Keys that are written with the option `lease` end with it. */
 export class Lease {
-  #certainUntil = 0;
-  #end = new AbortController();
+  #claim: Claim;
   id = 0;
   /** Aborted when its keys may be gone. */
-  readonly signal: AbortSignal = this.#end.signal;
+  readonly signal: AbortSignal;
 
   /** @internal */
-  constructor(private client: Client, private ttlMs: number) {}
+  constructor(client: Operations, options?: LeaseOptions) {
+    const { ttlMs = 10_000, signal } = checked("lease", options, ["ttlMs", "signal"]);
+    this.#claim = new Claim(ttlMs, {
+      name: () => this.id ? `lease ${this.id}` : "the lease",
+      take: async () => {
+        this.id = await this.#claim.attempt(
+          () => client.grantLease(ttlMs), (id) => id && client.revokeLease(id), signal);
+      },
+      renew: (signal) => client.renewLease(this.id, { signal }),
+      giveBack: () => client.revokeLease(this.id),
+      gone: "LEASE_EXPIRED",
+      lost: "LEASE_EXPIRED",
+    });
+    this.signal = this.#claim.signal;
+  }
 
   /** Whether the last renewal still lasts. */
   get alive(): boolean {
-    return !this.signal.aborted && now() < this.#certainUntil;
+    return this.#claim.valid;
   }
 
   /** The condition for a transaction that the lease is still alive. */
@@ -28,49 +49,20 @@ export class Lease {
     return When.alive(this.id);
   }
 
+  /** Obtains the lease, and renews it until revoke(). */
+  async grant(...none: never[]): Promise<this> {
+    if (none.length) throw new TypeError("grant() takes no options: pass them to createLease()");
+    await this.#claim.begin();
+    return this;
+  }
+
+  /** Ends the lease and deletes its keys. Throws LEASE_EXPIRED if it was lost before. */
+  revoke(): Promise<void> {
+    return this.#claim.end();
+  }
+
   /** @internal */
-  async during<T>(work: (lease: Lease) => T | Promise<T>, signal?: AbortSignal): Promise<T> {
-    const sent = now(); // counted from here, this client gives up before the cluster does
-    this.id = await this.client.grantLease(this.ttlMs, { signal });
-    this.#certainUntil = sent + this.ttlMs;
-    if (!this.alive) {
-      throw new RaftbusError(
-        failure("LEASE_EXPIRED", "granting the lease took longer than it lasts"));
-    }
-    void this.#keep();
-    let result: T, kept: boolean;
-    try {
-      result = await work(this);
-    } finally {
-      kept = await this.#revoke();
-    }
-    if (kept) return result;
-    throw new RaftbusError(failure("LEASE_EXPIRED", `lease ${this.id} was lost in use`, "unknown"));
-  }
-
-  async #keep(): Promise<void> {
-    while (this.alive) {
-      const left = this.#certainUntil - now();
-      const expiry = new AbortController();
-      void sleep(left, expiry.signal).then(() => expiry.signal.aborted || this.#end.abort());
-      await sleep(Math.max(left - this.ttlMs * 2 / 3, this.ttlMs / 30), this.signal);
-      const sent = now();
-      try {
-        await this.client.renewLease(this.id, { signal: this.signal });
-        if (this.alive) this.#certainUntil = sent + this.ttlMs; // it never becomes true again
-      } catch (error) {
-        if (is(error, "LEASE_EXPIRED", "CLOSED")) this.#end.abort();
-      }
-      expiry.abort();
-    }
-    this.#end.abort();
-  }
-
-  /** Whether it was alive to the end. A lease that is left behind expires. */
-  async #revoke(): Promise<boolean> {
-    const alive = this.alive;
-    this.#end.abort();
-    return this.client.revokeLease(this.id)
-      .then(() => alive, (error) => alive && !is(error, "LEASE_EXPIRED"));
+  during<T>(work: (lease: Lease) => T | Promise<T>): Promise<T> {
+    return this.#claim.during(() => work(this));
   }
 }

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: MPL-2.0
 // link: the connection to one node.
-// Owns: its socket, and which reply belongs to which request. Must not know: other nodes, retries.
+// Owns: its transport, and which reply belongs to which request. Must not know: other nodes.
 
+import { isMainThread } from "node:worker_threads";
 import { Decoder, Encoder } from "@msgpack/msgpack";
-import { Dealer } from "zeromq";
+import { connectNative } from "./native_transport.js";
 import type { Key } from "./settings.js";
+import type { Transport, TransportEvents } from "./transport.js";
 import { failure, type Fields } from "./values.js";
 import { Waiter } from "./waiter.js";
+import { ZmtpTransport } from "./zmtp_transport.js";
 
 export const SILENCE_MS = 5000; // a node that owes a reply for this long counts as gone
 const STATUS_EVERY_MS = 1000; // it also keeps this connection's watches alive
@@ -16,11 +19,6 @@ const REPLY_OVERHEAD = 1024; // about what a decoded reply takes beyond its byte
 const PARCEL_BODIES_MAX = 64;
 const PARCEL_BODY_BYTES_MAX = 1024; // longer requests gain nothing in a parcel
 const PARCEL_HEAD = Buffer.from("\x81\xa6parcel\xdc\x00", "latin1"); // then a byte with the count
-const SOCKET = {
-  // A full queue would hold up heartbeats. Windows and exchanges set the limits instead.
-  sendHighWaterMark: 0, receiveHighWaterMark: 0, sendTimeout: 0, linger: 0,
-  heartbeatInterval: 500, heartbeatTimeout: 2000, connectTimeout: 2000,
-};
 
 const encoder = new Encoder({ ignoreUndefined: true });
 const decoder = new Decoder();
@@ -86,7 +84,7 @@ export class Link {
   trouble = "no connection";
   status: Fields = {};
   readonly exchanges = new Map<number, Exchange>();
-  #socket!: Dealer;
+  #transport?: Transport; // absent between two connections
   #unsent: Buffer[] = [];
   #next?: NodeJS.Timeout;
 
@@ -112,8 +110,7 @@ export class Link {
   #flush(): void {
     const bodies = this.#unsent.splice(0);
     for (const body of this.status.parcel_max >= PARCEL_BODIES_MAX ? inParcels(bodies) : bodies) {
-      // A send fails only if the connection has just broken, as the monitor will tell.
-      this.#socket.send([null, body]).catch(() => {});
+      this.#transport?.send(body);
     }
   }
 
@@ -123,51 +120,52 @@ export class Link {
     this.#unsent = [];
     clearTimeout(this.#next);
     for (const exchange of this.exchanges.values()) exchange.close();
-    this.#socket.close();
+    this.#transport?.close();
+    this.#transport = undefined;
   }
 
   #connect(): void {
-    const key = this.endpoint.startsWith("tcp://") ? this.key : undefined;
-    const socket = new Dealer({ ...SOCKET, ...key, ipv6: this.endpoint.includes("[") });
-    this.#socket = socket;
-    socket.events.on("handshake", () => {
-      if (socket.closed) return;
-      this.up = true;
-      void this.#keepAsking(socket);
-    });
-    socket.events.on("disconnect", () => this.#reconnect(socket,
-      this.up ? "the connection broke" : "the handshake failed: the key may be missing or wrong"));
+    const { endpoint } = this;
+    const key = endpoint.startsWith("tcp://") ? this.key : undefined;
+    const events: TransportEvents = {
+      up: () => {
+        this.up = true;
+        void this.#keepAsking();
+      },
+      body: (body) => this.#onBody(body),
+      down: (reason) => this.#reconnect(reason ?? (this.up
+        ? "the connection broke" : "the handshake failed: the key may be missing or wrong")),
+    };
     try {
-      socket.connect(this.endpoint);
-    } catch (error) {
-      this.trouble = String(error);
+      this.#transport = isMainThread
+        ? connectNative(endpoint, key, events) : new ZmtpTransport(endpoint, key, events);
+    } catch (error) { // for example, no file descriptor is left
+      this.#reconnect(String(error));
     }
-    this.#readReplies(socket).catch((error) => this.#reconnect(socket, error.message));
   }
 
-  #reconnect(socket: Dealer, trouble: string): void {
-    if (socket.closed) return;
+  #reconnect(trouble: string): void {
     this.close();
     this.trouble = trouble;
     this.#next = setTimeout(() => this.#connect(), RECONNECT_AFTER_MS);
   }
 
-  async #readReplies(socket: Dealer): Promise<void> {
-    for await (const [, body] of socket) {
-      const whole = decoder.decode(body) as Fields;
-      const replies: Fields[] = whole?.parcel ?? [whole];
-      for (const reply of replies) {
-        if (!reply?.id) throw new Error("this is not a node's port for clients");
-        this.exchanges.get(reply.id)?.put(reply, Math.ceil(body.length / replies.length) + REPLY_OVERHEAD);
-      }
+  #onBody(body: Buffer): void {
+    const whole = decoder.decode(body) as Fields;
+    const replies: Fields[] = whole?.parcel ?? [whole];
+    for (const reply of replies) {
+      if (!reply?.id) throw new Error("this is not a node's port for clients");
+      this.exchanges.get(reply.id)?.put(reply, Math.ceil(body.length / replies.length) + REPLY_OVERHEAD);
     }
   }
 
   // Its reply waits behind all others, so this also drops a backlog that only grows.
-  async #keepAsking(socket: Dealer): Promise<void> {
+  async #keepAsking(): Promise<void> {
+    const transport = this.#transport;
     const reply = await this.ask({ op: "STATUS", timeout_ms: 1000 }, SILENCE_MS);
-    if (socket.closed || !reply.id) return this.#reconnect(socket, "it does not answer");
-    this.#next = setTimeout(() => this.#keepAsking(socket), STATUS_EVERY_MS);
+    if (transport !== this.#transport) return;
+    if (!reply.id) return this.#reconnect("it does not answer");
+    this.#next = setTimeout(() => this.#keepAsking(), STATUS_EVERY_MS);
     if (!reply.ok) return;
     this.status = reply;
     this.onStatus(this);

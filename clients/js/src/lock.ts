@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: MPL-2.0
 // lock: locks, as docs/clients/coordination.md describes them and `raftbus lock` takes them.
-// Owns: taking, renewing and giving back. Must not know: more of the client than its users do.
+// Owns: waiting for a lock, and the requests on its key. Must not know: when it is renewed.
 
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
-import type { Client, WriteOptions } from "./client.js";
+import { checked, lockKey } from "./arguments.js";
+import type { Operations } from "./operations.js";
+import { Claim } from "./renewal.js";
 import { When } from "./txn.js";
-import { failure, is, RaftbusError } from "./values.js";
+import { failure, is, RaftbusError, type Data } from "./values.js";
 import { now, sleep, Waiter } from "./waiter.js";
 
 const RETRY_AFTER_MS = 100;
@@ -21,62 +23,77 @@ export interface LockOptions {
   signal?: AbortSignal;
 }
 
+const newHolder = () => `host=${hostname()} pid=${process.pid} id=${randomBytes(8).toString("hex")}`;
+
 /** A lock that is held and renewed. */
 export class Lock {
-  #holder = `host=${hostname()} pid=${process.pid} id=${randomBytes(8).toString("hex")}`;
-  #certainUntil = 0;
-  #end = new AbortController();
+  #client: Operations;
+  #key: Data;
+  #holder = newHolder();
+  #claim: Claim;
   /** The fencing token: a later holder has a greater one. */
   token = 0;
   /** Aborted when the lock may be another's. */
-  readonly signal: AbortSignal = this.#end.signal;
+  readonly signal: AbortSignal;
 
   /** @internal */
-  constructor(private client: Client, private key: string, private ttlMs: number) {}
+  constructor(client: Operations, name: Data, options?: LockOptions) {
+    const { ttlMs = 10_000, waitMs = Infinity, signal } =
+      checked("lock", options, ["ttlMs", "waitMs", "signal"]);
+    const key = this.#key = lockKey(name);
+    this.#client = client;
+    this.#claim = new Claim(ttlMs, {
+      name: () => `${key}`,
+      take: () => this.#take(ttlMs, now() + waitMs, signal),
+      renew: (signal) => client.set(key, this.#holder, { ifValue: this.#holder, ttlMs, signal }),
+      giveBack: () => client.delete(key, { ifValue: this.#holder }),
+      gone: "CONDITION_FAILED",
+      lost: "LOCK_LOST",
+    });
+    this.signal = this.#claim.signal;
+  }
 
   /** Whether the last renewal still lasts. */
   get held(): boolean {
-    return !this.signal.aborted && now() < this.#certainUntil;
+    return this.#claim.valid;
   }
 
   /** The condition for a transaction that the lock is still held. */
   get guard(): When {
-    return When.value(this.key, this.#holder);
+    return When.value(this.#key, this.#holder);
+  }
+
+  /** Takes the lock, and renews it until release(). Throws LOCK_HELD after `waitMs`. */
+  async acquire(...none: never[]): Promise<this> {
+    if (none.length) throw new TypeError("acquire() takes no options: pass them to createLock()");
+    await this.#claim.begin();
+    return this;
+  }
+
+  /** Gives the lock back. Throws LOCK_LOST if it was lost before. */
+  release(): Promise<void> {
+    return this.#claim.end();
   }
 
   /** @internal */
-  async during<T>(work: (lock: Lock) => T | Promise<T>, options: LockOptions): Promise<T> {
-    await this.#take(now() + (options.waitMs ?? Infinity), options.signal);
-    if (!this.held) {
-      throw new RaftbusError(failure("LOCK_LOST", `taking ${this.key} took longer than it lasts`));
-    }
-    void this.#keep();
-    let result: T, kept: boolean;
-    try {
-      result = await work(this);
-    } finally {
-      kept = await this.#giveBack();
-    }
-    if (kept) return result;
-    throw new RaftbusError(failure("LOCK_LOST", `${this.key} was lost while in use`, "unknown"));
+  during<T>(work: (lock: Lock) => T | Promise<T>): Promise<T> {
+    return this.#claim.during(() => work(this));
   }
 
-  async #write(options: WriteOptions): Promise<number> {
-    const { client, key, ttlMs } = this;
-    const sent = now();
-    const revision = await client.set(key, this.#holder, { ...options, ttlMs });
-    this.#certainUntil = sent + ttlMs;
-    return revision;
-  }
-
-  async #take(deadline: number, signal?: AbortSignal): Promise<void> {
+  async #take(ttlMs: number, deadline: number, signal?: AbortSignal): Promise<void> {
+    const client = this.#client, key = this.#key, holder = this.#holder;
     while (!this.token) {
       try {
-        this.token = await this.#write({ ifRevision: 0, signal });
+        this.token = await this.#claim.attempt(
+          () => client.set(key, holder, { ifRevision: 0, ttlMs }),
+          () => client.delete(key, { ifValue: holder }), signal);
       } catch (error) {
-        if (!is(error, "CONDITION_FAILED")) throw error;
+        if (!is(error, "CONDITION_FAILED")) {
+          this.#holder = newHolder(); // a late undo must not delete the key of the next acquire()
+          throw error;
+        }
         if (now() >= deadline) {
-          throw new RaftbusError(failure("LOCK_HELD", `${this.key} has another holder`));
+          throw new RaftbusError(failure("LOCK_HELD", `${key} has another holder`));
         }
         await this.#untilFree(error.reply.revision, deadline, signal);
       }
@@ -88,7 +105,7 @@ export class Lock {
     const limit = new Waiter();
     void limit.wait(deadline - now(), signal).then(() => stop.abort());
     try {
-      const changes = this.client.watch({ key: this.key }, { after, signal: stop.signal });
+      const changes = this.#client.watch({ key: this.#key }, { after, signal: stop.signal });
       for await (const { event } of changes) if (event !== "set") return;
     } catch (error) {
       if (!is(error, "COMPACTED", "BAD_REVISION", "ABORTED")) throw error;
@@ -96,26 +113,5 @@ export class Lock {
     } finally {
       limit.wake();
     }
-  }
-
-  async #keep(): Promise<void> {
-    while (this.held) {
-      const left = this.#certainUntil - now();
-      const expiry = setTimeout(() => this.#end.abort(), left);
-      await sleep(Math.max(left - this.ttlMs * 2 / 3, this.ttlMs / 30), this.signal);
-      await this.#write({ ifValue: this.#holder, signal: this.signal }).catch((error) => {
-        if (is(error, "CONDITION_FAILED", "CLOSED")) this.#end.abort();
-      });
-      clearTimeout(expiry);
-    }
-    this.#end.abort();
-  }
-
-  /** Whether it was held to the end. A key that is left behind expires. */
-  async #giveBack(): Promise<boolean> {
-    const held = this.held;
-    this.#end.abort();
-    return this.client.delete(this.key, { ifValue: this.#holder })
-      .then(() => held, (error) => held && !is(error, "CONDITION_FAILED"));
   }
 }

@@ -14,16 +14,26 @@ export interface Key { curveServerKey: string; curvePublicKey: string; curveSecr
 
 /** ZeroMQ's form of each endpoint. A port alone belongs to the host before it. */
 export function readEndpoints(given: string | string[] = ""): string[] {
+  if (Array.isArray(given) && !(given.length && given.every(Boolean))) {
+    throw new TypeError("the list of endpoints is empty, or has an empty item");
+  }
   const list = String(given) || process.env.RAFTBUS_ENDPOINTS || "127.0.0.1:7238,7248,7258";
   let host = "127.0.0.1";
   return list.split(",").map((text) => {
     const item = text.trim().replace(/^tcp:\/\//, "");
     if (item.startsWith("ipc://")) return item;
-    const address = ADDRESS.exec(/^\d+$/.test(item) ? `${host}:${item}` : item);
+    const address = !item.startsWith("[object ") && ADDRESS.exec(/^\d+$/.test(item) ? `${host}:${item}` : item);
     if (!address) throw new TypeError(`'${item}' is not host:port`);
     host = address[1];
     return `tcp://${host}:${address[2] ?? 7238}`;
   });
+}
+
+/** The same for an argument that selects one node. */
+export function readEndpoint(given: string): string {
+  const [endpoint, ...others] = readEndpoints(given);
+  if (others.length) throw new TypeError(`'${given}' must be the endpoint of one node`);
+  return endpoint;
 }
 
 /** The key in the file that is named, or in the user's file for that endpoint or for all. */

@@ -2,13 +2,14 @@
 // txn: `new Txn(When.value("a", "1")).andThen(Op.set("a", "2")).otherwise(Op.get("a"))`.
 // Owns: the form of transactions in requests and replies. Must not know: how they are sent.
 
+import { checked, checkedRange, leaseId, toNumber, toValue } from "./arguments.js";
 import {
   readAppended, readCounted, readDeleted, readDeletedKeys, readIncremented, readItem, readPage,
   readWritten,
 } from "./values.js";
 import type {
-  Appended, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, Incremented, Item, Page, Range,
-  Written,
+  Appended, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, Incremented, Item, LeaseLike,
+  Page, Range, Value, Written,
 } from "./values.js";
 
 /** A condition of a transaction. */
@@ -18,7 +19,7 @@ export type When =
   | { lease: number };
 export const When = {
   /** The key exists with this value. */
-  value: (key: Data, value: Data): When => ({ key, value }),
+  value: (key: Data, value: Value): When => ({ key, value: toValue(value) }),
   /** The key was last written at this revision; 0: it is absent. */
   revision: (key: Data, revision: number): When => ({ key, revision }),
   /** The key exists, or does not. */
@@ -28,7 +29,7 @@ export const When = {
   /** Exactly `count` keys have this prefix. */
   count: (prefix: Data, count: number): When => ({ prefix, count }),
   /** The lease has neither expired nor been revoked. */
-  alive: (lease: number): When => ({ lease }),
+  alive: (lease: LeaseLike): When => ({ lease: leaseId(lease) }),
 };
 
 /** A step of a transaction. */
@@ -36,34 +37,50 @@ export type Op =
   { op: "SET" | "INCREMENT" | "APPEND" | "DELETE" | "GET" | "SCAN" | "COUNT" } & Fields;
 export const Op = {
   /** Writes a key. Its result is the revision. */
-  set: (key: Data, value: Data, { ttlMs, lease }: Expiry = {}): Op =>
-    ({ op: "SET", key, value, ttl_ms: ttlMs, lease }),
+  set: (key: Data, value: Value, expiry?: Expiry): Op => {
+    const { ttlMs, lease } = checked("Op.set", expiry, ["ttlMs", "lease"]);
+    return { op: "SET", key, value: toValue(value), ttl_ms: ttlMs, lease };
+  },
   /** As set. Its result is a Written, with what the key held. */
-  swap: (key: Data, value: Data, expiry?: Expiry): Op =>
+  swap: (key: Data, value: Value, expiry?: Expiry): Op =>
     ({ ...Op.set(key, value, expiry), prev: true }),
   /** Writes the key of `prefix` and the revision in 16 digits. Its result is a Written. */
-  setSequential: (prefix: Data, value: Data, expiry?: Expiry): Op =>
+  setSequential: (prefix: Data, value: Value, expiry?: Expiry): Op =>
     ({ ...Op.set(prefix, value, expiry), sequence: true }),
   /** Adds to a decimal number. Its result is an Incremented. */
-  increment: (key: Data, by = 1): Op => ({ op: "INCREMENT", key, by }),
+  increment: (key: Data, by: number | bigint = 1, ...rest: unknown[]): Op =>
+    plain({ op: "INCREMENT", key, by: toNumber("by", by) }, rest),
   /** Adds bytes at the end of a value. Its result is an Appended. */
-  append: (key: Data, value: Data): Op => ({ op: "APPEND", key, value }),
+  append: (key: Data, value: Data, ...rest: unknown[]): Op =>
+    plain({ op: "APPEND", key, value }, rest),
   /** Deletes a key. Its result is a Deleted. */
-  delete: (key: Data): Op => ({ op: "DELETE", key }),
+  delete: (key: Data, ...rest: unknown[]): Op => plain({ op: "DELETE", key }, rest),
   /** As delete. Its result is a Written, with what the key held. */
-  take: (key: Data): Op => ({ op: "DELETE", key, prev: true }),
+  take: (key: Data, ...rest: unknown[]): Op => plain({ op: "DELETE", key, prev: true }, rest),
   /** Deletes all keys of a range. Its result is a DeletedKeys. */
-  deleteRange: (range: Range): Op => ({ op: "DELETE", ...range }),
+  deleteRange: (range: Range, ...rest: unknown[]): Op =>
+    plain({ op: "DELETE", ...checkedRange("Op.deleteRange", range) }, rest),
   /** Reads a key. Its result is an Item, or null. */
-  get: (key: Data): Op => ({ op: "GET", key }),
+  get: (key: Data, ...rest: unknown[]): Op => plain({ op: "GET", key }, rest),
   /** Reads a range. Its result is a Page. */
-  scan: (
-    range: Range,
-    { limit, keysOnly, reverse }: { limit?: number; keysOnly?: boolean; reverse?: boolean } = {},
-  ): Op => ({ op: "SCAN", ...range, limit, keys_only: keysOnly, reverse }),
+  scan: (range: Range, options?: { limit?: number; keysOnly?: boolean; reverse?: boolean }): Op => {
+    const { limit, keysOnly, reverse } =
+      checked("Op.scan", isIndex(options) ? {} : options, ["limit", "keysOnly", "reverse"]);
+    return { op: "SCAN", ...checkedRange("Op.scan", range), limit, keys_only: keysOnly, reverse };
+  },
   /** Counts the keys of a range. Its result is a Counted. */
-  count: (range: Range): Op => ({ op: "COUNT", ...range }),
+  count: (range: Range, ...rest: unknown[]): Op =>
+    plain({ op: "COUNT", ...checkedRange("Op.count", range) }, rest),
 };
+
+// `keys.map(Op.get)` passes an index and the array, which are not options.
+const isIndex = (argument: unknown) => typeof argument === "number";
+
+/** Returns a step that takes no options, unless some were given. */
+function plain(step: Op, [options]: unknown[]): Op {
+  if (options == null || isIndex(options)) return step;
+  throw new TypeError(`a ${step.op} step takes no options: put conditions into new Txn(When...)`);
+}
 
 /** What a step has returned. */
 export type OpResult =
@@ -72,12 +89,17 @@ export type OpResult =
 /** Whether the conditions held, and the result of each step that was carried out. */
 export interface TxnResult { succeeded: boolean; revision: number; results: OpResult[] }
 
+const CONDITION_FIELDS =
+  ["key", "value", "revision", "present", "prefix", "unchanged_since", "count", "lease"];
+
 /** Conditions, and the steps that are carried out as one write if all hold, or if not. */
 export class Txn {
   /** As the protocol has it. */
   readonly fields: { if: When[]; then: Op[]; else: Op[] };
 
   constructor(...conditions: When[]) {
+    // A node would read a step in this place as a test of the key's value.
+    for (const condition of conditions) checked("new Txn", condition, CONDITION_FIELDS);
     this.fields = { if: conditions, then: [], else: [] };
   }
 

@@ -5,6 +5,15 @@
 /** A key or value. Text is sent as UTF-8. Bytes must stay unchanged until the call has ended. */
 export type Data = string | Uint8Array;
 
+/** A value to write. An integer is stored in decimal digits, as increment() stores it. */
+export type Value = Data | number | bigint;
+
+/** A lease: its id, a Lease, or an element of leases(). */
+export type LeaseLike = number | { id: number } | { lease: number };
+
+/** A node: its id, or an element of members(). */
+export type NodeLike = number | { node: number };
+
 /** A request or reply, with the names of docs/reference/protocol.md. */
 export type Fields = Record<string, any>;
 
@@ -15,7 +24,7 @@ export type Range = { prefix: Data } | { start: Data; end: Data };
 export interface CallOptions { timeoutMs?: number; signal?: AbortSignal }
 
 /** A key expires after `ttlMs`, or with the `lease`. */
-export interface Expiry { ttlMs?: number; lease?: number }
+export interface Expiry { ttlMs?: number; lease?: LeaseLike }
 
 /** A key, its value, and the revision of its last write. */
 export interface Item { key: Buffer; value: Buffer; revision: number }
@@ -43,6 +52,11 @@ export interface Counted { count: number; at: number }
 
 /** A lease, its whole time and what is left of it, and the number of its keys. */
 export interface LeaseInfo { lease: number; ttlMs: number; leftMs: number; keys: number }
+
+/** The limits on the keys with a prefix (0: no limit), and their current number and size. */
+export interface Quota {
+  prefix: Buffer; keysMax: number; bytesMax: number; keys: number; bytes: number;
+}
 
 /** A node of the cluster, with its endpoints for other nodes and for clients. */
 export interface Member { node: number; kind: "voter" | "learner"; peer: string; client: string }
@@ -142,4 +156,9 @@ export function readHistory({ events, first, more = false }: Fields): History {
 export function readLeases({ leases }: Fields): LeaseInfo[] {
   return leases.map(
     ({ lease, ttl_ms: ttlMs, left_ms: leftMs, keys }: Fields) => ({ lease, ttlMs, leftMs, keys }));
+}
+
+export function readQuotas({ quotas }: Fields): Quota[] {
+  return quotas.map(({ prefix, keys_max: keysMax, bytes_max: bytesMax, keys, bytes }: Fields) =>
+    ({ prefix, keysMax, bytesMax, keys, bytes }));
 }

@@ -2,8 +2,9 @@
 // watch: a watch that continues from node to node.
 // Owns: how far it has come. Must not know: sockets, sessions.
 
+import type { Calls } from "./calls.js";
 import { Exchange, SILENCE_MS, type Link } from "./link.js";
-import { PASSING, type Nodes } from "./nodes.js";
+import { PASSING } from "./nodes.js";
 import { ABORTED, failure, RaftbusError, readChange, type Change, type Fields } from "./values.js";
 import { now, sleep } from "./waiter.js";
 
@@ -13,7 +14,7 @@ const WATCH = { op: "WATCH", timeout_ms: 2000, progress_ms: 1000, keepalive_ms: 
 
 /** Each change once, in order. `ms` limits the time until a first node has begun. */
 export async function* watch(
-  nodes: Nodes, fields: Fields, ms: number, signal?: AbortSignal,
+  calls: Calls, fields: Fields, ms: number, signal?: AbortSignal,
 ): AsyncGenerator<Change, void> {
   const request = { ...WATCH, ...fields };
   const compacted = new Set<Link>(); // the others may have longer logs
@@ -38,6 +39,7 @@ export async function* watch(
   }
 
   for (;;) {
+    const { nodes } = calls; // using `calls` here keeps the connections of a dropped client open
     const link = nodes.pick({ avoid: compacted }) ?? nodes.pick();
     const end = link ? yield* follow(link) : nodes.whyNone();
     if (signal?.aborted) throw new RaftbusError(ABORTED);

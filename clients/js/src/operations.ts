@@ -1,0 +1,400 @@
+// SPDX-License-Identifier: MPL-2.0
+// operations: the operations of the protocol.
+// Owns: a method for each op of docs/reference/protocol.md, and the options that each one takes.
+// Must not know: sockets, retries, locks.
+
+import {
+  CALL, checked, checkedRange, leaseId, nodeId, toMs, toNumber, toValue,
+} from "./arguments.js";
+import { Calls, type Favourite } from "./calls.js";
+import { Nodes } from "./nodes.js";
+import type {
+  AuditOptions, ClientOptions, KeyChange, NodeOptions, QuotaOptions, ReadOptions, ScanOptions,
+  WatchOptions, WriteOptions,
+} from "./options.js";
+import { readEndpoint, readEndpoints, readKey } from "./settings.js";
+import { readTxn, type Txn, type TxnResult } from "./txn.js";
+import {
+  is, readAppended, readCounted, readDeleted, readDeletedKeys, readHistory, readIncremented,
+  readItem, readLeases, readPage, readQuotas, readWritten,
+} from "./values.js";
+import type {
+  Appended, CallOptions, Change, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, History,
+  Incremented, Item, LeaseInfo, LeaseLike, Member, NodeLike, Page, Quota, Range, Value, Written,
+} from "./values.js";
+import { watch } from "./watch.js";
+
+const CLIENT = ["key", "timeoutMs", "discover"];
+const NODE = [...CALL, "at"];
+const READ = [...CALL, "at", "consistency"];
+const SCAN = [...READ, "pageSize", "keysOnly", "reverse", "oneRevision"];
+const WATCH = [...CALL, "after", "incarnation", "prev", "only"];
+const DELETE = [...CALL, "ifRevision", "ifValue"];
+const SET = [...DELETE, "ttlMs", "lease"];
+const KEY_CHANGE = ["action", "name", "publicKey", "role", "read", "write", "rate",
+  "bytesPerSecond", "expiresMs", "graceMs"];
+
+/** The base of Client, on which locks and leases are built. */
+export class Operations {
+  #calls: Calls;
+  #timeoutMs: number;
+
+  constructor(options?: ClientOptions);
+  constructor(endpoints: string | string[] | undefined, options?: Omit<ClientOptions, "endpoints">);
+  constructor(first?: ClientOptions | string | string[], second?: ClientOptions) {
+    const positional = typeof first === "string" || Array.isArray(first) || second !== undefined;
+    const { endpoints, key, timeoutMs = 10_000, discover = true }: ClientOptions = positional
+      ? { ...checked("new Client", second, CLIENT), endpoints: first as string }
+      : checked("new Client", first, ["endpoints", ...CLIENT]);
+    const given = readEndpoints(endpoints);
+    this.#calls = new Calls(new Nodes(given, readKey(key, given[0]), discover));
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** Closes all connections, so that the program can end. What is under way fails with CLOSED. */
+  close(): void {
+    this.#calls.nodes.close();
+  }
+
+  /** Any op but WATCH, with the protocol's fields. */
+  async request(op: string, fields: Fields = {}, options?: NodeOptions): Promise<Fields> {
+    if ((fields.op ?? op) === "WATCH") throw new TypeError("WATCH has many replies: call watch()");
+    return this.#send(op, fields, checked("request", options, NODE));
+  }
+
+  // The next three methods take options that have been checked.
+  #send(op: string, fields: Fields, options: NodeOptions): Promise<Fields> {
+    const { timeoutMs = this.#timeoutMs, at, signal } = options;
+    return this.#calls.call({ op, ...fields }, timeoutMs, at && readEndpoint(at), signal);
+  }
+
+  // As #send(), for ops whose option `at` is a revision.
+  #read(op: string, fields: Fields, options: ReadOptions, favourite?: Favourite): Promise<Fields> {
+    const { timeoutMs = this.#timeoutMs, at, consistency, signal } = options;
+    const request = { op, ...fields, at, consistency };
+    return this.#calls.call(request, timeoutMs, undefined, signal, favourite);
+  }
+
+  #write(op: string, fields: Fields, options: WriteOptions & Expiry): Promise<Fields> {
+    const { ifRevision, ifValue, ttlMs, lease } = options;
+    return this.#send(
+      op, { ...fields, if_revision: ifRevision, if_value: ifValue, ttl_ms: ttlMs, lease }, options);
+  }
+
+  /** Sends an op whose method takes only the options of every call. */
+  #plain(method: string, op: string, fields: Fields, options?: CallOptions): Promise<Fields> {
+    return this.#send(op, fields, checked(method, options, CALL));
+  }
+
+  // ---- keys
+
+  /** Reads a key; null if it is absent. */
+  async get(key: Data, options?: ReadOptions): Promise<Item | null> {
+    return readItem(key, await this.#read("GET", { key }, checked("get", options, READ)));
+  }
+
+  /** The changes of a key that the cluster still knows. */
+  async history(key: Data, options?: ReadOptions & { limit?: number }): Promise<History> {
+    const given = checked("history", options, [...READ, "limit"]);
+    return readHistory(await this.#read("HISTORY", { key, limit: given.limit }, given));
+  }
+
+  /** Writes a key if the conditions hold, and returns the revision. */
+  async set(key: Data, value: Value, options?: WriteOptions & Expiry): Promise<number> {
+    const fields = { key, value: toValue(value) };
+    return (await this.#write("SET", fields, checked("set", options, SET))).revision;
+  }
+
+  /** As set(), and tells what the key held. */
+  async swap(key: Data, value: Value, options?: WriteOptions & Expiry): Promise<Written> {
+    const fields = { key, value: toValue(value), prev: true };
+    return readWritten(key, await this.#write("SET", fields, checked("swap", options, SET)));
+  }
+
+  /** Writes a new key: `prefix`, and the revision in 16 digits. */
+  async setSequential(prefix: Data, value: Value, options?: CallOptions & Expiry): Promise<Written> {
+    const fields = { key: prefix, value: toValue(value), sequence: true };
+    const given = checked("setSequential", options, [...CALL, "ttlMs", "lease"]);
+    return readWritten(prefix, await this.#write("SET", fields, given));
+  }
+
+  /** Adds to a decimal number. An absent key counts as 0. */
+  async increment(key: Data, by: number | bigint = 1, options?: CallOptions): Promise<Incremented> {
+    const fields = { key, by: toNumber("by", by ?? 1) };
+    return readIncremented(await this.#plain("increment", "INCREMENT", fields, options));
+  }
+
+  /** Adds bytes at the end of a value. An absent key counts as empty. */
+  async append(key: Data, value: Data, options?: CallOptions): Promise<Appended> {
+    return readAppended(await this.#plain("append", "APPEND", { key, value }, options));
+  }
+
+  /** Deletes a key if the conditions hold. */
+  async delete(key: Data, options?: WriteOptions): Promise<Deleted> {
+    return readDeleted(await this.#write("DELETE", { key }, checked("delete", options, DELETE)));
+  }
+
+  /** As delete(), and tells what the key held. */
+  async take(key: Data, options?: WriteOptions): Promise<Written> {
+    const given = checked("take", options, DELETE);
+    return readWritten(key, await this.#write("DELETE", { key, prev: true }, given));
+  }
+
+  /** Commits an entry that changes nothing, and returns its revision. */
+  async noop(options?: CallOptions): Promise<number> {
+    return (await this.#plain("noop", "NO-OP", {}, options)).revision;
+  }
+
+  /** Carries out a transaction. Its result is an object: test `succeeded`. */
+  async txn(txn: Txn, options?: CallOptions): Promise<TxnResult> {
+    if (!txn?.fields) throw new TypeError("txn() takes new Txn(When...).andThen(Op...)");
+    return readTxn(txn, await this.#plain("txn", "TXN", txn.fields, options));
+  }
+
+  // ---- ranges
+
+  /** Deletes all keys of a range, at one revision. */
+  async deleteRange(range: Range, options?: CallOptions): Promise<DeletedKeys> {
+    const fields = checkedRange("deleteRange", range, "limit");
+    return readDeletedKeys(await this.#plain("deleteRange", "DELETE", fields, options));
+  }
+
+  /** Counts the keys of a range. */
+  async count(range: Range, options?: ReadOptions): Promise<Counted> {
+    const fields = checkedRange("count", range, "min_revision", "max_revision");
+    return readCounted(await this.#read("COUNT", fields, checked("count", options, READ)));
+  }
+
+  /** The keys of a range in order, as one page or more. */
+  async *pages(range: Range, options?: ScanOptions): AsyncGenerator<Page, void> {
+    range = checkedRange("scan", range);
+    options = checked("scan", options, SCAN);
+    const { pageSize, keysOnly, reverse, oneRevision = true } = options;
+    let { start, end } =
+      "prefix" in range ? { start: range.prefix, end: endOf(range.prefix) } : range;
+    const favourite = {}; // only that node keeps the revision for the next page
+    for (let first = true; ; first = false) {
+      const bounds = first ? range : { start, end, no_end: end === undefined || undefined };
+      const fields = { ...bounds, limit: pageSize, keys_only: keysOnly, reverse };
+      let page: Page;
+      try {
+        page = readPage(await this.#read("SCAN", fields, options, favourite));
+      } catch (error) {
+        if (!is(error, "BAD_REQUEST") || first || end !== undefined) throw error;
+        const { timeoutMs, signal } = options;
+        end = endForOlderNode(await this.status({ timeoutMs, signal }));
+        continue;
+      }
+      const last = page.more && Buffer.from(page.items.at(-1)!.key);
+      if (oneRevision) options.at = page.at || undefined;
+      yield page;
+      if (!last) return;
+      if (reverse) end = last;
+      else start = Buffer.concat([last, Buffer.of(0)]);
+    }
+  }
+
+  /** The items of pages(), one by one. */
+  async *scan(range: Range, options?: ScanOptions): AsyncGenerator<Item, void> {
+    for await (const { items } of this.pages(range, options)) yield* items;
+  }
+
+  /**
+   * Every change of a key or prefix after the revision `after` (of that `incarnation`), or from the
+   * first iteration on. Once it has begun within `timeoutMs`, it outlasts any outage.
+   */
+  watch(
+    target: { key: Data } | { prefix: Data }, options?: WatchOptions,
+  ): AsyncGenerator<Change, void> {
+    const { after, incarnation, prev, only, timeoutMs = this.#timeoutMs, signal } =
+      checked("watch", options, WATCH);
+    const from = after === undefined ? undefined : after + 1;
+    const fields = { ...checked("watch", target, ["key", "prefix"]), from, incarnation, prev, only };
+    return watch(this.#calls, fields, timeoutMs, signal);
+  }
+
+  // ---- leases
+
+  /** Returns the id of a new lease, which expires unless it is renewed within `ttlMs`. */
+  async grantLease(ttlMs: number, options?: CallOptions): Promise<number> {
+    const fields = { ttl_ms: toMs("ttlMs", ttlMs) };
+    return (await this.#plain("grantLease", "LEASE", fields, options)).lease;
+  }
+
+  /** Gives a lease its whole time again, and returns that. LEASE_EXPIRED: it is gone. */
+  async renewLease(lease: LeaseLike, options?: CallOptions): Promise<number> {
+    return (await this.#plain("renewLease", "RENEW", { lease: leaseId(lease) }, options)).ttl_ms;
+  }
+
+  /** Renews many leases with one request, and returns those that are gone. */
+  async renewLeases(leases: LeaseLike[], options?: CallOptions): Promise<number[]> {
+    const fields = { leases: [...leases].map(leaseId) };
+    const renewed: Fields[] = (await this.#plain("renewLeases", "RENEW", fields, options)).leases;
+    return renewed.filter((one) => !one.ttl_ms).map((one) => one.lease);
+  }
+
+  /** Ends a lease, and deletes its keys at one revision. */
+  async revokeLease(lease: LeaseLike, options?: CallOptions): Promise<DeletedKeys> {
+    const fields = { lease: leaseId(lease) };
+    return readDeletedKeys(await this.#plain("revokeLease", "REVOKE", fields, options));
+  }
+
+  /** All leases that are alive. */
+  async leases(options?: CallOptions): Promise<LeaseInfo[]> {
+    for (let found: LeaseInfo[] = []; ;) {
+      const reply = await this.#plain("leases", "LEASES", { after: found.at(-1)?.lease }, options);
+      found = found.concat(readLeases(reply));
+      if (!reply.more) return found;
+    }
+  }
+
+  // ---- quotas, settings and credentials
+
+  /** Limits the keys with a prefix, and returns the revision. */
+  async setQuota(prefix: Data, options: QuotaOptions): Promise<number> {
+    const given = checked("setQuota", options, [...CALL, "keysMax", "bytesMax"]);
+    const fields = { prefix, keys_max: given.keysMax, bytes_max: given.bytesMax };
+    return (await this.#send("QUOTA", fields, given)).revision;
+  }
+
+  /** All quotas, with their current usage. */
+  async quotas(options?: CallOptions): Promise<Quota[]> {
+    return readQuotas(await this.#plain("quotas", "QUOTAS", {}, options));
+  }
+
+  /**
+   * Changes a setting on all nodes, and returns the revision. `value` is a count, bytes or
+   * milliseconds. status() lists the settings.
+   */
+  async setConfig(name: string, value: number, options?: CallOptions): Promise<number> {
+    const fields = { name, value: toNumber("value", value) };
+    return (await this.#plain("setConfig", "CONFIG", fields, options)).revision;
+  }
+
+  /** Reverts each node to its local value of a setting, and returns the revision. */
+  async unsetConfig(name: string, options?: CallOptions): Promise<number> {
+    return (await this.#plain("unsetConfig", "CONFIG", { name }, options)).revision;
+  }
+
+  /** The credentials of a secured cluster: `names` and `nodes`. scan() lists stored keys. */
+  async keys(options?: CallOptions): Promise<Fields> {
+    return this.#plain("keys", "KEYS", {}, options);
+  }
+
+  /** Changes a user's credential or permissions, and returns the revision. */
+  async changeKey(change: KeyChange, options?: CallOptions): Promise<number> {
+    const { publicKey, bytesPerSecond, expiresMs, graceMs, ...others } =
+      checked("changeKey", change, KEY_CHANGE);
+    const fields = { ...others, public_key: publicKey, bytes_per_second: bytesPerSecond,
+      expires_ms: expiresMs, grace_ms: graceMs };
+    return (await this.#plain("changeKey", "CHANGE-KEY", fields, options)).revision;
+  }
+
+  /** A page of a node's audit `records`. Continue from `next` until that is above `applied`. */
+  async audit(options?: AuditOptions): Promise<Fields> {
+    const { from, key, by, ...call } = checked("audit", options, [...NODE, "from", "key", "by"]);
+    return this.#send("AUDIT", { from, key, by }, call);
+  }
+
+  // ---- the cluster
+
+  /** One node's view. */
+  async status(options?: NodeOptions): Promise<Fields> {
+    return this.#send("STATUS", {}, checked("status", options, NODE));
+  }
+
+  /** Has a majority confirm the leader: `leader`, `term`, `round_trip_us`. */
+  async heartbeat(options?: CallOptions): Promise<Fields> {
+    return this.#plain("heartbeat", "HEARTBEAT", {}, options);
+  }
+
+  /** A page of a node's log, from the index `from` on. */
+  async log(options?: NodeOptions & { from?: number; limit?: number }): Promise<Fields> {
+    const { from, limit, ...call } = checked("log", options, [...NODE, "from", "limit"]);
+    return this.#send("LOG", { from, limit }, call);
+  }
+
+  /** Has a node campaign, and returns the one that was elected. */
+  async elect(node: NodeLike, options?: CallOptions): Promise<number> {
+    const fields = { node: node === undefined ? undefined : nodeId(node) };
+    return (await this.#plain("elect", "ELECT", fields, options)).leader;
+  }
+
+  /** Has a node flush its state and compact its log, and returns the index that is on disk. */
+  async snapshot(at: string, options?: CallOptions): Promise<number> {
+    return (await this.#send("SNAPSHOT", {}, { ...checked("snapshot", options, CALL), at })).index;
+  }
+
+  /** The pieces of a node's backup, which holds every write that was acknowledged so far. */
+  async *backup(at: string, options?: CallOptions): AsyncGenerator<Fields, void> {
+    const call = { ...checked("backup", options, CALL), at };
+    await this.#send("SCAN", { prefix: "", limit: 1, keys_only: true }, call);
+    for (let next: Fields = {}; ;) {
+      const piece = await this.#send("BACKUP", next, call);
+      yield piece;
+      next = { backup: piece.backup, offset: piece.offset + piece.bytes.length };
+      if (next.offset >= piece.size) return;
+    }
+  }
+
+  /** Begins another incarnation, which ends the sessions and watches of all clients. */
+  async incarnate(above?: number, options?: CallOptions): Promise<Fields> {
+    return this.#plain("incarnate", "INCARNATE", { above }, options);
+  }
+
+  /** The nodes of the cluster. */
+  async members(options?: CallOptions): Promise<Member[]> {
+    return (await this.#plain("members", "MEMBERS", {}, options)).members;
+  }
+
+  /** Adds a node. It votes once it has caught up, unless it is to stay a `learner`. */
+  addMember(
+    node: number, options: CallOptions & { peer: string; client: string; learner?: boolean },
+  ): Promise<Member[]> {
+    return this.#changeMember("ADD", node, options, "peer", "client", "learner");
+  }
+
+  /** Removes a node for good. */
+  removeMember(node: NodeLike, options?: CallOptions): Promise<Member[]> {
+    return this.#changeMember("REMOVE", node, options);
+  }
+
+  /** Makes a learner a voter. */
+  promoteMember(node: NodeLike, options?: CallOptions): Promise<Member[]> {
+    return this.#changeMember("PROMOTE", node, options);
+  }
+
+  /** Makes a voter a learner: until it has caught up, or for good with `learner`. */
+  demoteMember(node: NodeLike, options?: CallOptions & { learner?: boolean }): Promise<Member[]> {
+    return this.#changeMember("DEMOTE", node, options, "learner");
+  }
+
+  /** Says where a node is reached from now on. */
+  updateMember(
+    node: NodeLike, options: CallOptions & { peer?: string; client?: string },
+  ): Promise<Member[]> {
+    return this.#changeMember("UPDATE", node, options, "peer", "client");
+  }
+
+  async #changeMember(
+    op: string, node: NodeLike, options: Fields | undefined, ...known: string[]
+  ): Promise<Member[]> {
+    const { peer, client, learner, ...call } =
+      checked(`${op.toLowerCase()}Member`, options, [...CALL, ...known]);
+    return (await this.#send(op, { node: nodeId(node), peer, client, learner }, call)).members;
+  }
+}
+
+/** The first bytes after all keys with this prefix; undefined if the range has no end. */
+function endOf(prefix: Data): Buffer | undefined {
+  const stem = [...Buffer.from(prefix)];
+  while (stem.at(-1) === 0xff) stem.pop();
+  const last = stem.pop();
+  return last === undefined ? undefined : Buffer.from([...stem, last + 1]);
+}
+
+/** Nodes that do not know ranges without an end need a bound above their longest key. */
+function endForOlderNode({ settings = [] }: Fields): Buffer {
+  const limit = settings.find(({ name }: Fields) => name === "key-bytes-max");
+  return Buffer.alloc((limit?.value ?? 4096) + 1, 0xff);
+}

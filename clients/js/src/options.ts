@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: MPL-2.0
+// options: the options of the client and of its calls.
+// Owns: their types. Must not know: how they are checked or sent.
+
+import type { CallOptions, Data, Value } from "./values.js";
+
+/** How a cluster is reached. */
+export interface ClientOptions {
+  /** One node or more. Default: $RAFTBUS_ENDPOINTS, or the local cluster. */
+  endpoints?: string | string[];
+  /** The path of a key file. Default: $RAFTBUS_KEY, or ~/.config/raftbus/key if it exists. */
+  key?: string;
+  /** For calls that name no other. Default: 10,000. */
+  timeoutMs?: number;
+  /** Whether the other members are used, too. Default: true. */
+  discover?: boolean;
+}
+
+/** `at`: only the node at this endpoint is asked. */
+export interface NodeOptions extends CallOptions { at?: string }
+
+/** A read is linearizable unless it says otherwise. */
+export interface ReadOptions extends CallOptions {
+  consistency?: "linearizable" | "lease" | "local";
+  /** Reads as of this revision. COMPACTED is thrown if that is gone. */
+  at?: number;
+}
+
+/** How a range is read. `timeoutMs` is for each page. */
+export interface ScanOptions extends ReadOptions {
+  pageSize?: number;
+  keysOnly?: boolean;
+  reverse?: boolean;
+  /**
+   * Default: true; all pages are as of the first one's revision. Without it each page is of its own
+   * moment, and the reader may be slow.
+   */
+  oneRevision?: boolean;
+}
+
+/** Which changes a watch reports. */
+export interface WatchOptions extends CallOptions {
+  after?: number;
+  incarnation?: number;
+  /** Changes tell what the key held before. */
+  prev?: boolean;
+  /** Leaves out the other kind. */
+  only?: "set" | "delete";
+}
+
+/** Conditions: the revision of the key's last write (0: it is absent), and its value. */
+export interface WriteOptions extends CallOptions { ifRevision?: number; ifValue?: Value }
+
+/** The limits of a quota. 0 means no limit, and two of them remove the quota. */
+export interface QuotaOptions extends CallOptions { keysMax?: number; bytesMax?: number }
+
+/** A change to a user's credential or permissions. */
+export interface KeyChange {
+  action: "add" | "grant" | "rotate" | "revoke" | "suspend" | "resume";
+  name?: string;
+  /** In Z85. */
+  publicKey?: string;
+  role?: "watcher" | "app" | "operator" | "admin";
+  /** The prefixes that the user may read. */
+  read?: Data[];
+  /** The prefixes that the user may write. */
+  write?: Data[];
+  rate?: number;
+  bytesPerSecond?: number;
+  expiresMs?: number;
+  graceMs?: number;
+}
+
+/** Selects audit records by their first revision, their key, and the user who caused them. */
+export interface AuditOptions extends NodeOptions { from?: number; key?: Data; by?: string }

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: MPL-2.0
+// usage_test: the package as programs really use it: arguments in other forms, aborts, workers.
+// tests/system/clients_test.py runs it against one node with authentication.
+
+import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { readdirSync, readFileSync } from "node:fs";
+import os from "node:os";
+import nodeTest from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { Worker } from "node:worker_threads";
+import { curveKeyPair } from "zeromq";
+import { Client, Op, Txn, When } from "raftbus";
+import { REPEATABLE, SETTLING } from "./node_modules/raftbus/dist/calls.js";
+import { PASSING } from "./node_modules/raftbus/dist/nodes.js";
+
+const SOURCE = new URL("../source/src/", import.meta.url);
+const read = (file) => readFileSync(new URL(file, SOURCE), "utf8");
+const without = (names, set) => [...names].filter((name) => !set.has(name)).sort();
+
+function test(name, body) {
+  nodeTest(name, { timeout: 60_000 }, (t) => {
+    const client = new Client({ timeoutMs: 30_000 });
+    t.after(() => client.close());
+    return body(client, t);
+  });
+}
+
+/** Runs `body` in a worker, where it has `Client` and `report`. */
+const inWorker = (body) => new Worker(`import("raftbus").then(async ({ Client }) => {
+  const report = (value) => require("node:worker_threads").parentPort.postMessage(value);
+  ${body} })`, { eval: true });
+
+test("endpoints may be the first argument", async (_, t) => {
+  const nowhere = `ipc://${process.cwd()}/nowhere`;
+  for (const client of [new Client(nowhere), new Client([nowhere], { discover: false })]) {
+    t.after(() => client.close());
+    await rejects(client.noop({ timeoutMs: 20 }), { code: "UNREACHABLE", message: /nowhere/ });
+  }
+  throws(() => new Client({ hosts: nowhere }), /Did you mean endpoints/);
+  throws(() => new Client([]), TypeError);
+});
+
+test("no argument is ignored", async (client) => {
+  await rejects(client.set("refused", "v", { ifAbsent: true }), /Did you mean ifRevision: 0/);
+  await rejects(client.set("refused", "v", { if_revision: 0 }), /Did you mean ifRevision/);
+  await rejects(client.set("refused", "v", { ttl: 50 }), /Did you mean ttlMs/);
+  for (const call of [
+    () => client.set("refused", "v", 50), () => client.increment("refused", 1, { ifValue: "1" }),
+    () => client.set("refused", "v", { lease: client.createLease() }),
+    () => client.set("refused", "v", { timeoutMs: "soon" }), () => client.deleteRange("refused"),
+    () => client.scan({ prefix: "" }, { limit: 1 }).next(),
+    () => client.watch({ key: "k", after: 1 }), () => client.status({ at: "1,2" }),
+    () => client.lock("refused"), () => client.lock({}, () => {}),
+    () => client.lock("refused", () => {}, { wait: 0 }), () => client.lease(() => {}, { ttl: 1 }),
+    () => Op.set("refused", "v", { ifRevision: 0 }), () => Op.delete("refused", { ifValue: "v" }),
+    () => new Txn(Op.set("refused", "v")),
+  ]) await rejects(async () => call(), TypeError, `${call}`);
+  equal(await client.get("refused"), null);
+  deepEqual(["a", "b"].map(Op.get), [Op.get("a"), Op.get("b")]);
+});
+
+test("results are valid arguments", async (client) => {
+  const { value } = await client.increment("count", 7);
+  equal((await client.increment("count", value)).value, 14n);
+  await client.lease(async (lease) => {
+    await client.set("count", value, { ifValue: 14, lease });
+    ok((await client.txn(new Txn(When.value("count", value), When.alive(lease)))).succeeded);
+    equal(await client.renewLease((await client.leases())[0]), 600_000);
+  }, { ttlMs: 600_000 });
+  equal(await client.get("count"), null);
+  equal(await client.elect((await client.members())[0]), 1);
+});
+
+test("acquire and release, with a name in bytes", async (client) => {
+  const lock = await client.createLock("job").acquire();
+  const other = client.createLock(new TextEncoder().encode("job"), { waitMs: 0 });
+  await rejects(other.acquire(), { code: "LOCK_HELD" });
+  await lock.release();
+  ok(!lock.held && (await other.acquire()).held && other.token > lock.token);
+  await other.release();
+  equal(await client.get("lock/job"), null);
+});
+
+test("quotas, settings and credentials have methods", async (client) => {
+  const prefix = Buffer.from("q/");
+  await client.setQuota(prefix, { keysMax: 1 });
+  const from = await client.set("q/a", "1");
+  deepEqual(await client.quotas(), [{ prefix, keysMax: 1, bytesMax: 0, keys: 1, bytes: 4 }]);
+  await client.setConfig("value-bytes-max", 1000);
+  await rejects(client.set("large", Buffer.alloc(1001)), { code: "TOO_LARGE" });
+  await client.unsetConfig("value-bytes-max");
+  await client.set("large", Buffer.alloc(1001));
+  const { publicKey } = curveKeyPair();
+  await client.changeKey({ action: "add", name: "app", publicKey, read: [prefix] });
+  deepEqual((await client.keys()).names.find(({ name }) => name === "app").read, [prefix]);
+  const { records } = await client.audit({ from, key: "q/a" });
+  deepEqual(records.map(({ revision }) => revision), [from]);
+});
+
+test("a suspend counts against the time to live", async (client, t) => {
+  const lock = await client.createLock("asleep", { ttlMs: 600_000 }).acquire();
+  const lease = await client.createLease({ ttlMs: 600_000 }).grant();
+  const { uptime } = os;
+  os.uptime = () => uptime() + 3600;
+  t.after(() => os.uptime = uptime);
+  ok(!lock.held && !lease.alive);
+  await Promise.all([once(lock.signal, "abort"), once(lease.signal, "abort")]);
+  await rejects(lock.release(), { code: "LOCK_LOST" });
+  await rejects(lease.revoke(), { code: "LEASE_EXPIRED" });
+});
+
+test("an abort leaves neither a lock nor a lease behind", async (client) => {
+  await client.noop();
+  const stop = new AbortController(), options = { ttlMs: 777_000, signal: stop.signal };
+  const calls = [client.lock("aborted", () => {}, options), client.lease(() => {}, options)];
+  stop.abort();
+  await Promise.all(calls.map((call) => rejects(call, { code: "ABORTED" })));
+  await client.noop();
+  while (await client.get("lock/aborted") || (await client.leases()).length) await nextTurn();
+});
+
+test("a dropped client lets the program end, but not before its calls and watches", () => {
+  const program = `import { Client } from "raftbus";
+    setInterval(gc, 5).unref();
+    const changes = new Client().watch({ key: "dropped" }, { after: await new Client().noop() });
+    await new Client().set("dropped", "", { ttlMs: 100 });
+    for await (const { event } of changes) if (event === "expire") break;
+    console.log("expired");`;
+  const output = execFileSync(process.execPath, ["--expose-gc", "--input-type=module", "-e", program],
+    { timeout: 30_000 });
+  equal(`${output}`, "expired\n");
+});
+
+test("a worker may end at any moment", async () => {
+  const busy = `const client = new Client({ timeoutMs: 30_000 });
+    await client.noop();
+    for (let i = 0; i < 50; i++) (async () => { for (;;) await client.get("k"); })();
+    await client.noop();`;
+  const terminated = inWorker(`${busy} report("busy");`);
+  await once(terminated, "message");
+  equal(await terminated.terminate(), 1);
+  deepEqual(await once(inWorker(`${busy} process.exit(7);`), "exit"), [7]);
+  match(`${await once(inWorker(`${busy} throw new Error("uncaught");`), "error")}`, /uncaught/);
+});
+
+test("a worker moves large values with and without encryption", async () => {
+  const plain = JSON.stringify({ endpoints: process.env.PLAIN_ENDPOINT, key: "none" });
+  for (const options of ["{}", plain]) {
+    const worker = inWorker(`const client = new Client({ timeoutMs: 30_000, ...${options} });
+      const value = require("node:crypto").randomBytes(1 << 20);
+      await client.set("worker", value);
+      report(value.equals((await client.get("worker")).value));
+      client.close();`);
+    deepEqual(await Promise.all([once(worker, "message"), once(worker, "exit")]), [[true], [0]]);
+  }
+});
+
+test("a worker names a missing key", async () => {
+  const worker = inWorker(`const client = new Client({ key: "none", timeoutMs: 50 });
+    let message = "";
+    while (!message.includes("key")) message = await client.noop().catch((error) => error.message);
+    report(message);
+    client.close();`);
+  match(`${await once(worker, "message")}`, /^UNREACHABLE.*the key may be missing or wrong/);
+});
+
+test("no module imports itself through others", () => {
+  const visit = (file, path) => {
+    ok(!path.includes(file), `a cycle: ${[...path, file]}`);
+    for (const [, name] of read(file).matchAll(/from "\.\/(\w+)\.js"/g)) {
+      visit(`${name}.ts`, [...path, file]);
+    }
+  };
+  for (const file of readdirSync(SOURCE)) visit(file, []);
+});
+
+test("the lists of operations and errors match the node", async (client) => {
+  const { reply } = await client.request("unknown").catch((error) => error);
+  const operations = new Set(reply.message.match(/\b[A-Z][A-Z-]+\b/g)).add("NOOP");
+  deepEqual(without(REPEATABLE, operations), []);
+  deepEqual(without(operations, REPEATABLE),
+    ["BACKUP", "CANCEL", "CHANGE-KEY", "ELECT", "INCARNATE", "KEEPALIVE", "WATCH"]);
+  const methods = new Set(read("operations.ts").match(/(?<=")[A-Z-]+(?=")/g));
+  deepEqual(without(operations, methods), ["CANCEL", "KEEPALIVE", "NOOP", "SESSION"]);
+  const vectors = JSON.stringify(JSON.parse(readFileSync("protocol-vectors.json")));
+  const errors = new Set(vectors.match(/(?<="error":")\w+/g));
+  deepEqual(without([...SETTLING, ...PASSING], errors), ["UNREACHABLE"]);
+});
