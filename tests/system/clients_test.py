@@ -7,6 +7,7 @@ reached, as its recipe is. RAFTBUS_CLIENT_KILLS: how many leaders the torture ki
 RAFTBUS_CLIENT_WRITES: how many writes it awaits before each kill (0).
 """
 
+import json
 import os
 import pathlib
 import re
@@ -24,6 +25,8 @@ from shrinking_proxy import shrinking_proxy
 from torture import torture
 
 BUILT = shutil.ignore_patterns("node_modules", "dist", "build", "*.tgz", "*.egg-info", ".*_cache")
+VERSION = re.search(r"project\(raftbus VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
+LICENCE = (ROOT / "LICENSE").read_text()
 
 
 class Package:
@@ -40,6 +43,7 @@ class Package:
         shutil.copy(ROOT / "docs/protocol-vectors.json", cls.app)
         cls.environment = {**os.environ, "RAFTBUS_KEY": "", "XDG_CONFIG_HOME": str(folder)}
         page = (ROOT / "docs/clients" / cls.PAGE).read_text()
+        page += "".join(readme.read_text() for readme in cls.source.glob("README.md"))
         cls.examples = {}  # file: what it prints
         blocks = re.findall(rf"```{cls.NAME}\n(.*?)```\s*(?:```text\n(.*?)```)?", page, re.DOTALL)
         for number, (code, output) in enumerate(blocks):
@@ -106,13 +110,48 @@ class Package:
         print(torture(self.command(f"torture.{self.SUFFIX}"), cwd=self.app, env=self.environment))
 
 
-class Python(Package, unittest.TestCase):
+class ScriptPackage(Package):
+    """What is asked of the packages for Python and JavaScript in addition."""
+
+    def test_usage(self):
+        with SecureCluster(1) as cluster:
+            plain = f"ipc://{cluster.directory}/plain"
+            cluster.node(1).options += ["--plain-client", plain]
+            cluster.restart(1)
+            cluster.done(1, "KEYS")
+            self.call(*self.command(f"usage_test.{self.SUFFIX}"), RAFTBUS_KEY=cluster.key_file,
+                      RAFTBUS_ENDPOINTS=cluster.node(1).client, PLAIN_ENDPOINT=plain)
+
+    def repository(self, *paths):
+        """The URL of a new git repository with these files and folders of the tree."""
+        top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for path in ".gitignore", "LICENSE", "README.md", *paths:
+            if (ROOT / path).is_dir():
+                shutil.copytree(ROOT / path, top / path, symlinks=True, ignore=BUILT)
+            else:
+                shutil.copy(ROOT / path, top)
+        git = "git", "-c", "user.name=test", "-c", "user.email=test@localhost"
+        for words in ["init"], ["add", "."], ["commit", "--no-gpg-sign", "-m", "test"]:
+            self.call(*git, *words, folder=top)
+        return f"git+file://{top}"
+
+    def check_installation(self, folder):
+        """Runs the README's program in a folder where only the package is installed."""
+        program, output = list(self.examples.items())[-1]
+        shutil.copy(self.app / program, folder)
+        done = self.call(self.RUNNER, program, folder=folder, RAFTBUS_KEY="none",
+                         RAFTBUS_ENDPOINTS=",".join(self.start_cluster()))
+        self.assertEqual(done.stdout, output)
+
+
+class Python(ScriptPackage, unittest.TestCase):
     NAME, PAGE, SUFFIX, RUNNER = "python", "python.md", "py", sys.executable
+    INSTALL = ("/usr/bin/python3", "-m", "pip", "install", "--no-index", "--no-build-isolation",
+               "--no-deps", "--target")
 
     @classmethod
     def install(cls):
-        cls.call("/usr/bin/python3", "-m", "pip", "install", "--no-index", "--no-build-isolation",
-                 "--no-deps", "--target", cls.app, cls.source)
+        cls.call(*cls.INSTALL, cls.app, cls.source)
         page = (ROOT / "docs/clients/coordination.md").read_text()
         cls.recipes = dict(re.findall(r"```python\n# (\w+\.py)\n(.*?)```", page, re.DOTALL))
         for file, code in cls.recipes.items():
@@ -122,25 +161,50 @@ class Python(Package, unittest.TestCase):
         self.call(*self.command("concurrency_test.py"),
                   RAFTBUS_ENDPOINTS=",".join(self.start_cluster()))
 
+    def test_it_installs_from_a_git_url_with_readme_licence_and_version(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        url = self.repository("clients/python")
+        self.call(*self.INSTALL, folder, f"{url}#subdirectory=clients/python")
+        self.check_installation(folder)
+        metadata = folder / f"raftbus-{VERSION}.dist-info"
+        self.assertIn((self.source / "README.md").read_text(), (metadata / "METADATA").read_text())
+        self.assertEqual([path.read_text() for path in metadata.rglob("LICENSE")], [LICENCE])
+
     def test_types(self):
         self.assertTrue((self.app / "raftbus/py.typed").exists())
         self.call("/usr/bin/mypy", "--strict", "--config-file", self.source / "pyproject.toml",
                   "--cache-dir", os.devnull, "raftbus", *self.examples, *self.recipes)
 
 
-class JavaScript(Package, unittest.TestCase):
+class JavaScript(ScriptPackage, unittest.TestCase):
     NAME, PAGE, SUFFIX, RUNNER = "js", "javascript.md", "mjs", "node"
+    INSTALL = ("npm", "install", "--prefix", ".", "--no-audit", "--no-fund", "--prefer-offline",
+               "--fetch-retries=1")
 
     @classmethod
     def install(cls):
         # zeromq brings its binaries; its install script would only compile what is missing.
-        install = ("npm", "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "--no-fund",
-                   "--prefer-offline", "--fetch-retries=1")
-        cls.call(*install, folder=cls.source)
+        cls.call(*cls.INSTALL, "--ignore-scripts", folder=cls.source)
         cls.call("npm", "pack", folder=cls.source)
-        cls.call(*install, *cls.source.glob("*.tgz"))
+        cls.call(*cls.INSTALL, "--ignore-scripts", *cls.source.glob("*.tgz"))
         # V8 would let its young heap grow for a while, which the torture could take for a leak.
         cls.environment["NODE_OPTIONS"] = "--max-semi-space-size=4"
+
+    def test_the_package_has_readme_licence_and_version(self):
+        package = self.app / "node_modules/raftbus"
+        self.assertTrue((package / "README.md").exists())
+        self.assertEqual((package / "LICENSE").read_text(), LICENCE)
+        done = self.call("node", "-e", 'import("raftbus").then((m) => console.log(m.version))')
+        self.assertEqual(done.stdout.strip(), VERSION)
+        own, top = (json.loads((path / "package.json").read_text()) for path in (package, ROOT))
+        self.assertEqual(own["version"], VERSION)
+        for field in "name", "version", "license", "engines", "dependencies", "devDependencies":
+            self.assertEqual(top[field], own[field], field)
+
+    def test_it_installs_from_a_git_url(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.call(*self.INSTALL, self.repository("package.json", "clients/js"), folder=folder)
+        self.check_installation(folder)
 
     def test_types(self):
         modules = self.source / "node_modules"
