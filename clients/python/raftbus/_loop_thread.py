@@ -32,23 +32,35 @@ def closed_error(executed: str = "no") -> Error:
 class _Call(Generic[T]):
     """One call. Its methods run on the loop."""
 
+    result: T  # exists once the call has succeeded
+
     def __init__(self, begin: Callable[[], Awaitable[T]]) -> None:
         self.wakeup = Wakeup()
-        self.task: asyncio.Task[T] | None = None
+        self.succeeded = False
+        self.error: BaseException | None = None
         self._begin = begin
+        self._task: asyncio.Task[T] | None = None
 
     def start(self) -> None:
-        self.task = asyncio.create_task(self._run())
-        self.task.add_done_callback(lambda _: self.wakeup.wake())
+        self._task = asyncio.create_task(self._run())
+        self._task.add_done_callback(self._on_done)
 
     def cancel(self, undo: Callable[[], object] | None) -> None:
-        if self.task is None or self.task.cancel() or self.task.cancelled():
-            return
-        if self.task.exception() is None and undo:
+        if self._task and not self._task.cancel():
+            self._on_done(self._task)
+        if self.succeeded and undo:
             undo()
 
     async def _run(self) -> T:
         return await self._begin()
+
+    def _on_done(self, task: asyncio.Task[T]) -> None:
+        # The task is freed here, since its finalizer could swallow the caller's KeyboardInterrupt.
+        self._task = None
+        self.error = closed_error("unknown") if task.cancelled() else task.exception()
+        if self.error is None:
+            self.result, self.succeeded = task.result(), True
+        self.wakeup.wake()
 
 
 class LoopThread:
@@ -75,9 +87,9 @@ class LoopThread:
         except BaseException:
             self.post(lambda: call.cancel(undo))
             raise
-        if call.task is None or call.task.cancelled():
-            raise closed_error("no" if call.task is None else "unknown")
-        return call.task.result()
+        if call.succeeded:
+            return call.result
+        raise call.error or closed_error()
 
     def post(self, action: Callable[[], object]) -> None:
         """Runs `action` on the loop, unless the thread has ended."""
