@@ -148,6 +148,9 @@ struct GatewayOptions {
     // The state's options, for STATUS.
     HistoryLimits history;
     std::uint64_t collect_rate = 0;
+    // After a start, requests wait until the node knows the cluster's version and settings. False
+    // only for a gateway whose replicator is played by hand.
+    bool catches_up = true;
 };
 // nullopt if a gateway can work with them, which it CHECKs.
 std::optional<OptionFault> fault_in(const GatewayOptions& options);

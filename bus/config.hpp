@@ -61,7 +61,7 @@ struct ClientPortOptions {
     // Bytes of long messages to clients that watch, which libzmq may hold: of one connection, and
     // of all. The rest waits in the gateway.
     std::uint64_t stream_bytes_per_client_max = 8 << 20;
-    std::uint64_t stream_bytes_max = 256 << 20;
+    std::uint64_t stream_bytes_max = 128 << 20;
     std::size_t connections_max = 10'000;  // of clients; further ones are told to try again
     // Connections that are served, or told to try again. At this number the port is closed to
     // further ones.

@@ -5,6 +5,7 @@
 // of every node's option of that name. Must not know: what they do.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <span>
 #include <string>
@@ -22,10 +23,11 @@ struct Tunable {
     std::string_view name;
     SettingUnit unit;
     std::uint64_t least, most;
+    constexpr bool admits(std::uint64_t value) const { return least <= value && value <= most; }
 };
 inline constexpr Tunable kTunables[] = {
     {"history-time", SettingUnit::milliseconds, 0, 1ULL << 40},
-    {"history-revisions", SettingUnit::count, 0, kIndexEnd},
+    {"history-revisions", SettingUnit::count, 0, kIndexEnd - 1},
     {"history-bytes", SettingUnit::bytes, 0, 64ULL << 30},
     {"key-bytes-max", SettingUnit::bytes, 1, 32 << 10},
     {"value-bytes-max", SettingUnit::bytes, 1, 15 << 20},
@@ -38,6 +40,9 @@ inline constexpr Tunable kTunables[] = {
     {"watches-per-client-max", SettingUnit::count, 1, 1'000'000},
     {"collect-rate", SettingUnit::bytes, 1, 1ULL << 40},
 };
+static_assert(std::ranges::all_of(kTunables,
+                                  [](const Tunable& one) { return one.most < kIndexEnd; }),
+              "the log stores a setting as a number below 2^53");
 // Null if no option of that name can be changed.
 constexpr const Tunable* find_tunable(std::string_view name) {
     for (const Tunable& tunable : kTunables)

@@ -28,6 +28,7 @@ add_library(raftbus_sim STATIC
     checkers/visited_states.cpp
     clients/client_frames.cpp
     clients/key_clients.cpp
+    clients/limit_client.cpp
     clients/lock_clients.cpp
     clients/renewed_keys.cpp
     clients/store_clients.cpp

@@ -392,6 +392,7 @@ void Cluster::stepped(SimNode& node, ActorName actor) {
             return;
         case ActorName::state_machine:
             demand(check_turn(node));
+            demand(memory_rule_.check(node.id(), node.kv(), rules_.committed()));
             demand(check_damage(*this, node));
             demand(check_state_machine(node.id(), node.kv()));
             if (node.kv().installed()) demand(rules_.on_installed(node.id(), node.kv().applied()));

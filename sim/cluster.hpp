@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "sim/checkers/cluster_rules.hpp"
+#include "sim/checkers/memory_rule.hpp"
 #include "sim/checkers/reply_rules.hpp"
 #include "sim/network/network.hpp"
 #include "sim/network/peering.hpp"
@@ -207,6 +208,7 @@ private:
     Network network_;
     ClusterRules rules_;
     ReplyRules reply_rules_;
+    MemoryRule memory_rule_;
     std::vector<NodeOptions> node_options_;  // by node
     std::vector<std::unique_ptr<SimNode>> nodes_;
     std::vector<bool> born_;  // by node

@@ -255,8 +255,7 @@ void Simulation::begin_ageing() {
     phase_end_ = cluster_.now() + kRecovery;
 }
 
-// The leader's index of times decides when keys expire. Others may hold stale entries in theirs
-// (storage/parts/expiries.hpp): it depends on when a node has flushed.
+// The leader's index of times decides when keys expire.
 bool Simulation::nothing_is_due() const {
     const auto leader = cluster_.leader();
     return leader && !cluster_.node(*leader).kv().due();

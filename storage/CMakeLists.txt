@@ -2,6 +2,7 @@ add_library(raftbus_storage STATIC
     audit/changes.cpp
     audit/files.cpp
     audit/records.cpp
+    commands/appended_values.cpp
     commands/change_history.cpp
     commands/command.cpp
     commands/command_body.cpp
@@ -11,6 +12,7 @@ add_library(raftbus_storage STATIC
     commands/key_writer.cpp
     parts/leases.cpp
     commands/outcome_notes.cpp
+    parts/outcome_codec.cpp
     parts/parts.cpp
     commands/permission.cpp
     parts/quotas.cpp

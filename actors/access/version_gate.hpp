@@ -29,7 +29,7 @@ public:
         return found == known_.end() ? std::nullopt : std::optional(found->second);
     }
     // True if no node is known to keep the cluster from speaking that version soon.
-    bool may_speak(std::uint32_t version) const {
+    bool may_speak(std::uint64_t version) const {
         return std::all_of(known_.begin(), known_.end(),
                            [&](const auto& peer) { return peer.second.newest >= version; });
     }

@@ -16,6 +16,9 @@ constexpr std::uint64_t kBurstBytes = 256 << 10;
 constexpr Duration kRetryEvery = std::chrono::milliseconds(20);
 constexpr int kGoneAfter = 12;  // times StreamLimits::patience
 static_assert(kBurstMessages <= kBurstOfAll);
+// Beyond StreamLimits::bytes_max, for short messages to clients that have read everything.
+constexpr std::uint64_t kReserveBytes = 16 << 20;
+constexpr std::size_t kOfferedAtOnce = 256;  // clients that are offered room in one turn
 
 }  // namespace
 
@@ -39,15 +42,31 @@ void ClientStreams::add(const SharedBytes& route, SharedBytes body, WatchNumber 
     stream.queue.push_back({std::move(body), mark});
 }
 
-bool ClientStreams::full(const SharedBytes& route) const {
+bool ClientStreams::full(const SharedBytes& route, std::uint64_t bytes) const {
     const auto at = routes_.find(std::string(route.view()));
-    if (at == routes_.end()) return false;
+    if (at == routes_.end())
+        return bytes_ >= limits_.bytes_max + (bytes < kShortBytes ? kReserveBytes : 0);
     const Stream& stream = streams_.at(at->second);
     return bytes_ >= limits_.bytes_max || stream.queue.size() >= limits_.client_messages_max ||
            stream.bytes >= limits_.client_bytes_max;
 }
 
+void ClientStreams::await_room(const SharedBytes& route) {
+    if (routes_.contains(std::string(route.view()))) return;
+    if (bytes_ < limits_.bytes_max) return listener_.on_drained(route);
+    starved_.emplace(route.view());
+}
+
+void ClientStreams::offer_room() {
+    if (starved_.empty() || bytes_ >= limits_.bytes_max) return;
+    for (std::size_t i = 0; i < kOfferedAtOnce && !starved_.empty(); ++i)
+        listener_.on_drained(
+            SharedBytes::own(std::move(starved_.extract(starved_.begin()).value())));
+    if (!starved_.empty() && !retry_.running()) retry_.start(kRetryEvery);
+}
+
 void ClientStreams::send_waiting() {
+    offer_room();
     if (ready_.empty()) return;
     StreamReplies replies{++last_burst_, {}};
     auto& burst = bursts_[last_burst_];
@@ -169,6 +188,7 @@ void ClientStreams::drop_all() {
     routes_.clear();
     ready_.clear();
     blocked_.clear();
+    starved_.clear();
     bursts_.clear();
     bytes_ = 0;
 }

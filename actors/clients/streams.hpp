@@ -29,7 +29,7 @@ namespace raftbus {
 struct StreamLimits {
     std::uint64_t client_messages_max = 16'384;  // that are queued for one client
     std::uint64_t client_bytes_max = 16 << 20;
-    std::uint64_t bytes_max = 256 << 20;           // of all clients
+    std::uint64_t bytes_max = 128 << 20;           // of all clients
     Duration patience = std::chrono::seconds(10);  // with a client that reads nothing
 };
 
@@ -56,13 +56,13 @@ public:
 
     // Appends a message to the client's queue. Mark 0: nobody is told when it was sent.
     void add(const SharedBytes& route, SharedBytes body, WatchNumber mark = {});
-    // True if something is queued for this client and a limit is reached: whatever can be had again
-    // later should not be added now.
-    bool full(const SharedBytes& route) const;
-    // Something waits for this client, so that on_drained() will follow.
-    bool waits(const SharedBytes& route) const {
-        return routes_.contains(std::string(route.view()));
-    }
+    // True if a limit is reached, so that a message of that size should not be added now if it can
+    // be had again later. A client without a queue may add a short message beyond the limit for
+    // all.
+    bool full(const SharedBytes& route, std::uint64_t bytes = 0) const;
+    // Makes sure that on_drained() is called for this client, once there is room.
+    void await_room(const SharedBytes& route);
+    static constexpr std::uint64_t kShortBytes = 16 << 10;
     // Sends the next burst to the bus.
     void send_waiting();
     void on_taken(const StreamsTaken& taken);
@@ -89,6 +89,7 @@ private:
     };
     using Streams = absl::btree_map<std::uint64_t, Stream>;
 
+    void offer_room();
     std::uint64_t take_next_ready();
     void left(std::uint64_t number, std::uint64_t count);
     void stop(std::uint64_t number, bool gone);
@@ -103,12 +104,13 @@ private:
     absl::btree_set<std::uint64_t> ready_;                   // may be sent to
     std::uint64_t next_ready_ = 0;            // the next turn is its, or that of the first after it
     absl::btree_set<std::uint64_t> blocked_;  // wait until they are tried again
+    absl::btree_set<std::string> starved_;    // routes without a queue that wait for room
     std::uint64_t last_stream_ = 0;
     std::uint64_t last_burst_ = 0;
     // What the bus has: for each burst, the streams and how many messages of each.
     absl::btree_map<std::uint64_t, std::vector<std::pair<std::uint64_t, std::uint64_t>>> bursts_;
     std::uint64_t bytes_ = 0;
-    RAFTBUS_STATE(retry_, streams_, routes_, ready_, next_ready_, blocked_, last_stream_,
+    RAFTBUS_STATE(retry_, streams_, routes_, ready_, next_ready_, blocked_, starved_, last_stream_,
                   last_burst_, bursts_, bytes_);
 };
 

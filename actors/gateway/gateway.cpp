@@ -33,7 +33,8 @@ enum GatewayTimer : TimerId {
     kLeaderless,
     kPieces,
     kConfirm,
-    kRenewals
+    kRenewals,
+    kCatchUp
 };
 
 // Requests that are answered at their deadlines in one turn, which then takes some milliseconds.
@@ -56,8 +57,8 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
     : context_(context),
       own_options_(options),
       options_(options),
-      limits_{options.key_bytes_max, options.value_bytes_max, options.leases},
       versions_(context.self().node, options.versions),
+      catch_up_(context, kCatchUp, options.catches_up),
       in_flight_({options.requests_max, options.requests_per_client_max, options.bytes_max}),
       replies_(context, in_flight_,
                {options.unread_bytes_max, options.unread_bytes_per_client_max}),
@@ -82,6 +83,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
     const auto fault = fault_in(options);
     CHECK(!fault, fault->reason);
     CHECK(options.life <= UINT16_MAX, "numbers of requests have 16 bits for it");
+    set_limits();
     watches_.ask_newest_by([this](RequestKey key) { reads_.add_newest(key); });
     reads_.on_newest([this](RequestKey key, LogIndex newest) { watches_.on_newest(key, newest); });
     const auto decided = std::bind_front(&GatewayRenewals::on_outcome, &renewals_);
@@ -98,6 +100,7 @@ void Gateway::on(const LeaderChanged& leader, const Envelope&) {
     leader_ = leader;
     if (leader.leader && !leader_since_) leader_since_ = context_.now();
     status_.on_leader_changed(leader);
+    catch_up_.on_leader(leader.leader);
     begin_early();
     writes_.on_leader_changed(leader);
     reads_.on_leader_changed(leader);
@@ -114,12 +117,14 @@ void Gateway::on(const OutcomesReady& ready, const Envelope&) {
     applied_ = std::max(applied_, ready.index);
     writes_.on_outcomes(ready);
     watches_.on_news(ready.index);
+    if (catch_up_.on_applied(ready.index)) caught_up();
     if (access_) access_->keys.on_applied(ready.index);
     take_released();
 }
 
 void Gateway::on(const ReadIndexReply& reply, const Envelope& envelope) {
     reads_.on_confirmed(reply, envelope);
+    if (catch_up_.on_answer(reply)) caught_up();
     if (access_) access_->keys.on(reply);
     take_released();
 }
@@ -227,7 +232,7 @@ void Gateway::on(const SettingsChanged& changed, const Envelope&) {
     std::vector<SettingValue> in_force = settings_in_force(own_options_, changed.settings);
     for (const SettingValue& setting : in_force)
         option_named(setting.name, options_) = setting.value;
-    limits_ = {options_.key_bytes_max, options_.value_bytes_max, options_.leases};
+    set_limits();
     in_flight_.limit({options_.requests_max, options_.requests_per_client_max, options_.bytes_max});
     writes_.limit(options_.batch_bytes_max);
     status_.on_settings(std::move(in_force));
@@ -260,6 +265,7 @@ void Gateway::on(const LongestTurn& turn, const Envelope&) {
 void Gateway::on_timer(TimerId id) {
     if (confirm_.fired(id)) confirm_keys();
     if (early_timer_.fired(id)) begin_early();
+    catch_up_.on_timer(id);
     if (deadline_.fired(id)) expire(in_flight_.due(context_.now(), kExpireAtOnce));
     if (stop_.fired(id)) {
         expire(in_flight_.all());
@@ -284,7 +290,13 @@ void Gateway::expire(const std::vector<RequestKey>& keys) {
 
 Failure Gateway::expired(RequestKey key, const InFlightRequest& request) {
     if (request.held) return access_->expired(request);
-    if (early_keys_.erase(key) > 0) return write_failures::not_taken();
+    if (early_keys_.erase(key) > 0) {
+        if (leader_.leader && !catch_up_.done())
+            return {ErrorCode::no_leader,
+                    "this node has started and has not caught up with the leader yet: send the "
+                    "request to another node, or again later"};
+        return is_read(request.op) ? reads_.expired(false) : write_failures::not_taken();
+    }
     if (request.op == Op::renew)
         return {leader_.leader ? ErrorCode::timeout : ErrorCode::no_leader,
                 "the lease was not renewed in time: send the request again",

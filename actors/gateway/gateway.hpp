@@ -28,6 +28,7 @@
 
 #include "actors/access/access.hpp"
 #include "actors/access/audits.hpp"
+#include "actors/access/catch_up.hpp"
 #include "actors/access/version_gate.hpp"
 #include "actors/actor.hpp"
 #include "actors/clients/in_flight.hpp"
@@ -132,6 +133,8 @@ private:
     void begin(RequestKey key, const client::Request& request, auth::Caller caller);
     void begin_other(RequestKey key, const client::Operation& operation, auth::Caller caller);
     bool awaits_version(const client::Request& request) const;
+    void set_limits();
+    void caught_up();
     void wake_early();
     void begin_early();
 
@@ -159,6 +162,7 @@ private:
     bool stopped_ = false;
 
     VersionGate versions_;
+    CatchUp catch_up_;
     InFlight in_flight_;
     Replies replies_;
     GatewayWrites writes_;
@@ -181,17 +185,17 @@ private:
     std::vector<std::pair<RequestKey, SharedBytes>> early_;
     std::set<RequestKey> early_keys_;
     std::size_t prune_early_at_ = InFlight::kPruneFrom;
-    std::optional<Moment> leader_since_;  // when a leader was first known
+    std::optional<Moment> leader_since_;  // when this node had caught up with a leader
     Timer early_timer_;
 
     Timer deadline_;
     Moment deadline_at_;  // when it fires, if it runs
     Timer stop_;
     RAFTBUS_STATE(options_, limits_, requests_taken_, leader_, applied_, unserved_, stopping_,
-                  stopped_, versions_, in_flight_, replies_, writes_, reads_, renewals_, status_,
-                  log_, elections_, snapshots_, backups_, audits_, members_, watches_, access_,
-                  own_change_, confirm_, early_, early_keys_, prune_early_at_, leader_since_,
-                  early_timer_, deadline_, deadline_at_, stop_);
+                  stopped_, versions_, catch_up_, in_flight_, replies_, writes_, reads_, renewals_,
+                  status_, log_, elections_, snapshots_, backups_, audits_, members_, watches_,
+                  access_, own_change_, confirm_, early_, early_keys_, prune_early_at_,
+                  leader_since_, early_timer_, deadline_, deadline_at_, stop_);
 };
 
 }  // namespace raftbus

@@ -9,6 +9,7 @@
 #include "messages/client/op_kinds.hpp"
 #include "messages/client/store_ops.hpp"
 #include "storage/commands/permission.hpp"
+#include "storage/commands/transaction.hpp"
 
 namespace raftbus {
 namespace {
@@ -17,9 +18,14 @@ using client::ErrorCode;
 using client::Failure;
 using client::Op;
 
-// What a request counts against the limit: its id is stored a second time.
-std::uint64_t bytes_of(const ClientFrame& frame, std::string_view id) {
-    return frame.body->size() + frame.route.size() + id.size();
+// What a request counts against the limit: its id is stored a second time, and a lease may take one
+// byte in a RENEW, but is stored several times and has its own part of the reply.
+std::uint64_t bytes_of(const ClientFrame& frame, const client::Decoded& decoded) {
+    constexpr std::uint64_t kRenewalBytes = 128;
+    const auto* renew =
+        std::get_if<client::Renew>(&std::get<client::Request>(decoded.outcome).operation);
+    return frame.body->size() + frame.route.size() + decoded.id.size() +
+           (renew ? renew->count * kRenewalBytes : 0);
 }
 
 template <class... Functions>
@@ -53,7 +59,7 @@ void Gateway::take(const ClientFrame& frame, std::optional<Moment> held_until) {
         return replies_.refuse(
             frame.route, decoded.id,
             {ErrorCode::busy, "this node is stopping: send the request to another one", {}});
-    if (const auto full = in_flight_.full(frame.route.view(), bytes_of(frame, decoded.id)))
+    if (const auto full = in_flight_.full(frame.route.view(), bytes_of(frame, decoded)))
         return replies_.refuse(frame.route, decoded.id, {ErrorCode::busy, *full, {}});
 
     const auto& request = std::get<client::Request>(decoded.outcome);
@@ -97,7 +103,7 @@ RequestKey Gateway::admit(const ClientFrame& frame, const client::Decoded& decod
         .trace = request.trace,
         .local = consistency_of(request.operation) == client::Consistency::local,
         .request = name,
-        .bytes = bytes_of(frame, decoded.id),
+        .bytes = bytes_of(frame, decoded),
         .deadline = deadline,
         .caller = caller,
         .taken = context_.now(),
@@ -136,7 +142,14 @@ void Gateway::begin(RequestKey key, const client::Request& request, auth::Caller
         command.session = request.session->session;
         command.seq = request.session->seq;
     }
-    writes_.add(key, command);
+    if (command.kind == CommandKind::set) return writes_.add(key, command);
+    // The decoder should have refused whatever the log cannot hold, but no request may stop a node.
+    if (const char* fault = validate(command);
+        fault || (command.kind == CommandKind::transaction && !read_transaction(command.value)))
+        return replies_.give(
+            key, Failure{ErrorCode::bad_request, std::string("the log cannot hold this write: ") +
+                                                     (fault ? fault : "a malformed transaction")});
+    writes_.add(key, command, expensive_steps(command));
 }
 
 void Gateway::begin_other(RequestKey key, const client::Operation& operation, auth::Caller caller) {
@@ -178,22 +191,45 @@ void Gateway::begin_other(RequestKey key, const client::Operation& operation, au
                operation);
 }
 
-// ---- requests that come before the cluster's version
+// ---- requests that come before the cluster's version and settings
 
+// After a start, a request waits for the node to catch up if its answer needs that anyway, or if it
+// would be refused.
+//
 // A cluster that was just formed is about to speak the newest version. Requests that need that wait
 // for it, but not for long, and not if some member is known not to speak it. So do sessions: in
 // version 1 their ids may be used again in another cluster.
 bool Gateway::awaits_version(const client::Request& request) const {
-    const bool session = client::op_of(request.operation) == Op::session;
-    const std::uint32_t wanted = !client::is_plain(request.operation) ? kKnowsLeases
-                                 : session                            ? 2
-                                                                      : 0;
-    return versions_.cluster() < wanted && versions_.may_speak(wanted) &&
+    if (versions_.cluster() >= kVersions.newest && catch_up_.done()) return false;
+    const Op op = client::op_of(request.operation);
+    const std::uint64_t wanted = std::max<std::uint64_t>(
+        {request.needs_version.value_or(0), op == Op::session ? 2U : 0U,
+         request.traceparent.empty() || !is_write(op) ? 0U : kKnowsTraceContext});
+    const bool too_old = versions_.cluster() < wanted && versions_.may_speak(wanted);
+    if (!catch_up_.done())
+        return too_old || is_write(op) || op == Op::renew ||
+               (is_query(op) && consistency_of(request.operation) != client::Consistency::local);
+    return too_old &&
            (!leader_since_ || context_.now() < *leader_since_ + options_.session_patience);
 }
 
+// Until the node has caught up, only the largest possible setting is a reason for a refusal.
+void Gateway::set_limits() {
+    const auto limit = [&](std::string_view name, std::uint64_t in_force) {
+        return catch_up_.done() ? in_force : std::max(in_force, find_tunable(name)->most);
+    };
+    limits_ = {limit("key-bytes-max", options_.key_bytes_max),
+               limit("value-bytes-max", options_.value_bytes_max), options_.leases};
+}
+
+void Gateway::caught_up() {
+    leader_since_ = context_.now();
+    set_limits();
+    begin_early();
+}
+
 void Gateway::wake_early() {
-    if (early_.empty() || !leader_since_ || early_timer_.running()) return;
+    if (early_.empty() || !leader_since_ || early_timer_.running() || !catch_up_.done()) return;
     early_timer_.start(*leader_since_ + options_.session_patience - context_.now());
 }
 

@@ -72,6 +72,10 @@ public:
 
     // True if the batch may be in the log: it was proposed, and is not known to be lost.
     bool proposed(BatchNumber batch) const;
+    // True until the batch has its outcomes or is dropped.
+    bool pending(BatchNumber batch) const {
+        return batch == gathering_number_ ? !gathering_.commands.empty() : batches_.contains(batch);
+    }
     // One of the batch's requests was answered without an outcome. A batch for which no client
     // waits is dropped.
     void expired(BatchNumber batch);

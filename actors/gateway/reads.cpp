@@ -19,6 +19,9 @@ constexpr Duration kHold = 10ms;                   // between a refusal and the 
 constexpr Duration kConfirmationPatience = 100ms;  // for the first confirmation; doubles each time
 constexpr std::uint64_t kAnswerBytes = 4 << 20;    // of one ReadState's answers
 constexpr std::size_t kReadingMax = 256;           // groups of reads that the state machine has
+// Groups of scans of one kind that the state machine has, and the scans in one group. Another read
+// waits for at most one turn of each group.
+constexpr std::size_t kScanGroupsMax = 4, kScansInGroup = 32;
 constexpr ReadMode kModes[] = {ReadMode::confirm, ReadMode::lease};
 
 // Numbers of reads start at a random point, so that a late answer to a question from before a
@@ -40,6 +43,14 @@ client::Failure out_of_reach(const OutOfReach& reach) {
                                       : ": read without 'at', or keep a history") +
                        " (raftbus config set history 1h)",
             .first = reach.first};
+}
+
+client::Failure revision_too_large(const RevisionTooLarge& large) {
+    return {ErrorCode::too_large,
+            "revision " + std::to_string(large.revision) + " wrote more than " +
+                std::to_string(large.limit) +
+                " bytes to this key, which do not fit into one reply: read the history in pages "
+                "with the field 'offset'"};
 }
 
 }  // namespace
@@ -87,6 +98,8 @@ void GatewayReads::note(Group& group, RequestKey key) {
 
 void GatewayReads::send_waiting() {
     if (!local_.empty()) read(std::exchange(local_, {}), LogIndex(), ReadKind::local);
+    send_scans(ReadKind::confirmed);
+    send_scans(ReadKind::local);
     for (const ReadMode mode : kModes) {
         if (expired_ * 2 > waiting(mode).size()) prune(waiting(mode));
         if (leader_.leader && !held_ && !waiting(mode).empty()) ask(mode);
@@ -113,11 +126,56 @@ void GatewayReads::read(Group group, LogIndex at, ReadKind kind) {
 }
 
 // Answers arrive in pieces of limited size. Nothing is read for clients that do not read replies.
-void GatewayReads::send(Reading reading) {
+void GatewayReads::send(Reading reading, bool resumed) {
     CHECK(reading.reads.size() == reading.queries.size());
-    if (replies_.unread().bytes() > 0) park_if_full(reading);
+    if (std::ranges::any_of(reading.queries, ScanQueue::takes)) queue_scans(reading, resumed);
     if (reading.reads.empty()) return;
     if (reading_.size() >= kReadingMax) return put_off(std::move(reading));
+    tell(std::move(reading));
+}
+
+// Moves the scans of the group to their queue.
+void GatewayReads::queue_scans(Reading& reading, bool resumed) {
+    const std::vector<RequestKey> keys = std::exchange(reading.reads, {});
+    std::vector<Query> queries = std::exchange(reading.queries, {});
+    for (std::size_t n = 0; n < keys.size(); ++n) {
+        const std::size_t i = resumed ? keys.size() - 1 - n : n;  // each then goes to the front
+        if (ScanQueue::takes(queries[i])) {
+            scans_[static_cast<std::size_t>(reading.kind)].add(
+                {keys[i], std::move(queries[i]), reading.at}, resumed, in_flight_);
+        } else {
+            reading.reads.push_back(keys[i]);
+            reading.queries.push_back(std::move(queries[i]));
+        }
+    }
+}
+
+// The state machine may answer only the first read of a group, so each group begins with another
+// connection.
+void GatewayReads::send_scans(ReadKind kind) {
+    ScanQueue& queue = scans_[static_cast<std::size_t>(kind)];
+    while (!queue.empty() && scans_reading_[static_cast<std::size_t>(kind)] < kScanGroupsMax) {
+        Reading group{.kind = kind, .scans = true};
+        std::string first_client;
+        while (group.reads.size() < kScansInGroup) {
+            std::optional<ScanQueue::Scan> scan = queue.take(in_flight_);
+            if (!scan) break;
+            const InFlightRequest& request = *in_flight_.find(scan->key);
+            if (group.reads.empty()) first_client = queue.last_client();
+            if (group.reads.empty() || request.trace) group.request = request.request;
+            group.at = std::max(group.at, scan->at);
+            group.reads.push_back(scan->key);
+            group.queries.push_back(std::move(scan->query));
+        }
+        queue.continue_after(std::move(first_client));
+        tell(std::move(group));
+    }
+}
+
+void GatewayReads::tell(Reading reading) {
+    if (replies_.unread().bytes() > 0) park_if_full(reading);
+    if (reading.reads.empty()) return;
+    scans_reading_[static_cast<std::size_t>(reading.kind)] += reading.scans;
     last_read_ = last_read_.next();
     ReadState read{last_read_, reading.at, {}, kAnswerBytes};
     if (reading.queries.size() == 1)
@@ -275,26 +333,30 @@ void GatewayReads::on_answers(const StateRead& state) {
     const auto found = reading_.extract(state.read);
     CHECK(!found.empty(), "the state machine answers each read once");
     Reading& reading = found.mapped();
+    scans_reading_[static_cast<std::size_t>(reading.kind)] -= reading.scans;
     const std::size_t count = state.answers.size();
     CHECK(count <= reading.reads.size() && (count > 0 || reading.reads.empty()));
     Reading later{{}, {}, reading.at, reading.kind, reading.request}, rest = later, again = later;
-    const auto repeat_in = [&](Reading& next, std::size_t i) {
+    const auto repeat_in = [&](Reading& next, std::size_t i, Query query) {
         if (!in_flight_.has(reading.reads[i])) return;
         next.reads.push_back(reading.reads[i]);
-        next.queries.push_back(std::move(reading.queries.at(i)));
+        next.queries.push_back(std::move(query));
     };
     for (std::size_t i = 0; i < count; ++i) {
         if (std::holds_alternative<LaterAnswer>(state.answers[i]))
             later.reads.push_back(reading.reads[i]);
         else if (std::holds_alternative<AskAgain>(state.answers[i]))
-            repeat_in(again, i);
+            repeat_in(again, i, std::move(reading.queries.at(i)));
+        else if (const auto* unfinished = std::get_if<Unfinished>(&state.answers[i]))
+            repeat_in(rest, i, unfinished->rest);
         else
             give(reading.reads[i], state, state.answers[i], reading.kind);
     }
     if (!later.reads.empty()) reading_.emplace(state.read, std::move(later));
-    for (std::size_t i = count; i < reading.reads.size(); ++i) repeat_in(rest, i);
+    for (std::size_t i = count; i < reading.reads.size(); ++i)
+        repeat_in(rest, i, std::move(reading.queries.at(i)));
     send(std::move(again));
-    send(std::move(rest));
+    send(std::move(rest), /*resumed=*/reading.scans || count == reading.reads.size());
     send_put_off();
 }
 
@@ -316,6 +378,8 @@ void GatewayReads::give(RequestKey key, const StateRead& state, const Answer& an
         replies_.give(key, client::QuotasReply{*quotas});
     else if (const auto* reach = std::get_if<OutOfReach>(&answer))
         replies_.give(key, out_of_reach(*reach));
+    else if (const auto* large = std::get_if<RevisionTooLarge>(&answer))
+        replies_.give(key, revision_too_large(*large));
     else
         replies_.give(key, state_damaged(std::get<NoAnswer>(answer).what));
 }

@@ -17,6 +17,7 @@
 
 #include "actors/clients/in_flight.hpp"
 #include "actors/clients/replies.hpp"
+#include "actors/clients/scan_queue.hpp"
 #include "actors/context.hpp"
 #include "actors/gateway/parked_reads.hpp"
 #include "actors/timer.hpp"
@@ -82,14 +83,18 @@ private:
         LogIndex at;
         ReadKind kind = ReadKind::confirmed;
         RequestId request = {};  // that traces follow; 0: several groups were joined
-        RAFTBUS_STATE(reads, queries, at, kind, request);
+        bool scans = false;      // the reads come from a ScanQueue
+        RAFTBUS_STATE(reads, queries, at, kind, request, scans);
     };
 
     Group& waiting(ReadMode mode) { return waiting_[static_cast<std::size_t>(mode)]; }
     void note(Group& group, RequestKey key);
     void ask(ReadMode mode);
     void read(Group group, LogIndex at, ReadKind kind);
-    void send(Reading reading);
+    void send(Reading reading, bool resumed = false);
+    void queue_scans(Reading& reading, bool resumed);
+    void send_scans(ReadKind kind);
+    void tell(Reading reading);
     void give(RequestKey key, const StateRead& state, const Answer& answer, ReadKind kind);
     void park_if_full(Reading& reading);
     void put_off(Reading reading);
@@ -112,13 +117,15 @@ private:
     std::array<Reading, 2> put_off_;         // until it has answered some; by ReadKind
     std::size_t prune_at_ = InFlight::kPruneFrom;
     ParkedReads parked_;
+    std::array<ScanQueue, 2> scans_;              // by ReadKind
+    std::array<std::size_t, 2> scans_reading_{};  // groups of them in reading_
     ReadNumber last_read_;
     std::size_t expired_ = 0;  // answered at their deadline since the last prune
     bool held_ = false;        // after a refusal nothing is asked until the timer fires
     Timer retry_;              // runs while held_, and while a confirmation is awaited
     Moment retry_at_;          // when it fires, if it runs
-    RAFTBUS_STATE(leader_, waiting_, local_, asked_, reading_, put_off_, prune_at_, parked_,
-                  last_read_, expired_, held_, retry_, retry_at_);
+    RAFTBUS_STATE(leader_, waiting_, local_, asked_, reading_, put_off_, prune_at_, parked_, scans_,
+                  scans_reading_, last_read_, expired_, held_, retry_, retry_at_);
 };
 
 }  // namespace raftbus

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/gateway/translation.hpp"
 
+#include <algorithm>
 #include <forward_list>
 #include <utility>
 
@@ -167,6 +168,21 @@ Command command_of(const client::Operation& operation, const GatewayOptions& opt
     return std::visit(CommandMaker(options, limits, bytes), operation);
 }
 
+std::uint64_t expensive_steps(const Command& command) {
+    if (command.kind == CommandKind::quota) return 1;
+    if (command.kind != CommandKind::transaction) return 0;
+    const Transaction transaction = read_transaction(command.value).value();
+    const auto in = [](const std::vector<TransactionStep>& steps) {
+        return std::ranges::count_if(steps, [](const TransactionStep& step) {
+            return step.kind == StepKind::append || step.kind == StepKind::count ||
+                   step.kind == StepKind::scan;
+        });
+    };
+    return static_cast<std::uint64_t>(
+        std::ranges::count_if(transaction.conditions, &TransactionCondition::on_prefix) +
+        std::max(in(transaction.then), in(transaction.otherwise)));
+}
+
 Query query_of(const client::Operation& operation, const GatewayOptions& options,
                std::uint32_t lease_user, ShortCopies& keys) {
     if (const auto* get = std::get_if<client::Get>(&operation))
@@ -185,7 +201,7 @@ Query query_of(const client::Operation& operation, const GatewayOptions& options
     if (const auto* history = std::get_if<client::History>(&operation))
         return HistoryQuery{SharedBytes::copy(history->get.key),
                             std::min(history->limit, options.scan_items_max),
-                            options.scan_bytes_max, history->get.as_of};
+                            options.scan_bytes_max, history->get.as_of, history->offset};
     if (const auto* list = std::get_if<client::ListLeases>(&operation)) {
         LeaseQuery query{LeaseForm::list, {}, lease_user, list->after, list->limit};
         if (list->lease) query.leases = {list->lease};

@@ -23,4 +23,8 @@ Command command_of(const client::Operation& operation, const GatewayOptions& opt
 Query query_of(const client::Operation& operation, const GatewayOptions& options,
                std::uint32_t lease_user, ShortCopies& keys);
 
+// The number of the valid command's steps whose work does not follow from their size
+// (actors/clients/write_pacer.hpp).
+std::uint64_t expensive_steps(const Command& command);
+
 }  // namespace raftbus

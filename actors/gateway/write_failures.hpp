@@ -34,6 +34,13 @@ inline Failure not_taken() {
                         "no leader took the write in time: it was not executed");
 }
 
+// The deadline has passed while the write waited for expensive writes to be applied.
+inline Failure paced() {
+    return not_executed(ErrorCode::busy,
+                        "the write waited too long behind APPENDs or transactions on ranges: send "
+                        "fewer of them at once, or allow a longer timeout");
+}
+
 // The leader refused the proposal, so it has not appended it. nullopt: another leader may take it,
 // so it is proposed again.
 inline std::optional<Failure> refused(Refusal why) {
@@ -76,12 +83,74 @@ inline Failure not_done(const Rejected& rejected) {
     return not_executed(ErrorCode::bad_request, std::string(rejected.why.view()));
 }
 
-inline Failure not_done(const Obstructed& obstructed) {
-    const ErrorCode code = obstructed.by == Obstacle::lease_expired ? ErrorCode::lease_expired
-                           : obstructed.by == Obstacle::quota       ? ErrorCode::quota_exceeded
-                           : obstructed.by == Obstacle::too_large   ? ErrorCode::too_large
-                                                                    : ErrorCode::bad_request;
-    return not_executed(code, std::string(obstructed.why.view()));
+inline Failure describe(const Obstructed& refusal) {
+    const std::string subject = "'" + client::printable(refusal.subject.view()) + "'";
+    const std::string limit = std::to_string(refusal.limit),
+                      wanted = std::to_string(refusal.wanted);
+    const auto quota = [&](const char* unit) {
+        return not_executed(ErrorCode::quota_exceeded,
+                            "the quota on " + (refusal.subject.empty() ? "all keys" : subject) +
+                                " allows " + limit + unit + ", and this write would make " +
+                                wanted + ": delete keys there, or raise the quota (raftbus quota)");
+    };
+    switch (refusal.by) {
+        case Obstacle::lease_expired:
+            return not_executed(ErrorCode::lease_expired,
+                                "lease " + wanted +
+                                    " has expired, was revoked, or never existed: "
+                                    "ask for a new lease");
+        case Obstacle::quota_keys:
+            return quota(" keys");
+        case Obstacle::quota_bytes:
+            return quota(" bytes");
+        case Obstacle::not_a_number:
+            return not_executed(ErrorCode::bad_request, "the value of " + subject +
+                                                            " is not a decimal number of 64 bits: "
+                                                            "SET the key to a number first");
+        case Obstacle::number_overflow:
+            return not_executed(ErrorCode::bad_request,
+                                "the value of " + subject +
+                                    " would no longer fit into 64 bits: "
+                                    "SET the key to a smaller number first");
+        case Obstacle::value_too_large:
+            return not_executed(ErrorCode::too_large,
+                                "the value of " + subject + " would be " + wanted +
+                                    " bytes long; the limit is " + limit +
+                                    ": use another key, or raise value-bytes-max");
+        case Obstacle::too_many_leases:
+            return not_executed(ErrorCode::quota_exceeded,
+                                "a cluster holds at most " + limit +
+                                    " leases: revoke some, or let keys share a lease");
+        case Obstacle::too_many_quotas:
+            return not_executed(ErrorCode::quota_exceeded,
+                                "a cluster holds at most " + limit +
+                                    " quotas: remove one, or use a shorter prefix");
+        case Obstacle::lease_share:
+            return not_executed(ErrorCode::quota_exceeded,
+                                "this user holds " + wanted +
+                                    " leases, which is the user's share "
+                                    "of the cluster's " +
+                                    limit + ": revoke some, or let keys share a lease");
+        case Obstacle::too_much_written:
+            return not_executed(ErrorCode::too_large,
+                                "the transaction would write more than " + limit +
+                                    " bytes, where each APPEND counts the whole value: combine the "
+                                    "APPENDs to one key, or split the transaction");
+        case Obstacle::too_much_walked:
+            return not_executed(ErrorCode::too_large,
+                                "the transaction's COUNTs and conditions on prefixes would visit "
+                                "more than " +
+                                    limit +
+                                    " keys besides its largest range: use fewer "
+                                    "or narrower ranges");
+    }
+    return not_executed(ErrorCode::bad_request, "the write cannot be carried out");
+}
+
+inline Failure not_done(const Obstructed& refusal) {
+    Failure failure = describe(refusal);
+    if (!refusal.stored_text.empty()) failure.message = refusal.stored_text.view();
+    return failure;
 }
 
 // A new incarnation of the cluster explains why the session is gone.

@@ -19,6 +19,9 @@ static_assert(kHoldMin <= kHoldMax);
 // Numbers of proposals start at a random point, so that those of before a restart are not reused.
 constexpr std::uint64_t kProposalsFrom = std::uint64_t{1} << 62;
 
+// Stands for the batch of a write that waits in the pacer.
+constexpr BatchNumber kPaced{UINT64_MAX};
+
 client::WriteReply success(client::Op op, const Written& written) {
     if (op == client::Op::erase) return {written.revision, written.found};
     return {written.revision, std::nullopt};
@@ -50,17 +53,36 @@ GatewayWrites::GatewayWrites(Context& context, const GatewayOptions& options, In
       pieces_(options.pieces),
       body_again_(context, timers.pieces) {}
 
-void GatewayWrites::add(RequestKey key, Command command) {
+void GatewayWrites::add(RequestKey key, Command command, std::uint64_t expensive_steps) {
     if (command.value.size() >= kSummedOnceFrom && command.kind == CommandKind::set &&
         version_ >= kKnowsPieces)
         command.value_crc = crc32c(command.value);
     if (version_ < kKnowsTraceContext) command.traceparent = {};  // no write fails for its sake
-    in_flight_.set_batch(key, proposals_.add(key, command));
+    if (expensive_steps == 0 && pacer_.idle()) return propose(key, command, 0);
+    const std::string_view route = in_flight_.find(key)->route.view();
+    if (pacer_.admits(route, expensive_steps)) return propose(key, command, expensive_steps);
+    std::string packed;
+    append_command(packed, command);
+    in_flight_.set_batch(key, kPaced);
+    pacer_.hold(route, {key, SharedBytes::own(std::move(packed)), expensive_steps}, in_flight_);
+}
+
+void GatewayWrites::propose(RequestKey key, const Command& command, std::uint64_t expensive_steps) {
+    const BatchNumber batch = proposals_.add(key, command);
+    in_flight_.set_batch(key, batch);
+    if (expensive_steps > 0) pacer_.proposed(batch, expensive_steps, context_.now());
+}
+
+void GatewayWrites::release_paced() {
+    pacer_.finish([&](BatchNumber batch) { return proposals_.pending(batch); }, context_.now());
+    while (const auto write = pacer_.release(in_flight_))
+        propose(write->key, CommandReader(write->command.view()).next().value(), write->steps);
 }
 
 void GatewayWrites::send_waiting() {
     CHECK(proposals_.outstanding_count() <= kProposalsOutstandingMax);
     given_ = 0;
+    if (!pacer_.idle()) release_paced();
     if (!late_.empty() && !more_.running()) more_.start(Duration(0));
     // If an entry of a later term is applied, the leader was replaced, and its successor is not
     // known yet.
@@ -233,6 +255,8 @@ void GatewayWrites::on_timer(TimerId id) {
 
 client::Failure GatewayWrites::expired(const InFlightRequest& request) {
     if (!request.batch) return write_failures::reply_late();
+    if (request.batch == kPaced)
+        return leader_.leader ? write_failures::paced() : write_failures::not_taken();
     const bool proposed = proposals_.proposed(request.batch);
     proposals_.expired(request.batch);
     if (proposed) return write_failures::maybe_committed();

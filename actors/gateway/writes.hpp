@@ -13,6 +13,7 @@
 #include "actors/bodies/body_transfer.hpp"
 #include "actors/clients/in_flight.hpp"
 #include "actors/clients/replies.hpp"
+#include "actors/clients/write_pacer.hpp"
 #include "actors/context.hpp"
 #include "actors/gateway/proposals.hpp"
 #include "actors/options.hpp"
@@ -29,7 +30,7 @@ public:
                   Replies& replies, Timers timers);
 
     // Takes the write of a request that is in flight. Copies its bytes.
-    void add(RequestKey key, Command command);
+    void add(RequestKey key, Command command, std::uint64_t expensive_steps = 0);
     // Proposes what waits, if there is a leader.
     void send_waiting();
 
@@ -55,6 +56,8 @@ public:
     client::Failure expired(const InFlightRequest& request);
 
 private:
+    void propose(RequestKey key, const Command& command, std::uint64_t expensive_steps);
+    void release_paced();
     void send(Proposals::Outgoing outgoing);
     void send_huge();
     void repeat();
@@ -80,6 +83,7 @@ private:
     GatewayAccess* access_ = nullptr;  // null: this node has no keys
     std::function<void(RequestKey, const Renewed&)> renewed_;
     Proposals proposals_;
+    WritePacer pacer_;
     LeaderChanged leader_;
     Term applied_term_;          // of the last entry that this node has applied
     Incarnation incarnation_;    // of the cluster
@@ -93,8 +97,8 @@ private:
     std::deque<Proposals::Outgoing> huge_;  // for another node, whose bodies go first
     std::optional<BodyTransfer> body_;      // of the first of them
     Timer body_again_;                      // brings turns, in which lost pieces are repeated
-    RAFTBUS_STATE(proposals_, leader_, applied_term_, incarnation_, hold_for_, retry_, late_,
-                  given_, more_, version_, huge_, body_, body_again_);
+    RAFTBUS_STATE(proposals_, pacer_, leader_, applied_term_, incarnation_, hold_for_, retry_,
+                  late_, given_, more_, version_, huge_, body_, body_again_);
 };
 
 }  // namespace raftbus

@@ -9,6 +9,10 @@ namespace {
 
 constexpr Duration kLookAtPinsEvery = std::chrono::seconds(2);
 
+std::string name_of_owner(std::uint32_t owner, const auth::Keyring& keyring) {
+    return owner > 0 && owner <= keyring.holders().size() ? keyring.holder({owner}).name : "";
+}
+
 }  // namespace
 
 std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& rest, Work& work) {
@@ -54,8 +58,9 @@ LeaseAnswer Queries::leases(const LeaseQuery& query, Work& work) const {
             const std::int64_t left_us = lease->expires_at.value - state_.clock().value - passed_us;
             const auto left_ms =
                 static_cast<std::uint64_t>(std::max<std::int64_t>(left_us, 0) / 1'000);
-            answer.leases.push_back(
-                {id, lease->ttl_ms, std::min(left_ms, lease->ttl_ms), lease->keys.size()});
+            answer.leases.push_back({id, lease->ttl_ms, std::min(left_ms, lease->ttl_ms),
+                                     lease->keys.size(),
+                                     name_of_owner(lease->owner, state_.keyring())});
         } else if (query.form != LeaseForm::list) {
             answer.leases.push_back({id});
         }

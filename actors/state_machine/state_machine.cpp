@@ -13,14 +13,6 @@ namespace raftbus {
 
 template class ActorOf<StateMachine, StateMachineInbox>;
 
-namespace {
-
-// This many watches that are told of a command double what it costs.
-constexpr std::uint64_t kWatchesForOne = 32;
-static_assert(kStateWorkMax >= Work::kCommand, "a burst has room for one command");
-
-}  // namespace
-
 StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
                            std::uint64_t past_piece_bytes, std::uint64_t work_max,
                            std::uint64_t txn_answer_bytes_max)
@@ -42,7 +34,8 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
       backups_(context, {[&state] { return state.begin_snapshot(); }, kMakeBackup, kReadBackup,
                          kBackupIdle}),
       incoming_(context, [&state] { return state.receive_snapshot(); }),
-      past_piece_bytes_(past_piece_bytes) {
+      past_piece_bytes_(past_piece_bytes),
+      watches_(past_piece_bytes) {
     CHECK(work_max > 0, "a burst without work gets nowhere");
     watches_.look_back_in(state.past());
 }
@@ -130,16 +123,9 @@ void StateMachine::apply_batches() {
             const bool ours =
                 batch.header.origin == self && batch.header.kind == BatchKind::commands;
             const std::size_t before = outcomes_.size();
-            // Each change costs something for each watch that is told of it. How many those are is
-            // known only afterwards, so a turn does less where there are many watches.
-            const std::uint64_t weight = 1 + watches_.size() / kWatchesForOne;
-            const std::uint64_t noted = watches_.noted();
-            Work part((work_max_ - std::min(work_max_, work_.spent())) / weight + 1);
             // The first watch may have just begun.
-            state_.tell_changes_to(archive_.sink(batch.header, !mid_batch_, watches_.sink()));
-            mid_batch_ = !state_.apply_some(batch, ours ? &outcomes_ : nullptr, part);
-            work_.spend(part.spent() +
-                        (watches_.noted() - noted) * Work::kCommand / kWatchesForOne);
+            state_.tell_changes_to(archive_.sink(batch.header, !mid_batch_, watches_.sink(&work_)));
+            mid_batch_ = !state_.apply_some(batch, ours ? &outcomes_ : nullptr, work_);
             bound_answers(before);
             if (mid_batch_) {
                 reader_.fetch();

@@ -206,7 +206,7 @@ private:
     void answer_waiting();
     void answer_or_hold(const ReadState& read, const Envelope& envelope);
     std::optional<ReadState> answer(const ReadState& read, const Envelope& envelope);
-    ReadState unfinished(ReadState read, std::optional<Query> rest);
+    ReadState unfinished(const ReadState& read);
     bool waits_for_reader(const Query& query) const;
     void expect(std::span<const Query> queries);
     bool settled() const;
@@ -261,7 +261,7 @@ private:
 
     // ---- reads
     std::multimap<LogIndex, WaitingRead> waiting_;  // by the index they wait for, then as they came
-    std::deque<WaitingRead> long_reads_;  // scans that need many turns; the first is under way
+    std::deque<WaitingRead> long_reads_;  // scans that wait for a whole turn, or for a search
     std::deque<WaitingRead> disk_reads_;  // that wait until the reader has room
     std::uint64_t answered_bytes_ = 0;    // in this burst
     EntryId log_end_;                     // as found at start; {0, 0}: the state is back there

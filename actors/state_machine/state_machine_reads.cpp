@@ -145,7 +145,10 @@ std::optional<ReadState> StateMachine::answer(const ReadState& read, const Envel
             const Query& query = read.queries[i];
             answer = waits_for_reader(query) ? AskAgain{} : queries_.answer(query, rest, work_);
         });
-        if (!answer && i == 0) return unfinished(read, std::move(rest));
+        // The gateway decides whether a read that has made progress gets another turn.
+        if (rest && *rest != read.queries[i])
+            answer = Unfinished{std::get<RangeQuery>(*std::move(rest))};
+        if (!answer && i == 0) return unfinished(read);
         if (!answer) break;
         bytes += bytes_of(*answer);
         if (values_.wanted() > wanted)
@@ -161,8 +164,7 @@ std::optional<ReadState> StateMachine::answer(const ReadState& read, const Envel
     return std::nullopt;
 }
 
-ReadState StateMachine::unfinished(ReadState read, std::optional<Query> rest) {
-    if (rest) read.queries.front() = *std::move(rest);
+ReadState StateMachine::unfinished(const ReadState& read) {
     reader_.fetch();  // what it has passed over is wanted, and would be taken for another's
     reads_explore_ = explore();
     return read;

@@ -15,6 +15,7 @@ constexpr Duration kCollectorTick = std::chrono::seconds(1);
 void ValueCollector::go_on(bool may_copy) {
     if (!values_.in_use()) return;
     if (!tick_.running()) tick_.start(kCollectorTick);
+    if (pause_.running() && paused_at_rate_ != values_.collect_setting()) pause_after_round();
     if (sweep_due_ && !sweeping_) sweep();
     if (copy_due_ && may_copy && !round_ && !pause_.running()) begin_round();
 }
@@ -43,11 +44,19 @@ void ValueCollector::begin_round() {
     auto collection = values_.begin_collection();
     copy_due_ = collection != nullptr;
     if (!collection) return;
-    pause_.start(Duration(collection->bytes() * Duration::period::den / values_.collect_rate()));
+    round_began_ = context_.now();
+    round_bytes_ = collection->bytes();
+    pause_after_round();
     round_ = std::make_shared<Round>(Round{std::move(collection), {}});
     context_.run_in_background(means_.copy_job, [round = round_] {
         round->damage = damage_in([&] { round->collection->copy(); });
     });
+}
+
+void ValueCollector::pause_after_round() {
+    paused_at_rate_ = values_.collect_setting();
+    const Duration pause(round_bytes_ * Duration::period::den / values_.collect_rate());
+    pause_.start(std::max(round_began_ + pause - context_.now(), Duration(0)));
 }
 
 void ValueCollector::end_round() {

@@ -48,6 +48,7 @@ private:
 
     void sweep();
     void begin_round();
+    void pause_after_round();
     void end_round();
 
     Context& context_;
@@ -55,6 +56,9 @@ private:
     const Means means_;
     Timer tick_;   // runs while there are large values or value files
     Timer pause_;  // runs until the next round may begin
+    // The last round's beginning and size, and the setting with which its pause was computed.
+    Moment round_began_;
+    std::uint64_t round_bytes_ = 0, paused_at_rate_ = 0;
     std::shared_ptr<Round> round_;
     std::string damage_;
     bool copy_due_ = false;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "messages/check.hpp"
-#include "storage/commands/change_history.hpp"
 
 namespace raftbus {
 namespace {
@@ -13,28 +12,62 @@ namespace {
 constexpr std::size_t kReadersAtOnce = 32;
 static_assert(kReadersAtOnce > 0, "the watch whose turn it is reads");
 
+// What counts against the bounds besides the bytes of events: for an event, for each watch that
+// shares it, and for each change that is read from the log.
+constexpr std::uint64_t kEventCost = 128, kShareCost = 8, kReadCost = 32;
+// Telling a change to this many watches costs as much work as a command.
+constexpr std::uint64_t kWatchesPerCommand = 32;
+
 // Finds what the changes of a piece of the past have replaced. It is shown them all, in order.
 class LookBack {
 public:
-    LookBack(const Past& past, LogIndex applied) : past_(past), applied_(applied) {}
+    // `tell_earlier` tells the changes of the piece's first revision that come before the piece.
+    LookBack(const Past& past, LogIndex applied, std::function<void(ChangeSink&)> tell_earlier)
+        : past_(past), applied_(applied), tell_earlier_(std::move(tell_earlier)) {}
 
     // Null if that is not known. Valid until the next call.
     const std::optional<KvFound>* before(const Change& change) {
-        if (std::exchange(revision_, change.revision) != change.revision) times_.clear();
         const LogIndex earlier = LogIndex(change.revision).previous();
         if (earlier < past_.first(KeyInterval::of_key(change.key), applied_)) return nullptr;
-        before_ =
-            past_.after(change.key, earlier, times_[std::string(change.key)]++).value().before;
+        std::size_t nth = 0;
+        if (repeats(change)) {
+            ChangeSinkOf counter([&](const Change& one) {
+                if (repeats(one)) count(one);
+            });
+            if (tell_earlier_) std::exchange(tell_earlier_, {})(counter);
+            nth = count(change);
+        }
+        before_ = past_.after(change.key, earlier, nth).value().before;
         return &before_;
     }
 
 private:
+    // True if the revision changes the key more than once.
+    bool repeats(const Change& change) const {
+        const auto second = past_.after(change.key, LogIndex(change.revision).previous(), 1);
+        return second && second->revision == change.revision;
+    }
+    // Returns how often the revision has changed the key before.
+    std::size_t count(const Change& change) {
+        if (std::exchange(revision_, change.revision) != change.revision) times_.clear();
+        return times_[std::string(change.key)]++;
+    }
+
     const Past& past_;
     const LogIndex applied_;
+    std::function<void(ChangeSink&)> tell_earlier_;  // empty once it was called
     std::uint64_t revision_ = 0;
-    absl::btree_map<std::string, std::size_t, std::less<>> times_;  // that it has changed each key
+    absl::btree_map<std::string, std::size_t, std::less<>> times_;  // changes of each key so far
     std::optional<KvFound> before_;
 };
+
+WatchEvent event_of(const Change& change, bool with_previous) {
+    const KvFound before = with_previous ? change.before->value_or(KvFound()) : KvFound();
+    std::string pairs;
+    client::append_event(pairs, change.event, change.key, change.value, change.revision,
+                         change.traceparent, {with_previous, before.value, before.revision});
+    return {change.revision, SharedBytes::own(std::move(pairs)), with_previous};
+}
 
 }  // namespace
 
@@ -97,41 +130,55 @@ void WatchRegistry::follow_present(WatchNumber number, State& state) {
 // ---- the present
 
 void WatchRegistry::on_change(const Change& change) {
-    gather(change, present_);
+    gather(change, present_, {LogIndex(change.revision)}, present_bytes_max_);
 }
 
 // A change is encoded once or twice, however many watches are on its key.
-void WatchRegistry::gather(const Change& change, const WatchIndex& index) {
+void WatchRegistry::gather(const Change& change, const WatchIndex& index, const ChangePosition& at,
+                           std::uint64_t bytes_max) {
     const WatchOnly unwanted = change.event == KeyEvent::set ? WatchOnly::deletes : WatchOnly::sets;
+    const bool full = gathered_bytes_ >= bytes_max;
     std::optional<std::uint32_t> plain, with_previous;
+    std::uint64_t watches = 0;
     index.each(change.key, [&](WatchNumber number) {
         State& state = watches_.at(number);
-        if (LogIndex(change.revision) < state.next || state.only == unwanted) return;
-        if (state.previous && !change.before) return void(forgotten_.insert(number));
-        std::optional<std::uint32_t>& place = state.previous ? with_previous : plain;
-        if (!place) {
-            const KvFound before = state.previous ? change.before->value_or(KvFound()) : KvFound();
-            place = add_event(change, {state.previous, before.value, before.revision});
+        ++watches;
+        if (at < state.position() || state.only == unwanted || state.overflow) return;
+        if (change.value_lost) return void(forgotten_[number] = at.revision);
+        if (state.previous && !change.before) return void(forgotten_.try_emplace(number));
+        if (full) {
+            if (state.events.empty()) sharers_.push_back(number);
+            state.overflow = at.revision;
+            return;
         }
-        if (state.events.empty()) sharers_.push_back(number);
-        state.events.push_back(*place);
-        ++noted_;
+        std::optional<std::uint32_t>& place = state.previous ? with_previous : plain;
+        if (!place) place = add_event(event_of(change, state.previous));
+        share(number, state, *place);
     });
+    if (work_) work_->spend(watches * Work::kCommand / kWatchesPerCommand);
 }
 
-std::uint32_t WatchRegistry::add_event(const Change& change, const client::Previous& previous) {
-    std::string pairs;
-    client::append_event(pairs, change.event, change.key, change.value, change.revision,
-                         change.traceparent, previous);
-    gathered_.push_back({change.revision, SharedBytes::own(std::move(pairs)), previous.asked});
+std::uint32_t WatchRegistry::add_event(WatchEvent event) {
+    gathered_bytes_ += kEventCost + event.pairs.size();
+    gathered_.push_back(std::move(event));
     return static_cast<std::uint32_t>(gathered_.size() - 1);
+}
+
+void WatchRegistry::share(WatchNumber number, State& state, std::uint32_t event) {
+    if (state.events.empty()) sharers_.push_back(number);
+    state.events.push_back(event);
+    gathered_bytes_ += kShareCost;
 }
 
 // They are told nothing of what was gathered.
 void WatchRegistry::end_forgotten(LogIndex applied, News& news) {
-    for (const WatchNumber number : std::exchange(forgotten_, {})) {
+    for (const auto& [number, lost] : std::exchange(forgotten_, {})) {
         const auto at = watches_.find(number);
         if (at == watches_.end()) continue;
+        if (lost) {
+            end_compacted(number, lost.next(), news);
+            continue;
+        }
         const LogIndex first = past_ ? past_->first(interval_of(at->second.key), applied) : applied;
         news.ended.push_back({number, first.next(), WatchEnd::forgotten, incarnation_});
         remove(number);
@@ -144,22 +191,37 @@ void WatchRegistry::each_telling_previous(
         if (state.previous) use(state.key, state.where == Where::present ? LogIndex() : state.next);
 }
 
-WatchEvents WatchRegistry::take_gathered(LogIndex up_to) {
-    WatchEvents events{std::exchange(gathered_, {}), {}};
-    for (const WatchNumber number : std::exchange(sharers_, {})) {
-        const auto at = watches_.find(number);
-        if (at == watches_.end()) continue;  // it ended between two turns of one batch
-        CHECK(!at->second.events.empty(), "a sharer has a share");
-        events.shares.push_back({number, std::exchange(at->second.events, {}), up_to, false});
-    }
-    return events;
+std::vector<WatchEvent> WatchRegistry::take_gathered() {
+    sharers_.clear();
+    gathered_bytes_ = 0;
+    return std::exchange(gathered_, {});
 }
 
 WatchRegistry::News WatchRegistry::applied(LogIndex applied) {
     News news;
     end_forgotten(applied, news);
-    news.events = take_gathered(applied);
+    for (const WatchNumber number : sharers_) {
+        const auto at = watches_.find(number);
+        if (at == watches_.end()) continue;  // it ended between two turns of one batch
+        WatchShare share{number, std::exchange(at->second.events, {}), applied, false};
+        if (at->second.overflow) return_to_the_past(number, at->second, share);
+        news.events.shares.push_back(std::move(share));
+    }
+    news.events.events = take_gathered();
     return news;
+}
+
+// The watch gets the revisions that were gathered whole, and reads the rest from the log.
+void WatchRegistry::return_to_the_past(WatchNumber number, State& state, WatchShare& share) {
+    state.next = std::exchange(state.overflow, {});
+    std::erase_if(share.events, [&](std::uint32_t event) {
+        return LogIndex(gathered_[event].revision) >= state.next;
+    });
+    share.up_to = state.next.previous();
+    share.past = true;
+    present_.remove(state.key, number);
+    state.where = Where::waits;
+    if (share.events.empty()) go_on(number);
 }
 
 // ---- the past
@@ -181,12 +243,15 @@ WatchRegistry::News WatchRegistry::read(const LogRead& read, const OutcomeNotes&
     CHECK(bool(asked), "one piece is read at a time");
     if (std::exchange(stale_, false)) return news;
     const Piece piece = piece_of(read, asked, std::max(read.first, notes.first()), applied);
-    std::vector<WatchNumber> readers = choose_readers(piece, applied, news);
-    gather_past(read, piece, notes, readers, applied);
-    std::erase_if(readers, [&](WatchNumber number) { return forgotten_.contains(number); });
+    const std::vector<WatchNumber> readers = choose_readers(piece, applied, news);
+    if (readers.empty()) return news;
+    CHECK(gathered_.empty(), "the events of the present are sent before the past is read");
+    work_ = nullptr;
+    const ChangePosition reached = gather_past(read, piece, notes, readers, applied);
     end_forgotten(applied, news);
-    news.events = take_gathered(piece.end);
-    advance(readers, piece.end, applied, news);
+    for (const WatchNumber number : readers)
+        if (watches_.contains(number)) advance(number, reached, applied, news);
+    news.events.events = take_gathered();
     return news;
 }
 
@@ -226,50 +291,77 @@ std::vector<WatchNumber> WatchRegistry::choose_readers(const Piece& piece, LogIn
     return readers;
 }
 
-void WatchRegistry::gather_past(const LogRead& read, const Piece& piece, const OutcomeNotes& notes,
-                                const std::vector<WatchNumber>& readers, LogIndex applied) {
-    if (readers.empty()) return;
+// Reads from the position of the slowest reader, and returns the position at which the bound or the
+// piece ended the reading. At least one group of changes is read.
+ChangePosition WatchRegistry::gather_past(const LogRead& read, const Piece& piece,
+                                          const OutcomeNotes& notes,
+                                          const std::vector<WatchNumber>& readers,
+                                          LogIndex applied) {
     WatchIndex index;
-    std::optional<LookBack> look_back;
-    for (const WatchNumber number : readers) {
-        index.add(watches_.at(number).key, number);
-        if (past_ && watches_.at(number).previous) look_back.emplace(*past_, applied);
-    }
-    ChangeSinkOf sink([&](Change change) {
-        if (look_back) change.before = look_back->before(change);
-        gather(change, index);
-    });
-    for (const Batch& batch : read.batches)
-        if (piece.begin <= batch.header.first && batch.header.last() <= piece.end)
-            tell_changes(batch, notes, sink);
-}
-
-// The readers have been told everything up to `end`. There each of them moves to the present, waits
-// for its client, or queues for its next turn.
-void WatchRegistry::advance(const std::vector<WatchNumber>& readers, LogIndex end, LogIndex applied,
-                            News& news) {
-    absl::btree_map<WatchNumber, WatchShare*> shares;
-    for (WatchShare& share : news.events.shares) shares[share.watch] = &share;
+    ChangePosition from{piece.end.next()};
+    bool previous = false;
     for (const WatchNumber number : readers) {
         State& state = watches_.at(number);
-        CHECK(state.next <= end, "a reader gets on");
-        if (!std::exchange(state.begun, true))
-            news.begun.push_back({number, state.next.previous(), incarnation_.id});
-        state.next = end.next();
-        const auto share = shares.find(number);
-        if (end == applied) {
-            follow_present(number, state);
-        } else if (share != shares.end()) {
-            share->second->past = true;
-            state.where = Where::waits;
-        } else {
-            turns_.push_back(number);
-        }
+        index.add(state.key, number);
+        from = std::min(from, state.position());
+        previous = previous || state.previous;
+        if (state.held) share(number, state, add_event(*std::exchange(state.held, {})));
     }
+    gathered_bytes_ = 0;
+    auto batch = std::ranges::find_if(
+        read.batches, [&](const Batch& one) { return one.header.last() >= from.revision; });
+    std::optional<LookBack> look_back;
+    if (past_ && previous)
+        look_back.emplace(*past_, applied, [&, first = batch](ChangeSink& sink) {
+            tell_changes(*first, notes, sink, {from.revision},
+                         [&](const ChangePosition& next) { return next < from; });
+        });
+    ChangePosition at;
+    ChangeSinkOf sink([&](Change change) {
+        gathered_bytes_ += kReadCost;
+        if (look_back) change.before = look_back->before(change);
+        gather(change, index, at, UINT64_MAX);
+    });
+    const ContinueAt within_bound = [&](const ChangePosition& next) {
+        at = next;
+        return gathered_bytes_ < past_bytes_max_;
+    };
+    for (; batch != read.batches.end() && batch->header.last() <= piece.end; ++batch) {
+        const ChangePosition reached = tell_changes(*batch, notes, sink, from, within_bound);
+        if (reached.revision <= batch->header.last()) return reached;
+    }
+    return {piece.end.next()};
+}
+
+// Everything before `reached` was gathered for the reader. It now moves to the present, waits for
+// its client, or queues for its next turn.
+void WatchRegistry::advance(WatchNumber reader, const ChangePosition& reached, LogIndex applied,
+                            News& news) {
+    State& state = watches_.at(reader);
+    if (!std::exchange(state.begun, true))
+        news.begun.push_back({reader, state.next.previous(), incarnation_.id});
+    if (state.position() < reached) {
+        state.next = reached.revision;
+        state.group = reached.group;
+    }
+    WatchShare share{reader, std::exchange(state.events, {}), state.next.previous(),
+                     state.next <= applied};
+    const auto ends_in_open_revision = [&] {
+        return !share.events.empty() &&
+               LogIndex(gathered_[share.events.back()].revision) == state.next;
+    };
+    if (ends_in_open_revision()) {
+        state.held = gathered_[share.events.back()];
+        share.events.pop_back();
+        share.more = ends_in_open_revision();
+    }
+    if (share.past && share.events.empty()) return turns_.push_back(reader);
     // A watch that arrives at the present is told so, even if there was no change for it.
-    if (end == applied)
-        for (const WatchNumber number : readers)
-            if (!shares.contains(number)) news.events.shares.push_back({number, {}, end, false});
+    if (share.past)
+        state.where = Where::waits;
+    else
+        follow_present(reader, state);
+    news.events.shares.push_back(std::move(share));
 }
 
 WatchRegistry::News WatchRegistry::jumped(LogIndex applied) {

@@ -3,7 +3,8 @@
 //
 // A watch in the present is told of each change as it is applied. A watch in the past is told from
 // the log, piece by piece, until a piece ends at the applied index. There it moves to the present,
-// so it misses no change and gets none twice.
+// so it misses no change and gets none twice. The events that are gathered at a time are bounded:
+// beyond the bound a watch returns to the past, and a piece may end inside a revision.
 //
 // Owns: the watches, how far each of them is, whose turn it is to read the log. Takes values and
 // returns values: its owner, the state machine, sends and reads. Must not know: connections,
@@ -16,12 +17,13 @@
 #include <optional>
 #include <vector>
 
+#include "actors/options.hpp"
 #include "actors/state_machine/watch_index.hpp"
 #include "messages/local/local.hpp"
 #include "messages/local/watches.hpp"
-#include "storage/commands/changes.hpp"
-#include "storage/commands/outcome_notes.hpp"
+#include "storage/commands/change_history.hpp"
 #include "storage/kv/past.hpp"
+#include "storage/kv/work.hpp"
 
 namespace raftbus {
 
@@ -38,6 +40,11 @@ public:
         std::vector<WatchEnded> ended;
     };
 
+    // The bounds on gathered events are multiples of `piece_bytes`, the size of one read of the
+    // log.
+    explicit WatchRegistry(std::uint64_t piece_bytes = kPastPieceBytes)
+        : past_bytes_max_(8 * piece_bytes), present_bytes_max_(64 * piece_bytes) {}
+
     // Begins a watch, whose number no other watch has. `known_from`: the oldest revision that can
     // be told. If the watch begins in the past, there may be no news of it yet.
     News add(const Watch& watch, LogIndex applied, LogIndex known_from);
@@ -47,7 +54,11 @@ public:
     void go_on(WatchNumber watch);
 
     // Receives the changes of the batches that are applied next; null if no watch needs them.
-    ChangeSink* sink() { return present_.empty() ? nullptr : this; }
+    // Telling a change spends from `work`, unless that is null.
+    ChangeSink* sink(Work* work = nullptr) {
+        work_ = work;
+        return present_.empty() ? nullptr : this;
+    }
     // They are applied, up to that index.
     News applied(LogIndex applied);
 
@@ -73,8 +84,6 @@ public:
     void each_telling_previous(const std::function<void(const WatchedKey&, LogIndex)>& use) const;
 
     std::size_t size() const { return watches_.size(); }
-    // How often a change was noted for a watch, since the beginning.
-    std::uint64_t noted() const { return noted_; }
 
 private:
     enum class Where : std::uint8_t {
@@ -90,6 +99,12 @@ private:
         std::vector<std::uint32_t> events = {};  // its share of gathered_
         WatchOnly only = WatchOnly::all;
         bool previous = false;
+        std::uint64_t group = 0;  // the groups of changes of revision `next` that were gathered
+        // The last event of a revision that is not fully read. It waits until the registry knows
+        // whether another event follows.
+        std::optional<WatchEvent> held = {};
+        LogIndex overflow = {};  // the revision at which the bound stopped gathering; 0: it did not
+        ChangePosition position() const { return {next, group}; }
     };
     // A piece of the past that was read from the log.
     struct Piece {
@@ -102,19 +117,23 @@ private:
                           LogIndex applied);
 
     void on_change(const Change& change) override;
-    void gather(const Change& change, const WatchIndex& index);
-    std::uint32_t add_event(const Change& change, const client::Previous& previous);
+    void gather(const Change& change, const WatchIndex& index, const ChangePosition& at,
+                std::uint64_t bytes_max);
+    std::uint32_t add_event(WatchEvent event);
+    void share(WatchNumber number, State& state, std::uint32_t event);
     void end_forgotten(LogIndex applied, News& news);
-    WatchEvents take_gathered(LogIndex up_to);
+    void return_to_the_past(WatchNumber number, State& state, WatchShare& share);
     std::vector<WatchNumber> choose_readers(const Piece& piece, LogIndex applied, News& news);
-    void gather_past(const LogRead& read, const Piece& piece, const OutcomeNotes& notes,
-                     const std::vector<WatchNumber>& readers, LogIndex applied);
-    void advance(const std::vector<WatchNumber>& readers, LogIndex end, LogIndex applied,
-                 News& news);
+    ChangePosition gather_past(const LogRead& read, const Piece& piece, const OutcomeNotes& notes,
+                               const std::vector<WatchNumber>& readers, LogIndex applied);
+    void advance(WatchNumber reader, const ChangePosition& reached, LogIndex applied, News& news);
+    std::vector<WatchEvent> take_gathered();
     void follow_present(WatchNumber number, State& state);
     void end_compacted(WatchNumber watch, LogIndex first, News& news);
 
-    Incarnation incarnation_;  // of the state
+    const std::uint64_t past_bytes_max_, present_bytes_max_;  // of gathered_bytes_
+    Work* work_ = nullptr;                                    // of the turn that is applying
+    Incarnation incarnation_;                                 // of the state
     absl::btree_map<WatchNumber, State> watches_;
     WatchIndex present_;
     std::deque<WatchNumber> turns_;  // to read the past; may hold watches that have ended
@@ -122,8 +141,11 @@ private:
     bool stale_ = false;             // the result of that read will be useless
 
     const Past* past_ = nullptr;
-    absl::btree_set<WatchNumber> forgotten_;  // they have met a change whose previous value is gone
-    std::uint64_t noted_ = 0;
+    // Watches that have met a change which they cannot be told: with its revision if the value is
+    // gone, with 0 if the previous value is.
+    absl::btree_map<WatchNumber, LogIndex> forgotten_;
+    std::uint64_t gathered_bytes_ =
+        0;  // the memory of gathered_ and its shares, and the work on them
     std::vector<WatchEvent> gathered_;
     std::vector<WatchNumber> sharers_;  // watches with a share of them, in the order of the first
 };

@@ -232,8 +232,8 @@ ClientPort::UnreadReplies& ClientPort::unread_of(ByConnection& all, const Shared
     return found->second;
 }
 
-// Short messages are bounded by their number. A client that has read everything may always be sent
-// the next one.
+// Short messages are bounded by their number. A client that has read everything may be sent the
+// next one beyond the limits, but a long one only within a reserve.
 SendResult ClientPort::send(const StreamFrame& frame) {
     const std::uint64_t bytes = frame.body.size() + frame.route.size();
     if (bytes < kInlineBytesMax) return send(frame.route, copied_frame(frame.body.view()));
@@ -242,6 +242,9 @@ SendResult ClientPort::send(const StreamFrame& frame) {
     const std::uint64_t left = unread.left();
     if (left > 0 && (left + bytes > options.stream_bytes_per_client_max ||
                      streams_left_ + bytes > options.stream_bytes_max))
+        return SendResult::full;
+    constexpr std::uint64_t kHeldBackFrom = 16 << 10, kReserve = 32 << 20;
+    if (bytes >= kHeldBackFrom && streams_left_ > options.stream_bytes_max + kReserve)
         return SendResult::full;
     unread.given += bytes;
     streams_left_ += bytes;

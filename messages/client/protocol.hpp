@@ -97,7 +97,8 @@ struct Count {
 };
 struct History {
     Get get;
-    std::uint64_t limit = 1000;  // changes, from 1
+    std::uint64_t limit = 1000;                // changes, from 1
+    std::optional<std::uint64_t> offset = {};  // the number of the newest changes to leave out
 };
 
 struct GrantLease {
@@ -105,8 +106,9 @@ struct GrantLease {
 };
 // A valid renewal, whose leases read_renewal() lists.
 struct Renew {
-    std::string_view map;  // the request
-    bool many = false;     // it has a list
+    std::string_view map;     // the request
+    bool many = false;        // it has a list
+    std::uint32_t count = 0;  // of its leases
 };
 inline constexpr std::size_t kRenewedMax = 100'000;  // leases in that list
 struct Revoke {

@@ -29,7 +29,8 @@ bool is_plain(const Operation& operation) {
 std::optional<Operation> StoreOps::read(std::string_view op) {
     if (auto step = read_step(op)) return step;
     if (op == "TXN") return txn();
-    if (op == "HISTORY") return History{get(op), limit(History().limit)};
+    if (op == "HISTORY")
+        return History{get(op), limit(History().limit), fields_.number(Field::offset)};
     if (op == "SESSION") return OpenSession{positive(Field::ttl_ms).value_or(0)};
     if (op == "LEASE") return GrantLease{needed(op, Field::ttl_ms)};
     if (op == "RENEW") return renew();
@@ -157,8 +158,7 @@ TxnParts StoreOps::txn_parts() {
 Renew StoreOps::renew() {
     if (fields_.has(Field::lease) && fields_.has(Field::leases))
         bad("RENEW takes either 'lease' or 'leases', not both");
-    renewed();
-    return {body_, fields_.has(Field::leases)};
+    return {body_, fields_.has(Field::leases), static_cast<std::uint32_t>(renewed().size())};
 }
 
 std::vector<std::uint64_t> StoreOps::renewed() {
@@ -185,8 +185,7 @@ Configure StoreOps::configure() {
         std::string names;
         for (const Tunable& one : kTunables) names.append(names.empty() ? "" : ", ") += one.name;
         missing("CONFIG", "'name' (str), one of " + names);
-    } else if (setting.value &&
-               (*setting.value < tunable->least || *setting.value > tunable->most)) {
+    } else if (setting.value && !tunable->admits(*setting.value)) {
         bad(std::string(setting.name) + " must be from " + std::to_string(tunable->least) + " to " +
             std::to_string(tunable->most));
     }

@@ -117,9 +117,11 @@ void append_reply(std::string& out, const ReplyHead& head, const LeasesReply& re
     }
     map.array("leases", answer.leases.size());
     for (const LeaseInfo& lease : answer.leases) {
-        MapWriter one(out, listed ? 4 : 2);
+        const bool owned = listed && !lease.owner.empty();
+        MapWriter one(out, (listed ? 4 : 2) + owned);
         one.field("lease", lease.lease).field("ttl_ms", lease.ttl_ms);
         if (listed) one.field("left_ms", lease.left_ms).field("keys", lease.keys);
+        if (owned) one.field("owner", std::string_view(lease.owner));
     }
     if (listed) map.field("more", answer.more);
 }

@@ -45,7 +45,9 @@ struct HistoryQuery {
     std::uint64_t limit = 0;      // changes
     std::uint64_t bytes_max = 0;  // of values; at least one change is returned
     LogIndex as_of;               // later changes are left out; 0: none is
-    RAFTBUS_FIELDS(HistoryQuery, key, limit, bytes_max, as_of);
+    // If set, this many of the newest changes are left out, and a page may end inside a revision.
+    std::optional<std::uint64_t> offset = {};
+    RAFTBUS_FIELDS(HistoryQuery, key, limit, bytes_max, as_of, offset);
 };
 // Which request is answered with leases.
 enum class LeaseForm : std::uint8_t { list, renewed_one, renewed_many };
@@ -101,6 +103,11 @@ struct HistoryAnswer {
     bool more = false;
     RAFTBUS_FIELDS(HistoryAnswer, key, versions, first, more);
 };
+// The key's changes in this one revision hold more bytes than a page may.
+struct RevisionTooLarge {
+    std::uint64_t revision = 0, limit = 0;
+    RAFTBUS_FIELDS(RevisionTooLarge, revision, limit);
+};
 // The revision that was asked for is not from `first` to `newest`.
 struct OutOfReach {
     LogIndex asked, first, newest;
@@ -112,7 +119,8 @@ struct LeaseInfo {
     std::uint64_t lease = 0;
     std::uint64_t ttl_ms = 0;  // 0: it is gone
     std::uint64_t left_ms = 0, keys = 0;
-    RAFTBUS_FIELDS(LeaseInfo, lease, ttl_ms, left_ms, keys);
+    std::string owner = {};  // the user who asked for it; empty: none
+    RAFTBUS_FIELDS(LeaseInfo, lease, ttl_ms, left_ms, keys, owner);
 };
 struct LeaseAnswer {
     LeaseForm form = LeaseForm::list;
@@ -145,8 +153,14 @@ struct LaterAnswer {
 struct AskAgain {
     RAFTBUS_FIELDS(AskAgain);
 };
-using Answer = std::variant<GetAnswer, ScanAnswer, NoAnswer, LaterAnswer, AskAgain, CountAnswer,
-                            HistoryAnswer, OutOfReach, LeaseAnswer, QuotaAnswer>;
+// The query has had its turn and is not done. If its client still waits, ask `rest`.
+struct Unfinished {
+    RangeQuery rest;
+    RAFTBUS_FIELDS(Unfinished, rest);
+};
+using Answer =
+    std::variant<GetAnswer, ScanAnswer, NoAnswer, LaterAnswer, AskAgain, CountAnswer, HistoryAnswer,
+                 OutOfReach, LeaseAnswer, QuotaAnswer, RevisionTooLarge, Unfinished>;
 
 // gateway -> state machine: answer these queries once `at` is applied.
 struct ReadState {

@@ -76,12 +76,36 @@ struct Rejected {
     SharedBytes why;
     RAFTBUS_FIELDS(Rejected, why);
 };
-// The write is valid, but not for the state as it is. Nothing was done.
-enum class Obstacle : std::uint8_t { lease_expired, quota, not_a_number, too_large };
+// Why a valid write cannot be carried out. Sessions store these numbers, so new ones come last.
+enum class Obstacle : std::uint8_t {
+    lease_expired,    // `wanted` is the lease
+    quota_keys,       // `subject` is the quota's prefix
+    not_a_number,     // `subject` is the key
+    value_too_large,  // `subject` is the key
+    quota_bytes,      // `subject` is the quota's prefix
+    number_overflow,  // `subject` is the key
+    too_many_leases,
+    too_many_quotas,
+    lease_share,       // the user holds `wanted` of the `limit` leases, which is their share
+    too_much_written,  // the steps would write more bytes than one command may
+    too_much_walked,   // the conditions and COUNTs would visit more keys than one command may
+};
+// The write is valid, but not for the state as it is. Nothing was done. The gateway writes the
+// message, so that no wording is part of the replicated state.
 struct Obstructed {
     Obstacle by = Obstacle::lease_expired;
-    SharedBytes why;  // for the client: the cause and the next step
-    RAFTBUS_FIELDS(Obstructed, by, why);
+    std::uint64_t limit = 0;
+    std::uint64_t wanted = 0;  // what the write would have made of the limited amount
+    SharedBytes subject = {};  // at most kSubjectBytes of a key or prefix
+    // The message that a session stored before kKnowsBounds. If it is set, `by` is only one of the
+    // first four obstacles, and the other fields are empty.
+    SharedBytes stored_text = {};
+    // A message shows one byte less, and an ellipsis if the subject is longer.
+    static constexpr std::size_t kSubjectBytes = 65;
+    static SharedBytes subject_of(std::string_view key) {
+        return SharedBytes::copy(key.substr(0, kSubjectBytes));
+    }
+    RAFTBUS_FIELDS(Obstructed, by, limit, wanted, subject, stored_text);
 };
 // Leases were renewed.
 struct Renewed {

@@ -54,13 +54,14 @@ struct WatchEvent {
     bool previous = false;  // is among them
     RAFTBUS_FIELDS(WatchEvent, revision, pairs, previous);
 };
-// Which of the events one watch gets. The changes of one revision are never split.
+// Which of the events one watch gets. A large revision comes in several shares.
 struct WatchShare {
     WatchNumber watch;
     std::vector<std::uint32_t> events;  // places in WatchEvents::events, in the order of revisions
     LogIndex up_to;                     // all changes up to this revision have been reported
     bool past = false;                  // the rest waits for WatchCredit
-    RAFTBUS_FIELDS(WatchShare, watch, events, up_to, past);
+    bool more = false;  // the next share begins with an event of the last revision in this one
+    RAFTBUS_FIELDS(WatchShare, watch, events, up_to, past, more);
 };
 // state machine -> gateway: changes, and which watch gets which of them. Sent before the
 // OutcomesReady of the same entries, so that a watch knows everything up to there by then.

@@ -26,7 +26,7 @@ struct Versions {
 };
 
 // Known by this release.
-inline constexpr Versions kVersions{1, 8};
+inline constexpr Versions kVersions{1, 9};
 // From this version on, nodes know each other by their data directories
 // (actors/leader/formation.hpp).
 inline constexpr std::uint32_t kKnowsDisks = 3;
@@ -43,6 +43,9 @@ inline constexpr std::uint32_t kKnowsTraceContext = 7;
 // From this version on, the state may have leases, quotas and settings, and transactions work on
 // ranges, count and append.
 inline constexpr std::uint32_t kKnowsLeases = 8;
+// From this version on, the state machine bounds what a command causes and stores refusals as
+// codes.
+inline constexpr std::uint32_t kKnowsBounds = 9;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

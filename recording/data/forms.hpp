@@ -33,19 +33,21 @@ RAFTBUS_PARTS(GatewayOptions, cluster, version, versions, client, trace, moved, 
               scan_items_max, scan_bytes_max, session_patience, session_life_ms, watches_max,
               watches_per_client_max, watch_bytes_max, watch_id_bytes_max, proxied_silence_max,
               proxied_silence_scarce, watch_leaderless_max, streams, pieces, timeout_default,
-              timeout_max, history, collect_rate);
+              timeout_max, history, collect_rate, catches_up);
 
 RAFTBUS_PARTS(client::Limits, key_bytes_max, value_bytes_max, leases);
 RAFTBUS_PARTS(client::Failure, code, message, current, unknown, first, told, seq, incarnation,
               needs, time);
 RAFTBUS_PARTS(client::LogEntry, index, term, leader, kind, key, value);
 
-RAFTBUS_PARTS(OutcomeNoteLimits, page_bytes, bytes_max);
+RAFTBUS_PARTS(OutcomeNoteLimits, page_bytes, bytes_max, inline_bytes_max, appended_bytes_max);
+RAFTBUS_PARTS(CommandLimits, leases_max, quotas_max, lease_expiry_max, portion_before_commands,
+              portion_otherwise, written_bytes_max, walked_keys_max);
 RAFTBUS_PARTS(SessionLimits, sessions_max, numbers_max, outcome_bytes_max, bytes_max);
 RAFTBUS_PARTS(LargeValueOptions, threshold, cache_bytes, index_bytes_max, file_bytes, slack_bytes,
               collect_rate);
 RAFTBUS_PARTS(KvLayersOptions, flush_bytes, replay_bytes, replay_entries, outcome_notes, sessions,
-              values, history);
+              values, history, commands);
 RAFTBUS_PARTS(MachineOptions, state, log_end, past_piece_bytes, work_max, audit, archive);
 
 RAFTBUS_PARTS(StoredConfiguration, index, body);

@@ -18,8 +18,9 @@ namespace raftbus::sim {
 class StoreClients {
 public:
     // `fastest_clock`: of all nodes, in a million true microseconds.
-    StoreClients(Cluster& cluster, std::uint64_t seed, std::int64_t fastest_clock)
-        : cluster_(cluster), random_(seed), fastest_clock_(fastest_clock) {}
+    StoreClients(Cluster& cluster, std::uint64_t seed, std::int64_t fastest_clock,
+                 const CommandLimits& limits)
+        : cluster_(cluster), random_(seed), fastest_clock_(fastest_clock), limits_(limits) {}
 
     static constexpr std::string_view kPrefix = "store/";  // of their keys and routes
     static bool own(std::string_view key_or_route) { return key_or_route.starts_with(kPrefix); }
@@ -82,6 +83,7 @@ private:
     Cluster& cluster_;
     Random random_;
     const std::int64_t fastest_clock_;
+    const CommandLimits limits_;
     std::deque<Area> areas_;
     std::map<std::uint64_t, Area*> attempts_;    // by id
     std::map<std::uint64_t, Watching> watches_;  // by id

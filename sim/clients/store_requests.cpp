@@ -156,6 +156,9 @@ bool StoreClients::judge(Area& area, const Value& reply) {
     if (is_query(request)) return judge_read(area, reply);
     if (op == "CONFIG") return ok;
     if (op == "QUOTA" && reply["error"].text() == "QUOTA_EXCEEDED") return true;  // too many
+    if (reply["error"].text() == "TOO_LARGE")  // only a second range can exceed the limit
+        return !request["if"].list().empty() &&
+               limits_.walked_keys_max < CommandLimits().walked_keys_max;
     if (request["key"].text() == kSharedCounter) return ok && judge_counter(reply);
     const std::uint64_t revision = reply["revision"].number();
     if (ok && revision <= area.model.newest()) return false;
@@ -204,23 +207,35 @@ bool StoreClients::judge_history(const Area& area, const Value& reply) const {
             expected.push_back(Value::Map{{"revision", revision}, {"value", (*event)["value"]}});
         if (!known) break;
     }
-    const bool more = expected.size() > request["limit"].number();
-    if (more) expected.resize(request["limit"].number());
+    // A page ends between two revisions: at the last such place within the limit, or the first one.
+    const auto splits = [&](std::size_t size) {
+        return size < expected.size() &&
+               expected[size]["revision"].number() == expected[size - 1]["revision"].number();
+    };
+    std::size_t page = std::min<std::size_t>(expected.size(), request["limit"].number());
+    while (page > 1 && splits(page)) --page;
+    while (page > 0 && splits(page)) ++page;
+    const bool more = page < expected.size();
+    expected.resize(page);
     return reply["more"].is_true() == more && has_all_of(expected, reply["events"]);
 }
 
-// A lease is never gone early, never comes back, and has all of its keys or none.
+// A lease is never gone early, never comes back, and has all of its keys or none, unless it is
+// so large that it expires in portions.
 bool StoreClients::judge_lease(Area& area, const Value& reply) const {
     Lease& lease = area.lease;
     const std::string_view op = area.request["op"].text();
     const bool ok = reply["ok"].is_true();
     if (op == "LEASE") {
         lease = {reply["lease"].number(), reply["ttl_ms"].number(), area.asked};
-        return ok;
+        return ok || (reply["error"].text() == "QUOTA_EXCEEDED" &&
+                      limits_.leases_max < CommandLimits().leases_max);
     }
     if (op == "COUNT" && (lease.keys == 0 || !ok)) return reply["count"].number() == 0;
     if (!ok && reply["error"].text() != "LEASE_EXPIRED") return false;
-    if (op == "COUNT" ? reply["count"].number() == 0 : !ok) {
+    const std::uint64_t count = reply["count"].number();
+    const bool in_portions = lease.keys > limits_.lease_expiry_max && count < lease.keys;
+    if (op == "COUNT" ? count == 0 || in_portions : !ok) {
         // A renewal that needs no entry trusts that no clock is twice as fast as its gateway's.
         const auto ttl_us = static_cast<std::int64_t>(lease.ttl_ms) *
                             (fastest_clock_ > NodeClock::kTrueRate ? 875 : 1'000);

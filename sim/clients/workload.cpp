@@ -65,11 +65,12 @@ void Workload::start() {
     lockers_.start();
     if (options_.named) named_.start();
     if (options_.store) store_.start();
+    if (options_.store) limits_.start(options_.bulky);
     for (std::size_t c = 0; c < clients_.size(); ++c) later(c, options_.think_max);
 }
 
 bool Workload::idle() const {
-    return lockers_.idle() && store_.idle() &&
+    return lockers_.idle() && store_.idle() && limits_.idle() &&
            std::none_of(clients_.begin(), clients_.end(),
                         [](const Client& c) { return c.under_way || c.insists; });
 }
@@ -217,6 +218,7 @@ void Workload::on_reply(NodeId, const ClientFrame& frame) {
     if (WatchClients::own(frame.route)) return watchers_.on_reply(frame);
     if (LockClients::own(frame.route)) return lockers_.on_reply(frame);
     if (KeyClients::own(route)) return named_.on_reply(frame.body->view());
+    if (route == LimitClient::kRoute) return limits_.on_reply(frame.body->view());
     if (StoreClients::own(route)) return store_.on_reply(frame.body->view());
     if (!route.starts_with("client-")) throw RuleBroken("a reply to a client that does not exist");
     const std::size_t number = std::stoul(std::string(route.substr(7)));

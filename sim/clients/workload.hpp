@@ -11,6 +11,7 @@
 
 #include "sim/clients/client_frames.hpp"
 #include "sim/clients/key_clients.hpp"
+#include "sim/clients/limit_client.hpp"
 #include "sim/clients/lock_clients.hpp"
 #include "sim/clients/renewed_keys.hpp"
 #include "sim/clients/store_clients.hpp"
@@ -42,6 +43,8 @@ struct WorkloadOptions {
     std::size_t lockers = 0;        // clients that take locks, besides the others
     bool named = false;             // there are clients with keys, too
     bool store = false;             // and clients that use ranges, leases and the past
+    bool bulky = false;             // one of those sends requests of several KiB
+    CommandLimits limits;           // that the nodes have
     std::int64_t fastest_clock = 1'000'000;  // of all nodes, in a million true microseconds
 };
 
@@ -59,6 +62,7 @@ public:
         lockers_.calm_down();
         named_.stop();
         store_.stop();
+        limits_.stop();
     }
     // No operation is under way.
     bool idle() const;
@@ -158,7 +162,8 @@ private:
     WatchClients watchers_;
     LockClients lockers_;
     KeyClients named_{cluster_, ~options_.seed};
-    StoreClients store_{cluster_, options_.seed / 2, options_.fastest_clock};
+    StoreClients store_{cluster_, options_.seed / 2, options_.fastest_clock, options_.limits};
+    LimitClient limits_{cluster_, options_.seed / 5};
     bool stopping_ = false;
     std::uint64_t last_id_ = 0;
     std::size_t answered_ = 0;

@@ -149,6 +149,42 @@ void draw_small_limits(std::uint64_t seed, NodeOptions& node) {
     node.raft.incarnation_gap = one_of(random, kGaps);
 }
 
+// The limits on what commands cause, on watches, and on the work of one turn.
+void draw_command_limits(std::uint64_t seed, Plan& plan) {
+    Random random = stream(seed, 33);
+    KvLayersOptions& state = plan.node.state;
+    WorkloadOptions& load = plan.workload;
+    const auto sometimes = [&](std::uint64_t one_in, auto& limit, std::uint64_t least,
+                               std::uint64_t most) {
+        const std::uint64_t small = least + random.below(most - least + 1);
+        if (random.below(one_in) != 0) return false;
+        limit = small;
+        return true;
+    };
+    if (sometimes(16, plan.node.work_max, 1,
+                  3)) {  // a command takes several turns, so turns are short
+        plan.pace.work = Duration(0);
+        plan.pace.burst_max = std::min<Duration>(plan.pace.burst_max, 100us);
+        plan.pace.timer_max = std::min<Duration>(plan.pace.timer_max, 100us);
+    }
+    if (!load.store) return;
+    sometimes(4, state.commands.leases_max, 1, 4);
+    sometimes(4, state.commands.quotas_max, 1, 2);
+    if (sometimes(4, state.commands.lease_expiry_max, 1, 4))
+        state.commands.portion_before_commands = state.commands.portion_otherwise = 1;
+    sometimes(4, state.commands.written_bytes_max, 20'000, 50'000);
+    sometimes(4, state.commands.walked_keys_max, 0, 4);
+    sometimes(3, state.outcome_notes.inline_bytes_max, 0, 20);
+    sometimes(6, state.outcome_notes.appended_bytes_max, 0, 2'000);
+    if (sometimes(3, state.sessions.sessions_max, 3, 8)) load.session_life = {};
+    if (sometimes(6, state.sessions.bytes_max, 1'000, 4'000)) load.session_life = {};
+    if (!load.named && sometimes(8, plan.node.gateway.watches_max, 1, 2))
+        load.watchers = load.lockers = 0;  // these clients insist on a watch
+    load.limits = state.commands;
+    load.bulky = plan.node.raft.pieces.huge_bytes == PieceOptions().huge_bytes &&
+                 plan.node.work_max >= 1'000;
+}
+
 // In most runs many values count as large, and few of them are in memory.
 LargeValueOptions draw_values(std::uint64_t seed) {
     Random random = stream(seed, 13);
@@ -311,6 +347,7 @@ Plan make_plan(const RunOptions& options) {
     plan.clock_rates = draw_clocks(options, plan);
     plan.workload = draw_workload(options, plan);
     if (plan.workload.store) plan.node.state.history = draw_history(options.seed);
+    draw_command_limits(options.seed, plan);
     if (plan.workload.named) plan.node.gateway.keys = auth::Founding{KeyClients::key(0)};
     plan.strikes = draw_strikes(options, plan.faults);
     return plan;

@@ -33,6 +33,8 @@ struct Change {
     std::uint64_t ttl_ms = 0;
     // Only as it happens, and if the past wants the key: what it held.
     const std::optional<KvFound>* before = nullptr;
+    // Only from the log: an APPEND made the value, which is no longer kept. `value` is empty.
+    bool value_lost = false;
 };
 
 class ChangeSink {

@@ -216,11 +216,15 @@ std::optional<std::vector<std::uint64_t>> unpack_numbers(std::string_view bytes)
     return in.ok() ? std::optional(std::move(numbers)) : std::nullopt;
 }
 
+const char* validate(const Command& command) {
+    return complaint(command, has_key(command.kind), has_value(command.kind));
+}
+
 std::size_t append_command(std::string& body, const Command& command) {
     Sink sink{body};
     Packer packer(sink);
     const std::uint32_t fields = fields_of(command);
-    const char* const wrong = complaint(command, has_key(command.kind), has_value(command.kind));
+    const char* const wrong = validate(command);
     CHECK(!wrong, wrong);
     packer.pack_array(fields);
     packer.pack_uint8(static_cast<std::uint8_t>(command.kind));

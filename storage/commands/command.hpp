@@ -67,8 +67,11 @@ struct Command {
     bool operator==(const Command&) const = default;
 };
 
-// Appends the command to `body`. Allocates nothing but what the string needs to grow. Returns where
-// its value ends in the body, if it has one.
+// Returns why the log cannot hold the command, or null if the command is valid.
+const char* validate(const Command& command);
+
+// Appends the command, which must be valid, to `body`. Allocates nothing but what the string needs
+// to grow. Returns where its value ends in the body, if it has one.
 std::size_t append_command(std::string& body, const Command& command);
 
 // Walks over a body without copying.

@@ -12,9 +12,8 @@ namespace {
 
 bool can_be_set(const Command& setting) {
     const Tunable* tunable = find_tunable(setting.key);
-    return tunable && std::ranges::all_of(unpack_numbers(setting.value).value(), [&](auto value) {
-               return tunable->least <= value && value <= tunable->most;
-           });
+    return tunable && std::ranges::all_of(unpack_numbers(setting.value).value(),
+                                          [&](auto value) { return tunable->admits(value); });
 }
 
 bool only_deletes(const Transaction& transaction) {

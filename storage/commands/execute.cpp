@@ -7,6 +7,8 @@
 #include "messages/crc32c.hpp"
 #include "messages/raft/versions.hpp"
 #include "storage/commands/command_body.hpp"
+#include "storage/commands/lease_expiry.hpp"
+#include "storage/commands/leased_sessions.hpp"
 #include "storage/commands/permission.hpp"
 #include "storage/commands/store_commands.hpp"
 #include "storage/commands/transaction_execution.hpp"
@@ -68,7 +70,10 @@ public:
           parts_(parts),
           keys_(target, parts),
           body_(batch.body.view()),
-          digest_(parts.progress.digest) {}
+          digest_(parts.progress.digest),
+          lease_expiry_(parts, batch.header.kind == BatchKind::commands
+                                   ? parts.limits.portion_before_commands
+                                   : parts.limits.portion_otherwise) {}
 
     // False: not done yet.
     bool go_on(const Batch& batch, std::vector<CommandOutcome>* outcomes, ChangeSink* changes,
@@ -87,7 +92,7 @@ public:
 
     // The history of before has broken off at `index`: clients are told so.
     void begin_incarnation(std::uint64_t index) {
-        parts_.sessions.clear();
+        end_all_sessions(parts_);
         if (parts_.incarnation.cause == Incarnation::Cause::recovered)
             parts_.keyring.suspend_all_but_admins(LogIndex(index));
         parts_.outcome_notes.compact_before(LogIndex(index).next());
@@ -146,12 +151,10 @@ private:
             work.spend(Work::kCommand + Work::kFind);
             expire(*due, index);
         }
-        const bool awaited = header.kind == BatchKind::commands;
-        if (!expire_leases(index, awaited ? kSplitBeforeCommands : kSplitOtherwise, work))
-            return false;
+        if (!expire_leases(index, work)) return false;
         if (!parts_.sessions.expire(clock, sessions, work, ended_)) return false;
         std::sort(ended_.begin(), ended_.end());
-        for (const std::uint64_t session : ended_) note_gone(Gone::unused_session, index, session);
+        sessions_ended(Gone::unused_session, index, ended_);
         return true;
     }
 
@@ -171,29 +174,30 @@ private:
         note_gone(Gone::key, index, crc32c(key));
     }
 
-    // `split`: the portion of a lease that is too large to go at once. False: not done yet.
-    bool expire_leases(std::uint64_t index, std::size_t split, Work& work) {
-        for (;;) {
-            const auto next = parts_.leases.next();
-            if (!next || next->first > parts_.progress.clock) return true;
-            const std::uint64_t id = next->second;
-            const auto& keys = parts_.leases.find(id)->keys;
-            const bool fits = leased_gone_ + keys.size() <= kLeasedGoneAtOnce;
-            if (!fits && (lease_ended_ || leased_gone_ >= split)) return true;
+    // False: not done yet.
+    bool expire_leases(std::uint64_t index, Work& work) {
+        while (const std::uint64_t id = lease_expiry_.next()) {
             if (!work.left()) return false;
             work.spend(2 * Work::kCommand);
-            if (keys.empty()) {
+            const auto& keys = parts_.leases.find(id)->keys;
+            const bool ends = keys.empty();
+            if (ends) {
                 parts_.leases.remove(id);
                 parts_.sessions.close(id);
                 note_gone(Gone::lease, index, id);
-                lease_ended_ = true;
             } else if (const std::string key(*keys.begin()); keys_.ready(key, work)) {
                 expire_key(key, index);
             } else {
                 return false;
             }
-            ++leased_gone_;
+            lease_expiry_.done(ends);
         }
+        return true;
+    }
+
+    void sessions_ended(Gone why, std::uint64_t index, const Sessions::Ended& ended) {
+        for (const Sessions::Last& session : ended) note_gone(why, index, session.id);
+        keep_leased_sessions(ended, parts_);
     }
 
     // False: the value that the command tests has not come yet.
@@ -231,13 +235,24 @@ private:
         return outcome;
     }
 
+    Sessions::Verdict use_session(const Command& command, std::uint64_t index) {
+        const auto use = [&] {
+            return parts_.sessions.use(command.session, command.seq, index, parts_.progress.clock);
+        };
+        Sessions::Verdict verdict = use();
+        if (!std::holds_alternative<Sessions::Unknown>(verdict)) return verdict;
+        const auto ended = reopen_session(command.session, index, parts_);
+        if (!ended) return verdict;
+        sessions_ended(Gone::crowded_out_session, index, *ended);
+        return use();
+    }
+
     // A write of a session.
     std::optional<CommandOutcome> execute_once(const Command& command, std::uint64_t index,
                                                Work& work) {
         Sessions& sessions = parts_.sessions;
         if (!running_) {
-            const Sessions::Verdict verdict =
-                sessions.use(command.session, command.seq, index, parts_.progress.clock);
+            const Sessions::Verdict verdict = use_session(command, index);
             work.spend(sessions.take_cost());
             if (!std::holds_alternative<Sessions::Fresh>(verdict))
                 parts_.outcome_notes.add_nothing(index);
@@ -247,16 +262,16 @@ private:
         }
         std::optional<CommandOutcome> outcome = run(command, index, work);
         if (!outcome || !sessions.owner(command.session)) return outcome;  // it has revoked its own
-        for (const std::uint64_t gone : sessions.remember(command.session, command.seq, *outcome))
-            note_gone(Gone::crowded_out_session, index, gone);
+        if (std::holds_alternative<Denied>(*outcome)) return outcome;  // it may be allowed later
+        sessions_ended(Gone::crowded_out_session, index,
+                       sessions.remember(command.session, command.seq, *outcome));
         return outcome;
     }
 
     std::optional<CommandOutcome> run(const Command& command, std::uint64_t index, Work& work) {
         switch (command.kind) {
             case CommandKind::set:
-                if (command.ttl_ms || command.if_revision || command.if_value)
-                    work.spend(Work::kFind);
+                if (command.if_revision || command.if_value) work.spend(Work::kFind);
                 return set(command, index);
             case CommandKind::erase:
                 work.spend(Work::kFind);
@@ -313,7 +328,7 @@ private:
             parts_.outcome_notes.add_nothing(index);
             return Written{index, false};
         }
-        keys_.erase(command.key, KeyEvent::erase, found->expires_at);
+        keys_.erase(command.key, KeyEvent::erase);
         return Written{index, true};
     }
 
@@ -325,9 +340,9 @@ private:
     CommandOutcome open_session(const Command& command, std::uint64_t index) {
         const Duration life = std::chrono::milliseconds(command.ttl_ms);
         const std::uint64_t id = parts_.sessions.fresh_id(parts_.incarnation.id, index);
-        for (const std::uint64_t gone :
-             parts_.sessions.open(id, index, life, parts_.progress.clock, caller_.holder))
-            note_gone(Gone::crowded_out_session, index, gone);
+        sessions_ended(
+            Gone::crowded_out_session, index,
+            parts_.sessions.open(id, index, life, parts_.progress.clock, caller_.holder));
         return Written{id, false};
     }
 
@@ -373,12 +388,12 @@ private:
     KeyWriter keys_;
     CommandBody body_;
     std::uint64_t digest_;
+    LeaseExpiry lease_expiry_;
     std::uint32_t value_crc_ = 0;  // of the set under way: for its reference, and for the digest
     auth::Caller caller_;          // the author of the command under way
     bool advanced_ = false;
-    std::size_t gone_ = 0, leased_gone_ = 0;  // before this batch: keys; leases and their keys
-    bool lease_ended_ = false;
-    std::vector<std::uint64_t> ended_;  // sessions, before this batch
+    std::size_t gone_ = 0;   // keys, before this batch
+    Sessions::Ended ended_;  // before this batch
     std::array<std::optional<Command>, kReadAhead> commands_;
     std::uint64_t ahead_ = 0, at_ = 0;           // of these: as many were read, and carried out
     std::uint64_t done_ = 0;                     // commands of the batch

@@ -16,10 +16,6 @@ namespace raftbus {
 // The others expire with the next batches.
 inline constexpr std::size_t kKeysGoneAtOnce = 10'000;
 inline constexpr std::size_t kSessionsGoneAtOnce = 1'000;
-// And this many leases and their keys. Only a lease with more keys than that is split.
-inline constexpr std::size_t kLeasedGoneAtOnce = 2'000;
-// Its portions, until the rest is that small. Clients wait for a batch of commands.
-inline constexpr std::size_t kSplitBeforeCommands = 100, kSplitOtherwise = 1'000;
 
 // Executes a batch, which must follow what is applied (CHECKed), and moves `parts` on: first the
 // clock, then what is due expires, then the commands run. It takes as many turns as the work needs;

@@ -6,15 +6,9 @@ namespace raftbus {
 void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t crc,
                     Lifetime lifetime) {
     Change change{KeyEvent::set, key, value, revision_, traceparent_};
-    if (lifetime.expires_at || looks_up(key)) {
-        const std::optional<KvFound> old = target.find(key);
-        // A key that is renewed again and again must not leave an entry behind each time.
-        if (old && old->expires_at) parts.expiries.remove(old->expires_at, key);
-        replace(change, old, value.size());
-    }
-    const WallTime replaced = target.set(key, value, crc, revision_, lifetime.expires_at);
-    if (replaced) parts.expiries.remove(replaced, key);
-    if (lifetime.expires_at) parts.expiries.add(lifetime.expires_at, key);
+    if (looks_up(key)) replace(change, target.find(key), value.size());
+    target.set(key, value, crc, revision_, lifetime.expires_at);
+    parts.expiries.set(key, lifetime.expires_at);
     parts.leases.bind(key, lifetime.lease);
     if (!changes_) return;
     if (lifetime.lease) change.ttl_ms = parts.leases.find(lifetime.lease)->ttl_ms;
@@ -25,8 +19,7 @@ void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t 
     changes_->on_change(change);
 }
 
-void KeyWriter::erase(std::string_view key, KeyEvent event, WallTime expires_at) {
-    if (expires_at) parts.expiries.remove(expires_at, key);
+void KeyWriter::erase(std::string_view key, KeyEvent event) {
     parts.deletions.add(key, key, revision_);
     remove(key, event);
 }
@@ -35,6 +28,7 @@ void KeyWriter::remove(std::string_view key, KeyEvent event) {
     Change change{event, key, {}, revision_, traceparent_};
     if (looks_up(key)) replace(change, target.find(key), std::nullopt);
     target.erase(key);
+    parts.expiries.set(key, WallTime());
     parts.leases.bind(key, 0);
     if (changes_) changes_->on_change(change);
 }

@@ -21,10 +21,9 @@ public:
     virtual bool fetch(std::string_view key) = 0;
     // This value will be needed soon. It may come along with one that fetch() has to wait for.
     virtual void fetch_along(std::string_view key) = 0;
-    // Stores the value, whatever was there before. Returns when that was to expire, as far as this
-    // is known without a look-up; 0: never, or unknown. `crc` is the value's CRC32C.
-    virtual WallTime set(std::string_view key, std::string_view value, std::uint32_t crc,
-                         std::uint64_t revision, WallTime expires_at) = 0;
+    // Stores the value, whatever was there before. `crc` is the value's CRC32C.
+    virtual void set(std::string_view key, std::string_view value, std::uint32_t crc,
+                     std::uint64_t revision, WallTime expires_at) = 0;
     // Removes the key, which must be there.
     virtual void erase(std::string_view key) = 0;
     // Reads as far as the query allows, or the work reaches. In the latter case the answer says
@@ -73,8 +72,8 @@ public:
     }
     // `crc` is the value's CRC32C. A key that nothing keeps track of is not looked up.
     void set(std::string_view key, std::string_view value, std::uint32_t crc, Lifetime lifetime);
-    // The key is there. `expires_at`: when it was to expire, if the caller knows.
-    void erase(std::string_view key, KeyEvent event, WallTime expires_at = {});
+    // The key is there.
+    void erase(std::string_view key, KeyEvent event);
     // The same for one of a range, all of which the caller adds to the deletions at once.
     void erase_in_range(std::string_view key) { remove(key, KeyEvent::erase); }
 

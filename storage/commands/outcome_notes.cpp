@@ -20,6 +20,9 @@ static_assert(static_cast<std::uint64_t>(OutcomeNote::Kind::detail) == kKindMask
 static_assert(kIndexEnd <= UINT64_MAX >> kKindBits,
               "a difference of indexes fits besides the kind");
 
+// Marks the step of a detail that refers to a run.
+constexpr std::uint64_t kInRun = std::uint64_t{1} << 31;
+
 // `note` has the index of the note before. False if the bytes end too early.
 bool read_note(VarintReader& in, OutcomeNote& note) {
     const std::uint64_t head = in.number();
@@ -31,8 +34,9 @@ bool read_note(VarintReader& in, OutcomeNote& note) {
             note.missed.push_back(static_cast<std::uint32_t>(in.number()));
     } else if (note.kind != OutcomeNote::Kind::nothing) {
         note.key = in.sized();
-        if (note.kind == OutcomeNote::Kind::detail)
-            note.step = static_cast<std::uint32_t>(in.number());
+        const std::uint64_t step = note.kind == OutcomeNote::Kind::detail ? in.number() : 0;
+        note.step = static_cast<std::uint32_t>(step & ~kInRun);
+        note.in_run = (step & kInRun) != 0;
     }
     return in.ok();
 }
@@ -44,7 +48,8 @@ void append_note(std::string& page, const OutcomeNote& note, std::uint64_t befor
         for (const std::uint32_t missed : note.missed) append_varint(page, missed);
     } else if (note.kind != OutcomeNote::Kind::nothing) {
         append_sized(page, note.key);
-        if (note.kind == OutcomeNote::Kind::detail) append_varint(page, note.step);
+        if (note.kind == OutcomeNote::Kind::detail)
+            append_varint(page, note.step | (note.in_run ? kInRun : 0));
     }
 }
 
@@ -75,6 +80,26 @@ void OutcomeNotes::add(const OutcomeNote& note) {
     }
 }
 
+void OutcomeNotes::add_computed(std::uint64_t index, std::uint32_t step, std::string_view key,
+                                std::string_view value) {
+    OutcomeNote note{.index = index, .kind = OutcomeNote::Kind::detail, .key = value, .step = step};
+    std::string reference;
+    if (value.size() > limits_.inline_bytes_max) {
+        append_varint(reference, appended_.add(key, value, index));
+        append_varint(reference, value.size());
+        note.key = reference;
+        note.in_run = true;
+    }
+    add(note);
+}
+
+std::optional<std::string_view> OutcomeNotes::computed(const OutcomeNote& detail) const {
+    if (!detail.in_run) return detail.key;
+    VarintReader in(detail.key);
+    const std::uint64_t run = in.number();
+    return appended_.find(run, in.number());
+}
+
 std::vector<OutcomeNote> OutcomeNotes::between(LogIndex first, LogIndex last) const {
     std::vector<OutcomeNote> notes;
     auto page =
@@ -97,6 +122,7 @@ void OutcomeNotes::compact_before(LogIndex first) {
     first_ = first;
     first_changed_ = true;
     while (!pages_.empty() && pages_.front().last < first.value) drop_first_page();
+    appended_.compact_before(first.value);
 }
 
 void OutcomeNotes::drop_first_page() {
@@ -113,16 +139,17 @@ void ErasedKeys::add(std::string_view key) {
     if (!first_) first_ = key;
     const auto common =
         static_cast<std::size_t>(std::ranges::mismatch(key, last_).in1 - key.begin());
-    const std::size_t kept = note_.key.empty() ? 0 : common;
-    append_varint(note_.key, kept);
-    append_sized(note_.key, key.substr(kept));
+    const std::size_t kept = detail_.empty() ? 0 : common;
+    append_varint(detail_, kept);
+    append_sized(detail_, key.substr(kept));
     last_ = key;
-    if (note_.key.size() >= kDetailBytes) finish();
+    if (detail_.size() >= kDetailBytes) finish();
 }
 
 void ErasedKeys::finish() {
-    if (!note_.key.empty()) notes_.add(note_);
-    note_.key.clear();
+    note_.key = detail_;
+    if (!detail_.empty()) notes_.add(note_);
+    detail_.clear();
 }
 
 void ErasedKeys::each(const OutcomeNote& detail, const std::function<void(std::string_view)>& use) {
@@ -151,7 +178,6 @@ void OutcomeNotes::note_changes(KvTable& table) {
 }
 
 bool OutcomeNotes::load(std::string_view name, std::string_view content) {
-    CHECK(changed_.empty(), "what is loaded is older than what is added");
     if (name.empty() || name[0] != kSpace) return false;
     if (name.size() == 1) {
         if (content.size() != kBigEndianBytes) return false;
@@ -160,13 +186,20 @@ bool OutcomeNotes::load(std::string_view name, std::string_view content) {
         return true;
     }
     if (name.size() != 1 + kBigEndianBytes) return false;
-    Page page{big_endian_at(name.substr(1)), 0, std::string(content)};
+    Page page{big_endian_at(name.substr(1)), 0, {}};
     VarintReader reader(content);
     OutcomeNote note{.index = page.first};
     while (!reader.done())
         if (!read_note(reader, note)) return false;
     page.last = note.index;
     if (!pages_.empty() && page.first <= pages_.back().last) return false;
+    // Earlier releases noted the whole value for each APPEND, which can make a page of a gigabyte.
+    if (content.size() > std::max(limits_.bytes_max, OutcomeNoteLimits().bytes_max)) {
+        changed_.insert(page.first);
+        compact_before(LogIndex(page.last).next());
+        return true;
+    }
+    page.bytes = content;
     bytes_ += page.bytes.size();
     pages_.push_back(std::move(page));
     return true;
@@ -174,7 +207,7 @@ bool OutcomeNotes::load(std::string_view name, std::string_view content) {
 
 // A state written by a version without outcome notes lacks them for all that it has applied.
 void OutcomeNotes::loaded(LogIndex applied) {
-    first_changed_ = !first_known_;
+    first_changed_ = !first_known_ || !changed_.empty();
     if (!first_known_) first_ = applied.next();
 }
 

@@ -2,6 +2,7 @@
 #include "storage/commands/permission.hpp"
 
 #include "messages/access/gate.hpp"
+#include "storage/commands/leased_sessions.hpp"
 #include "storage/commands/transaction.hpp"
 
 namespace raftbus {
@@ -74,6 +75,10 @@ std::optional<Denied> denial(const Command& command, auth::Caller caller, const 
             return Denied{SharedBytes::copy("own lease")};
     }
     if (command.seq && sessions.owner(command.session).value_or(caller.holder) != caller.holder)
+        return Denied{SharedBytes::copy("own session")};
+    if (const Leases::Lease* lease =
+            command.seq ? lease_of_evicted(command.session, parts) : nullptr;
+        lease && lease->owner != caller.holder)
         return Denied{SharedBytes::copy("own session")};
     return std::nullopt;
 }

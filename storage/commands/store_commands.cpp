@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/commands/store_commands.hpp"
 
+#include <numeric>
+
+#include "messages/access/budget.hpp"
+#include "storage/commands/leased_sessions.hpp"
 #include "storage/commands/permission.hpp"
 #include "storage/commands/transaction_plan.hpp"
 
@@ -30,35 +34,58 @@ public:
     }
 
 private:
-    static Obstructed too_many(std::size_t most, const std::string& what) {
-        return {Obstacle::quota,
-                SharedBytes::own("a cluster holds at most " + std::to_string(most) + what)};
+    CommandOutcome refuse(CommandOutcome outcome) {
+        parts_.outcome_notes.add_nothing(revision_);
+        return outcome;
+    }
+
+    // On a secured cluster, each user leaves leases for the others.
+    std::optional<Obstructed> lease_limit() const {
+        const std::uint64_t all = parts_.leases.ids().size(), limit = parts_.limits.leases_max;
+        if (all >= limit) return Obstructed{Obstacle::too_many_leases, limit};
+        const std::uint32_t user = lease_user(caller_, parts_.keyring);
+        const std::uint64_t own = parts_.leases.owned_by(user);
+        if (user == 0 || parts_.version < kKnowsBounds || auth::within_fair_share(own, all, limit))
+            return std::nullopt;
+        return Obstructed{Obstacle::lease_share, limit, own};
     }
 
     // Leases and sessions draw their ids alike, so one id can name both.
     CommandOutcome grant() {
-        if (parts_.leases.ids().size() >= kLeasesMax)
-            return too_many(kLeasesMax, " leases: revoke some, or let keys share one");
+        if (const auto obstacle = lease_limit()) return refuse(*obstacle);
         std::uint64_t id = parts_.sessions.fresh_id(parts_.incarnation.id, revision_);
         while (parts_.leases.find(id) || parts_.sessions.owner(id)) id = id % (kIndexEnd - 1) + 1;
         parts_.leases.grant(id, command_.ttl_ms, clock_, caller_.holder);
         const bool with_session = !numbers_.empty();
         if (with_session)
-            parts_.sessions.open(id, revision_, std::chrono::milliseconds(numbers_[0]), clock_,
-                                 caller_.holder);
+            keep_leased_sessions(
+                parts_.sessions.open(id, revision_, std::chrono::milliseconds(numbers_[0]), clock_,
+                                     caller_.holder),
+                parts_);
         reply_.granted(id, command_.ttl_ms, with_session);
         return reply_.finish();
     }
 
+    // The order of renewals becomes the order in which sessions are evicted. A flush does not store
+    // the order of a request, so the leases are renewed in the order of their ids.
+    void begin_renewal() {
+        renewed_.ttl_ms.resize(numbers_.size());
+        order_.resize(numbers_.size());
+        std::iota(order_.begin(), order_.end(), std::size_t{0});
+        if (parts_.version >= kKnowsBounds)
+            std::ranges::sort(order_, {}, [&](std::size_t place) { return numbers_[place]; });
+    }
+
     std::optional<CommandOutcome> renew(Work& work) {
         const std::uint32_t user = lease_user(caller_, parts_.keyring);
-        while (renewed_.ttl_ms.size() < numbers_.size()) {
+        if (order_.empty()) begin_renewal();
+        for (; next_ < order_.size(); ++next_) {
             if (!work.left()) return std::nullopt;
             work.spend(2 * Work::kCommand);
-            const std::uint64_t id = numbers_[renewed_.ttl_ms.size()];
+            const std::uint64_t id = numbers_[order_[next_]];
             const Leases::Lease* lease = parts_.leases.alive(id, clock_);
-            renewed_.ttl_ms.push_back(lease && lease->usable_by(user) ? lease->ttl_ms : 0);
-            if (renewed_.ttl_ms.back() == 0) continue;
+            if (!lease || !lease->usable_by(user)) continue;
+            renewed_.ttl_ms[order_[next_]] = lease->ttl_ms;
             parts_.leases.renew(id, clock_);
             parts_.sessions.keep_alive(id, revision_, clock_);
             work.spend(parts_.sessions.take_cost());
@@ -66,10 +93,28 @@ private:
         return std::move(renewed_);
     }
 
+    // A REVOKE deletes keys, so its author must be allowed to write each of them. False: not done
+    // yet.
+    bool check_permissions(const Leases::Lease& lease, Work& work) {
+        if (checked_all_ || parts_.version < kKnowsBounds || !lease_user(caller_, parts_.keyring))
+            return true;
+        auth::Needs needs(parts_.keyring.holder(caller_).grant);
+        for (auto key = lease.keys.upper_bound(checked_); key != lease.keys.end() && needs.met();
+             ++key) {
+            if (!work.left()) return false;
+            work.spend(Work::kItem);
+            needs.write(checked_ = *key);
+        }
+        missing_ = needs.missing();
+        return checked_all_ = true;
+    }
+
     std::optional<CommandOutcome> revoke(Work& work) {
         const std::uint64_t id = numbers_[0];
         const Leases::Lease* lease = parts_.leases.alive(id, clock_);
-        if (!lease) return lease_is_gone(id);
+        if (!lease) return refuse(lease_is_gone(id));
+        if (!check_permissions(*lease, work)) return std::nullopt;
+        if (!missing_.empty()) return refuse(Denied{SharedBytes::copy(missing_)});
         while (!lease->keys.empty()) {
             const std::string key(*lease->keys.begin());
             if (!work.left() || !keys_.ready(key, work)) return std::nullopt;
@@ -91,10 +136,8 @@ private:
         if (const Quota* known = parts_.quotas.find(command_.key)) {
             quota_ = *known;
         } else if (limits && !walk_) {
-            if (parts_.quotas.all().size() >= kQuotasMax) {
-                parts_.outcome_notes.add_nothing(revision_);
-                return too_many(kQuotasMax, " quotas: remove one, or use a shorter prefix");
-            }
+            if (parts_.quotas.all().size() >= parts_.limits.quotas_max)
+                return refuse(Obstructed{Obstacle::too_many_quotas, parts_.limits.quotas_max});
             walk_.emplace(KeyInterval::of_prefix(command_.key));
         }
         while (walk_ && !walk_->done()) {
@@ -129,6 +172,12 @@ private:
     client::TxnReplyWriter reply_;
 
     Renewed renewed_;
+    std::vector<std::size_t> order_;  // places in numbers_, in the order of their renewal
+    std::size_t next_ = 0;            // in order_
+
+    std::string_view checked_;  // the last key of the lease whose permission was checked
+    bool checked_all_ = false;
+    std::string missing_;  // the permission that the author lacks
     ErasedKeys erased_;
     std::uint64_t deleted_ = 0;
     std::optional<RangeWalk> walk_;

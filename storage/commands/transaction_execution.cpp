@@ -31,11 +31,13 @@ public:
           target_(keys.target),
           revision_(keys.revision()),
           counts_all_(keys.parts.version >= kCountsVersion),
-          note_{revision_, OutcomeNote::Kind::transaction} {}
+          note_{revision_, OutcomeNote::Kind::transaction},
+          budget_(keys.parts) {}
 
     std::optional<CommandOutcome> go_on(Work& work) override {
         if (!plan_) {
             if (!test_conditions(work)) return std::nullopt;
+            if (const auto obstacle = budget_.obstacle()) return nothing_done(*obstacle);
             if (!succeeded_ && transaction_.alone) return nothing_done(condition_failed());
             choose_branch();
         }
@@ -46,8 +48,11 @@ public:
             if (plan_->obstacle()) return nothing_done(*plan_->obstacle());
             begin_steps();
         }
-        for (; at_ < steps_->size(); ++at_)
+        // A step pays when it is done. If it paid first, a small budget might leave it no work.
+        for (; at_ < steps_->size(); ++at_) {
             if (!work.left() || !carry_out((*steps_)[at_], work)) return std::nullopt;
+            work.spend(Work::kCommand + Work::kFind + (*steps_)[at_].value.size() / Work::kBytes);
+        }
         CHECK(!scanned_ && !walk_, "the last step has answered");
         if (note_.otherwise || !note_.missed.empty()) keys_.parts.outcome_notes.add(note_);
         return reply_->finish();
@@ -67,7 +72,7 @@ private:
 
     bool test_conditions(Work& work) {
         const KvParts& parts = keys_.parts;
-        for (; at_ < transaction_.conditions.size() && succeeded_; ++at_) {
+        for (; at_ < transaction_.conditions.size() && succeeded_ && !budget_.obstacle(); ++at_) {
             const TransactionCondition& condition = transaction_.conditions[at_];
             if (!work.left()) return false;
             if (condition.lease)
@@ -109,6 +114,8 @@ private:
                              part->items, [&](const Item& item) { return item.revision <= since; });
         }
         succeeded_ = succeeded_ && walked_ == condition.count.value_or(walked_);
+        // How far a failed walk got depends on the turns, but no condition follows it.
+        if (succeeded_) budget_.add(walked_);
         walk_.reset();
         return true;
     }
@@ -125,7 +132,7 @@ private:
         note_.otherwise = !succeeded_;
         for (TransactionStep& step : *steps_)
             if (step.sequence) step.key = named_.emplace_back(sequence_key(step.key, revision_));
-        plan_.emplace(*steps_, keys_, counts_all_ ? transaction_.bytes_max : UINT64_MAX);
+        plan_.emplace(*steps_, keys_, counts_all_ ? transaction_.bytes_max : UINT64_MAX, budget_);
     }
 
     void begin_steps() {
@@ -139,7 +146,6 @@ private:
     }
 
     bool carry_out(const TransactionStep& step, Work& work) {
-        work.spend(Work::kCommand + Work::kFind + step.value.size() / Work::kBytes);
         if (step.kind == StepKind::scan) return scan(step, work);
         if (step.kind == StepKind::count) return count(step, work);
         if (step.kind == StepKind::erase_range) return erase_range(step, work);
@@ -178,7 +184,7 @@ private:
 
     void erase(const TransactionStep& step, const std::optional<KvFound>& found) {
         if (found)
-            keys_.erase(step.key, KeyEvent::erase, found->expires_at);
+            keys_.erase(step.key, KeyEvent::erase);
         else
             note_.missed.push_back(erases_);
         ++erases_;
@@ -188,19 +194,19 @@ private:
     void modify(const TransactionStep& step, const std::optional<KvFound>& found) {
         const std::optional<std::string_view> old =
             found ? std::optional(found->value) : std::nullopt;
-        OutcomeNote note{revision_, OutcomeNote::Kind::detail,      {}, false,
-                         {},        static_cast<std::uint32_t>(at_)};
-        std::string& value = note.key;
+        std::string value;
         if (step.kind == StepKind::increment) {
             value = incremented(old, step.by).value();
             reply_->incremented(revision_, value);
         } else {
-            value.assign(old.value_or("")).append(step.value);
+            value.reserve(old.value_or("").size() + step.value.size());
+            value.append(old.value_or("")).append(step.value);
             reply_->appended(revision_, value.size());
         }
         keys_.set(step.key, value, crc32c(value),
                   {found ? found->expires_at : WallTime(), keys_.parts.leases.of(step.key)});
-        keys_.parts.outcome_notes.add(note);
+        keys_.parts.outcome_notes.add_computed(revision_, static_cast<std::uint32_t>(at_), step.key,
+                                               value);
     }
 
     // ---- steps on ranges
@@ -327,6 +333,7 @@ private:
     std::optional<TransactionPlan> plan_;            // once the branch is chosen
     std::optional<client::TxnReplyWriter> reply_;    // once the plan has found nothing in the way
     OutcomeNote note_;
+    WalkBudget budget_;         // of the conditions
     std::uint32_t erases_ = 0;  // steps that delete one key, so far
     std::uint64_t bytes_left_ = 0, items_left_ = 0;
 

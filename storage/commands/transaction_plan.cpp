@@ -3,6 +3,8 @@
 
 #include <charconv>
 
+#include "messages/raft/versions.hpp"
+
 namespace raftbus {
 namespace {
 
@@ -27,11 +29,24 @@ std::optional<std::string> incremented(std::optional<std::string_view> value, st
     return std::to_string(number);
 }
 
-Obstructed lease_is_gone(std::uint64_t lease) {
-    return {Obstacle::lease_expired,
-            SharedBytes::own("lease " + std::to_string(lease) +
-                             " has expired, was revoked, or never was one: ask for another")};
+WalkBudget::WalkBudget(const KvParts& parts)
+    : limit_(parts.version >= kKnowsBounds ? parts.limits.walked_keys_max : UINT64_MAX) {}
+
+std::optional<Obstructed> WalkBudget::obstacle() const {
+    if (sum_ - largest_ <= limit_) return std::nullopt;
+    return Obstructed{Obstacle::too_much_walked, limit_, sum_ - largest_};
 }
+
+TransactionPlan::TransactionPlan(std::span<const TransactionStep> steps, KeyWriter& keys,
+                                 std::uint64_t bytes_max, const WalkBudget& walked)
+    : steps_(steps),
+      keys_(keys),
+      bytes_max_(bytes_max),
+      quotas_(keys.parts.quotas),
+      walked_(walked),
+      measures_(walked.limited() &&
+                std::ranges::count(steps, StepKind::count, &TransactionStep::kind) + walked.used() >
+                    1) {}
 
 bool TransactionPlan::go_on(Work& work) {
     while (written_.size() < steps_.size() && !obstacle_ && bytes_ <= bytes_max_)
@@ -43,6 +58,7 @@ bool TransactionPlan::go_on(Work& work) {
 // False: not done yet.
 bool TransactionPlan::plan(const TransactionStep& step, Work& work) {
     const KvParts& parts = keys_.parts;
+    if (step.kind == StepKind::count && measures_ && !measure(step, work)) return false;
     if (step.lease && !parts.leases.alive(step.lease, parts.progress.clock))
         obstacle_ = lease_is_gone(step.lease);
     const bool returns = step.kind == StepKind::get || step.previous;
@@ -54,7 +70,29 @@ bool TransactionPlan::plan(const TransactionStep& step, Work& work) {
     if (returns) bytes_ += held->size.value_or(0);
     written_.push_back(after(step, *held));
     if (counts) quotas_.count(step.key, held->size, written_.back().size);
+    count_written(written_.back().size.value_or(0));
     return true;
+}
+
+// Counts the keys in the step's range as they are before the transaction. False: not done yet.
+bool TransactionPlan::measure(const TransactionStep& step, Work& work) {
+    if (!walk_) walk_.emplace(KeyInterval::of(step.key, step.end));
+    while (!walk_->done()) {
+        const std::optional<ScanAnswer> part = walk_->next(keys_.target, work);
+        if (!part) return false;
+        walk_keys_ += part->items.size();
+    }
+    walk_.reset();
+    walked_.add(std::exchange(walk_keys_, 0));
+    obstacle_ = walked_.obstacle();
+    return true;
+}
+
+void TransactionPlan::count_written(std::uint64_t bytes) {
+    const std::uint64_t limit = keys_.parts.limits.written_bytes_max;
+    written_bytes_ += bytes;
+    if (!obstacle_ && written_bytes_ > limit && keys_.parts.version >= kKnowsBounds)
+        obstacle_ = {Obstacle::too_much_written, limit, written_bytes_};
 }
 
 // What an earlier step has put there, or what is stored now. Nullopt: that has not come yet.
@@ -79,26 +117,20 @@ std::optional<TransactionPlan::Held> TransactionPlan::before(const TransactionSt
 }
 
 TransactionPlan::Held TransactionPlan::after(const TransactionStep& step, const Held& before) {
-    const auto obstruct = [&](Obstacle by, const std::string& why) {
-        obstacle_ = {by,
-                     SharedBytes::own("the value of '" + client::printable(step.key) + "' " + why)};
+    const auto obstruct = [&](Obstacle by, std::uint64_t limit = 0, std::uint64_t wanted = 0) {
+        obstacle_ = {by, limit, wanted, Obstructed::subject_of(step.key)};
     };
     if (step.kind == StepKind::set) return {step.value.size(), digits_of(step.value)};
     if (step.kind == StepKind::increment) {
         const auto number =
             before.size ? std::optional<std::string_view>(before.digits) : std::nullopt;
         if (const auto sum = incremented(number, step.by)) return {sum->size(), *sum};
-        obstruct(Obstacle::not_a_number,
-                 incremented(number, 0)
-                     ? "would no longer fit into 64 bits: nothing was done"
-                     : "is not a decimal number of 64 bits: SET it to one first");
+        obstruct(incremented(number, 0) ? Obstacle::number_overflow : Obstacle::not_a_number);
     }
     if (step.kind == StepKind::append) {
         const std::uint64_t size = before.size.value_or(0) + step.value.size();
         const std::uint64_t most = std::min(step.limit, kAppendedBytesMax);
-        if (size > most)
-            obstruct(Obstacle::too_large, "would be " + std::to_string(size) +
-                                              " bytes long; the limit is " + std::to_string(most));
+        if (size > most) obstruct(Obstacle::value_too_large, most, size);
         return {size, size <= kNumberBytesMax ? before.digits + std::string(step.value) : ""};
     }
     return {};

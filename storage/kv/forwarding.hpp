@@ -36,6 +36,7 @@ public:
     ScanAnswer scan(const ScanQuery& query) override { return state_->scan(query); }
     void expect(std::span<const std::string_view> keys) override { state_->expect(keys); }
     LargeValues& values() override { return state_->values(); }
+    std::uint64_t unflushed_bytes() const override { return state_->unflushed_bytes(); }
     bool wants_flush() const override { return state_->wants_flush(); }
     std::function<void()> begin_flush() override { return state_->begin_flush(); }
     bool end_flush() override { return state_->end_flush(); }

@@ -41,6 +41,7 @@ KvLayers::KvLayers(std::shared_ptr<KvBase> base, const KvLayersOptions& options,
 KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options,
                                   const ValueFiles* files) {
     Loaded loaded;
+    loaded.parts.limits = options.commands;
     loaded.parts.sessions = Sessions(options.sessions);
     loaded.parts.outcome_notes = OutcomeNotes(options.outcome_notes);
     loaded.parts.progress = base.progress();
@@ -146,13 +147,16 @@ ScanAnswer KvLayers::scan(const ScanQuery& query) {
     }
 }
 
+std::uint64_t KvLayers::unflushed_bytes() const {
+    return table_.bytes() + values_.unflushed_bytes() + parts_.unflushed_bytes();
+}
+
 bool KvLayers::wants_flush() const {
     if (frozen_) return !written_;  // true: put off; false: under way
     // A node needs its keyring at start, before any leader can tell it what is committed.
     if (parts_.keyring.changed() > flushed_.index) return true;
     const std::uint64_t replay = parts_.progress.applied.index.distance_from(flushed_.index);
-    return values_.wants_flush() ||
-           table_.bytes() + values_.unflushed_bytes() >= options_.flush_bytes ||
+    return values_.wants_flush() || unflushed_bytes() >= options_.flush_bytes ||
            replay_bytes_ >= options_.replay_bytes || replay >= options_.replay_entries;
 }
 
@@ -184,6 +188,7 @@ void KvLayers::freeze() {
     frozen_parts_->push_back(parts_.past.freeze(parts_.progress.applied.index));
     parts_.note_whole(table_);
     parts_.outcome_notes.note_changes(table_);
+    frozen_parts_->push_back(parts_.outcome_notes.appended().freeze());
     if (parts_.keyring.changed() > flushed_.index)
         table_.note(std::string(1, auth::Keyring::kSpace), parts_.keyring.encode());
     const std::size_t keys = table_.entries().size();
@@ -283,17 +288,16 @@ std::optional<KvFound> KvLayers::find_small(std::string_view key, Work& work) {
     return base_->find(key);
 }
 
-WallTime KvLayers::set(std::string_view key, std::string_view value, std::uint32_t crc,
-                       std::uint64_t revision, WallTime expires_at) {
+void KvLayers::set(std::string_view key, std::string_view value, std::uint32_t crc,
+                   std::uint64_t revision, WallTime expires_at) {
     if (values_.takes(key, value)) {
-        if (const auto old = values_.set(key, value, crc, revision, expires_at))
-            return old->expires_at;
+        if (values_.set(key, value, crc, revision, expires_at)) return;
         value = {};  // the table only gives the key its place in the order
     } else {
         values_.erase(key);
     }
     gaps_.key_set(key);
-    return table_.set(key, value, revision, expires_at);
+    table_.set(key, value, revision, expires_at);
 }
 
 void KvLayers::erase(std::string_view key) {

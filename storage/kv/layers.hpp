@@ -75,6 +75,7 @@ struct KvLayersOptions {
     SessionLimits sessions;  // the same on all nodes
     LargeValueOptions values;
     HistoryLimits history;
+    CommandLimits commands;  // the same on all nodes
 };
 // nullopt if the state can be kept with them.
 std::optional<OptionFault> fault_in(const KvLayersOptions& options);
@@ -119,6 +120,7 @@ public:
         values_.index().expect(keys);
     }
 
+    std::uint64_t unflushed_bytes() const override;
     bool wants_flush() const override;
     // The work keeps the base and the frozen table alive, not this object.
     std::function<void()> begin_flush() override;
@@ -139,8 +141,8 @@ private:
     std::optional<KvFound> find_small(std::string_view key, Work& work);
     bool fetch(std::string_view key) override;
     void fetch_along(std::string_view key) override { values_.read_ahead(key); }
-    WallTime set(std::string_view key, std::string_view value, std::uint32_t crc,
-                 std::uint64_t revision, WallTime expires_at) override;
+    void set(std::string_view key, std::string_view value, std::uint32_t crc,
+             std::uint64_t revision, WallTime expires_at) override;
     void erase(std::string_view key) override;
     std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) override;
     std::optional<ScanAnswer> step(const ScanQuery& query, bool in_parts, Work& work);

@@ -85,6 +85,7 @@ Past::Undo Past::add(const Undo& undo) {
     append_undo(page, undo);
     index(undo, (first_page_ + pages_.size() - 1) * kPageBytes + offset, page.size() - offset);
     ++added_;
+    unflushed_ += page.size() - offset;
     return undo_in(std::string_view(page).substr(offset));
 }
 
@@ -225,6 +226,7 @@ std::function<void(KvTable&)> Past::freeze(LogIndex applied) {
     } else if (stored_up_to_) {
         notes.emplace_back(std::string(1, kSpace), nullptr);
     }
+    unflushed_ = 0;
     stored_up_to_ = whole_since_ ? std::optional(applied) : std::nullopt;
     return [notes = std::move(notes)](KvTable& table) {
         for (const auto& [name, content] : notes)

@@ -75,6 +75,10 @@ public:
     // The keys that have records.
     const absl::btree_set<std::string_view>& keys() const { return ordered_; }
     std::uint64_t bytes() const { return bytes_; }
+    // The bytes of the history that the next flush has to copy.
+    std::uint64_t unflushed_bytes() const {
+        return whole_since_ ? std::min(unflushed_, bytes_) : 0;
+    }
 
     // ---- the layer beneath
 
@@ -123,7 +127,8 @@ private:
     KeyHash<std::unique_ptr<Entry>> entries_;
     absl::btree_set<std::string_view> ordered_;  // their keys
     std::uint64_t bytes_ = 0;
-    std::size_t added_ = 0;  // since the last trim
+    std::uint64_t unflushed_ = 0;  // bytes that were added since the last flush
+    std::size_t added_ = 0;        // since the last trim
 
     std::uint64_t stored_begin_ = 0, stored_end_ = 0;  // pages in the layer beneath
     std::optional<LogIndex> stored_up_to_;             // nullopt: it has no history

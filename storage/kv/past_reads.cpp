@@ -12,6 +12,9 @@ constexpr std::uint64_t kReadAtOnce = 1'024;  // keys of the present, if not all
 // Keys of the past that one part passes whatever work is left: the present's were read already.
 constexpr std::uint64_t kPastKeysAtOnce = 4'096;
 
+// A page of HISTORY grows to this size rather than end inside its only revision.
+constexpr std::uint64_t kRevisionBytesMax = 16 << 20;
+
 std::optional<OutOfReach> out_of_reach(KvState& state, const KeyInterval& keys, LogIndex as_of) {
     const LogIndex applied = state.applied().index;
     const LogIndex first = state.past().first(keys, applied);
@@ -156,7 +159,6 @@ Answer get_as_of(KvState& state, const GetQuery& query, Work& work) {
     return answer;
 }
 
-// Each change has written what the next one has replaced.
 Answer history_of(KvState& state, const HistoryQuery& query, Work& work) {
     const std::string_view key = query.key.view();
     const LogIndex applied = state.applied().index, as_of = query.as_of ? query.as_of : applied;
@@ -164,25 +166,41 @@ Answer history_of(KvState& state, const HistoryQuery& query, Work& work) {
     if (auto beyond = out_of_reach(state, keys, as_of)) return *beyond;
     const Past& past = state.past();
     const LogIndex first = past.first(keys, applied);
-    HistoryAnswer answer{query.key, {}, std::max(first, LogIndex(1))};
-    std::optional<Item> held = std::get<GetAnswer>(get_as_of(state, {query.key, as_of}, work)).item;
-    std::uint64_t bytes = 0;
-    const auto add = [&](KeyEvent event, std::uint64_t revision) {
+    // The key's versions are numbered from 0, which is what the key held at `first`. The value that
+    // a change wrote is the before-image of the next change.
+    const std::size_t changes = past.changes_after(key, first);
+    const auto version = [&](std::size_t n) -> std::optional<KeyVersion> {
+        const std::optional<Item> held =
+            n < changes ? item_of(past.after(key, first, n)->before) : state.get_some(key, work);
         const SharedBytes value = held ? held->value : SharedBytes();
-        bytes += key.size() + value.size();
-        work.spend(Work::kItem + value.size() / Work::kBytes);
-        answer.more = answer.versions.size() >= query.limit ||
-                      (bytes > query.bytes_max && !answer.versions.empty());
-        if (!answer.more) answer.versions.push_back({event, value, revision});
-        return !answer.more;
+        work.spend(Work::kFind + value.size() / Work::kBytes);
+        if (n > 0) {
+            const Past::Undo undo = past.after(key, first, n - 1).value();
+            return KeyVersion{undo.event, value, undo.revision};
+        }
+        if (!held) return std::nullopt;
+        return KeyVersion{KeyEvent::set, value, held->revision};
     };
-    for (std::size_t n = past.changes_after(key, first) - past.changes_after(key, as_of);
-         n-- > 0;) {
-        const Past::Undo undo = past.after(key, first, n).value();
-        if (!add(undo.event, undo.revision)) return answer;
-        held = item_of(undo.before);
+    HistoryAnswer answer{query.key, {}, std::max(first, LogIndex(1))};
+    std::vector<KeyVersion>& page = answer.versions;
+    std::size_t left = changes - past.changes_after(key, as_of) + 1;
+    left -= std::min<std::uint64_t>(left, query.offset.value_or(0));
+    for (std::uint64_t bytes = 0; left > 0 && !answer.more; --left) {
+        std::optional<KeyVersion> next = version(left - 1);
+        if (!next) break;
+        bytes += key.size() + next->value.size();
+        const bool full = page.size() >= query.limit || (bytes > query.bytes_max && !page.empty());
+        // Without an offset the next page begins at a revision, so this page holds whole ones.
+        const bool inside = full && !query.offset && page.back().revision == next->revision;
+        if (inside && page.front().revision == next->revision) {
+            if (bytes > kRevisionBytesMax)
+                return RevisionTooLarge{next->revision, kRevisionBytesMax};
+        } else if (full) {
+            while (inside && page.back().revision == next->revision) page.pop_back();
+            answer.more = true;
+        }
+        if (!answer.more) page.push_back(*std::move(next));
     }
-    if (held) add(KeyEvent::set, held->revision);
     return answer;
 }
 

@@ -20,6 +20,8 @@
 //   'w' + key        -> the lease that the key goes with; or a deletion
 //   'x' + time + key -> nothing: the key may expire then (storage/parts/expiries.hpp); or a
 //                       deletion
+//   'y' + number     -> a value that APPENDs have made (storage/commands/appended_values.hpp); or a
+//                       deletion
 //
 // Owns: these formats, and the message that says that they are damaged. Must not know: RocksDB.
 #pragma once

@@ -98,6 +98,8 @@ public:
     // These keys will be asked for next. Only makes them faster to find.
     virtual void expect(std::span<const std::string_view> keys) = 0;
 
+    // Roughly the memory that has gathered since the last flush began.
+    virtual std::uint64_t unflushed_bytes() const = 0;
     // True if enough has gathered in memory for a flush to be worth it, and no flush is under way.
     virtual bool wants_flush() const = 0;
     // Freezes what is in memory and returns the work that makes it durable, together with

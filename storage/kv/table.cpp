@@ -3,6 +3,7 @@
 
 #include <sys/mman.h>
 
+#include <algorithm>
 #include <cstring>
 #include <new>
 #include <type_traits>
@@ -42,23 +43,25 @@ WallTime KvTable::Record::expires_at() const {
     return at;
 }
 
-WallTime KvTable::set(std::string_view key, std::string_view value, std::uint64_t revision,
-                      WallTime expires_at) {
+void KvTable::set(std::string_view key, std::string_view value, std::uint64_t revision,
+                  WallTime expires_at) {
     const std::size_t before = expires_at ? sizeof expires_at : 0;
     const std::size_t bytes = before + value.size();
     CHECK(bytes <= kRecordBytesMax, "`room` has 31 bits");
     CHECK(revision != 0, "revision 0 means that a key is absent");
     Record*& at = record(key);
     if (!at) ++more_keys_;
-    const WallTime replaced = at ? at->expires_at() : WallTime();
-    if (!at || at->room < bytes) at = make_record(bytes);
+    // The arena keeps every record, so a value that grows must outgrow only a few of them.
+    if (!at)
+        at = make_record(bytes);
+    else if (const std::size_t room = at->room; room < bytes)
+        at = make_record(std::clamp(room + room / 2, bytes, kRecordBytesMax));
     CHECK(at->room >= bytes, "the value fits into the record");
     if (expires_at) std::memcpy(at->bytes(), &expires_at, sizeof expires_at);
     value.copy(at->bytes() + before, value.size());
     at->size = static_cast<std::uint32_t>(value.size());
     at->timed = bool(expires_at);
     at->revision = revision;
-    return replaced;
 }
 
 void KvTable::erase(std::string_view key) {

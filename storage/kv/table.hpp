@@ -75,10 +75,8 @@ public:
     // `keys`: how many there may be soon; the table grows beyond that.
     explicit KvTable(std::size_t keys = 0) { index_.reserve(keys); }
 
-    // Returns when the record that it replaces in this table was to expire; 0: never, or there
-    // was no record.
-    WallTime set(std::string_view key, std::string_view value, std::uint64_t revision,
-                 WallTime expires_at = {});
+    void set(std::string_view key, std::string_view value, std::uint64_t revision,
+             WallTime expires_at = {});
     void erase(std::string_view key);
     // A named record to be written along with the keys; nullopt: its deletion. The first byte of
     // the name says which part of the state it belongs to.

@@ -25,6 +25,9 @@ public:
 
     // Deletions are added from this revision on. Only the first call counts.
     void begin_at(std::uint64_t revision) { begun_ = begun_.value_or(revision); }
+    // From kKnowsBounds on, a deletion replaces only its own part of an older interval. Before, the
+    // intervals that it touched became one, so a wide interval stayed new for ever.
+    void split_intervals(bool split) { split_ = split; }
     // Keys from `first` to `last`, inclusive, were deleted. Revisions never fall.
     void add(std::string_view first, std::string_view last, std::uint64_t revision);
     // False: no key with that prefix was deleted after that revision.
@@ -36,14 +39,18 @@ public:
     bool load(std::string_view content);
 
 private:
+    // Both ends are inclusive. Two intervals share at most one end, so both ends ascend together.
     struct Interval {
-        std::string first;
-        std::uint64_t revision = 0;
+        std::string last, first;
+        auto operator<=>(const Interval&) const = default;
     };
+    void add_merging(Interval added, std::uint64_t revision);
+    void add_splitting(Interval added, std::uint64_t revision);
     void coarsen();
 
     std::optional<std::uint64_t> begun_;
-    absl::btree_map<std::string, Interval, std::less<>> by_last_;  // no two overlap
+    bool split_ = false;
+    absl::btree_map<Interval, std::uint64_t> revisions_;  // of the last deletion in each
 };
 
 }  // namespace raftbus

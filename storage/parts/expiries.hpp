@@ -2,20 +2,22 @@
 // expiries: which keys expire, and when: an index over the expires_at of their records, in the
 // order of (time, key), all of it in memory.
 //
-// Owns: the index, and what of it has changed since the last flush. An entry may be stale: the
-// key's record says whether it still expires then. So a SET without a time need not look up the
-// record that it replaces if that is beneath the newest table. Must not know: records, clocks.
+// Owns: the index, and what of it has changed since the last flush. Each key has at most one entry,
+// except in a state of an earlier release: that may hold stale ones, so the key's record says
+// whether the key still expires when an entry is due. Must not know: records, clocks.
 #pragma once
 
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "messages/types.hpp"
+#include "storage/kv/key_hash.hpp"
 
 namespace raftbus {
 
@@ -29,7 +31,10 @@ public:
         auto operator<=>(const Entry&) const = default;
     };
 
-    void add(WallTime at, std::string_view key);
+    // The key expires at that time from now on; 0: never.
+    void set(std::string_view key, WallTime at) {
+        if (at || !entries_.empty()) replace(key, at);
+    }
     // Does nothing if there is no such entry.
     void remove(WallTime at, std::string_view key);
     // The first entry whose time is `clock` or earlier; null if nothing is due. Valid until the
@@ -39,6 +44,8 @@ public:
     std::optional<WallTime> next() const;
     std::size_t size() const { return entries_.size(); }
 
+    // The number of entries that the next flush has to write or delete.
+    std::size_t changed() const { return changed_.size(); }
     // What has changed since the last call. True: the entry is there; false: it was removed.
     using Changes = absl::btree_map<Entry, bool>;
     Changes take_changes() { return std::exchange(changed_, {}); }
@@ -51,7 +58,16 @@ public:
     static constexpr char kSpace = 'x';
 
 private:
+    struct Timed {
+        OwnedKey key;
+        WallTime at;
+    };
+    void replace(std::string_view key, WallTime at);
+    Timed& timed(std::string_view key);
+    void record_change(Entry entry, bool there);
+
     absl::btree_set<Entry> entries_;
+    KeyHash<std::unique_ptr<Timed>> by_key_;  // the time of one entry of each key
     Changes changed_;
 };
 

@@ -16,6 +16,7 @@ void Leases::grant(std::uint64_t id, std::uint64_t ttl_ms, WallTime clock, std::
 
 Leases::Held& Leases::add(std::uint64_t id, const Lease& lease) {
     ids_.insert(id);
+    ++owned_[lease.owner];
     due_.insert({lease.expires_at, id});
     return by_id_.find_or(Held::Id{id}.view(), [&] {
         return std::make_unique<Held>(Held{{id}, lease});
@@ -25,11 +26,28 @@ Leases::Held& Leases::add(std::uint64_t id, const Lease& lease) {
 void Leases::renew(std::uint64_t id, WallTime clock) {
     Held* const found = held(id);
     CHECK(found && found->lease.expires_at > clock, "a lease that has ended stays so");
-    Lease& lease = found->lease;
-    const Duration lasts = std::chrono::milliseconds(lease.ttl_ms) + renewal_slack(lease.ttl_ms);
-    due_.erase({lease.expires_at, id});
-    lease.expires_at = WallTime(clock.value + lasts.count());
-    due_.insert({lease.expires_at, id});
+    const std::uint64_t ttl_ms = found->lease.ttl_ms;
+    const Duration lasts = std::chrono::milliseconds(ttl_ms) + renewal_slack(ttl_ms);
+    reschedule(*found, WallTime(clock.value + lasts.count()));
+}
+
+void Leases::end(std::uint64_t id, WallTime clock) {
+    Held* const found = held(id);
+    CHECK(found != nullptr, "only a lease that exists can end");
+    reschedule(*found, std::min(found->lease.expires_at, clock));
+}
+
+void Leases::reschedule(Held& held, WallTime expires_at) {
+    due_.erase({held.lease.expires_at, held.key.id});
+    held.lease.expires_at = expires_at;
+    due_.insert({expires_at, held.key.id});
+    note(held);
+}
+
+void Leases::set_evicted(std::uint64_t id, std::optional<std::uint64_t> seq) {
+    Held* const found = held(id);
+    CHECK(found != nullptr, "only a lease that exists has a session");
+    found->lease.evicted_at_seq = seq;
     note(*found);
 }
 
@@ -39,6 +57,7 @@ void Leases::remove(std::uint64_t id) {
     note(*found).removed = true;
     due_.erase({found->lease.expires_at, id});
     ids_.erase(id);
+    --owned_[found->lease.owner];
     by_id_.erase(Held::Id{id}.view());
 }
 
@@ -78,9 +97,14 @@ std::uint64_t Leases::of(std::string_view key) const {
     return bound ? bound->lease : 0;
 }
 
-std::optional<std::pair<WallTime, std::uint64_t>> Leases::next() const {
-    if (due_.empty()) return std::nullopt;
-    return *due_.begin();
+std::optional<Leases::Deadline> Leases::next(const Deadline& after) const {
+    const auto found = due_.upper_bound(after);
+    return found == due_.end() ? std::nullopt : std::optional(*found);
+}
+
+std::uint64_t Leases::owned_by(std::uint32_t owner) const {
+    const auto found = owned_.find(owner);
+    return found == owned_.end() ? 0 : found->second;
 }
 
 // ---- the layer beneath
@@ -92,8 +116,8 @@ Leases::Change& Leases::note(Held& held) {
         held.change = frozen_ + changed_.leases.size();
     }
     const Lease& lease = held.lease;
-    return changed_.leases[held.change - frozen_ - 1] = {held.key.id, lease.ttl_ms,
-                                                         lease.expires_at, lease.owner};
+    return changed_.leases[held.change - frozen_ - 1] = {
+               held.key.id, lease.ttl_ms, lease.expires_at, lease.owner, lease.evicted_at_seq};
 }
 
 std::function<void(KvTable&)> Leases::freeze() {
@@ -107,6 +131,7 @@ std::function<void(KvTable&)> Leases::freeze() {
                 append_varint(content.emplace(), change.ttl_ms);
                 append_varint(*content, static_cast<std::uint64_t>(change.expires_at.value));
                 append_varint(*content, change.owner);
+                if (change.evicted_at_seq) append_varint(*content, *change.evicted_at_seq);
             }
             table.note(name, std::move(content));
         }
@@ -124,8 +149,9 @@ bool Leases::load(std::string_view name, std::string_view content) {
     }
     if (name.size() != 1 + kBigEndianBytes) return false;
     const std::uint64_t id = big_endian_at(name.substr(1));
-    const Lease lease{in.number(), WallTime(static_cast<std::int64_t>(in.number())),
-                      static_cast<std::uint32_t>(in.number())};
+    Lease lease{in.number(), WallTime(static_cast<std::int64_t>(in.number())),
+                static_cast<std::uint32_t>(in.number())};
+    if (!in.done()) lease.evicted_at_seq = in.number();
     if (!in.ok() || held(id)) return false;
     add(id, lease);
     return true;

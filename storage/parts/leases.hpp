@@ -23,8 +23,6 @@ namespace raftbus {
 
 class KvTable;
 
-inline constexpr std::size_t kLeasesMax = 1'000'000;
-
 // A renewal in the log lasts this much longer than the lease's time, so that those which follow it
 // closely need no entry of their own (actors/gateway/renewals.hpp).
 constexpr Duration renewal_slack(std::uint64_t ttl_ms) {
@@ -37,6 +35,9 @@ public:
         std::uint64_t ttl_ms = 0;
         WallTime expires_at;
         std::uint32_t owner = 0;  // the place in the keyring of the name that asked for it, or 0
+        // Set while the lease's session is evicted from memory: the highest number that the session
+        // had executed. The session's next write opens it again.
+        std::optional<std::uint64_t> evicted_at_seq = {};
         absl::btree_set<std::string_view> keys = {};
         // `name`: a place in the keyring; 0: one that may use all leases.
         bool usable_by(std::uint32_t name) const { return name == 0 || name == owner; }
@@ -46,6 +47,10 @@ public:
     void grant(std::uint64_t id, std::uint64_t ttl_ms, WallTime clock, std::uint32_t owner);
     // It is alive (CHECKed).
     void renew(std::uint64_t id, WallTime clock);
+    // Makes a lease that exists (CHECKed) expire now, unless it has expired already.
+    void end(std::uint64_t id, WallTime clock);
+    // Sets Lease::evicted_at_seq of a lease that exists (CHECKed).
+    void set_evicted(std::uint64_t id, std::optional<std::uint64_t> seq);
     // It has no keys left (CHECKed).
     void remove(std::uint64_t id);
     // The key goes with that lease from now on; 0: with none.
@@ -59,8 +64,14 @@ public:
     const Lease* alive(std::uint64_t id, WallTime clock) const;
     // The lease that the key goes with; 0: none.
     std::uint64_t of(std::string_view key) const;
-    // The lease that ends first, and when.
-    std::optional<std::pair<WallTime, std::uint64_t>> next() const;
+    // When a lease ends, and its id.
+    using Deadline = std::pair<WallTime, std::uint64_t>;
+    // The first deadline after the given one.
+    std::optional<Deadline> next(const Deadline& after = {}) const;
+    // The number of leases of that owner.
+    std::uint64_t owned_by(std::uint32_t owner) const;
+    // The number of changes that the next flush has to write.
+    std::size_t changed() const { return changed_.leases.size() + changed_.keys.size(); }
     const absl::btree_set<std::uint64_t>& ids() const { return ids_; }
     std::uint64_t notes() const { return ids_.size() + bound_; }
 
@@ -91,6 +102,7 @@ private:
         std::uint64_t id = 0, ttl_ms = 0;
         WallTime expires_at;
         std::uint32_t owner = 0;
+        std::optional<std::uint64_t> evicted_at_seq = {};
         bool removed = false;
     };
     struct Changes {
@@ -100,13 +112,15 @@ private:
 
     Held* held(std::uint64_t id) const { return by_id_.find(Held::Id{id}.view()); }
     Held& add(std::uint64_t id, const Lease& lease);
+    void reschedule(Held& held, WallTime expires_at);
     void rebind(std::string_view key, std::uint64_t id);
     void attach(std::string_view key, std::uint64_t id);
     Change& note(Held& held);
 
     KeyHash<std::unique_ptr<Held>> by_id_;
     absl::btree_set<std::uint64_t> ids_;
-    absl::btree_set<std::pair<WallTime, std::uint64_t>> due_;
+    absl::btree_set<Deadline> due_;
+    absl::btree_map<std::uint32_t, std::uint64_t> owned_;  // numbers of leases, by owner
     KeyHash<std::unique_ptr<Bound>> keys_;
     std::uint64_t bound_ = 0;  // how many
     Changes changed_;

@@ -34,8 +34,15 @@ void KvParts::read_configuration() {
     if (!read) return;
     version = read->version;
     incarnation = read->incarnation;
-    sessions.bounded(version >= 2);
+    sessions.set_version(version);
+    deletions.split_intervals(version >= kKnowsBounds);
     if (version >= kKnowsLeases) deletions.begin_at(progress.configuration.index.value);
+}
+
+std::uint64_t KvParts::unflushed_bytes() const {
+    constexpr std::uint64_t kChangeBytes = 128;
+    return (expiries.changed() + sessions.changed() + leases.changed()) * kChangeBytes +
+           past.unflushed_bytes();
 }
 
 std::optional<WallTime> KvParts::due() const {
@@ -57,6 +64,8 @@ void KvParts::load(const std::function<void(char space, const UseNote& use)>& ea
     load(Sessions::kSpace, "a session", std::bind_front(&Sessions::load, &sessions));
     load(OutcomeNotes::kSpace, "an outcome note",
          std::bind_front(&OutcomeNotes::load, &outcome_notes));
+    load(AppendedValues::kSpace, "an appended value",
+         std::bind_front(&AppendedValues::load, &outcome_notes.appended()));
     load(auth::Keyring::kSpace, "its keyring", [&](Bytes, Bytes content) {
         auto decoded = auth::Keyring::decode(content);
         if (decoded) keyring = std::move(*decoded);

@@ -13,6 +13,7 @@
 #include "messages/raft/membership.hpp"
 #include "storage/commands/outcome_notes.hpp"
 #include "storage/kv/past.hpp"
+#include "storage/parts/command_limits.hpp"
 #include "storage/parts/deletions.hpp"
 #include "storage/parts/expiries.hpp"
 #include "storage/parts/leases.hpp"
@@ -45,6 +46,7 @@ static_assert(
     "the digest has an outcome's place among these: new ones come last");
 
 struct KvParts {
+    CommandLimits limits;
     KvProgress progress;
     Expiries expiries;
     Sessions sessions;
@@ -61,6 +63,8 @@ struct KvParts {
 
     // Call it when progress.configuration has changed.
     void read_configuration();
+    // Roughly the memory that the next flush needs for the changes of these parts.
+    std::uint64_t unflushed_bytes() const;
     // When the next key or lease may expire.
     std::optional<WallTime> due() const;
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/parts/quotas.hpp"
 
-#include "messages/client/protocol.hpp"
 #include "storage/kv/numbers.hpp"
 
 namespace raftbus {
@@ -9,17 +8,6 @@ namespace {
 
 std::string_view prefix_of_quota(const Quota& quota) {
     return quota.prefix.view();
-}
-
-Obstructed exceeded(const Quota& quota, std::uint64_t most, std::uint64_t wanted,
-                    const char* unit) {
-    const std::string whose = quota.prefix.empty()
-                                  ? "the quota on all keys"
-                                  : "the quota on '" + client::printable(quota.prefix.view()) + "'";
-    return {Obstacle::quota,
-            SharedBytes::own(whose + " allows " + std::to_string(most) + unit +
-                             ", and this write would make " + std::to_string(wanted) +
-                             ": delete keys there, or have it raised (raftbus quota)")};
 }
 
 }  // namespace
@@ -51,9 +39,11 @@ std::optional<Obstructed> Quotas::obstacle(const Quotas& planned) const {
     for (std::size_t i = 0; i < all_.size(); ++i) {
         const Quota &now = all_[i], &then = planned.all_[i];
         if (now.keys_max && then.keys > std::max(now.keys, now.keys_max))
-            return exceeded(now, now.keys_max, then.keys, " keys");
+            return Obstructed{Obstacle::quota_keys, now.keys_max, then.keys,
+                              Obstructed::subject_of(now.prefix.view())};
         if (now.bytes_max && then.bytes > std::max(now.bytes, now.bytes_max))
-            return exceeded(now, now.bytes_max, then.bytes, " bytes");
+            return Obstructed{Obstacle::quota_bytes, now.bytes_max, then.bytes,
+                              Obstructed::subject_of(now.prefix.view())};
     }
     return std::nullopt;
 }

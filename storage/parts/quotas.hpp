@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // quotas: how many keys and bytes there may be under some prefixes, and how many there are.
 //
-// Owns: both, as replicated state, and the words of a refusal. Must not know: the keys themselves:
+// Owns: both, as replicated state. Must not know: the keys themselves:
 // it is told of each change.
 #pragma once
 
@@ -12,8 +12,6 @@
 #include "messages/local/state.hpp"
 
 namespace raftbus {
-
-inline constexpr std::size_t kQuotasMax = 64;  // every write looks through them
 
 class Quotas {
 public:

@@ -3,102 +3,42 @@
 
 #include <algorithm>
 #include <bit>
-#include <cstring>
 #include <functional>
 
 #include "messages/msgpack/reader.hpp"
+#include "messages/raft/versions.hpp"
 #include "storage/commands/packer.hpp"
 #include "storage/kv/numbers.hpp"
 #include "storage/kv/table.hpp"
+#include "storage/parts/outcome_codec.hpp"
 
 namespace raftbus {
 namespace {
-
-// ---- outcomes: an array of the kind and its fields. A Written fits into a string without an
-// allocation.
 
 // Roughly what a session, and each outcome in it, takes besides its bytes.
 constexpr std::uint64_t kSessionCost = 256;
 constexpr std::uint64_t kOutcomeCost = 64;
 // A session with more bytes of outcomes than this loses its outcomes before others do.
 constexpr std::uint64_t kHeavyBytes = 64 << 10;
-
-enum OutcomeKind : std::uint8_t {
-    kWritten,
-    kConditionFailed,
-    kTransacted,
-    kAnswerTooLarge,
-    kObstructed
-};
-
-// Nearly all are these, so they are packed without a call for each piece.
-std::string encode(const Written& written) {
-    struct {
-        void write(const char* data, std::size_t count) {
-            std::memcpy(bytes + size, data, count), size += count;
-        }
-        char bytes[16];
-        std::size_t size = 0;
-    } sink;
-    msgpack::packer packer(sink);
-    packer.pack_array(3).pack_uint8(kWritten).pack_uint64(written.revision);
-    written.found ? packer.pack_true() : packer.pack_false();
-    return {sink.bytes, sink.size};
-}
-
-std::string encode(const CommandOutcome& outcome) {
-    if (const auto* written = std::get_if<Written>(&outcome)) return encode(*written);
-    std::string bytes;
-    Sink sink{bytes};
-    Packer packer(sink);
-    const auto begin = [&](OutcomeKind kind, std::uint32_t fields) {
-        packer.pack_array(fields + 1);
-        packer.pack_uint8(kind);
-    };
-    if (const auto* failed = std::get_if<ConditionFailed>(&outcome)) {
-        begin(kConditionFailed, 2);
-        packer.pack_uint64(failed->revision);
-        pack_bool(packer, failed->found);
-    } else if (const auto* transacted = std::get_if<Transacted>(&outcome)) {
-        begin(kTransacted, 1);
-        pack_bytes(packer, transacted->reply.view());
-    } else if (const auto* large = std::get_if<AnswerTooLarge>(&outcome)) {
-        begin(kAnswerTooLarge, 2);
-        packer.pack_uint64(large->bytes).pack_uint64(large->limit);
-    } else if (const auto* obstructed = std::get_if<Obstructed>(&outcome)) {
-        begin(kObstructed, 2);
-        packer.pack_uint8(static_cast<std::uint8_t>(obstructed->by));
-        pack_bytes(packer, obstructed->why.view());
-    } else {
-        CHECK(false, "what was not executed is not remembered");
-    }
-    return bytes;
-}
-
-// Nullopt if the bytes are not an outcome.
-std::optional<CommandOutcome> decode(std::string_view bytes) {
-    MsgpackReader in(bytes);
-    MsgpackValue array, kind, first, second;
-    if (!in.enter(array) || array.kind != MsgpackKind::array || array.number < 2) return {};
-    if (!in.read(kind) || !in.read(first)) return {};
-    if (array.number > 2 && !in.read(second)) return {};
-    switch (kind.number) {
-        case kWritten:
-            return Written{first.number, second.boolean};
-        case kConditionFailed:
-            return ConditionFailed{second.boolean, first.number};
-        case kTransacted:
-            return Transacted{SharedBytes::copy(first.bytes)};
-        case kAnswerTooLarge:
-            return AnswerTooLarge{first.number, second.number};
-        case kObstructed:
-            return Obstructed{static_cast<Obstacle>(first.number), SharedBytes::copy(second.bytes)};
-        default:
-            return {};
-    }
-}
+// From this cluster version on, the bytes of all sessions are limited.
+constexpr std::uint32_t kBoundedVersion = 2;
 
 }  // namespace
+
+void Sessions::set_version(std::uint32_t version) {
+    const bool reorders = version_ < kKnowsBounds && version >= kKnowsBounds;
+    version_ = version;
+    if (reorders) sort_by_use();
+}
+
+// The stored form determines this order. Before kKnowsBounds, a running node kept the sessions of
+// one renewal in the order of the request.
+void Sessions::sort_by_use() {
+    for (auto& [owner, share] : shares_)
+        share.by_use.sort([](const Session& a, const Session& b) {
+            return std::pair(a.used_at, a.id) < std::pair(b.used_at, b.id);
+        });
+}
 
 // ---- lifetime
 
@@ -123,16 +63,13 @@ Sessions::Place Sessions::oldest_of_largest_share(Measure measure) {
     return std::ranges::max_element(shares_, {}, size)->second.by_use.begin();
 }
 
-std::vector<std::uint64_t> Sessions::open(std::uint64_t id, std::uint64_t index, Duration life,
-                                          WallTime clock, std::uint32_t owner) {
+Sessions::Ended Sessions::open(std::uint64_t id, std::uint64_t index, Duration life, WallTime clock,
+                               std::uint32_t owner, std::uint64_t forgotten) {
     CHECK(id != 0, "0 is no session's id");
     CHECK(!by_id_.contains(id), "the id is a fresh one");
-    std::vector<std::uint64_t> gone;
-    if (by_id_.size() >= limits_.sessions_max) {
-        const auto oldest = oldest_of_largest_share(&Share::size);
-        gone.push_back(oldest->id);
-        erase(oldest);
-    }
+    Ended gone;
+    if (by_id_.size() >= limits_.sessions_max)
+        gone.push_back(erase(oldest_of_largest_share(&Share::size)));
     changing(id);
     std::list<Session>& by_use = shares_[owner].by_use;
     Session& session = by_use.emplace_back();
@@ -141,32 +78,32 @@ std::vector<std::uint64_t> Sessions::open(std::uint64_t id, std::uint64_t index,
     session.life = life;
     session.used = clock;
     session.used_at = index;
+    session.newest = session.forgotten = forgotten;
     by_id_.emplace(id, std::prev(by_use.end()));
-    due_.insert({session.due(), id});
+    schedule(session);
     count(session);
-    const std::vector<std::uint64_t> more = forget_beyond_all(id);
+    const Ended more = forget_beyond_all(id);
     gone.insert(gone.end(), more.begin(), more.end());
     return gone;
 }
 
+void Sessions::schedule(Session& session) {
+    due_.erase({session.scheduled, session.id});
+    session.scheduled = session.due();
+    due_.insert({session.scheduled, session.id});
+}
+
 // An entry that is too early moves to where it belongs by now, even if the session is due at that
 // time, too: the order must not depend on when this node was started.
-bool Sessions::expire(WallTime clock, std::size_t most, Work& work,
-                      std::vector<std::uint64_t>& gone) {
+bool Sessions::expire(WallTime clock, std::size_t most, Work& work, Ended& gone) {
     while (gone.size() < most && !due_.empty() && due_.begin()->first <= clock) {
         if (!work.left()) return false;
         work.spend(Work::kCommand);
-        const auto [at, id] = *due_.begin();
-        due_.erase(due_.begin());
-        const auto found = by_id_.find(id);
-        if (found == by_id_.end()) continue;  // it was dropped before
-        const WallTime due = found->second->due();
-        if (due > at) {
-            due_.insert({due, id});
-            continue;
-        }
-        erase(found->second);
-        gone.push_back(id);
+        const auto session = by_id_.at(due_.begin()->second);
+        if (session->due() > session->scheduled)
+            schedule(*session);
+        else
+            gone.push_back(erase(session));
     }
     return true;
 }
@@ -174,11 +111,12 @@ bool Sessions::expire(WallTime clock, std::size_t most, Work& work,
 void Sessions::clear() {
     while (!by_id_.empty()) erase(by_id_.begin()->second);
     CHECK(bytes_ == 0, "only what sessions hold is counted");
-    due_.clear();
 }
 
-void Sessions::erase(Place session) {
+Sessions::Last Sessions::erase(Place session) {
+    const Last last{session->id, session->newest};
     changing(session->id);
+    due_.erase({session->scheduled, session->id});
     heavy_.erase({session->used_at, session->id});
     CHECK(bytes_ >= session->counted, "every session is counted");
     bytes_ -= session->counted;
@@ -188,6 +126,7 @@ void Sessions::erase(Place session) {
     share->second.bytes -= session->counted;
     share->second.by_use.erase(session);
     if (share->second.by_use.empty()) shares_.erase(share);
+    return last;
 }
 
 void Sessions::touch(Place session, std::uint64_t index, WallTime clock) {
@@ -211,19 +150,20 @@ Sessions::Verdict Sessions::use(std::uint64_t id, std::uint64_t seq, std::uint64
     Session& session = *found->second;
     touch(found->second, index, clock);
     if (seq > session.newest) return Fresh{};
-    if (seq + limits_.numbers_max <= session.newest) return OutcomeForgotten{session.newest};
+    if (seq <= session.forgotten || seq + limits_.numbers_max <= session.newest)
+        return OutcomeForgotten{session.newest};
     const std::string* const outcome = session.outcomes.find(seq);
     if (outcome == nullptr) return Fresh{};
     if (outcome->empty()) return OutcomeForgotten{session.newest};
-    const std::optional<CommandOutcome> remembered = decode(*outcome);
+    const std::optional<CommandOutcome> remembered = decode_outcome(*outcome);
     CHECK(remembered.has_value(), "what was remembered can be read");
     return *remembered;
 }
 
-std::vector<std::uint64_t> Sessions::remember(std::uint64_t id, std::uint64_t seq,
-                                              const CommandOutcome& outcome) {
+Sessions::Ended Sessions::remember(std::uint64_t id, std::uint64_t seq,
+                                   const CommandOutcome& outcome) {
     Session& session = *by_id_.at(id);
-    std::string bytes = encode(outcome);
+    std::string bytes = encode_outcome(outcome, version_);
     session.bytes += bytes.size();
     session.newest = std::max(session.newest, seq);
     const bool fresh = session.outcomes.add(seq, std::move(bytes));
@@ -251,9 +191,9 @@ void Sessions::count(Session& session) {
 }
 
 // Spares what was remembered last. That the numbers were executed is not forgotten.
-std::vector<std::uint64_t> Sessions::forget_beyond_all(std::uint64_t kept) {
-    std::vector<std::uint64_t> gone;
-    while (bounded_ && bytes_ > limits_.bytes_max) {
+Sessions::Ended Sessions::forget_beyond_all(std::uint64_t kept) {
+    Ended gone;
+    while (version_ >= kBoundedVersion && bytes_ > limits_.bytes_max) {
         CHECK(!shares_.empty(), "only what sessions hold is counted");
         if (!heavy_.empty() && heavy_.begin()->second != kept) {
             Session& session = *by_id_.at(heavy_.begin()->second);
@@ -262,8 +202,7 @@ std::vector<std::uint64_t> Sessions::forget_beyond_all(std::uint64_t kept) {
             session.bytes = 0;
             count(session);
         } else if (const auto oldest = oldest_of_largest_share(&Share::bytes); oldest->id != kept) {
-            gone.push_back(oldest->id);
-            erase(oldest);
+            gone.push_back(erase(oldest));
         } else {
             break;
         }
@@ -293,7 +232,8 @@ std::string Sessions::content_of(const Session& session) {
     std::string content;
     Sink sink{content};
     Packer packer(sink);
-    packer.pack_array(session.owner ? 6 : 5);
+    const std::uint32_t fields = session.forgotten ? 7 : session.owner ? 6 : 5;
+    packer.pack_array(fields);
     packer.pack_uint64(static_cast<std::uint64_t>(session.life.count()));
     packer.pack_int64(session.used.value).pack_uint64(session.used_at).pack_uint64(session.newest);
     packer.pack_map(static_cast<std::uint32_t>(session.outcomes.size()));
@@ -301,7 +241,8 @@ std::string Sessions::content_of(const Session& session) {
         packer.pack_uint64(seq);
         pack_bytes(packer, outcome);
     }
-    if (session.owner) packer.pack_uint32(session.owner);
+    if (fields > 5) packer.pack_uint32(session.owner);
+    if (fields > 6) packer.pack_uint64(session.forgotten);
     return content;
 }
 
@@ -349,9 +290,9 @@ bool Sessions::load(std::string_view name, std::string_view content) {
     CHECK(by_id_.empty(), "all are loaded before any is used");
     if (name.size() != 1 + kBigEndianBytes || name[0] != kSpace) return false;
     MsgpackReader in(content);
-    MsgpackValue array, life, used, used_at, newest, outcomes, owner;
+    MsgpackValue array, life, used, used_at, newest, outcomes, owner, forgotten;
     if (!in.enter(array) || array.kind != MsgpackKind::array) return false;
-    if (array.number != 5 && array.number != 6) return false;
+    if (array.number < 5 || array.number > 7) return false;
     if (!in.read(life) || !in.read(used) || !in.read(used_at) || !in.read(newest)) return false;
     if (!in.enter(outcomes) || outcomes.kind != MsgpackKind::map) return false;
     Session session;
@@ -363,11 +304,13 @@ bool Sessions::load(std::string_view name, std::string_view content) {
     for (std::uint64_t i = 0; i < outcomes.number; ++i) {
         MsgpackValue seq, outcome;
         if (!in.read(seq) || !in.read(outcome)) return false;
-        if (!outcome.bytes.empty() && !decode(outcome.bytes)) return false;
+        if (!outcome.bytes.empty() && !decode_outcome(outcome.bytes)) return false;
         session.bytes += outcome.bytes.size();
         session.outcomes.add(seq.number, std::string(outcome.bytes));
     }
-    if (array.number == 6 && !in.read(owner)) return false;
+    if (array.number > 5 && !in.read(owner)) return false;
+    if (array.number > 6 && !in.read(forgotten)) return false;
+    session.forgotten = forgotten.number;
     session.owner = static_cast<std::uint32_t>(owner.number);
     Share& share = shares_[session.owner];
     share.by_use.push_back(std::move(session));
@@ -375,11 +318,11 @@ bool Sessions::load(std::string_view name, std::string_view content) {
 }
 
 void Sessions::loaded() {
+    sort_by_use();
     for (auto& [owner, share] : shares_) {
-        share.by_use.sort([](const Session& a, const Session& b) { return a.used_at < b.used_at; });
         for (auto session = share.by_use.begin(); session != share.by_use.end(); ++session) {
             by_id_.emplace(session->id, session);
-            due_.insert({session->due(), session->id});
+            schedule(*session);
             count(*session);
         }
     }

@@ -49,20 +49,30 @@ public:
         CHECK(limits.numbers_max > 0, "the newest outcome is always remembered");
     }
 
+    // What is left of a session that was dropped or has expired.
+    struct Last {
+        std::uint64_t id = 0;
+        std::uint64_t newest = 0;  // the highest number that the session has executed
+        auto operator<=>(const Last&) const = default;
+    };
+    using Ended = std::vector<Last>;
+
     // The id of the session that the command at `index` opens: the index; or, in an incarnation
     // that has an id, a number below 2^53 that no other command of it gets, and hardly one of
     // another.
     std::uint64_t fresh_id(std::uint64_t incarnation, std::uint64_t index) const;
     // Opens session `id`, which must not exist yet (CHECKed), by the command at `index`. Returns
-    // the sessions that were dropped for it, in order.
-    std::vector<std::uint64_t> open(std::uint64_t id, std::uint64_t index, Duration life,
-                                    WallTime clock, std::uint32_t owner = 0);
+    // the sessions that were dropped for it, in order. Numbers up to `forgotten` may have been
+    // executed before, and are never executed again.
+    Ended open(std::uint64_t id, std::uint64_t index, Duration life, WallTime clock,
+               std::uint32_t owner = 0, std::uint64_t forgotten = 0);
     // The place in the keyring of the name that opened it, or 0; nullopt: there is no such session.
     std::optional<std::uint32_t> owner(std::uint64_t id) const {
         const auto found = by_id_.find(id);
         return found == by_id_.end() ? std::nullopt : std::optional(found->second->owner);
     }
-    // These two do nothing if there is no such session. The first counts as a use of it.
+    // These two do nothing if there is no such session. The first counts as a use of it. From
+    // kKnowsBounds on, one command must use its sessions in the order of their ids.
     void keep_alive(std::uint64_t id, std::uint64_t index, WallTime clock) {
         if (const auto found = by_id_.find(id); found != by_id_.end())
             touch(found->second, index, clock);
@@ -72,12 +82,12 @@ public:
     }
     // Removes all.
     void clear();
-    // Whether the bytes of all sessions are limited. Once they are, they stay so.
-    void bounded(bool bounded) { bounded_ = bounded; }
+    // Sets the cluster version, which never falls.
+    void set_version(std::uint32_t version);
 
     // Removes the sessions that were not used for their lifetime, in the order of their ends, until
     // `gone` has `most` of them. False: not done yet; go on in a later turn.
-    bool expire(WallTime clock, std::size_t most, Work& work, std::vector<std::uint64_t>& gone);
+    bool expire(WallTime clock, std::size_t most, Work& work, Ended& gone);
 
     // The command at `index` carries this session and number.
     struct Unknown {};  // there is no such session
@@ -85,13 +95,14 @@ public:
     using Verdict = std::variant<Fresh, Unknown, OutcomeForgotten, CommandOutcome>;
     Verdict use(std::uint64_t id, std::uint64_t seq, std::uint64_t index, WallTime clock);
     // Returns the sessions that were dropped for it, in order.
-    std::vector<std::uint64_t> remember(std::uint64_t id, std::uint64_t seq,
-                                        const CommandOutcome& outcome);
+    Ended remember(std::uint64_t id, std::uint64_t seq, const CommandOutcome& outcome);
 
     std::size_t size() const { return by_id_.size(); }
     // What they hold, plus a fixed cost for each session and outcome: the same on all nodes.
     std::uint64_t bytes() const { return bytes_; }
 
+    // The number of sessions that the next flush has to write or delete.
+    std::size_t changed() const { return changed_.size(); }
     // Freezes what has changed since the last call: note_some() notes it as it is now.
     void freeze();
     // Notes it in the table: 's' and the id (8 bytes, big-endian), with the whole session as
@@ -111,9 +122,11 @@ private:
         std::uint64_t id = 0;
         std::uint32_t owner = 0;
         Duration life{};
-        WallTime used;              // the log's time at its last use
-        std::uint64_t used_at = 0;  // the index of its last use
-        std::uint64_t newest = 0;   // the highest number so far
+        WallTime used;                // the log's time at its last use
+        std::uint64_t used_at = 0;    // the index of its last use
+        std::uint64_t newest = 0;     // the highest number so far
+        std::uint64_t forgotten = 0;  // the outcomes of numbers up to this one are unknown
+        WallTime scheduled;           // the time of its entry in due_
         SessionOutcomes outcomes;   // an empty one was forgotten, because there were too many bytes
         std::uint64_t bytes = 0;    // of the outcomes
         std::uint64_t counted = 0;  // of all that it holds, in bytes_
@@ -133,16 +146,18 @@ private:
     void changing(std::uint64_t id);
     void note(std::uint64_t id);
     void touch(Place session, std::uint64_t index, WallTime clock);
-    void erase(Place session);
+    Last erase(Place session);
+    void schedule(Session& session);
+    void sort_by_use();
     void forget_beyond_limits(Session& session);
     void count(Session& session);
-    std::vector<std::uint64_t> forget_beyond_all(std::uint64_t kept);
+    Ended forget_beyond_all(std::uint64_t kept);
     static std::string content_of(const Session& session);
 
     SessionLimits limits_;
     std::map<std::uint32_t, Share> shares_;  // by owner; none is empty
     absl::btree_map<std::uint64_t, Place> by_id_;
-    // One for each session, perhaps too early; and some of sessions that were dropped.
+    // One for each session, perhaps too early.
     absl::btree_set<std::pair<WallTime, std::uint64_t>> due_;
     absl::btree_set<std::uint64_t> changed_;
     std::uint64_t changed_last_ = 0;         // one of those, or 0
@@ -152,7 +167,7 @@ private:
     // Those with many bytes of outcomes: the index of their last use, and their id.
     absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> heavy_;
     std::uint64_t bytes_ = 0;
-    bool bounded_ = false;
+    std::uint32_t version_ = 1;
 };
 
 }  // namespace raftbus

@@ -129,6 +129,8 @@ public:
     bool overloaded() const { return overloaded_; }
     // Bytes per second that may be copied.
     std::uint64_t collect_rate() const { return collect_rate_ + recent(); }
+    // The part of that rate which the option or the cluster sets.
+    std::uint64_t collect_setting() const { return collect_rate_; }
     // In place of the option.
     void collect_at(std::uint64_t rate) { collect_rate_ = rate; }
 

@@ -5,6 +5,7 @@ raftbus_test(actors_test
         digest_test.cpp
         gateway_keys_test.cpp
         gateway_members_test.cpp
+        gateway_pacing_test.cpp
         gateway_random_test.cpp
         gateway_bounds_test.cpp
         gateway_reads_test.cpp
@@ -23,6 +24,7 @@ raftbus_test(actors_test
         storage_actor_test.cpp
         unread_test.cpp
         versions_test.cpp
+        watch_bounds_test.cpp
         watches_test.cpp
     LIBRARIES raftbus_testing raftbus_actors nlohmann_json::nlohmann_json
 )

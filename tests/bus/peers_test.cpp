@@ -217,7 +217,7 @@ TEST_F(TwoNodes, AnOlderReleaseIsToldSo) {
     ASSERT_TRUE(refusal.ok());
     EXPECT_EQ(refusal->cause, RefusalCause::wrong_version);
     EXPECT_EQ(refusal->version, kVersions.newest);
-    two.logged("refused node 1, which speaks version 9: this node speaks 1..8; upgrade this node");
+    two.logged("refused node 1, which speaks version 10: this node speaks 1..9; upgrade this node");
 }
 
 TEST_F(TwoNodes, OfTwoProcessesWithOneIdTheLaterOneIsTold) {

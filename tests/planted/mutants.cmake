@@ -110,8 +110,7 @@ mutate(sessions_not_flushed storage/kv/layers.cpp
 mutate(expiries_not_flushed storage/kv/layers.cpp
     REPLACE [[Expiries::note(std::exchange(*expiries, {}), *table);]])
 mutate(outcome_not_remembered storage/commands/execute.cpp
-    REPLACE [[sessions.remember(command.session, command.seq, *outcome)]]
-    BY [[std::vector<std::uint64_t>()]])
+    REPLACE [[sessions.remember(command.session, command.seq, *outcome)]] BY [[Sessions::Ended()]])
 mutate(expiry_by_local_time actors/leader/leader.cpp
     AFTER [[header.time =]] REPLACE [[time_.at(context_.now())]] BY [[context_.wall_time()]])
 mutate(no_ticks actors/leader/leader.cpp
@@ -168,10 +167,10 @@ mutate(emptied_disk_counts actors/replicator/replicator_identity.cpp
 # ---- watches
 
 mutate(present_too_early actors/state_machine/watch_registry.cpp
-    AFTER [[shares.find(number); if (]] REPLACE [[end == applied]] BY [[end.next() >= applied]])
+    REPLACE [[state.next <= applied};]] BY [[state.next < applied};]])
 mutate(past_skipped actors/state_machine/watch_registry.cpp
-    REPLACE [[state.next = end.next();]]
-    BY [[state.next = end == applied ? end.next() : end.next().next();]])
+    REPLACE [[state.next = reached.revision;]]
+    BY [[state.next = reached.revision > applied ? reached.revision : reached.revision.next();]])
 mutate(removed_watch_silent actors/gateway/gateway.cpp
     REPLACE [[if (changed.expelled) watches_.expelled();]])
 mutate(removed_watch_silent actors/gateway/watching/watches.cpp
@@ -194,7 +193,7 @@ mutate(proposal_not_read actors/leader/leader_proposals.cpp
 mutate(rival_leader_believed actors/replicator/replicator.cpp
     REPLACE [[!known || known == envelope.from.node]] BY true)
 mutate(sessions_outlive_restore storage/commands/execute.cpp
-    REPLACE [[parts_.sessions.clear();]])
+    REPLACE [[end_all_sessions(parts_);]])
 mutate(restored_too_low actors/leader/leader.cpp
     REPLACE [[std::max(log_.last().index, incarnation.since)]] BY [[LogIndex(log_.last().index)]])
 mutate(recovered_too_low storage/log/sole_survivor.cpp
@@ -284,3 +283,13 @@ mutate(pin_covers_all_keys storage/kv/past.cpp
     AFTER [[for (const Pin& pin : pins_) if (]] REPLACE [[pin.keys.contains(keys)]] BY true)
 mutate(previous_of_first_step actors/state_machine/watch_registry.cpp
     REPLACE [[times_[std::string(change.key)]++]] BY [[std::size_t{0}]])
+
+# ---- limits
+
+mutate(renewed_in_request_order storage/commands/store_commands.cpp
+    AFTER [[std::size_t{0}); if (]] REPLACE [[parts_.version >= kKnowsBounds]] BY false)
+mutate(append_keeps_copies storage/commands/outcome_notes.cpp
+    REPLACE [[value.size() > limits_.inline_bytes_max]] BY false)
+mutate(step_pays_first storage/commands/transaction_execution.cpp
+    REPLACE [[if (step.kind == StepKind::scan) return scan(step, work);]]
+    BY [[work.spend(Work::kCommand); if (step.kind == StepKind::scan) return scan(step, work);]])

@@ -341,6 +341,13 @@ std::vector<Bug> mutants() {
          with_store},
         {"previous_of_first_step", "a key that one TXN changes twice has one previous value",
          kWatches, 400, with_store},
+        {"renewed_in_request_order",
+         "sessions of one renewal are evicted in another order after a restart",
+         "store_commands.cpp", 1000, with_store},
+        {"append_keeps_copies", "each APPEND keeps a copy of the whole value", "outcome_notes.cpp",
+         1000, with_store},
+        {"step_pays_first", "a step spends its turn before it makes progress", kTransaction, 1000,
+         with_store},
     };
 }
 

@@ -10,7 +10,9 @@ raftbus_test(storage_test
         kv_expiry_test.cpp
         kv_gaps_test.cpp
         kv_leases_test.cpp
+        kv_limits_test.cpp
         kv_past_test.cpp
+        kv_replicas_test.cpp
         kv_rocksdb_test.cpp
         kv_sessions_test.cpp
         kv_state_test.cpp

@@ -70,7 +70,9 @@ TEST_F(KvLeasesTest, EachFlushKeepsTheLastChangeOfEachLease) {
 }
 
 TEST_F(KvLeasesTest, OnlyALeaseWithMoreKeysThanAPortionIsSplitAndItIsDeadFromTheFirst) {
-    constexpr std::size_t kMost = kLeasedGoneAtOnce;
+    constexpr std::size_t kMost = CommandLimits().lease_expiry_max;
+    constexpr std::size_t kSplitOtherwise = CommandLimits().portion_otherwise;
+    constexpr std::size_t kSplitBeforeCommands = CommandLimits().portion_before_commands;
     grant(100, kMost / 2);
     grant(101, kMost);
     const std::uint64_t huge = grant(102, 2 * kMost + 1);

@@ -35,11 +35,16 @@ protected:
     }
 };
 
+inline GatewayOptions with_catching_up(GatewayOptions options, bool catches_up) {
+    options.catches_up = catches_up;
+    return options;
+}
+
 class GatewayScene {
 public:
     explicit GatewayScene(const GatewayOptions& options = {},
-                          std::uint32_t version = kVersions.newest)
-        : gateway(context, options) {
+                          std::uint32_t version = kVersions.newest, bool caught_up = true)
+        : gateway(context, with_catching_up(options, !caught_up)) {
         gateway.start();
         speaks(version);
     }

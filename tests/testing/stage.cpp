@@ -13,6 +13,7 @@ sim::ClusterOptions by_hand(std::size_t nodes, RaftOptions options, sim::Tamper&
     cluster.nodes = nodes;
     options.members.clear();  // the cluster names them itself
     cluster.node.raft = std::move(options);
+    cluster.node.gateway.catches_up = false;
     cluster.by_hand = true;
     cluster.tamper = &tamper;
     return cluster;

@@ -18,8 +18,17 @@ constexpr std::uint64_t kSaidAtOnce = 8'192;
 // Events that may wait for their turn: eight turns' worth.
 constexpr std::uint64_t kEventsWaitingMax = 8 * kSaidAtOnce;
 
+// The limits of a client's queue are checked again after this much weight.
+constexpr std::uint64_t kCheckedEvery = 64;
+
+// An event counts once more for each KiB.
+std::uint64_t weight_of(const WatchEvent& event) {
+    return 1 + event.pairs.size() / 1'024;
+}
+
 std::uint64_t told_in(const WatchEvents& events) {
     std::uint64_t count = events.shares.size();
+    for (const WatchEvent& event : events.events) count += weight_of(event) - 1;
     for (const WatchShare& share : events.shares) count += share.events.size();
     return count;
 }
@@ -54,12 +63,11 @@ void GatewayWatches::return_to_the_past(const WatchEvents& events) {
             rest.shares.push_back(share);
             continue;
         }
-        const SharedBytes route = at->second.route;
         leave_behind(at);
-        if (!streams_.waits(route)) on_drained(route);
     }
     if (rest.shares.empty()) return;
-    rest.events = events.events;
+    if (std::ranges::any_of(rest.shares, [](const WatchShare& one) { return !one.events.empty(); }))
+        rest.events = events.events;
     waiting_events_ += told_in(rest);
     news_.emplace_back(std::move(rest));
 }
@@ -89,7 +97,7 @@ bool GatewayWatches::take(const WatchEvents& events) {
     CHECK(share_ <= events.shares.size());
     for (; share_ < events.shares.size(); ++share_) {
         if (said_ >= kSaidAtOnce) return false;
-        said_ += events.shares[share_].events.size() + 1;
+        ++said_;
         tell(events, events.shares[share_]);
     }
     share_ = 0;
@@ -101,19 +109,32 @@ void GatewayWatches::tell(const WatchEvents& events, const WatchShare& share) {
     if (at == watches_.end()) return;
     Watched& watched = at->second;
     CHECK(!watched.request, "a watch begins before it is told of changes");
-    if (!share.events.empty() && streams_.full(watched.route)) return leave_behind(at);
+    std::uint64_t unchecked = kCheckedEvery;
     for (std::size_t i = 0; i < share.events.size(); ++i) {
         const WatchEvent& event = events.events.at(share.events[i]);
         if (LogIndex(event.revision) != watched.revision) watched.parts = 0;
         watched.revision = LogIndex(event.revision);
-        const std::uint64_t part = watched.parts++;
         const bool last = i + 1 == share.events.size();
-        const bool more = !last && events.events.at(share.events[i + 1]).revision == event.revision;
+        const bool more =
+            last ? share.more : events.events.at(share.events[i + 1]).revision == event.revision;
         const WatchNumber mark = last && share.past ? share.watch : WatchNumber();
-        if (watched.revision != watched.from || part >= watched.from_part)
-            say(watched, client::WatchEventReply{event, more, part, ++watched.seq}, mark);
-        else if (mark)
-            context_.tell(ActorName::state_machine, WatchCredit{mark});  // nothing to wait for
+        if (watched.revision == watched.from && watched.parts < watched.from_part) {
+            ++watched.parts;
+            if (mark)
+                context_.tell(ActorName::state_machine, WatchCredit{mark});  // nothing to wait for
+            continue;
+        }
+        if (unchecked >= kCheckedEvery || event.pairs.size() >= ClientStreams::kShortBytes) {
+            unchecked = 0;
+            if (streams_.full(watched.route, event.pairs.size())) {
+                watched.told = std::max(watched.told, watched.revision.previous());
+                watched.present = false;
+                return leave_behind(at);
+            }
+        }
+        unchecked += weight_of(event);
+        said_ += weight_of(event);
+        say(watched, client::WatchEventReply{event, more, watched.parts++, ++watched.seq}, mark);
     }
     watched.told = std::max(watched.told, share.up_to);
     watched.present = !share.past;
@@ -127,6 +148,12 @@ void GatewayWatches::leave_behind(ByNumber::iterator at) {
     Watched watched = std::move(at->second);
     watched.told = told(watched);
     watched.present = false;
+    if (watched.revision > watched.told) {  // the client has the first parts of that revision
+        if (watched.from != watched.revision) watched.from_part = 0;
+        watched.from = std::exchange(watched.revision, {});
+        watched.from_part = std::max(watched.from_part, watched.parts);
+    }
+    const SharedBytes route = watched.route;
     due_.erase({watched.due, before});
     watches_.erase(at);
     last_watch_ = last_watch_.next();
@@ -134,6 +161,7 @@ void GatewayWatches::leave_behind(ByNumber::iterator at) {
     client.ids.at(watched.id) = last_watch_;
     client.left_behind.insert(last_watch_);
     schedule(last_watch_, watches_[last_watch_] = std::move(watched));
+    streams_.await_room(route);
 }
 
 bool GatewayWatches::take(const WatchEnded& ended) {

@@ -113,18 +113,18 @@ private:
         std::optional<RequestKey> request;  // until the watch has begun
         std::optional<Duration> progress;   // how often the client wants to be told it
         std::optional<Duration> keepalive;  // how often the client promised a sign of life
-        LogIndex from;                      // as the client asked; 0: from now on
-        std::uint64_t from_part = 0;        // changes of that revision that the client has already
-        std::uint64_t incarnation = 0;      // that `from` belongs to; 0: not known
-        bool checked = false;     // `from` was compared with the cluster's newest revision
-        LogIndex newest;          // the cluster's newest revision at that time
-        LogIndex revision;        // of the last change
-        std::uint64_t parts = 0;  // changes of that revision so far
-        std::uint64_t seq = 0;    // of the last message; that the watch has begun is 0
-        LogIndex told;            // all changes up to here are in the client's queue
-        bool present = false;     // all changes up to applied_ are
-        Moment spoke;             // when the last message was queued
-        Moment due;               // its place in due_
+        LogIndex from;  // as the client asked, or where it was left behind; 0: from now on
+        std::uint64_t from_part = 0;    // changes of that revision that the client has already
+        std::uint64_t incarnation = 0;  // that `from` belongs to; 0: not known
+        bool checked = false;           // `from` was compared with the cluster's newest revision
+        LogIndex newest;                // the cluster's newest revision at that time
+        LogIndex revision;              // of the last change
+        std::uint64_t parts = 0;        // changes of that revision so far
+        std::uint64_t seq = 0;          // of the last message; that the watch has begun is 0
+        LogIndex told;                  // all changes up to here are in the client's queue
+        bool present = false;           // all changes up to applied_ are
+        Moment spoke;                   // when the last message was queued
+        Moment due;                     // its place in due_
         RAFTBUS_STATE(route, id, key, prefix, only, previous, caller, request, progress, keepalive,
                       from, from_part, incarnation, checked, newest, revision, parts, seq, told,
                       present, spoke, due);

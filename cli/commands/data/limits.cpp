@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "cli/commands/data/requests.hpp"
 #include "cli/node/history_option.hpp"
@@ -93,17 +94,33 @@ Exit list_settings(Session& session) {
     return Exit::done;
 }
 
+// The names of the cluster's settings that are not 0.
+std::set<std::string> nonzero_settings(Session& session) {
+    std::set<std::string> names;
+    for (const NodeView& view : survey(*session.client, session.client->timeout())) {
+        if (!view.status) continue;
+        for (const Value& setting : (*view.status)["settings"].list())
+            if (setting["revision"].number() > 0 && setting["value"].number() > 0)
+                names.emplace(setting["name"].text());
+    }
+    return names;
+}
+
 // The settings that the words name, each with its value; empty to unset it.
-Value::Map settings_from(const std::string& name, const std::optional<std::string>& text) {
+Value::Map settings_from(Session& session, const std::string& name,
+                         const std::optional<std::string>& text) {
     if (name == "history") {
         const HistoryLimits limits = history_from({text.value_or("off"), name});
         const auto set_to = [&](std::uint64_t value) { return text ? Value(value) : Value(); };
         Value::Map all{{"history-time", set_to(limits.time_ms)},
                        {"history-revisions", set_to(limits.revisions)},
                        {"history-bytes", set_to(limits.bytes)}};
-        // The history must not be off in between.
-        std::stable_partition(all.begin(), all.end(),
-                              [](const auto& one) { return one.second.number() > 0; });
+        // The history must not be off in between: a limit is set first, and unset last.
+        const std::set<std::string> in_force =
+            text ? std::set<std::string>() : nonzero_settings(session);
+        std::stable_partition(all.begin(), all.end(), [&](const auto& one) {
+            return text ? one.second.number() > 0 : !in_force.contains(one.first);
+        });
         return all;
     }
     const Tunable* tunable = find_tunable(name);
@@ -133,7 +150,7 @@ Exit run_config(Session& session) {
                       "for example: raftbus config set history 1h");
     Value reply;
     for (const auto& [name, value] :
-         settings_from(words[1], sets ? std::optional(words[2]) : std::nullopt))
+         settings_from(session, words[1], sets ? std::optional(words[2]) : std::nullopt))
         reply = write(session, {{"op", "CONFIG"}, {"name", name}, {"value", value}});
     print_record(session.output, {{"ok", true}, {"revision", reply["revision"]}},
                  fmt::format("OK revision {}", reply["revision"].number()));

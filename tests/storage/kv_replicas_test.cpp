@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: MPL-2.0
+// The state is a pure function of the log. Seeded streams of commands run on one state that keeps
+// running, and on one that takes tiny turns and is flushed, restarted or replaced at random points.
+#include <gtest/gtest.h>
+
+#include <deque>
+
+#include "messages/random.hpp"
+#include "tests/testing/replica.hpp"
+
+namespace raftbus {
+namespace kv_replicas_test {
+
+using testing::Replica;
+
+KvLayersOptions small_limits(Random& random) {
+    KvLayersOptions options;
+    options.sessions = {1 + random.below(6), 1 + random.below(4), 1 + random.below(300),
+                        600 + random.below(3'000)};
+    options.commands = {1 + random.below(8), 1 + random.below(3),      1 + random.below(5), 1,
+                        1 + random.below(2), 20 + random.below(2'000), random.below(8)};
+    return options;
+}
+
+class CommandStream {
+public:
+    explicit CommandStream(Random& random) : random_(random) {}
+
+    // Without an incarnation, the id of a session or lease is the index of its command.
+    std::vector<Command> next_batch(LogIndex first) {
+        texts_.clear();
+        std::vector<Command> commands;
+        for (std::uint64_t left = 1 + random_.below(4); left > 0; --left) {
+            Command& command = commands.emplace_back(next_command());
+            const bool opens =
+                command.kind == CommandKind::session || command.kind == CommandKind::lease;
+            if (opens) {
+                ids_.push_back(first.value + commands.size() - 1);
+            } else if (command.kind != CommandKind::renew && random_.below(2) == 0) {
+                command.session = some_id();
+                command.seq = 1 + ++writes_ / 4 + random_.below(4);
+            }
+        }
+        return commands;
+    }
+
+private:
+    Command next_command() {
+        switch (random_.below(14)) {
+            case 0:
+                return testing::open_session(some_ttl());
+            case 1:
+            case 2:
+                return {.kind = CommandKind::lease,
+                        .value = numbers({some_ttl()}),
+                        .ttl_ms = some_ttl()};
+            case 3:
+            case 4:
+                return {CommandKind::renew, {}, numbers({some_id(), some_id(), some_id()})};
+            case 5:
+                return {CommandKind::revoke, {}, numbers({some_id()})};
+            case 6:
+                return {CommandKind::quota, some_prefix(),
+                        numbers({random_.below(6), random_.below(2) * 300})};
+            case 7:
+                return testing::ttl(random_.below(2) * some_ttl(),
+                                    testing::set(some_key(), some_value()));
+            case 8:
+                return testing::if_value(some_value(), testing::erase(some_key()));
+            default:
+                return testing::transaction(texts_.emplace_back(some_transaction()));
+        }
+    }
+
+    std::string some_transaction() {
+        Transaction transaction{.items_max = random_.below(8), .bytes_max = random_.below(400)};
+        for (std::uint64_t left = random_.below(4); left > 1; --left)
+            transaction.conditions.push_back(some_condition());
+        for (auto* branch : {&transaction.then, &transaction.otherwise})
+            for (std::uint64_t left = random_.below(6); left > 0; --left)
+                branch->push_back(some_step());
+        std::string packed;
+        append_transaction(packed, transaction);
+        return packed;
+    }
+
+    TransactionCondition some_condition() {
+        switch (random_.below(4)) {
+            case 0:
+                return {.key = some_key(), .present = random_.below(2) == 0};
+            case 1:
+                return {.key = some_prefix(), .count = random_.below(4)};
+            case 2:
+                return {.key = some_prefix(), .unchanged_since = some_id()};
+            default:
+                return {.lease = some_id()};
+        }
+    }
+
+    TransactionStep some_step() {
+        TransactionStep step{static_cast<StepKind>(1 + random_.below(8)), some_key()};
+        if (random_.below(4) == 0) step.kind = StepKind::set;
+        if (step.on_range() && random_.below(2) == 0) step.end = some_key();
+        if (step.kind == StepKind::set || step.kind == StepKind::append) step.value = some_value();
+        if (step.kind == StepKind::set && random_.below(2) == 0) step.lease = some_id();
+        if (step.kind == StepKind::scan || step.kind == StepKind::append)
+            step.limit = 1 + random_.below(100);
+        if (step.kind == StepKind::scan) step.reverse = random_.below(2) == 0;
+        if (step.kind == StepKind::increment) step.by = random_.below(8) ? 1 : INT64_MAX;
+        return step;
+    }
+
+    std::uint64_t some_ttl() { return 100 + random_.below(5'000); }
+    std::uint64_t some_id() {
+        return ids_[ids_.size() - 1 - random_.below(std::min<std::size_t>(ids_.size(), 4))];
+    }
+    std::string_view some_prefix() { return std::string_view("ab").substr(random_.below(3), 1); }
+    std::string_view some_key() {
+        return texts_.emplace_back(std::string(some_prefix()) + std::to_string(random_.below(6)));
+    }
+    std::string_view some_value() {
+        return texts_.emplace_back(random_.below(2) * random_.below(40), '1');
+    }
+    std::string_view numbers(const std::vector<std::uint64_t>& all) {
+        return texts_.emplace_back(pack_numbers(all));
+    }
+
+    Random& random_;
+    std::deque<std::string> texts_;  // that the current batch points into
+    std::vector<std::uint64_t> ids_{1};
+    std::uint64_t writes_ = 0;
+};
+
+TEST(Replicas, AgreeWhereverOneIsFlushedRestartedOrInstalled) {
+    for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+        Random random(seed);
+        KvLayersOptions options = small_limits(random);
+        Replica steady(options), source(options);
+        // A node's own options must not matter.
+        options.history.revisions = random.below(3);
+        options.outcome_notes = {1 + random.below(50), random.below(200), random.below(10),
+                                 random.below(900)};
+        Replica disturbed(options);
+        CommandStream stream(random);
+        for (int step = 0; step < 200; ++step) {
+            steady.time =
+                WallTime(steady.time.value + static_cast<std::int64_t>(random.below(200'000)));
+            const Batch batch = steady.next_batch(stream.next_batch(steady.next()));
+            const std::vector<CommandOutcome> outcomes = steady.apply(batch);
+            source.apply(batch);
+            ASSERT_TRUE(disturbed.apply(batch, 1 + random.below(2) * random.below(200)) == outcomes)
+                << "seed " << seed << ", index " << batch.header.first.value;
+            ASSERT_EQ(disturbed->digest(), steady->digest())
+                << "seed " << seed << ", index " << batch.header.first.value;
+            ASSERT_EQ(disturbed->due(), steady->due()) << "seed " << seed;
+            const std::uint64_t event = random.below(8);
+            if (event == 0) disturbed.flush();
+            if (event == 1) disturbed.restart();
+            if (event == 2) disturbed.install_from(source);
+        }
+    }
+}
+
+TEST(Replicas, ThatVersion8HasOrderedDifferentlyAgreeAfterTheUpgrade) {
+    KvLayersOptions options;
+    options.sessions.sessions_max = 2;
+    Replica steady(options, kKnowsLeases), restarted(options, kKnowsLeases);
+    const std::string life = pack_numbers({{60'000}}), higher_first = pack_numbers({{3, 2}});
+    for (Replica* replica : {&steady, &restarted}) {
+        for (int i = 0; i < 2; ++i)
+            replica->run({.kind = CommandKind::lease, .value = life, .ttl_ms = 60'000});
+        replica->run({CommandKind::renew, {}, higher_first});
+        if (replica == &restarted) replica->restart();
+        replica->configure(kKnowsBounds);
+        replica->run(testing::open_session());
+    }
+    EXPECT_EQ(steady->digest(), restarted->digest());
+}
+
+}  // namespace kv_replicas_test
+}  // namespace raftbus
