@@ -67,7 +67,9 @@ public:
 
     Answer answer() {
         if (reply_) return {link_.endpoint(), std::move(reply_)};
-        return {link_.endpoint(), std::nullopt, link_.trouble().reason, link_.trouble().about_keys};
+        const core::Trouble trouble = link_.trouble();
+        return {link_.endpoint(), std::nullopt, trouble.reason, trouble.about_keys,
+                trouble.refused};
     }
 
 private:

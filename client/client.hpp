@@ -50,6 +50,7 @@ struct Answer {
     std::optional<Reply> reply;
     std::string reason;         // why there is no reply
     bool unauthorized = false;  // the reason is about keys
+    bool refused = false;       // the reason is a refused connection
 };
 
 class Client {

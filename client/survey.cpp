@@ -102,7 +102,10 @@ std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience)
         if (const auto fine = parse_reachable(view.client); !fine && !view.client.empty())
             view.reason = fine.error().message;  // an older release accepted it
         const auto asked = answers.find(view.client);
-        if (asked != answers.end() && !asked->second.reply) view.reason = asked->second.reason;
+        if (asked != answers.end() && !asked->second.reply) {
+            view.reason = asked->second.reason;
+            view.refused = asked->second.refused;
+        }
     }
     for (auto& [endpoint, answer] : answers) {
         if (!answered(answer)) continue;
@@ -111,6 +114,7 @@ std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience)
         view.client = endpoint;
         view.status = std::move(answer.reply->body);
         view.reason.clear();
+        view.refused = false;
     }
     std::vector<NodeView> list;
     for (auto& [node, view] : views) list.push_back(std::move(view));

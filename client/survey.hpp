@@ -17,6 +17,7 @@ struct NodeView {
     std::string client;           // its endpoint for clients; empty: unknown
     std::optional<Value> status;  // the reply to STATUS; nullopt: `reason` says why
     std::string reason;
+    bool refused = false;       // the reason is a refused connection
     std::string trace() const;  // its endpoint for traces, reachable from here; empty: none known
 };
 

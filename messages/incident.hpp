@@ -5,6 +5,9 @@
 // Owns: the kinds, and their names on the wire. Must not know: what explains what.
 #pragma once
 
+#include <string>
+#include <vector>
+
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -20,8 +23,8 @@ struct Incident {
         told_to_campaign,     // by the leader, `other`
         campaigns,
         campaigns_at_once,  // without a pre-vote
-        elected,
-        follows,  // `other`
+        elected,            // by `voters`
+        follows,            // `other`
         leaderless,
         // leaders that hand over, and why
         hands_over,  // to `other`
@@ -44,15 +47,21 @@ struct Incident {
         log_full,
         state_wrong,  // damaged, or not like the others'
         // clients
-        refused,       // `request`, after `took`; the text begins with the error's code
-        slow_request,  // `request` took `took`
+        refused,       // `request`, after `took`, with the error `code`, for `reason`
+        slow_request,  // `request`, whose operation is `code`, took `took`
     };
+
+    // Why a request was refused, where the error's code has several causes.
+    enum class Reason : std::uint8_t { none, state_wrong, key_expired };
 
     Kind kind = started;
     Term term = {};
     NodeId other = {};
     Duration took = {};
     RequestId request = {};
+    std::string code = {};  // as in the client protocol: "NO_SPACE", "SET"
+    Reason reason = Reason::none;
+    std::vector<NodeId> voters = {};
 };
 
 inline constexpr std::string_view kIncidentNames[] = {
@@ -63,6 +72,9 @@ inline constexpr std::string_view kIncidentNames[] = {
     "snapshot-begun",      "snapshot-ended", "started",           "stalled",       "clock-jumped",
     "slow-sync",           "log-full",       "state-wrong",       "refused",       "slow-request"};
 static_assert(std::size(kIncidentNames) == Incident::slow_request + 1);
+
+inline constexpr std::string_view kIncidentReasonNames[] = {"", "state-wrong", "key-expired"};
+static_assert(std::size(kIncidentReasonNames) == std::size_t(Incident::Reason::key_expired) + 1);
 
 // A sync or a request is worth an incident from this time on.
 inline constexpr Duration kSlowFrom = std::chrono::milliseconds(50);

@@ -169,6 +169,8 @@ Failure GatewayAccess::unauthorized(auth::Caller caller, std::string_view needs)
             honours(caller) ? "the key was not honoured at that time: try again" : refusal(caller);
         failure.needs = "valid key";
         failure.time = context_.wall_time();
+        if (caller && holder(caller).expires && failure.time >= holder(caller).expires)
+            failure.reason = Incident::Reason::key_expired;
     } else {
         failure.message = (caller ? holder(caller).name : "a client without a key") +
                           " lacks the permission \"" + failure.needs + "\"";

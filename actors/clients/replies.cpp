@@ -12,11 +12,13 @@ constexpr std::size_t kReservedMax = 64 << 10;
 }
 
 client::Failure state_damaged(const std::string& what) {
-    return {client::ErrorCode::damaged,
+    return {
+        .code = client::ErrorCode::damaged,
+        .message =
             "part of this node's state cannot be read, so this node serves nothing from it: send "
             "the request to another node (if all nodes say this, restore a backup; " +
-                (what.empty() ? "this node's log says what is damaged" : what) + ")",
-            {}};
+            (what.empty() ? "this node's log says what is damaged" : what) + ")",
+        .reason = Incident::Reason::state_wrong};
 }
 
 void Replies::refuse(const SharedBytes& route, std::string_view id,
@@ -43,20 +45,22 @@ void Replies::note_refusal(const client::Failure& failure, const InFlightRequest
     constexpr std::size_t kMessageMax = 500;                          // it may quote the request
     if (failure.code == client::ErrorCode::condition_failed) return;  // an answer like any other
     if (!worth_a_note(next_refusal_note_[failure.code], request)) return;
-    Incident incident{Incident::refused};
+    Incident incident{.kind = Incident::refused,
+                      .code = std::string(to_string(failure.code)),
+                      .reason = failure.reason};
     if (request)
         incident.took = context_.now() - request->taken, incident.request = request->request;
-    context_.note(incident, std::string(to_string(failure.code)) + ": " +
-                                failure.message.substr(0, kMessageMax));
+    context_.note(incident, incident.code + ": " + failure.message.substr(0, kMessageMax));
 }
 
 void Replies::note_slow(const InFlightRequest& request) {
     if (!worth_a_note(next_slow_note_, &request)) return;
+    const std::string op(client::kOpNames[static_cast<std::size_t>(request.op)]);
     context_.note({.kind = Incident::slow_request,
                    .took = context_.now() - request.taken,
-                   .request = request.request},
-                  std::string(client::kOpNames[static_cast<std::size_t>(request.op)]) + ", with " +
-                      std::to_string(in_flight_.size()) + " other requests in flight");
+                   .request = request.request,
+                   .code = op},
+                  op + ", with " + std::to_string(in_flight_.size()) + " other requests in flight");
 }
 
 void Replies::flush() {

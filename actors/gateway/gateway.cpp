@@ -44,11 +44,13 @@ constexpr Duration kStopWithin = 500ms;
 
 Failure not_served(const StateJudged& judged) {
     if (judged.damaged) return state_damaged();
-    return {ErrorCode::busy,
+    return {
+        .code = ErrorCode::busy,
+        .message =
             "this node's state differs from the other nodes', so this node serves nothing from it: "
             "send the request to another node (this node's log says more; raftbus repair --force "
             "rebuilds the state)",
-            {}};
+        .reason = Incident::Reason::state_wrong};
 }
 
 }  // namespace

@@ -61,6 +61,7 @@ const Looks& Looker::look(Duration patience) {
             endpoints.insert(known_[member.node].client);
         member.status.reset();
         member.reason = "no answer";
+        member.refused = false;
     }
     std::map<std::uint64_t, NodeAnswer> answers;
     try {

@@ -63,14 +63,20 @@ Value journal_answer(const Journal& journal) {
     const std::vector<Journal::Entry> entries = journal.all();
     const Moment now = steady_now();
     Value::List list;
-    for (const auto& [when, incident, text] : entries)
+    for (const auto& [when, incident, text] : entries) {
+        Value::List voters;
+        for (const NodeId voter : incident.voters) voters.emplace_back(std::uint64_t{voter.value});
         list.emplace_back(Value::Map{{"kind", kIncidentNames[incident.kind]},
                                      {"ago_us", (now - when).count()},
                                      {"term", incident.term.value},
                                      {"other", std::uint64_t{incident.other.value}},
                                      {"took_us", std::chrono::abs(incident.took).count()},
                                      {"request", incident.request ? to_text(incident.request) : ""},
+                                     {"code", incident.code},
+                                     {"reason", kIncidentReasonNames[std::size_t(incident.reason)]},
+                                     {"voters", voters},
                                      {"text", text}});
+    }
     return list;
 }
 

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "cli/why/chain.hpp"
+#include "messages/client/protocol.hpp"
 #include "messages/reminder.hpp"
 #include "messages/text.hpp"
 
@@ -183,27 +184,28 @@ Chain why_refused(const Evidence& evidence, NodeId node, RequestId request) {
     const Clue* refusal = request_in(evidence, node, request, Incident::refused, chain);
     if (!refusal) return chain;
     chain.add(refusal->at, refusal_line(*refusal));
-    const auto is = [&](std::string_view code) { return refusal->text.starts_with(code); };
-    const auto says = [&](std::string_view words) {
-        return refusal->text.find(words) != std::string::npos;
-    };
+    using client::ErrorCode;
+    const auto is = [&](ErrorCode code) { return refusal->code == to_string(code); };
     const Clue* wrong = evidence.last(refusal->node, {Incident::state_wrong}, refusal->at);
     const Clue* jump = evidence.last(refusal->node, {Incident::clock_jumped});
-    if (is("TIMEOUT") || is("NO_LEADER")) {
+    if (is(ErrorCode::timeout) || is(ErrorCode::no_leader)) {
         explain_wait(evidence, *refusal, chain);
-    } else if (is("NO_SPACE")) {
+    } else if (is(ErrorCode::no_space)) {
         if (const Clue* full = evidence.last({}, {Incident::log_full}, refusal->at + 100ms))
             chain.end("disk-full", full->at,
                       fmt::format("the disk of {} had no room for the log", to_text(full->node)));
-    } else if (wrong && says("this node's state")) {
+    } else if (wrong && refusal->reason == Incident::Reason::state_wrong) {
         chain.end("state-wrong", wrong->at,
                   fmt::format("{} says: {}", to_text(wrong->node), wrong->text));
-    } else if (is("UNAUTHORIZED") && says("expired") && jump && jump->at < refusal->at + 1s) {
+    } else if (refusal->reason == Incident::Reason::key_expired && jump &&
+               jump->at < refusal->at + 1s) {
         chain.end("clock", jump->at,
                   fmt::format("keys expire by the clock of {}, where {}", to_text(jump->node),
                               jump->text));
     } else {  // the error itself has said it
-        chain.cause = is("BUSY") ? "busy" : is("UNAUTHORIZED") ? "key" : "request";
+        chain.cause = is(ErrorCode::busy)           ? "busy"
+                      : is(ErrorCode::unauthorized) ? "key"
+                                                    : "request";
     }
     return chain;
 }

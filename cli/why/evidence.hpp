@@ -22,6 +22,10 @@ struct Clue : Incident {
     Moment began() const { return at - took; }
 };
 
+// The entry of a node's answer to `journal`, which came at that moment. nullopt: its kind is of a
+// newer release.
+std::optional<Clue> clue_from(NodeId node, const Value& entry, Moment came);
+
 struct Evidence {
     using Kinds = std::initializer_list<Incident::Kind>;
     using Test = std::function<bool(const Clue&)>;

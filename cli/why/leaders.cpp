@@ -175,7 +175,7 @@ bool explain_absence(const Evidence& evidence, NodeId node, Moment at, Chain& ch
                                      name, lasting_text(start->at - at)));
     const NodeLook* look = evidence.look_of(node);
     if (!look || look->status) return false;
-    if (look->reason.find("refused") != std::string::npos)
+    if (look->refused)
         return (at >= now || evidence.disconnected(node, at, Moment::max())) &&
                chain.end(
                    "down", {},
@@ -270,10 +270,12 @@ Chain why_leader(const Evidence& evidence, NodeId node) {
     } else {
         const Term term((*evidence.now.leader())["term"].number());
         elected = evidence.last(leader, {Incident::elected}, Moment::max(), in_term(term));
-        const std::string text =
-            elected ? elected->text.substr(elected->text.find(':') + 1) : " it was elected";
+        std::string by;
+        for (const NodeId voter : elected ? elected->voters : std::vector<NodeId>())
+            by += (by.empty() ? "elected by " : ", ") + to_text(voter);
         chain.add(elected ? std::optional(elected->at) : std::nullopt,
-                  fmt::format("{} leads term {}:{}", to_text(leader), term.value, text));
+                  fmt::format("{} leads term {}: {}", to_text(leader), term.value,
+                              by.empty() ? "it was elected" : by));
         explain_term(evidence, leader, term, chain);
     }
     return chain;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "messages/access/keyring.hpp"
+#include "messages/incident.hpp"
 #include "messages/local/backups.hpp"
 #include "messages/local/local.hpp"
 #include "messages/local/watches.hpp"
@@ -348,6 +349,7 @@ struct Failure {
     std::uint64_t incarnation = 0;  // of the revisions that are named; 0: not said
     std::string needs = {};         // unauthorized: the missing permission
     WallTime time = {};             // unauthorized: the node's clock, if a key is not honoured
+    Incident::Reason reason = {};   // for the node's journal; not sent to the client
 };
 
 // ---- words

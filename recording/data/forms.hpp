@@ -37,7 +37,7 @@ RAFTBUS_PARTS(GatewayOptions, cluster, version, versions, client, trace, moved, 
 
 RAFTBUS_PARTS(client::Limits, key_bytes_max, value_bytes_max, leases);
 RAFTBUS_PARTS(client::Failure, code, message, current, unknown, first, told, seq, incarnation,
-              needs, time);
+              needs, time, reason);
 RAFTBUS_PARTS(client::LogEntry, index, term, leader, kind, key, value);
 
 RAFTBUS_PARTS(OutcomeNoteLimits, page_bytes, bytes_max, inline_bytes_max, appended_bytes_max);

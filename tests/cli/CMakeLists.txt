@@ -22,6 +22,7 @@ raftbus_test(cli_test
         trace_merge_test.cpp
         trace_path_test.cpp
         trouble_test.cpp
+        why_test.cpp
         words_test.cpp
     LIBRARIES raftbus_cli raftbus_core GTest::gmock)
 # Some types of the library have the names of messages.

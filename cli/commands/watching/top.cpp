@@ -8,6 +8,7 @@
 #include "cli/inspect/diagnosis.hpp"
 #include "cli/replay/recordings.hpp"
 #include "cli/verb.hpp"
+#include "cli/why/evidence.hpp"
 #include "client/interrupt.hpp"
 #include "messages/text.hpp"
 #include "process/clock.hpp"
@@ -74,12 +75,11 @@ struct TopTables {
         constexpr std::size_t kShown = 3;
         for (const auto& [node, journal] : ask_nodes(like, views, {{"ask", "journal"}}, 1s))
             for (const Value& entry : journal.value.list())
-                if (entry["kind"].text() == kIncidentNames[Incident::slow_request] &&
-                    Duration(entry["ago_us"].number()) < 1min)
-                    slowest.rows.push_back(
-                        {node, entry["request"], entry["took_us"].number() / 1'000,
-                         entry["ago_us"].number() / 1'000'000,
-                         entry["text"].text().substr(0, entry["text"].text().find(','))});
+                if (const auto clue = clue_from({}, entry, journal.came);
+                    clue && clue->kind == Incident::slow_request && journal.came - clue->at < 1min)
+                    slowest.rows.push_back({node, entry["request"],
+                                            entry["took_us"].number() / 1'000,
+                                            entry["ago_us"].number() / 1'000'000, clue->code});
         std::ranges::stable_sort(slowest.rows, std::greater(),
                                  [](const auto& row) { return row[2].number(); });
         slowest.rows.resize(std::min(slowest.rows.size(), kShown));

@@ -247,8 +247,8 @@ void Link::disconnect() {
     }
 }
 
-void Link::fail(std::string reason) {
-    trouble_ = {std::move(reason)};
+void Link::fail(std::string reason, bool refused) {
+    trouble_ = {.reason = std::move(reason), .refused = refused};
     keys_suspected_ = false;
     disconnect();
     if (!addresses_.empty()) {
@@ -265,13 +265,13 @@ void Link::fail_handshake(std::string reason) {
     keys_suspected_ = true;
 }
 
-std::string Link::why_not_connected() const {
-    if (tcp_ == Tcp::connected) return kHangsUp;
-    if (rules_.standing && steady_now() - *opened_ >= kConnectPatience) return "no answer";
+void Link::fail_to_connect() {
+    if (tcp_ == Tcp::connected) return fail(kHangsUp);
+    if (rules_.standing && steady_now() - *opened_ >= kConnectPatience) return fail("no answer");
     // If it fails at once, there may also be no route to another machine.
-    return tcp_ == Tcp::asked || on_this_machine(address_)
-               ? "connection refused"
-               : "connection refused, or no route to it";
+    fail(tcp_ == Tcp::asked || on_this_machine(address_) ? "connection refused"
+                                                         : "connection refused, or no route to it",
+         /*refused=*/true);
 }
 
 void Link::read_events() {
@@ -317,7 +317,7 @@ void Link::on_event(std::uint16_t event, std::uint32_t value) {
             if (value == EPIPE || value == ECONNRESET) return fail_handshake(kHangsUp);
             return fail("no ZeroMQ handshake: it hangs, or is not a raftbus node");
         default:
-            return fail(why_not_connected());
+            return fail_to_connect();
     }
 }
 

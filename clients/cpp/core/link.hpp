@@ -38,6 +38,7 @@ struct LinkRules {
 struct Trouble {
     std::string reason;
     bool about_keys = false;  // this client and the node disagree about them
+    bool refused = false;     // nothing listens at the address, or there is no route to it
 };
 
 class Link;
@@ -117,9 +118,9 @@ private:
     void on_resolved(Resolved resolved);
     void open_socket();
     void disconnect();
-    void fail(std::string reason);
+    void fail(std::string reason, bool refused = false);
     void fail_handshake(std::string reason);
-    std::string why_not_connected() const;
+    void fail_to_connect();
     void read_events();
     void on_event(std::uint16_t event, std::uint32_t value);
     void read_some_replies();
