@@ -121,8 +121,10 @@ private:
             if (name == "promised" && f == Duration()) return;
         if constexpr (std::is_same_v<F, bool>)
             if (!f && (name == "overloaded" || name == "nearly_full" || name == "reverse" ||
-                       name == "previous"))
+                       name == "previous" || name == "room_wanted" || name == "declined"))
                 return;
+        if constexpr (std::is_same_v<F, std::optional<std::uint64_t>>)
+            if (name == "room" && !f) return;
         if constexpr (std::is_same_v<F, std::string> || std::is_same_v<F, SharedBytes>)
             if ((name == "by" || name == "public_key") && f.empty()) return;
         if (text.size() > begin) text += ' ';

@@ -159,6 +159,8 @@ private:
 
 class SimBase::Intake final : public IncomingSnapshot, public ReceivedAttachments {
 public:
+    explicit Intake(bool fits) : fits_(fits) {}
+    bool expect(std::uint64_t) override { return fits_; }
     bool append(std::string_view bytes) override {
         bytes_ += bytes;
         return true;
@@ -183,6 +185,7 @@ public:
     }
 
 private:
+    const bool fits_;
     std::string bytes_;
     std::vector<std::string_view> parts_;
 };
@@ -194,7 +197,7 @@ std::shared_ptr<Snapshot> SimBase::snapshot(std::shared_ptr<Attachments> attachm
 }
 
 std::unique_ptr<IncomingSnapshot> SimBase::receive() {
-    return std::make_unique<Intake>();
+    return std::make_unique<Intake>(room_to_receive_());
 }
 
 Status SimBase::install(IncomingSnapshot& snapshot, EntryId last,

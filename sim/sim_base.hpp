@@ -18,8 +18,11 @@ class SimDisk;
 
 class SimBase final : public KvBase {
 public:
-    // `room`: asked before each flush.
-    explicit SimBase(std::function<bool()> room = [] { return true; }) : room_(std::move(room)) {}
+    // `room`: asked before each flush. `room_to_receive`: before each snapshot of another node.
+    explicit SimBase(
+        std::function<bool()> room = [] { return true; },
+        std::function<bool()> room_to_receive = [] { return true; })
+        : room_(std::move(room)), room_to_receive_(std::move(room_to_receive)) {}
 
     std::optional<KvFound> find(std::string_view key) override;
     std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) override;
@@ -63,7 +66,7 @@ private:
 
     void read(std::string_view key) const;
 
-    const std::function<bool()> room_;
+    const std::function<bool()> room_, room_to_receive_;
     Records records_;
     std::map<std::string, std::string> notes_;
     KvProgress progress_;

@@ -119,6 +119,22 @@ std::unique_ptr<DiskFile> SimDisk::create_file(const std::string& name, std::uin
     return open(name);
 }
 
+DiskRoom SimDisk::room() {
+    std::uint64_t lent = 0;
+    for (const auto& [name, bytes] : borrowed_) lent += bytes;
+    const auto left_of = [&](std::uint64_t bytes) { return bytes - std::min(bytes, lent); };
+    return {hold_reserve() ? room_ : 0, left_of(reserve_bytes_ / 4), left_of(reserve_bytes_)};
+}
+
+std::unique_ptr<DiskFile> SimDisk::create_from_reserve(const std::string& name,
+                                                       std::uint64_t bytes) {
+    check_healthy();
+    CHECK(bytes <= room().essential, "the log keeps within what the reserve can spare");
+    add(Work::create, name, std::string(bytes, '\0'));
+    borrowed_[name] = bytes;
+    return open(name);
+}
+
 bool SimDisk::replace(const std::string& name, std::string_view content) {
     check_healthy();
     if (content.size() > room_) return false;
@@ -175,6 +191,7 @@ std::shared_ptr<SimFile> SimDisk::put(const std::string& name, std::shared_ptr<S
         before = std::move(found->second);
         if (!taken_) room_ += std::min(before->size(), UINT64_MAX - room_);
         files_.erase(found);
+        borrowed_.erase(name);
         removed_ = true;
     }
     if (file) {

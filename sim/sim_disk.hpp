@@ -54,6 +54,9 @@ public:
         return reserve_held_;
     }
     bool release_reserve(bool = false) override { return std::exchange(reserve_held_, false); }
+    DiskRoom room() override;
+    std::unique_ptr<DiskFile> create_from_reserve(const std::string& name,
+                                                  std::uint64_t bytes) override;
 
     // Renames a file, in one step that takes as long as a removal.
     void move(const std::string& from, const std::string& to);
@@ -90,15 +93,27 @@ public:
     void set_room(std::uint64_t bytes) {
         room_ = bytes;
         taken_ = false;
+        reserve_bytes_ = 0;
+        takes_snapshots_ = true;
     }
     // There is no room until set_room(): others take what is freed.
     void fill_up() {
         room_ = 0;
         taken_ = true;
+        reserve_bytes_ = 0;
     }
+    // The same, but the disk is full of the node's own state, so a reserve of that size stays the
+    // node's: every flush fits, and the log may borrow segments.
+    void fill_with_state(std::uint64_t reserve_bytes) {
+        fill_up();
+        reserve_bytes_ = reserve_bytes;
+    }
+    // Until set_room() no other node's snapshot fits.
+    void refuse_snapshots() { takes_snapshots_ = false; }
+    bool takes_snapshots() const { return takes_snapshots_; }
     // Whether there is room for a flush of the state: on the disk, or in the reserve, which that
     // flush uses up.
-    bool room_for_flush() { return room_ > 0 || release_reserve(); }
+    bool room_for_flush() { return room_ > 0 || reserve_bytes_ > 0 || release_reserve(); }
     // Lets `good` more syncs succeed; the next one throws DiskFailed, and so does everything after
     // it until the process dies. For what that does to the file see SimFile::fail_sync.
     void fail_sync_after(std::uint64_t good) { good_syncs_ = good; }
@@ -159,6 +174,9 @@ private:
     bool removed_ = false;
     bool flipped_ = false;
     bool reserve_held_ = true;
+    bool takes_snapshots_ = true;
+    std::uint64_t reserve_bytes_ = 0;                // that the log may borrow
+    std::map<std::string, std::uint64_t> borrowed_;  // sizes of files, by name
     std::uint64_t next_write_ = 1;
     std::uint64_t life_ = 0;  // counts crashes and kills
     std::uint64_t syncs_ = 0;

@@ -11,7 +11,8 @@
 namespace raftbus::sim {
 
 std::shared_ptr<SimBase> SimNode::new_base() {
-    return std::make_shared<SimBase>([this] { return disk_.room_for_flush(); });
+    return std::make_shared<SimBase>([this] { return disk_.room_for_flush(); },
+                                     [this] { return disk_.takes_snapshots(); });
 }
 
 std::uint64_t SimNode::log_identity() const {

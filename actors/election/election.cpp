@@ -170,7 +170,7 @@ void Election::decide_vote(const HandleRequestVote& task, const LogStatus& statu
         hard_state_.vote = candidate;
         election_timeout_.start(draw_timeout());
     }
-    save(task);  // then the reply
+    save(HandleRequestVote{task.request, task.asked, status.nearly_full});  // then the reply
 }
 
 void Election::on(const RequestVoteReply& reply, const Envelope& envelope) {
@@ -180,6 +180,7 @@ void Election::on(const RequestVoteReply& reply, const Envelope& envelope) {
     if (!candidate || reply.term != term()) return;  // to an earlier campaign
     // Nobody has been asked before this node's own vote was saved: such an answer is forged.
     if (saved_.term != term()) return;
+    candidate->nearly_full = candidate->nearly_full || reply.nearly_full;
     candidate->tally.count(envelope.from.node, reply.granted, reply.disk);
     if (candidate->tally.won()) return become_leader();
     if (candidate->tally.lost())
@@ -189,14 +190,17 @@ void Election::on(const RequestVoteReply& reply, const Envelope& envelope) {
 void Election::become_leader() {
     CHECK(vote() == self_, "a candidate has voted for itself");
     const auto granted = std::get<Candidate>(role_).tally.granted();
+    const bool nearly_full = std::get<Candidate>(role_).nearly_full;
     std::string by;
     for (NodeId node : granted) by += (by.empty() ? "" : ", ") + to_text(node);
-    context_.report(LogLevel::info, {Incident::elected, term()},
-                    "leader of " + term_text(term()) + ": elected by " + by);
+    context_.report(
+        LogLevel::info,
+        {.kind = Incident::elected, .term = term(), .voters = {granted.begin(), granted.end()}},
+        "leader of " + term_text(term()) + ": elected by " + by);
     role_ = Leader{};
     failures_ = 0;
     election_timeout_.stop();
-    context_.tell(ActorName::replicator, Lead{term()});
+    context_.tell(ActorName::replicator, Lead{term(), nearly_full});
     set_leader(self_);
 }
 

@@ -85,7 +85,8 @@ private:
         VoteTally tally;
         EntryId last;  // the log's end, as reported under the fence of this term
         bool forced;
-        RAFTBUS_STATE(tally, last, forced);
+        bool nearly_full = false;  // the log of a node that has answered
+        RAFTBUS_STATE(tally, last, forced, nearly_full);
     };
     struct Leader {};
     using Role = std::variant<Follower, PreCandidate, Candidate, Leader>;

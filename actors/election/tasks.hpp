@@ -57,6 +57,7 @@ struct HandlePreVote {
 struct HandleRequestVote {
     RequestVote request;
     Envelope asked;
+    bool nearly_full = false;  // this node's log, when the vote was decided
 
     Fence fence(Term current) const { return {std::max(request.term, current), request.forced}; }
     // A candidate or leader has voted for itself in its term.
@@ -66,9 +67,9 @@ struct HandleRequestVote {
     }
     bool replaces(const HandleRequestVote& older) const { return older.asked.from == asked.from; }
     RequestVoteReply reply(bool granted, Term current, std::uint64_t disk) const {
-        return {request.term, granted, current, disk};
+        return {request.term, granted, current, disk, nearly_full};
     }
-    RAFTBUS_STATE(request, asked);
+    RAFTBUS_STATE(request, asked, nearly_full);
 };
 
 // Ask the others whether they would vote for this node.

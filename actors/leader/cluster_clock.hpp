@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // cluster_clock: the time that a leader gives its entries. The state knows no other time. It
-// continues from the newest time in the log and the state, at the pace of the leader's steady
-// clock. So nothing expires early when a wall clock jumps or is an hour ahead, and time does not
-// pass while there is no leader. A value.
+// continues from the time that the last leader had reached (RaftLog::cluster_time), at the pace of
+// the leader's steady clock. So nothing expires early when a wall clock jumps or is an hour ahead,
+// and time does not pass while there is no leader. A value.
 #pragma once
 
 #include <algorithm>
@@ -23,6 +23,7 @@ public:
         CHECK(now >= since_, "moments never go back");
         return WallTime(begin_.value + (now - since_).count());
     }
+    Moment since() const { return since_; }
 
 private:
     WallTime begin_;

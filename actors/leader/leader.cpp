@@ -12,6 +12,11 @@ namespace {
 
 // Ticks are at least this far apart, however many keys expire one after the other.
 constexpr Duration kTickEvery = 500ms;
+// While something can expire, the log's newest time is at most this old. Nodes that restart know no
+// other time, so leases last that much longer.
+constexpr Duration kLoggedTimeAgeMax = 900ms;
+// A peer whose log has had no room for this long is offered a snapshot.
+constexpr Duration kStuckWithoutRoomAfter = 3s;
 // For how many election timeouts a removed peer is still sent entries, if it does not say that it
 // knows: one that is up needs far less.
 constexpr int kDepartingTimeouts = 10;
@@ -25,7 +30,7 @@ Leader::Leader(Context& context, const RaftOptions& options, RaftLog& log, Term 
       self_(context.self().node),
       term_(term),
       log_(log),
-      time_(log.newest_time(), context.wall_time(), context.now()),
+      time_(log.cluster_time(), context.wall_time(), context.now()),
       changes_(context, options, log),
       no_op_(log.last().index.next()),
       forming_(options.disk != 0 && unformed(log)),
@@ -37,7 +42,8 @@ Leader::Leader(Context& context, const RaftOptions& options, RaftLog& log, Term 
       answered_(answered),
       throttle_(options.throttle.round_bytes) {}
 
-void Leader::begin() {
+void Leader::begin(bool voter_nearly_full) {
+    voter_nearly_full_ = voter_nearly_full;
     follow_configuration();
     append({.kind = BatchKind::no_op, .count = 1, .origin = self_});
     start_round();
@@ -76,8 +82,11 @@ void Leader::on_heartbeat_timer() {
         context_.tell(ActorName::election, QuorumLost{term_});
         return;
     }
-    for (auto& [node, peer] : peers_) peer.probe_again();
-    snapshots_.resend_unanswered();
+    for (auto& [node, peer] : peers_) {
+        peer.probe_again();
+        relieve_if_stuck(node, peer);
+    }
+    snapshots_.resend_unanswered(log_.commit());
     // Before `last_at_heartbeat_` moves on: a peer that is as far as the log was then keeps up.
     transfer_.yield_to_preferred(transfer_view());
     last_at_heartbeat_ = log_.last().index;
@@ -118,9 +127,28 @@ void Leader::append(BatchHeader header, SharedBytes body, RequestId request) {
 void Leader::append_tick_if_due() {
     const Moment now = context_.now();
     const bool soon = tick_appended_at_ && now - *tick_appended_at_ < kTickEvery && !log_.overdue();
-    if (!log_.awaits(time_.at(now)) || soon || transfer_.under_way() || log_.out_of_space()) return;
+    const bool due = (log_.awaits(time_.at(now)) && !soon) || clock_needs_tick(time_.at(now));
+    if (!due || transfer_.under_way() || log_.out_of_space()) return;
     tick_appended_at_ = now;
     append({.kind = BatchKind::tick, .count = 1, .origin = self_});
+}
+
+// True if the log's time would be too old at the next heartbeat. Such ticks never end, so they must
+// not use up the room that is kept for elections.
+bool Leader::clock_needs_tick(WallTime time) const {
+    const Duration age(time.value - log_.newest_time().value);
+    return log_.something_expires() && age + options_.heartbeat >= kLoggedTimeAgeMax &&
+           room_for(outstanding_bytes() + Batch().bytes(), /*essential=*/true) == Room::enough;
+}
+
+// A peer that has no room for its next entry never gets to the deletions after it. The state as it
+// is after those deletions may fit.
+void Leader::relieve_if_stuck(NodeId node, const PeerProgress& peer) {
+    if (peer.room.room != 0U || peer.match() >= log_.commit()) return snapshots_.end_relief(node);
+    const Moment progressed = peer.advanced.value_or(time_.since());
+    const bool tried = peer.snapshot_at == peer.match();
+    if (peer.connected && !tried && context_.now() - progressed >= kStuckWithoutRoomAfter)
+        snapshots_.begin_relief(node, log_.commit());
 }
 
 // Raft §5.3, §5.4.2: only entries of this term are committed by counting, and all earlier ones with
@@ -251,7 +279,7 @@ void Leader::on(const AppendEntriesReply& reply, NodeId from) {
     PeerProgress& peer = found->second;
     answered_with(from, peer, reply.disk);
     peer.heard_at(context_.now());
-    peer.nearly_full = reply.nearly_full;
+    peer.room = {reply.nearly_full, reply.room};
     if (auto* matched = std::get_if<Matched>(&reply.outcome)) {
         acknowledged(from, peer, matched->index);
     } else {
@@ -268,6 +296,7 @@ void Leader::on(const InstallSnapshotReply& reply, NodeId from) {
     const auto has = snapshots_.on(reply, from);
     if (!has) return;
     found->second.probe_from(has->index.next());
+    found->second.snapshot_at = found->second.match();
     slow_.installed(from, has->index);
 }
 
@@ -309,7 +338,8 @@ void Leader::start_round(RequestId request) {
 void Leader::heartbeat(NodeId node, PeerProgress& peer, RequestId request) {
     const LogIndex commit = std::min(log_.commit(), peer.match());
     peer.commit_told = std::max(peer.commit_told, commit);
-    context_.send({node, ActorName::replicator}, Heartbeat{term_, commit, rounds_.newest()},
+    context_.send({node, ActorName::replicator},
+                  Heartbeat{term_, commit, rounds_.newest(), log_.room_wanted()},
                   context_.cause_for(request));
 }
 
@@ -321,7 +351,7 @@ void Leader::on(const HeartbeatReply& reply, NodeId from) {
     peer.heard_at(context_.now());
     peer.priority = reply.priority;
     peer.overloaded = reply.overloaded;
-    peer.nearly_full = reply.nearly_full;
+    peer.room = {reply.nearly_full, reply.room};
     peer.state_damaged = bool(reply.state_wanted);
     if (options_.lease && reply.promised >= *options_.lease)
         peer.promised = std::max(peer.promised, reply.round);

@@ -40,7 +40,8 @@ public:
     Leader(Context& context, const RaftOptions& options, RaftLog& log, Term term,
            const std::map<NodeId, Versions>& speaks, std::map<NodeId, ProposalDedup>& answered);
     // Call it first. Appends the new leader's no-op (Raft §8), and sends the first heartbeats.
-    void begin();
+    // `voter_nearly_full`: as in Lead.
+    void begin(bool voter_nearly_full);
 
     void on(const AppendEntriesReply& reply, NodeId from);
     void on(const HeartbeatReply& reply, NodeId from);
@@ -73,6 +74,7 @@ public:
     void leave();
 
     Term term() const { return term_; }
+    bool hands_over() const { return transfer_.under_way(); }
     LogIndex no_op() const { return no_op_; }
     // The cluster is being formed: nothing may be proposed before its id is committed.
     bool forming() const { return forming_; }
@@ -119,7 +121,12 @@ private:
     Accepted release_first(std::deque<Accepted>& waiting);
     void append_waiting();
     bool something_is_behind() const;
-    bool only_room_to_delete() const;
+    // An entry that no majority can store would block the log for good: neither a new leader's
+    // no-op nor a deletion could be committed after it. So room is checked before it is appended.
+    enum class Room : std::uint8_t { lacking, not_known_yet, enough };
+    Room room_for(std::uint64_t bytes, bool essential) const;
+    std::optional<Refusal> refusal_for_room(std::string_view body);
+    std::uint64_t outstanding_bytes() const { return log_.uncommitted_bytes() + waiting_bytes_; }
     bool huge(const Batch& batch) const;
     bool body_has_arrived();
     bool send_body(NodeId node, PeerProgress& peer, const Batch& batch);
@@ -149,6 +156,8 @@ private:
     }
     DigestCheck::View digests_view() const { return {voter_sets_, peers_, log_.state()}; }
 
+    bool clock_needs_tick(WallTime time) const;
+    void relieve_if_stuck(NodeId node, const PeerProgress& peer);
     void advance_commit();
     // An entry of this term is committed, so this leader knows what is (Raft §8).
     bool committed_in_term() const { return log_.commit() >= no_op_; }
@@ -184,7 +193,8 @@ private:
     Reconfiguration changes_;
     LogIndex no_op_;
     bool forming_ = false;
-    LogIndex last_at_heartbeat_;  // the log's end when the heartbeat timer fired last
+    bool voter_nearly_full_ = false;  // so peers that have not answered yet may have no room
+    LogIndex last_at_heartbeat_;      // the log's end when the heartbeat timer fired last
     HeartbeatRounds rounds_;
     LeadershipTransfer transfer_;
     DigestCheck digests_;
@@ -200,7 +210,8 @@ private:
     LogIndex last_huge_;  // of the entries that this leader has appended
     RAFTBUS_STATE(voter_sets_, time_, tick_appended_at_, peers_, departing_, changes_, no_op_,
                   forming_, last_at_heartbeat_, rounds_, transfer_, digests_, snapshots_, slow_,
-                  throttled_, huge_, waiting_bytes_, throttle_, ahead_, last_huge_);
+                  throttled_, huge_, waiting_bytes_, throttle_, ahead_, last_huge_,
+                  voter_nearly_full_);
 };
 
 template <class T, class Of>

@@ -22,9 +22,7 @@ std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& e
         return Refusal::unsupported;
     }
     if (transfer_.under_way()) return Refusal::transferring;
-    if (log_.out_of_space() ||
-        (only_room_to_delete() && !context_.found(all_may_use_last_room(body))))
-        return Refusal::no_space;
+    if (const auto refusal = refusal_for_room(body)) return refusal;
     const BatchHeader header{.kind = BatchKind::commands,
                              .count = propose.count,
                              .origin = envelope.from.node,
@@ -46,13 +44,43 @@ std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& e
     return std::nullopt;
 }
 
-// No majority has room to spare. Once their logs are full, nothing could be deleted either.
-bool Leader::only_room_to_delete() const {
-    const auto nearly_full = [](const auto& one) { return one.second.nearly_full; };
-    if (!log_.nearly_full() && std::ranges::none_of(peers_, nearly_full)) return false;
-    return !reached_by_quorum(int{!log_.nearly_full()}, [](const PeerProgress& peer) {
-        return peer.connected && peer.disk && !peer.nearly_full;
-    });
+std::optional<Refusal> Leader::refusal_for_room(std::string_view body) {
+    if (log_.out_of_space()) return Refusal::no_space;
+    const std::uint64_t own = body.size() + Batch().bytes(), all = outstanding_bytes() + own;
+    Room room = room_for(all, /*essential=*/false);
+    if (room == Room::enough) return std::nullopt;
+    const bool essential = context_.found(all_may_use_last_room(body));
+    if (essential) room = room_for(all, essential);
+    if (room == Room::enough) return std::nullopt;
+    if (room == Room::not_known_yet) return Refusal::transferring;  // the gateway tries again
+    if (room_for(own, essential) == Room::lacking)
+        log_.want_room();
+    else if (essential)
+        return Refusal::busy;
+    return Refusal::no_space;
+}
+
+// Once some node lacks the room, only peers that keep up count. The free space of a peer that waits
+// for a snapshot commits nothing.
+Leader::Room Leader::room_for(std::uint64_t bytes, bool essential) const {
+    const auto fits = [&](const LogRoom& log) {
+        return (essential || !log.nearly_full) && bytes <= log.room.value_or(bytes);
+    };
+    const auto no_doubt = [&](const auto& one) {
+        return fits(one.second.room) && (one.second.disk || !voter_nearly_full_);
+    };
+    const bool own = fits(log_.room());
+    if (own && std::ranges::all_of(peers_, no_doubt)) return Room::enough;
+    const auto room_of = [&](NodeId node) {
+        if (node == self_) return own ? Room::enough : Room::lacking;
+        const PeerProgress& peer = peers_.at(node);
+        if (!peer.connected || !fits(peer.room) || snapshots_.sending_to(node) ||
+            context_.now() - peer.heard() > options_.election_timeout_min)
+            return Room::lacking;
+        const bool keeps_up = !peer.probing() && (!peer.room.room || peer.next() > log_.commit());
+        return keeps_up ? Room::enough : Room::not_known_yet;
+    };
+    return reached_by_majorities(voter_sets_, room_of);
 }
 
 void Leader::append(const Accepted& accepted) {

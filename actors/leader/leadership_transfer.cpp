@@ -53,7 +53,8 @@ void LeadershipTransfer::tell_successor(const View& view) {
 NodeId LeadershipTransfer::best_successor(const View& view) const {
     const auto rank = [&](const PeerProgress& peer) {
         const bool level = peer.connected && peer.match() >= view.caught_up;
-        return std::tuple(level, level ? peer.priority : 0, peer.match(), peer.heard());
+        return std::tuple(level, level && !peer.room.nearly_full, level ? peer.priority : 0,
+                          peer.match(), peer.heard());
     };
     auto best = view.peers.end();
     for (const NodeId voter : view.voters) {
@@ -74,7 +75,8 @@ void LeadershipTransfer::yield_to_preferred(const View& view) {
         const auto& [node, progress] = *peer;
         const bool heard = context_.now() - progress.heard() <= 2 * options_.heartbeat;
         const bool level = progress.match() >= view.caught_up;
-        const bool sound = !progress.state_damaged && !view.digests.differs(node);
+        const bool sound = !progress.state_damaged && !view.digests.differs(node) &&
+                           (!progress.room.nearly_full || log_.short_of_space());
         candidates.push_back(
             {node, progress.priority, progress.connected && heard && level && sound});
     }
@@ -85,14 +87,24 @@ void LeadershipTransfer::yield_to_preferred(const View& view) {
     begin(*successor, view);
 }
 
-// A leader whose disk hangs or is full can commit little or nothing; another node may do better.
+// A leader whose disk hangs or is full can commit little or nothing; another node may do better. If
+// the disk is full, that takes a successor which has stored what this node could not.
 void LeadershipTransfer::yield_if_disk_fails(const View& view) {
     const bool stalled = !log_.storage_answers(options_.storage_stall);
-    if (transfer_ || view.peers.empty() || !(stalled || log_.out_of_space())) return;
-    context_.report(LogLevel::warning,
-                    {stalled ? Incident::disk_hangs : Incident::disk_full, term_},
-                    stalled ? "this node's disk does not answer" : "this node's disk is full");
-    begin(NodeId(), view);
+    if (!stalled && !log_.out_of_space()) {
+        disk_backoff_ = {};
+        disk_logged_ = false;
+        return;
+    }
+    if (transfer_ || view.peers.empty() || disk_backoff_.pausing(context_.now())) return;
+    const std::string_view why =
+        stalled ? "this node's disk does not answer" : "this node's disk is full";
+    if (!std::exchange(disk_logged_, true)) context_.log(LogLevel::warning, why);
+    const NodeId successor = best_successor(view);
+    if (!successor || (!stalled && view.peers.at(successor).match() <= log_.durable())) return;
+    context_.note({stalled ? Incident::disk_hangs : Incident::disk_full, term_}, why);
+    disk_backoff_.pause(context_.now());
+    begin(successor, view);
 }
 
 void LeadershipTransfer::give_up_if_late() {

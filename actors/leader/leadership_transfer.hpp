@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "actors/context.hpp"
+#include "actors/leader/backoff.hpp"
 #include "actors/leader/digest_check.hpp"
 #include "actors/leader/leader_preference.hpp"
 #include "actors/leader/peer_progress.hpp"
@@ -73,9 +74,11 @@ private:
     const Term term_;
     std::optional<Transfer> transfer_;
     LeaderPreference preference_;
+    Backoff disk_backoff_;      // between the transfers because of this node's disk
+    bool disk_logged_ = false;  // that it hangs or is full, since it last worked
     bool lease_given_up_ = false;
     bool resigning_ = false;  // it is no longer a voter, or not fit to lead
-    RAFTBUS_STATE(transfer_, preference_, lease_given_up_, resigning_);
+    RAFTBUS_STATE(transfer_, preference_, disk_backoff_, disk_logged_, lease_given_up_, resigning_);
 };
 
 }  // namespace raftbus

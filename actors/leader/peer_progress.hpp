@@ -13,6 +13,7 @@
 #include "actors/bodies/body_transfer.hpp"
 #include "actors/replicator/byte_window.hpp"
 #include "messages/check.hpp"
+#include "messages/local/log.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/types.hpp"
 
@@ -84,8 +85,9 @@ public:
     Round promised;  // the last round after which it promised to vote for nobody for a lease
     bool state_damaged = false;            // as it said last
     bool overloaded = false;               // likewise
-    bool nearly_full = false;              // likewise
+    LogRoom room;                          // likewise
     std::optional<Moment> advanced;        // when its match last rose
+    std::optional<LogIndex> snapshot_at;   // its match when it last installed a snapshot
     std::optional<BodyTransfer> body;      // the huge one that it is being sent
     std::optional<Batch> huge_batch;       // its next one, which waits for that
     std::optional<StorageNumber> reading;  // the read of older batches that are for this peer
@@ -113,7 +115,8 @@ private:
     LogIndex sent_before_it_;  // the last of them; 0: none to look for
     RAFTBUS_STATE(connected, disk, priority, promised, state_damaged, overloaded, advanced, body,
                   huge_batch, reading, commit_told, commit_wanted, match_, next_, probing_, probe_,
-                  in_flight_, heard_, round_acked_, round_watched_, sent_before_it_, nearly_full);
+                  in_flight_, heard_, round_acked_, round_watched_, sent_before_it_, room,
+                  snapshot_at);
 };
 
 }  // namespace raftbus

@@ -22,23 +22,58 @@ SnapshotSender::SnapshotSender(Context& context, const RaftOptions& options, Ter
 
 void SnapshotSender::begin(NodeId peer, LogIndex at_least) {
     if (sending_to(peer)) return;
-    add(peer, at_least, false);
+    add(peer, at_least, Purpose::catch_up);
     context_.report(LogLevel::info, {Incident::snapshot_begun, term_, peer},
                     to_text(peer) + " needs entries that are compacted away: it gets a snapshot");
 }
 
 void SnapshotSender::begin_repair(NodeId peer, LogIndex at_least) {
+    end_relief(peer);
     if (feeds_.contains(peer)) return;
-    add(peer, at_least, true);
+    add(peer, at_least, Purpose::repair);
     context_.log(LogLevel::warning,
                  "the state of " + to_text(peer) + " is damaged: it gets a snapshot");
 }
 
-void SnapshotSender::add(NodeId peer, LogIndex at_least, bool repair) {
+void SnapshotSender::begin_relief(NodeId peer, LogIndex at_least) {
+    if (feeds_.contains(peer)) return;
+    add(peer, at_least, Purpose::relief);
+    context_.log(LogLevel::warning,
+                 "the log of " + to_text(peer) + " has no room for entries: it gets a snapshot");
+}
+
+void SnapshotSender::end_relief(NodeId peer) {
+    const auto feed = feeds_.find(peer);
+    if (feed == feeds_.end() || feed->second.purpose != Purpose::relief) return;
+    feeds_.erase(feed);
+    close_if_unused();
+}
+
+// An open snapshot keeps the files of deleted keys on this node's disk.
+void SnapshotSender::close_if_unused() {
+    if (std::ranges::all_of(feeds_, [](const auto& one) { return one.second.declined; }))
+        context_.tell(ActorName::state_machine, ReadSnapshot{});
+}
+
+void SnapshotSender::on_declined(NodeId peer, Feed& feed) {
+    if (!feed.backoff.begun())
+        context_.log(LogLevel::warning,
+                     to_text(peer) + " cannot take the snapshot, and its log says why: it is " +
+                         "offered a newer one every few seconds");
+    feed.backoff.pause(context_.now());
+    feed.declined = true;
+    feed.reading = false;
+    feed.snapshot = {};
+    feed.acked = 0;
+    rewind(feed);
+    close_if_unused();
+}
+
+void SnapshotSender::add(NodeId peer, LogIndex at_least, Purpose purpose) {
     CHECK(at_least, "a snapshot covers at least one entry");
     Feed& feed = feeds_[peer] = {};
     feed.at_least = at_least;
-    feed.repair = repair;
+    feed.purpose = purpose;
     feed.heard = feed.progressed = context_.now();
 }
 
@@ -57,8 +92,12 @@ void SnapshotSender::connection_changed(NodeId peer, bool connected) {
     rewind(feed->second);
 }
 
-void SnapshotSender::resend_unanswered() {
+void SnapshotSender::resend_unanswered(LogIndex commit) {
     for (auto& [peer, feed] : feeds_) {
+        if (feed.declined && !feed.backoff.pausing(context_.now())) {
+            feed.declined = false;
+            feed.at_least = std::max(feed.at_least, commit);
+        }
         if (context_.now() - feed.heard < options_.election_timeout_min) continue;
         feed.heard = context_.now();
         feed.reading = false;
@@ -82,7 +121,7 @@ void SnapshotSender::earn() {
 // Once everything is sent, the peer installs the snapshot and then answers.
 bool SnapshotSender::may_read(const Feed& feed) const {
     const bool all_sent = feed.snapshot.id && feed.next == feed.snapshot.size;
-    return feed.connected && !feed.reading && !all_sent && budget_bytes_ > 0 &&
+    return feed.connected && !feed.declined && !feed.reading && !all_sent && budget_bytes_ > 0 &&
            feed.in_flight < options_.snapshot_in_flight_max;
 }
 
@@ -123,16 +162,22 @@ void SnapshotSender::on(const SnapshotRead& read) {
 
 std::optional<EntryId> SnapshotSender::on(const InstallSnapshotReply& reply, NodeId from) {
     const auto found = feeds_.find(from);
-    if (found == feeds_.end() || reply.snapshot.id != found->second.snapshot.id)
+    if (found == feeds_.end() || found->second.declined ||
+        reply.snapshot.id != found->second.snapshot.id)
         return std::nullopt;
     Feed& feed = found->second;
     feed.heard = context_.now();
     if (reply.installed) {
         context_.report(LogLevel::info, {Incident::snapshot_ended, term_, from},
                         to_text(from) + " has the snapshot up to " + to_text(feed.snapshot.last));
-        const auto last = feed.repair ? std::nullopt : std::optional(feed.snapshot.last);
+        const auto last =
+            feed.purpose == Purpose::repair ? std::nullopt : std::optional(feed.snapshot.last);
         feeds_.erase(found);
         return last;
+    }
+    if (reply.declined) {
+        on_declined(from, feed);
+        return std::nullopt;
     }
     feed.in_flight -= std::min<std::uint64_t>(feed.in_flight, 1);
     const bool lost_some = reply.received < feed.acked;  // its process was restarted

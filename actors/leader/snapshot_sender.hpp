@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
 // snapshot_sender: sends snapshots to peers whose next entry the leader's log no longer has (Raft
-// §7), and to those whose state is damaged.
+// §7), to those whose state is damaged, and to those whose log has no room for more entries.
 //
 // Owns: for each such peer, how much of the snapshot it has; the budget of bytes. This node's state
 // machine reads the pieces. Only a few are on the way to a peer at a time, and all peers share one
 // rate, so heartbeats and entries never wait behind many pieces. A peer that was away continues
-// where it stopped, as long as the snapshot is the same.
+// where it stopped, as long as the snapshot is the same. A peer that declines a snapshot is offered
+// a newer one after a pause.
 // Must not know: the log, terms' meaning.
 // Sends: ReadSnapshot (state machine); InstallSnapshot (peers' replicators).
 #pragma once
@@ -14,6 +15,7 @@
 #include <optional>
 
 #include "actors/context.hpp"
+#include "actors/leader/backoff.hpp"
 #include "actors/options.hpp"
 
 namespace raftbus {
@@ -27,17 +29,21 @@ public:
     // The same for a peer whose log is sound and whose state is damaged. It gets entries all the
     // while.
     void begin_repair(NodeId peer, LogIndex at_least);
+    // The same for a peer whose log is out of space, until end_relief() or its installation.
+    void begin_relief(NodeId peer, LogIndex at_least);
+    void end_relief(NodeId peer);
     // The peer gets no entries until it has installed a snapshot.
     bool sending_to(NodeId peer) const {
         const auto feed = feeds_.find(peer);
-        return feed != feeds_.end() && !feed->second.repair;
+        return feed != feeds_.end() && feed->second.purpose == Purpose::catch_up;
     }
 
     void forget(NodeId peer) { feeds_.erase(peer); }
     // Assumes that what was on the way is lost.
     void connection_changed(NodeId peer, bool connected);
     // Once every heartbeat interval: what a peer has not answered for some time is sent again.
-    void resend_unanswered();
+    // A snapshot that follows a declined one covers `commit`: keys may have been deleted since.
+    void resend_unanswered(LogIndex commit);
     // After every burst: reads the next pieces, as far as budget and window allow.
     void drained();
 
@@ -53,9 +59,12 @@ public:
     std::optional<LogIndex> holds_log_at() const;
 
 private:
+    enum class Purpose : std::uint8_t { catch_up, repair, relief };
     struct Feed {
         LogIndex at_least;
-        bool repair = false;          // the peer's state is damaged, its log is not
+        Purpose purpose = Purpose::catch_up;
+        bool declined = false;  // nothing is sent until the backoff's pause is over
+        Backoff backoff;
         SnapshotName snapshot;        // id 0: not known yet
         std::uint64_t next = 0;       // the offset to read next
         std::uint64_t acked = 0;      // bytes that the peer has
@@ -66,10 +75,12 @@ private:
         Moment heard;
         Moment progressed;            // when it had more than before
         std::uint64_t log_bytes = 0;  // as they were when it began
-        RAFTBUS_STATE(at_least, repair, snapshot, next, acked, in_flight, reading, connected, began,
-                      heard, progressed, log_bytes);
+        RAFTBUS_STATE(at_least, purpose, declined, backoff, snapshot, next, acked, in_flight,
+                      reading, connected, began, heard, progressed, log_bytes);
     };
-    void add(NodeId peer, LogIndex at_least, bool repair);
+    void add(NodeId peer, LogIndex at_least, Purpose purpose);
+    void on_declined(NodeId peer, Feed& feed);
+    void close_if_unused();
     static void rewind(Feed& feed);
     bool may_read(const Feed& feed) const;
     void read(NodeId peer, Feed& feed);

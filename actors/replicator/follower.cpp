@@ -40,9 +40,10 @@ bool Follower::on(const AppendEntries& append, const Envelope& envelope) {
 
 void Follower::refuse(EntryId previous) {
     CHECK(previous.index > log_.commit(), "committed entries match those of any leader");
+    const LogRoom room = log_.room();
     reply(AppendEntriesReply{term_,
                              Conflict{previous.index, log_.tail().newest_not_after(previous)},
-                             disk_, log_.nearly_full()});
+                             disk_, room.nearly_full, room.room});
 }
 
 // Raft Figure 2, steps 3 and 4. Entries that the log has already are kept, and so is what follows
@@ -69,10 +70,12 @@ void Follower::on(const Heartbeat& heartbeat, NodeId leader, std::uint32_t prior
                   Duration promised) {
     leader_ = leader;
     commit_to(heartbeat.commit);
+    if (heartbeat.room_wanted) log_.want_room();
     if (std::exchange(answered_, heartbeat.round) == heartbeat.round) return;
+    const LogRoom room = log_.room();
     reply(HeartbeatReply{term_, heartbeat.round, matched_, acknowledged(), priority, disk_,
-                         log_.state_wanted(), promised, log_.state_overloaded(),
-                         log_.nearly_full()});
+                         log_.state_wanted(), promised, log_.state_overloaded(), room.nearly_full,
+                         room.room});
 }
 
 // ---- snapshots
@@ -94,7 +97,7 @@ void Follower::on(const SnapshotWritten& written) {
     const bool whole = written.received == snapshot.size;
     if (log_.installing() || !leader_) return;
     if (whole && log_.needs_snapshot(snapshot.last.index)) return log_.install(snapshot);
-    reply(InstallSnapshotReply{term_, snapshot, written.received, whole});
+    reply(InstallSnapshotReply{term_, snapshot, written.received, whole, written.declined});
 }
 
 // The snapshot's last entry is committed, so it is in the log of any leader.
@@ -106,7 +109,8 @@ void Follower::on(const StateInstalled& installed) {
     if (installed.installed) matched_ = std::max(matched_, installed.snapshot.last.index);
     if (!leader_) return;
     const std::uint64_t received = installed.installed ? installed.snapshot.size : 0;
-    reply(InstallSnapshotReply{term_, installed.snapshot, received, installed.installed});
+    reply(InstallSnapshotReply{term_, installed.snapshot, received, installed.installed,
+                               !installed.installed});
 }
 
 // Not beyond the match with this leader: the rest may be from another one (Raft Figure 2, step 5).
@@ -131,8 +135,10 @@ void Follower::acknowledge() {
     const Cause cause = log_.cause_for(told_, safe);
     told_ = std::max(told_, safe);
     if (owes_reply) owed_.reset();
+    const LogRoom room = log_.room();
     context_.send({leader_, ActorName::replicator},
-                  AppendEntriesReply{term_, Matched{safe}, disk_, log_.nearly_full()}, cause);
+                  AppendEntriesReply{term_, Matched{safe}, disk_, room.nearly_full, room.room},
+                  cause);
 }
 
 }  // namespace raftbus

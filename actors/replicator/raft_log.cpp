@@ -8,6 +8,7 @@ namespace raftbus {
 namespace {
 
 constexpr Duration kMakeRoomEvery = std::chrono::seconds(1);
+constexpr std::uint64_t kRetryBytesStep = 256;
 // A body of up to this size may be a part of a receive buffer many times as large, which the tail
 // would keep alive without counting it.
 constexpr std::size_t kSharesItsMemory = 8 << 10;
@@ -39,6 +40,7 @@ RaftLog::RaftLog(Context& context, const RaftOptions& options, const RecoveredLo
       commit_(std::max(applied, recovered.committed.index)),
       clock_(clock),
       newest_time_(std::max(recovered.newest_time, clock)),
+      newest_since_(context.now()),
       handed_(applied) {
     CHECK(applied <= recovered.last.index, "the state is never ahead of the log");
     CHECK(commit_ <= recovered.last.index, "storage reports as committed only what it still has");
@@ -46,6 +48,12 @@ RaftLog::RaftLog(Context& context, const RaftOptions& options, const RecoveredLo
 
 LogIndex RaftLog::durable() const {
     return std::min(on_disk_.durable(last().index), unsent_from_.previous());
+}
+
+// The entry was made before this node got it, so the sum is never ahead of the true time.
+WallTime RaftLog::cluster_time() const {
+    if (!newest_time_ || time_ran_until_ <= newest_since_) return newest_time_;
+    return WallTime(newest_time_.value + (time_ran_until_ - newest_since_).count());
 }
 
 bool RaftLog::storage_answers(Duration limit) const {
@@ -59,6 +67,7 @@ void RaftLog::append(Batch batch, RequestId request) {
     if (batch.header.kind == BatchKind::config)
         configurations_.append(batch.header.first, decoded(batch.body));
     newest_time_ = std::max(newest_time_, batch.header.time);
+    newest_since_ = context_.now();
     if (!batch.body.empty() && batch.body.size() <= kSharesItsMemory)
         batch.body = SharedBytes::copy(batch.body.view());
     tail_.append(std::move(batch));
@@ -82,27 +91,35 @@ void RaftLog::truncate_from(LogIndex index) {
 }
 
 void RaftLog::flush() {
-    if (unsent_from_ <= last().index && !out_of_space_) send_unsent();
+    constexpr auto kAll = std::numeric_limits<std::uint64_t>::max();
+    if (unsent_from_ <= last().index && !out_of_space_) send_unsent(kAll);
 }
 
-void RaftLog::send_unsent() {
+// Sends at least one batch.
+void RaftLog::send_unsent(std::uint64_t bytes_max) {
     CHECK(!out_of_space_ || on_disk_.idle(),
           "while the disk is full one request is tried at a time");
     const StorageNumber request = next_request();
     on_disk_.asked(request, unsent_from_, context_.now());
-    constexpr auto kAll = std::numeric_limits<std::uint64_t>::max();
-    context_.tell(ActorName::storage, Append{request, {}, tail_.batches_from(unsent_from_, kAll)},
-                  cause_for(unsent_from_.previous(), last().index));
-    unsent_from_ = last().index.next();
+    std::vector<Batch> batches = tail_.batches_from(unsent_from_, bytes_max);
+    CHECK(!batches.empty(), "memory keeps entries until they are durable");
+    const LogIndex after = std::exchange(unsent_from_, batches.back().header.end()).previous();
+    context_.tell(ActorName::storage, Append{request, {}, std::move(batches)},
+                  cause_for(after, unsent_from_.previous()));
 }
 
+// A request is stored whole or not at all. So after a refusal the log begins with one batch, and
+// doubles the size of its requests as long as they fit.
 void RaftLog::on(const Appended& done) {
     on_disk_.acknowledged(done.request);
-    clear_out_of_space_if_written();
+    if (!out_of_space_ || !on_disk_.idle()) return;
+    retry_bytes_ = std::min(2 * retry_bytes_ + kRetryBytesStep, options_.append_bytes_max);
+    write_what_was_refused();
 }
 
 void RaftLog::on(const AppendRefused& refused) {
     const auto from = on_disk_.refused(refused.request);
+    retry_bytes_ = 0;
     if (!from) return;
     unsent_from_ = std::min(unsent_from_, *from);
     if (std::exchange(out_of_space_, true)) return;
@@ -112,12 +129,16 @@ void RaftLog::on(const AppendRefused& refused) {
 }
 
 void RaftLog::on(const LogRoom& room) {
-    nearly_full_ = room.nearly_full;
-    if (!nearly_full_)
+    if (std::exchange(room_, room).nearly_full == room.nearly_full) return;
+    if (!room.nearly_full)
         return context_.log(LogLevel::info, "the disk has room for another log segment again");
     context_.report(LogLevel::warning, {Incident::log_full},
                     "no room on the disk for another log segment: free some, or delete keys");
     make_room();
+}
+
+void RaftLog::want_room() {
+    room_wanted_until_ = context_.now() + kMakeRoomEvery;
 }
 
 // The log can be compacted up to what is flushed. Asked for again from time to time, since more is
@@ -130,17 +151,13 @@ void RaftLog::make_room() {
 // Waits until no request is outstanding: those that were sent before the refusal arrived will be
 // refused, too.
 void RaftLog::retry_after_refusal() {
-    if (short_of_space() && context_.now() - asked_for_room_ >= kMakeRoomEvery) make_room();
-    if (!out_of_space_ || !on_disk_.idle()) return;
-    if (unsent_from_ <= last().index)
-        send_unsent();
-    else
-        clear_out_of_space_if_written();
+    if (frees_room() && context_.now() - asked_for_room_ >= kMakeRoomEvery) make_room();
+    if (out_of_space_ && on_disk_.idle()) write_what_was_refused();
 }
 
-// Only once everything is written that there was no room for.
-void RaftLog::clear_out_of_space_if_written() {
-    if (!out_of_space_ || !on_disk_.idle() || unsent_from_ <= last().index) return;
+// The log is out of space until everything is written that there was no room for.
+void RaftLog::write_what_was_refused() {
+    if (unsent_from_ <= last().index) return send_unsent(retry_bytes_);
     out_of_space_ = false;
     context_.log(LogLevel::info, "there is room on the disk for the log again");
 }
@@ -194,7 +211,10 @@ void RaftLog::on(const Applied& applied) {
     CHECK(applied.index <= handed_ || installing_, "only entries that it was given are applied");
     applying_.release_to(applied.index);
     clock_ = std::max(clock_, applied.clock);
-    newest_time_ = std::max(newest_time_, clock_);
+    if (clock_ > newest_time_) {
+        newest_time_ = clock_;
+        newest_since_ = context_.now();
+    }
     due_ = applied.due;
     overloaded_ = applied.overloaded;
     state_ = {applied.index, applied.digest};
@@ -220,7 +240,8 @@ StorageNumber RaftLog::read_for_peer(LogIndex from, std::uint64_t bytes_max) {
 // ---- compaction and snapshots
 
 void RaftLog::on(const Flushed& flushed) {
-    context_.tell(ActorName::storage, Compact{flushed.index, flushed.ask == 0, flushed.ask});
+    const bool keep = flushed.ask == 0 && !(room_.room && room_wanted());
+    context_.tell(ActorName::storage, Compact{flushed.index, keep, flushed.ask});
 }
 
 void RaftLog::on(const Compacted& compacted) {

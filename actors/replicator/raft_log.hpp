@@ -42,14 +42,26 @@ public:
     std::uint64_t uncommitted_bytes() const { return uncommitted_.bytes(); }
     // Storage has refused entries, and they are not written yet.
     bool out_of_space() const { return out_of_space_; }
-    bool nearly_full() const { return nearly_full_; }  // as in LogRoom
-    bool short_of_space() const { return out_of_space_ || nearly_full_; }
+    bool short_of_space() const { return out_of_space_ || room_.nearly_full; }
+    // As storage has reported it; none while the log is out of space.
+    LogRoom room() const { return out_of_space_ ? LogRoom{true, 0} : room_; }
+    // The leader refuses writes for lack of space. For a moment, a log whose room is limited frees
+    // what it can, even if it is not nearly full.
+    void want_room();
+    bool room_wanted() const { return context_.now() < room_wanted_until_; }
     // No storage request has been waiting for longer than `limit`.
     bool storage_answers(Duration limit) const;
 
     // The newest time in this log and the state. Truncated entries do not count: the clock of their
     // leader may have been ahead.
     WallTime newest_time() const { return newest_time_; }
+    // A leader was at work at that moment, so the cluster's time was running.
+    void time_ran_until(Moment moment) { time_ran_until_ = std::max(time_ran_until_, moment); }
+    // Where a new leader's clock begins: newest_time(), plus the time that has run since this node
+    // got that entry. 0 in a new cluster.
+    WallTime cluster_time() const;
+    // The state holds a lease or a key with a time to live.
+    bool something_expires() const { return due_.has_value(); }
     // Something in the state expires at `time`, and no batch carries that time yet.
     bool awaits(WallTime time) const {
         return due_ && *due_ <= time && (newest_time_ < *due_ || overdue());
@@ -99,9 +111,11 @@ public:
     void state_damaged(LogIndex applied) { state_wanted_ = std::max(applied, LogIndex(1)); }
     // The state is damaged, and needs a snapshot that covers at least this; 0: it is not damaged.
     LogIndex state_wanted() const { return state_wanted_; }
-    // A snapshot up to `last` would advance the state, or repair it.
+    // A snapshot up to `last` would advance the state, or repair it. Entries that are committed but
+    // find no room on the disk cannot be applied.
     bool needs_snapshot(LogIndex last) const {
-        return state_wanted_ ? last >= state_wanted_ : last > commit_;
+        if (state_wanted_) return last >= state_wanted_;
+        return last > (out_of_space_ ? std::max(handed_, std::min(commit_, durable())) : commit_);
     }
 
     // The state machine has the whole snapshot: it replaces its state with it, and is given nothing
@@ -117,9 +131,10 @@ public:
 
 private:
     StorageNumber next_request() { return last_request_ = last_request_.next(); }
-    void send_unsent();
+    void send_unsent(std::uint64_t bytes_max);
+    bool frees_room() const { return short_of_space() || (room_.room && room_wanted()); }
     void make_room();
-    void clear_out_of_space_if_written();
+    void write_what_was_refused();
     bool hand_over(std::vector<Batch> batches, LogIndex limit);
     void discard_for(EntryId snapshot_last);
 
@@ -133,8 +148,10 @@ private:
     DurableIndex on_disk_;
     LogIndex unsent_from_;  // storage was not given the entries from here on
     bool out_of_space_ = false;
-    bool nearly_full_ = false;
+    std::uint64_t retry_bytes_ = 0;  // of the next request while the log is out of space
+    LogRoom room_;
     Moment asked_for_room_;
+    Moment room_wanted_until_;
     LogIndex commit_;
     ByteWindow uncommitted_;
     // As the state machine reported them last: its time, when something expires next, its digest.
@@ -143,6 +160,8 @@ private:
     std::optional<StateDigest> state_;
     bool overloaded_ = false;
     WallTime newest_time_;
+    Moment newest_since_;  // when newest_time_ last changed, or later
+    Moment time_ran_until_;
 
     LogIndex state_wanted_;
     LogIndex handed_;  // the state machine was given everything up to here
@@ -152,7 +171,8 @@ private:
     RAFTBUS_STATE(last_request_, tail_, requests_, configurations_, on_disk_, unsent_from_,
                   out_of_space_, asked_for_room_, commit_, uncommitted_, clock_, due_, state_,
                   overloaded_, newest_time_, state_wanted_, handed_, applying_, installing_,
-                  reading_, nearly_full_);
+                  reading_, retry_bytes_, room_, room_wanted_until_, newest_since_,
+                  time_ran_until_);
 };
 
 }  // namespace raftbus

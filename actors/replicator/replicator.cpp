@@ -64,8 +64,9 @@ void Replicator::on(const Fence& fence, const Envelope&) {
     const bool forgetful = log_.last().index < options_.rejoin_at || !fit_to_vote();
     context_.tell(
         ActorName::election,
-        Fenced{fence.term, LogStatus{log_.last(), log_.configurations().in_force().configuration,
-                                     since_leader, fit, removed_, forgetful, diverged_}});
+        Fenced{fence.term,
+               LogStatus{log_.last(), log_.configurations().in_force().configuration, since_leader,
+                         fit, removed_, forgetful, diverged_, log_.short_of_space()}});
 }
 
 // Design rule 3.
@@ -81,13 +82,15 @@ void Replicator::on(const Lead& lead, const Envelope&) {
     CHECK(saved_term_ == fence_, "a candidate's own vote is saved before it counts");
     CHECK(!leads());
     CHECK(lead.term > started_in_, "each campaign enters a new term");
-    role_.emplace<Leader>(context_, options_, log_, lead.term, speaks_, proposals_).begin();
+    role_.emplace<Leader>(context_, options_, log_, lead.term, speaks_, proposals_)
+        .begin(lead.nearly_full);
     heartbeat_timer_.start(options_.heartbeat);
     if (diverged_) leading()->lead_until_replaced();
 }
 
 void Replicator::stop_leading() {
     if (Leader* leading = this->leading()) {
+        log_.time_ran_until(leading->quorum_heard());
         leading->leave();
         role_.emplace<Follower>(context_, log_, fence_, options_.disk);
     }
@@ -218,6 +221,7 @@ void Replicator::leader_heard(NodeId leader) {
     const Moment now = context_.now();
     const bool news = !leader_heard_ || now - leader_told_ >= options_.heartbeat / 2;
     leader_heard_ = now;
+    log_.time_ran_until(now);
     if (options_.lease) promised_until_ = now + options_.election_timeout_min;
     if (!news) return;
     leader_told_ = now;

@@ -10,6 +10,7 @@ void SnapshotReader::on(const ReadSnapshot& read) {
     constexpr std::size_t kPeersMax = 1'000;
     std::erase_if(waiting_, [&](const ReadSnapshot& old) { return old.peer == read.peer; });
     waiting_.push_back(read);
+    asked_at_ = context_.now();
     CHECK(waiting_.size() <= kPeersMax, "a cluster has fewer nodes");
     work();
 }

@@ -29,9 +29,15 @@ public:
     std::string take_damage() { return snapshot_.take_damage(); }
     // The state is damaged: drops the snapshot and the requests. The leader asks again.
     void drop();
+    // For a disk that is short of space: an open snapshot keeps the files of deleted keys.
+    void close_if_idle() {
+        if (context_.now() - asked_at_ >= kIdleAfter) drop();
+    }
     void on_timer(TimerId timer) { snapshot_.on_timer(timer); }
 
 private:
+    static constexpr Duration kIdleAfter = std::chrono::seconds(3);
+
     void work();
     bool made();
     bool piece_read();
@@ -39,6 +45,7 @@ private:
     Context& context_;
     OpenSnapshot snapshot_;
     std::deque<ReadSnapshot> waiting_;
+    Moment asked_at_;     // for the last piece
     LogIndex wanted_;     // the snapshot that is being made has to cover this
     SnapshotRead reply_;  // for the piece that is being read, without its bytes
 };

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "actors/context.hpp"
@@ -24,23 +25,25 @@ public:
         : context_(context), receive_(std::move(receive)) {}
 
     // Takes the piece if it is the next one of the snapshot that is being received, or the first
-    // one of another. Returns how many bytes of the piece's snapshot are here.
-    std::uint64_t take(const WriteSnapshot& piece) {
+    // one of another.
+    SnapshotWritten take(const WriteSnapshot& piece) {
         if (crc32c(piece.bytes.view()) != piece.crc) {
             context_.log(LogLevel::error, "dropped a damaged piece of a snapshot");
-            return received_of(piece.snapshot);
+        } else if (!store(piece)) {
+            complain(
+                "no room on the disk for the snapshot that is being received: this node stays "
+                "behind until keys are deleted, or space is freed here");
+            drop();
+            return {piece.snapshot, 0, /*declined=*/true};
         }
-        if (name_ != piece.snapshot && piece.offset == 0) begin(piece.snapshot);
-        if (!incoming_ || name_ != piece.snapshot || piece.offset != received_)
-            return received_of(piece.snapshot);
-        CHECK(received_ <= name_.size, "longer pieces were not taken");
-        if (piece.bytes.size() > name_.size - received_) return received_;
-        if (incoming_->append(piece.bytes.view())) return received_ += piece.bytes.size();
-        context_.log(LogLevel::error,
-                     "no room on the disk for the snapshot that is being received");
-        drop();
-        return 0;
+        return {piece.snapshot, incoming_ && name_ == piece.snapshot ? received_ : 0};
     }
+
+    // Logs why a snapshot is of no use, unless the snapshot before it failed in the same way.
+    void complain(const std::string& why) {
+        if (std::exchange(complaint_, why) != why) context_.log(LogLevel::error, why);
+    }
+    void installed() { complaint_.clear(); }
 
     // Hands over the snapshot if it is complete; null if it is not.
     std::unique_ptr<IncomingSnapshot> hand_over(const SnapshotName& snapshot) {
@@ -55,13 +58,22 @@ public:
     std::uint64_t received() const { return received_; }
 
 private:
-    std::uint64_t received_of(const SnapshotName& snapshot) const {
-        return incoming_ && name_ == snapshot ? received_ : 0;
+    // False if the disk has no room.
+    bool store(const WriteSnapshot& piece) {
+        if (name_ != piece.snapshot && piece.offset == 0 && !begin(piece.snapshot)) return false;
+        if (!incoming_ || name_ != piece.snapshot || piece.offset != received_) return true;
+        CHECK(received_ <= name_.size, "longer pieces were not taken");
+        if (piece.bytes.size() > name_.size - received_) return true;
+        if (!incoming_->append(piece.bytes.view())) return false;
+        received_ += piece.bytes.size();
+        return true;
     }
-    void begin(const SnapshotName& snapshot) {
+    // A snapshot that cannot fit is not begun: it would fill the disk under the log.
+    bool begin(const SnapshotName& snapshot) {
         drop();  // its files have to go before the next one's are made
         name_ = snapshot;
         incoming_ = receive_();
+        return incoming_->expect(snapshot.size);
     }
     void drop() {
         incoming_.reset();
@@ -74,6 +86,7 @@ private:
     SnapshotName name_;
     std::unique_ptr<IncomingSnapshot> incoming_;  // null: none is being received
     std::uint64_t received_ = 0;
+    std::string complaint_;  // the last one that was logged
 };
 
 }  // namespace raftbus

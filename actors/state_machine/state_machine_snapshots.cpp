@@ -18,7 +18,10 @@ constexpr Duration kFlushAgainAfter = 500ms;
 
 void StateMachine::on(const FlushState& flush, const Envelope&) {
     if (damage_ && !flush.ask) return;
-    if (!flush.ask) values_.need_room();
+    if (!flush.ask) {
+        values_.need_room();
+        snapshots_.close_if_idle();
+    }
     flush_asks_.push_back(flush.ask);
 }
 
@@ -100,6 +103,7 @@ void StateMachine::release_memory() {
 
 // If the flushed state is too old, the leader asks again soon.
 void StateMachine::on(const ReadSnapshot& read, const Envelope&) {
+    if (read.bytes_max == 0) return snapshots_.drop();
     if (damage_) return;
     if (read.at_least <= state_.flushed().index) return snapshots_.on(read);
     const bool flushing = in<PreparingFlush>() || in<Flushing>();
@@ -114,7 +118,7 @@ void StateMachine::on(const ReadBackup& read, const Envelope& envelope) {
 // ---- another node's snapshot in place of this state
 
 void StateMachine::on(const WriteSnapshot& piece, const Envelope& envelope) {
-    context_.send(envelope.from, SnapshotWritten{piece.snapshot, incoming_.take(piece)});
+    context_.send(envelope.from, incoming_.take(piece));
 }
 
 void StateMachine::on(const InstallState& install, const Envelope&) {
@@ -162,6 +166,7 @@ void StateMachine::begin_with_installed(const SnapshotName& snapshot) {
     CHECK(applied == snapshot.last, "the state is what the snapshot says");
     CHECK(to_apply_.empty(), "the replicator sends nothing meanwhile");
     context_.log(LogLevel::info, "installed a snapshot up to " + to_text(applied));
+    incoming_.installed();
     release_memory();
     reader_.state_replaced();
     // This node's log may hold entries there that were never committed.
@@ -189,7 +194,7 @@ void StateMachine::begin_with_installed(const SnapshotName& snapshot) {
 }
 
 void StateMachine::keep_old_state(const SnapshotName& snapshot, const Error& why) {
-    context_.log(LogLevel::error, "cannot use a snapshot that was received: " + why.message);
+    incoming_.complain("cannot use a snapshot that was received: " + why.message);
     context_.tell(ActorName::replicator, StateInstalled{snapshot, false, {}, {}});
 }
 

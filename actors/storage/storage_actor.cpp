@@ -22,6 +22,7 @@ constexpr TimerId kOfferTimer = 4;
 constexpr JobId kSideloadJob = 1;
 constexpr Duration kOfferFor = 5s;
 constexpr Duration kRetryAfter = 100ms;
+constexpr Duration kMeasureAfter = 1s;  // while room is limited, but not about to run out
 // The log is sealed after one to two of these without a write.
 constexpr Duration kIdleAfter = 10ms;
 // After this long without a write, the log removes the files that it keeps for the next load: a few
@@ -143,6 +144,7 @@ bool StorageActor::stage(const Append& append) {
     else
         refused_from_ = begin;
     staged_ = staged_ || room;
+    only_ticks_ = append.batches.size() == 1 && append.batches[0].header.kind == BatchKind::tick;
     note_room(room);
     return room;
 }
@@ -195,7 +197,7 @@ void StorageActor::on_drained() {
     if (activity_ == Activity::seal_due) {
         log_.seal();
         activity_ = Activity::sealed;
-        if (log_.has_surplus()) trim_timer_.start(kTrimAfter);
+        if (log_.has_surplus()) trim_timer_.start(only_ticks_ ? kTrimEvery : kTrimAfter);
     } else if (activity_ == Activity::trim_due) {
         log_.trim();
         activity_ = Activity::sealed;
@@ -233,10 +235,11 @@ LogRead StorageActor::read(const ReadLog& read) {
 }
 
 Compacted StorageActor::compact(const Compact& compact) {
-    const bool keep = compact.keep_for_followers && room_ && !nearly_full_;
+    const bool keep = compact.keep_for_followers && room_ && !told_.nearly_full;
     // An installed snapshot may reach beyond entries that a refused request has yet to replace.
     const LogIndex settled = refused_from_ ? refused_from_->previous() : log_.last().index;
     log_.compact(std::min(compact.flushed, settled), keep ? Log::Keep::tail : Log::Keep::nothing);
+    if (told_.room) look_ahead();
     // The state may give back files now, too.
     if (activity_ == Activity::sealed && !trim_timer_.running()) trim_timer_.start(kTrimAfter);
     return {log_.before_first(), compact.flushed, compact.ask};
@@ -255,10 +258,10 @@ void StorageActor::note_room(bool room) {
 
 // Nobody says when there is room again, so it keeps looking.
 void StorageActor::look_ahead() {
-    const bool nearly_full = log_.nearly_full();
-    if (std::exchange(nearly_full_, nearly_full) != nearly_full)
-        context_.tell(ActorName::replicator, LogRoom{nearly_full});
-    if (nearly_full && !retry_timer_.running()) retry_timer_.start(kRetryAfter);
+    const LogRoom room = log_.room();
+    if (std::exchange(told_, room) != room) context_.tell(ActorName::replicator, room);
+    if (room.room && !retry_timer_.running())
+        retry_timer_.start(room.nearly_full ? kRetryAfter : kMeasureAfter);
 }
 
 std::string StorageActor::describe() const {

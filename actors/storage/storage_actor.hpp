@@ -37,6 +37,7 @@ public:
     // clock does not advance within a turn.
     void sync_by(std::function<void(Log&)> sync) { sync_ = std::move(sync); }
 
+    void start() override { look_ahead(); }
     void on(const SaveHardState& save, const Envelope& envelope);
     void on(const Append& append, const Envelope& envelope);
     void on(const ReadLog& read, const Envelope& envelope);
@@ -106,9 +107,10 @@ private:
     std::optional<LogIndex> refused_from_;
     // A RestartLog that the disk has no room for, then the changes that were requested after it.
     std::deque<WaitingChange> waiting_changes_;
-    bool room_ = true;          // for appends and restarts, as last logged
-    bool nearly_full_ = false;  // as the replicator was told
+    bool room_ = true;  // for appends and restarts, as last logged
+    LogRoom told_;      // to the replicator
 
+    bool only_ticks_ = false;  // in the last Append: the cluster is idle, although the log grows
     Activity activity_ = Activity::sealed;
     Timer retry_timer_;  // runs while saves or changes wait for room, or room is running out
     Timer idle_timer_;   // runs while the log is active or idle
@@ -118,7 +120,7 @@ private:
     std::shared_ptr<SideloadedBody> sideloaded_;  // shared with the job
     Timer offer_timer_;  // a sideloaded body whose Append does not come is dropped
     RAFTBUS_STATE(burst_, staged_, waiting_saves_, saves_refused_, refused_from_, waiting_changes_,
-                  room_, nearly_full_, activity_, retry_timer_, idle_timer_, trim_timer_,
+                  room_, told_, only_ticks_, activity_, retry_timer_, idle_timer_, trim_timer_,
                   sideloads_, offer_timer_);
 };
 

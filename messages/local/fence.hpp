@@ -33,8 +33,9 @@ struct LogStatus {
     bool removed = false;         // other members say that this node was removed
     bool forgetful = false;       // its data was lost: it does not know what it has promised
     bool diverged = false;        // its state differs from the other nodes', or is damaged
+    bool nearly_full = false;     // as in LogRoom
     RAFTBUS_FIELDS(LogStatus, last, configuration, since_leader, storage_answers, removed,
-                   forgetful, diverged);
+                   forgetful, diverged, nearly_full);
 };
 // The fence was refused: a lease is promised, or may have been promised before a recent restart.
 struct Promised {
@@ -56,7 +57,8 @@ struct TermSaved {
 // 4).
 struct Lead {
     Term term;
-    RAFTBUS_FIELDS(Lead, term);
+    bool nearly_full = false;  // the log of one of the nodes that voted for it
+    RAFTBUS_FIELDS(Lead, term, nearly_full);
 };
 // replicator -> election: a message of a higher term arrived.
 struct TermSeen {

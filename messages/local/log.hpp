@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "messages/fields.hpp"
@@ -43,11 +44,16 @@ struct AppendRefused {
     StorageNumber request;
     RAFTBUS_FIELDS(AppendRefused, request);
 };
-// storage -> replicator, when it changes: whether the log is about to run out of room (see
-// Log::nearly_full). At the start it is not.
+// storage -> replicator, when it changes: how much more the log can store. Until the first such
+// message the space counts as ample.
 struct LogRoom {
+    // Half of the last segment is used, and the disk has no room for another. The rest is kept for
+    // essential entries (storage/commands/command_body.hpp).
     bool nearly_full = false;
-    RAFTBUS_FIELDS(LogRoom, nearly_full);
+    // Bytes of further batches that fit; only of essential ones if the log is nearly full. nullopt:
+    // more than a leader ever has outstanding.
+    std::optional<std::uint64_t> room = {};
+    RAFTBUS_FIELDS(LogRoom, nearly_full, room);
 };
 
 // replicator -> storage: an Append with this huge body will probably follow: write the body now, in

@@ -35,7 +35,7 @@ struct ReadSnapshot {
     LogIndex at_least;     // the snapshot has to cover this
     std::uint64_t id = 0;  // of the snapshot that the peer is receiving; 0: none yet
     std::uint64_t offset = 0;
-    std::uint64_t bytes_max = 0;
+    std::uint64_t bytes_max = 0;  // 0: no peer needs the open snapshot any longer, so close it
     RAFTBUS_FIELDS(ReadSnapshot, peer, at_least, id, offset, bytes_max);
 };
 // state machine -> replicator: the piece.
@@ -59,7 +59,8 @@ struct WriteSnapshot {
 struct SnapshotWritten {
     SnapshotName snapshot;
     std::uint64_t received = 0;
-    RAFTBUS_FIELDS(SnapshotWritten, snapshot, received);
+    bool declined = false;  // the disk has no room for the snapshot
+    RAFTBUS_FIELDS(SnapshotWritten, snapshot, received, declined);
 };
 // replicator -> state machine: the snapshot is complete: replace the state with it.
 struct InstallState {

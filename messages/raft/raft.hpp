@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -47,11 +48,12 @@ struct RequestVote {
 };
 // election -> peer's election: the vote, or a refusal.
 struct RequestVoteReply {
-    Term term;               // echoed
-    bool granted = false;    // durable before it was sent
-    Term current;            // the answering node's term
-    std::uint64_t disk = 0;  // the id of its data directory
-    RAFTBUS_FIELDS(RequestVoteReply, term, granted, current, disk);
+    Term term;                 // echoed
+    bool granted = false;      // durable before it was sent
+    Term current;              // the answering node's term
+    std::uint64_t disk = 0;    // the id of its data directory
+    bool nearly_full = false;  // as in LogRoom
+    RAFTBUS_FIELDS(RequestVoteReply, term, granted, current, disk, nearly_full);
 };
 
 // leader's replicator -> peer's election: campaign at once (Diss. §3.10).
@@ -97,9 +99,10 @@ struct Conflict {
 struct AppendEntriesReply {
     Term term;  // echoed
     std::variant<Matched, Conflict> outcome;
-    std::uint64_t disk = 0;    // the id of the answering node's data directory
-    bool nearly_full = false;  // as in LogRoom
-    RAFTBUS_FIELDS(AppendEntriesReply, term, outcome, disk, nearly_full);
+    std::uint64_t disk = 0;                  // the id of the answering node's data directory
+    bool nearly_full = false;                // as in LogRoom
+    std::optional<std::uint64_t> room = {};  // likewise; older releases send none
+    RAFTBUS_FIELDS(AppendEntriesReply, term, outcome, disk, nearly_full, room);
 };
 
 // leader's replicator -> peer's replicator: "I still lead." Carries no entries, so that it never
@@ -108,7 +111,8 @@ struct Heartbeat {
     Term term;
     LogIndex commit;  // not above what this peer is known to have matched
     Round round;
-    RAFTBUS_FIELDS(Heartbeat, term, commit, round);
+    bool room_wanted = false;  // the leader refuses writes for lack of space: free what is possible
+    RAFTBUS_FIELDS(Heartbeat, term, commit, round, room_wanted);
 };
 // replicator -> leader's replicator: "I follow you", and how this node is.
 struct HeartbeatReply {
@@ -126,10 +130,11 @@ struct HeartbeatReply {
     // How long this node votes for nobody from now on, so that the leader may count on a lease; 0:
     // it runs without leases, or is of an older release.
     Duration promised{};
-    bool overloaded = false;   // as in Applied
-    bool nearly_full = false;  // as in LogRoom
+    bool overloaded = false;                 // as in Applied
+    bool nearly_full = false;                // as in LogRoom
+    std::optional<std::uint64_t> room = {};  // likewise; older releases send none
     RAFTBUS_FIELDS(HeartbeatReply, term, round, last, matched, priority, disk, state_wanted,
-                   promised, overloaded, nearly_full);
+                   promised, overloaded, nearly_full, room);
 };
 
 // replicator -> peer's replicator: "Your term is over." The answer to a leader of an older term.
@@ -162,7 +167,8 @@ struct InstallSnapshotReply {
     SnapshotName snapshot;       // echoed
     std::uint64_t received = 0;  // bytes from its beginning, without gaps
     bool installed = false;      // the state includes it, or did not need it
-    RAFTBUS_FIELDS(InstallSnapshotReply, term, snapshot, received, installed);
+    bool declined = false;       // the node has no room for the snapshot, or could not install it
+    RAFTBUS_FIELDS(InstallSnapshotReply, term, snapshot, received, installed, declined);
 };
 
 // leader's replicator, gateway -> peer's replicator: a piece of a huge body, ahead of the

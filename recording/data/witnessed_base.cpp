@@ -68,6 +68,10 @@ private:
 
 struct WitnessedIncoming final : IncomingSnapshot {
     explicit WitnessedIncoming(Witness by) : witness(by) {}
+    bool expect(std::uint64_t bytes) override {
+        return witness.ask(
+            "incoming.expect", [&] { return real->expect(bytes); }, bytes);
+    }
     bool append(std::string_view bytes) override {
         return witness.ask(
             "incoming.append", [&] { return real->append(bytes); }, bytes);

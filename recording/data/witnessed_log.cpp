@@ -38,8 +38,8 @@ public:
         witness_.tell(
             "log.compact", [&] { real_->compact(flushed, keep); }, flushed, keep);
     }
-    bool nearly_full() override {
-        return witness_.ask("log.nearly_full", [&] { return real_->nearly_full(); });
+    LogRoom room() override {
+        return witness_.ask("log.room", [&] { return real_->room(); });
     }
     bool has_surplus() override {
         return witness_.ask("log.has_surplus", [&] { return real_->has_surplus(); });

@@ -306,10 +306,13 @@ void Nemesis::strike_disk(const Strike& strike, std::uint32_t node, Random& rand
         if (drawn == 1) return exhaust_log(strike, random);
         note(strike, list_of({node}) + " for " + milliseconds(strike.lasts));
         if (drawn == 0) return part_and_fill(strike, node, random);
-        if (random.below(2) == 0)
+        if (random.below(2) != 0)
+            disk.set_room(random.below(plan_.node.segment_bytes));
+        else if (random.below(2) == 0)
             disk.fill_up();
         else
-            disk.set_room(random.below(plan_.node.segment_bytes));
+            disk.fill_with_state(random.below(4 * plan_.node.segment_bytes));
+        if (random.below(3) == 0) disk.refuse_snapshots();
         after(strike.lasts, [&disk] { disk.set_room(UINT64_MAX); });
         restart_later(node, strike.lasts + 10ms);
     } else if (rotten_.contains(NodeId(node)) || rotten_.size() < (plan_.nodes - 1) / 2) {

@@ -16,15 +16,12 @@ bool can_be_set(const Command& setting) {
                                           [&](auto value) { return tunable->admits(value); });
 }
 
-bool only_deletes(const Transaction& transaction) {
-    bool deletes = false;
-    for (const auto* branch : {&transaction.then, &transaction.otherwise})
-        for (const TransactionStep& step : *branch) {
-            if (step.reads()) continue;
-            if (step.kind != StepKind::erase && step.kind != StepKind::erase_range) return false;
-            deletes = true;
-        }
-    return deletes;
+bool stores_nothing(const Transaction& transaction) {
+    const auto harmless = [](const TransactionStep& step) {
+        return step.reads() || step.kind == StepKind::erase || step.kind == StepKind::erase_range;
+    };
+    return std::ranges::all_of(transaction.then, harmless) &&
+           std::ranges::all_of(transaction.otherwise, harmless);
 }
 
 }  // namespace
@@ -56,6 +53,7 @@ bool may_use_last_room(const Command& command) {
     switch (command.kind) {
         case CommandKind::erase:
         case CommandKind::revoke:
+        case CommandKind::renew:
         case CommandKind::session:
         case CommandKind::keys:
         case CommandKind::quota:
@@ -63,12 +61,11 @@ bool may_use_last_room(const Command& command) {
             return true;
         case CommandKind::transaction: {
             const Result<Transaction> transaction = read_transaction(command.value);
-            return transaction && only_deletes(*transaction);
+            return transaction && stores_nothing(*transaction);
         }
         case CommandKind::set:
         case CommandKind::no_op:
         case CommandKind::lease:
-        case CommandKind::renew:
             break;
     }
     return false;

@@ -22,8 +22,8 @@ bool holds_commands(std::string_view body, std::uint32_t count);
 // False if a command carries a checksum that is not its value's.
 bool values_match_their_checksums(std::string_view body);
 
-// Whether a disk that is nearly full still takes the command: it deletes, or a client that wants to
-// delete needs it, or it is an operator's.
+// Whether the command is essential, so that a log that is nearly full still takes it: it only reads
+// or deletes, renews leases, opens a session (which a client needs to delete), or is an operator's.
 bool may_use_last_room(const Command& command);
 // The same for all commands of a body.
 bool all_may_use_last_room(std::string_view body);

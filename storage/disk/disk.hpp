@@ -53,6 +53,16 @@ enum class OldFile : std::uint8_t { removed, recycled };  // what becomes of one
 // What disks write as a whole.
 inline constexpr std::uint64_t kDiskBlockBytes = 4096;
 
+// How many bytes new files of the log may take.
+struct DiskRoom {
+    std::uint64_t free = UINT64_MAX;  // without touching the reserve
+    // With the help of the reserve. Ordinary entries get a small part of it, which is enough to
+    // absorb differences between nodes. Essential records get all that flushes and starts can
+    // spare.
+    std::uint64_t ordinary = 0;
+    std::uint64_t essential = 0;
+};
+
 class DiskFile {
 public:
     virtual ~DiskFile() = default;
@@ -103,6 +113,12 @@ public:
     // Frees the reserve, except for a last part that a start needs; with `last` that too. True if
     // there was something to free. From any thread.
     virtual bool release_reserve(bool last = false) = 0;
+    // An estimate: other files and other programs may take the room at any time.
+    virtual DiskRoom room() = 0;
+    // Like create_file, but takes from the reserve what the disk lacks. The caller keeps within
+    // room().
+    virtual std::unique_ptr<DiskFile> create_from_reserve(const std::string& name,
+                                                          std::uint64_t bytes) = 0;
 };
 
 }  // namespace raftbus

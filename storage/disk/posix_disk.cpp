@@ -15,6 +15,7 @@
 #include <future>
 #include <mutex>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "messages/check.hpp"
@@ -37,6 +38,11 @@ constexpr std::string_view kUnfinishedPrefix = "unfinished-";  // removed by the
 constexpr const char* kSpareName = "unfinished-spare";
 constexpr std::size_t kZeroChunk = 1 << 20;
 constexpr std::uint64_t kLastReserveBytes = 4 << 20;
+// The free space that RocksDB needs before it writes even a small flush.
+constexpr std::uint64_t kFlushBytes = 5 << 18;
+// Even an attempt to allocate that fails would take all room for a moment, and the state's small
+// files need some.
+constexpr std::uint64_t kLeftForOthers = 256 << 10;
 // Enough for what one flush lets the log drop: what it writes under load until the next one.
 constexpr std::uint64_t kRecycledBytesMax = 256 << 20;
 constexpr std::size_t kRecycledMax = 10;
@@ -121,13 +127,19 @@ int fill_with_zeros(int fd, std::uint64_t bytes, Blocks blocks, GentlePace* pace
     return 0;
 }
 
-// Whether that many bytes can be taken on the file system of `fd`; true if it is unknown. Even an
-// attempt that fails would take all room for a moment, and the state's small files need some.
-bool fits(int fd, std::uint64_t bytes) {
-    constexpr std::uint64_t kLeftForOthers = 256 << 10;
+std::uint64_t minus(std::uint64_t bytes, std::uint64_t taken) {
+    return bytes - std::min(bytes, taken);
+}
+
+// The free bytes on the file system of `fd`; very many if that is unknown.
+std::uint64_t free_bytes(int fd) {
     struct statvfs space {};
-    return bytes == 0 || ::fstatvfs(fd, &space) != 0 || space.f_blocks == 0 ||
-           space.f_bavail * space.f_frsize >= bytes + kLeftForOthers;
+    if (::fstatvfs(fd, &space) != 0 || space.f_blocks == 0) return UINT64_MAX / 2;
+    return space.f_bavail * space.f_frsize;
+}
+
+bool fits(int fd, std::uint64_t bytes, std::uint64_t left = kLeftForOthers) {
+    return bytes == 0 || minus(free_bytes(fd), left) >= bytes;
 }
 
 // A file that only takes up room, to be given up when the disk is full. Its content means nothing,
@@ -139,14 +151,25 @@ public:
                          : ::openat(directory, kReserveFile, O_RDWR | O_CREAT | O_CLOEXEC, 0640)),
           bytes_(bytes) {
         if (bytes == 0) ::unlinkat(directory, kReserveFile, 0);
+        held_ = allocated();
     }
 
     bool hold() {
         const std::lock_guard guard(mutex_);
-        if (bytes_ == 0 || held_ == bytes_) return true;
-        for (const std::uint64_t bytes : {bytes_, last(), std::uint64_t{0}})
-            if (resize(bytes)) break;
+        if (held_ != bytes_ && !resize(bytes_) && held_ < last()) resize(last());
         return held_ == bytes_;
+    }
+
+    // Takes back as much as possible of the part that a start needs. Otherwise another program that
+    // fills the disk would get that part, and the next start would fail.
+    void hold_for_next_start() {
+        const std::lock_guard guard(mutex_);
+        if (!fd_ || held_ >= last()) return;
+        const std::uint64_t most = held_ + free_bytes(fd_.get());
+        for (const std::uint64_t left : {std::uint64_t{0}, 4 * kDiskBlockBytes, kLeftForOthers})
+            if (const auto bytes = std::min(last(), minus(most, left));
+                bytes <= held_ || resize(bytes, 0))
+                return;
     }
 
     bool release(bool last_too) {
@@ -155,25 +178,47 @@ public:
         return held_ > left && resize(left);
     }
 
-    std::uint64_t missing_bytes() const { return bytes_ - held_; }
+    // Frees up to `bytes`, but nothing of the last part.
+    void release_some(std::uint64_t bytes) {
+        const std::lock_guard guard(mutex_);
+        if (bytes > 0 && held_ > last()) resize(std::max(last(), minus(held_, bytes)));
+    }
+
+    std::uint64_t missing_bytes() const { return minus(bytes_, held_); }
+
+    // How the reserve and `free` further bytes are shared.
+    DiskRoom room(std::uint64_t free) const {
+        const std::uint64_t all = free + held_;
+        const std::uint64_t quarter = (bytes_ - last()) / 4;
+        const std::uint64_t kept = last() + std::max(quarter, kFlushBytes);
+        return {.free = minus(all, bytes_ + kLeftForOthers),
+                .ordinary = minus(all, std::max(bytes_ - quarter, kept)),
+                .essential = minus(all, kept)};
+    }
 
 private:
     // The part that is kept when the rest is given up.
     std::uint64_t last() const { return std::min(bytes_ / 2, kLastReserveBytes); }
 
+    std::uint64_t allocated() const {
+        struct stat status {};
+        if (!fd_ || ::fstat(fd_.get(), &status) != 0) return 0;
+        return static_cast<std::uint64_t>(std::min<off_t>(status.st_size, status.st_blocks * 512));
+    }
+
     // False if the disk is full. Syncs, because the file system may reuse freed blocks only after
     // that.
-    bool resize(std::uint64_t bytes) {
+    bool resize(std::uint64_t bytes, std::uint64_t left = kLeftForOthers) {
         const auto size = static_cast<off_t>(bytes);
-        struct stat status {};
-        if (!fd_ || ::fstat(fd_.get(), &status) != 0) return false;
-        const auto allocated = static_cast<std::uint64_t>(status.st_blocks) * 512;
-        if (!fits(fd_.get(), bytes - std::min(bytes, allocated))) return false;
+        if (!fd_ || !fits(fd_.get(), minus(bytes, allocated()), left)) return false;
         if (::ftruncate(fd_.get(), size) != 0) return false;
         int error = bytes == 0 || ::fallocate(fd_.get(), 0, 0, size) == 0 ? 0 : errno;
         if (error == EOPNOTSUPP) error = write_zeros(bytes);
         if (error == 0 && ::fsync(fd_.get()) != 0) error = errno;
-        if (error == 0) held_ = bytes;
+        if (error == 0 || bytes < held_)
+            held_ = bytes;
+        else  // gives back what the attempt has taken
+            std::ignore = ::ftruncate(fd_.get(), static_cast<off_t>(held_.load()));
         return error == 0;
     }
     int write_zeros(std::uint64_t bytes) {
@@ -253,6 +298,27 @@ public:
         return open(name);
     }
 
+    std::unique_ptr<DiskFile> create_from_reserve(const std::string& name,
+                                                  std::uint64_t bytes) override {
+        check_name(name);
+        const std::string unfinished = std::string(kUnfinishedPrefix) + name;
+        reserve_.release_some(
+            minus(bytes + kDiskBlockBytes + kLeftForOthers, free_bytes(directory_.get())));
+        if (!fill_new_file(unfinished, bytes, Blocks::written, nullptr)) return nullptr;
+        rename(unfinished, name);
+        return open(name);
+    }
+
+    DiskRoom room() override {
+        // The log first asks when the state is open, for which the whole reserve may have gone.
+        if (!std::exchange(room_asked_, true)) reserve_.hold_for_next_start();
+        DiskRoom room = reserve_.room(free_bytes(directory_.get()));
+        room.free += spare_.valid() || spare_bytes_ ? spare_wanted_ : 0;
+        const std::lock_guard guard(recycled_mutex_);
+        for (const Recycled& file : recycled_) room.free += file.bytes;
+        return room;
+    }
+
     bool has_room(std::uint64_t bytes) override {
         if (spare_.valid() && spare_.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
             spare_bytes_ = spare_.get();
@@ -266,6 +332,7 @@ public:
     void prepare_file(std::uint64_t bytes, Blocks blocks) override {
         if (spare_.valid() || spare_bytes_ || recycled() > 0 || !reserve_.hold()) return;
         spare_pace_.begin();
+        spare_wanted_ = bytes;
         spare_ = std::async(std::launch::async, [=, this]() -> std::optional<std::uint64_t> {
             if (!make_zeroed(kSpareName, bytes, blocks, &spare_pace_)) return std::nullopt;
             return bytes;
@@ -344,16 +411,25 @@ private:
     }
 
     // False, with nothing left behind, if the disk is full.
-    bool make_zeroed(const std::string& name, std::uint64_t bytes, Blocks blocks,
-                     GentlePace* pace) {
+    bool fill_new_file(const std::string& name, std::uint64_t bytes, Blocks blocks,
+                       GentlePace* pace) {
         CHECK(bytes > 0, "fallocate() takes no empty range");
         if (!fits(directory_.get(), bytes)) return false;
         const Fd fd = create(name);
         if (!fd) return false;
         const int error = fill_with_zeros(fd.get(), bytes, blocks, pace);
+        if (error == 0) return true;
+        if (!no_room(error)) fail("cannot allocate", in_path(name), error);
+        remove(name);
+        return false;
+    }
+
+    // The same, without taking room from the reserve.
+    bool make_zeroed(const std::string& name, std::uint64_t bytes, Blocks blocks,
+                     GentlePace* pace) {
+        if (!fill_new_file(name, bytes, blocks, pace)) return false;
         // The reserve may have been released meanwhile, for a flush or a collection.
-        if (error == 0 && reserve_.hold()) return true;
-        if (error != 0 && !no_room(error)) fail("cannot allocate", in_path(name), error);
+        if (reserve_.hold()) return true;
         remove(name);
         return false;
     }
@@ -420,6 +496,8 @@ private:
     GentlePace spare_pace_;
     std::future<std::optional<std::uint64_t>> spare_;  // valid while the spare is being filled
     std::optional<std::uint64_t> spare_bytes_;         // size of the spare, once it is complete
+    std::uint64_t spare_wanted_ = 0;                   // its size, complete or not
+    bool room_asked_ = false;
 
     struct Recycled {
         std::string name;

@@ -88,6 +88,10 @@ public:
     void recycle(const std::string&) override { CHECK(false, kReadOnly); }
     bool has_surplus() override { return false; }
     void trim() override {}
+    DiskRoom room() override { return {.free = 0}; }
+    std::unique_ptr<DiskFile> create_from_reserve(const std::string&, std::uint64_t) override {
+        return nullptr;
+    }
     bool hold_reserve() override { return true; }
     bool release_reserve(bool) override { return false; }
 

@@ -52,6 +52,8 @@ public:
 class IncomingSnapshot {
 public:
     virtual ~IncomingSnapshot() = default;
+    // Call it first. False: the disk has no room for a snapshot of that size.
+    virtual bool expect(std::uint64_t /* bytes */) { return true; }
     // Appends the next bytes. They are not durable before the snapshot is installed. False: the
     // disk has no room for them, and what was received is useless.
     virtual bool append(std::string_view bytes) = 0;

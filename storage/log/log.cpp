@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "messages/check.hpp"
+#include "storage/commands/command_body.hpp"
 #include "storage/log/applied_mark.hpp"
 #include "storage/log/batch_index.hpp"
 #include "storage/log/format.hpp"
@@ -51,6 +52,19 @@ bool reaches(const RecoveredLog& log, EntryId entry) {
 
 namespace {
 
+using Claim = LogWriter::Claim;
+
+Claim essential_claim() {
+    return Claim::essential;
+}
+
+Claim claim_of(const std::vector<Batch>& batches) {
+    const auto essential = [](const Batch& batch) {
+        return batch.header.kind != BatchKind::commands || all_may_use_last_room(batch.body.view());
+    };
+    return std::ranges::all_of(batches, essential) ? Claim::essential : Claim::ordinary;
+}
+
 class SegmentedLog : public Log {
 public:
     SegmentedLog(Disk& disk, const LogOptions& options, Recovery recovery)
@@ -78,7 +92,7 @@ public:
             CHECK(hard_state.vote == hard_state_.vote, "one vote per term");
         std::vector<RecordParts> records;
         records.push_back(make_hard_state_record(hard_state));
-        if (!writer_.make_room(records)) return false;
+        if (!writer_.make_room(records, essential_claim)) return false;
         writer_.place(std::move(records.front()), before());
         hard_state_ = hard_state;
         return true;
@@ -96,7 +110,7 @@ public:
         if (truncates) records.push_back(make_truncate_record(truncate_from));
         const FilePin offered = offered_.file;  // until the log has it
         for (const Batch& batch : batches) records.push_back(record_of(batch));
-        if (!writer_.make_room(records)) return false;
+        if (!writer_.make_room(records, [&] { return claim_of(batches); })) return false;
 
         auto record = records.begin();
         if (truncates) {
@@ -120,7 +134,7 @@ public:
     void note_applied(EntryId applied) override {
         if (applied.index) save_applied_mark(disk_, options_.identity, applied);
     }
-    bool nearly_full() override { return writer_.nearly_full(); }
+    LogRoom room() override { return writer_.room(); }
     bool has_surplus() override { return disk_.has_surplus(); }
     void trim() override { disk_.trim(); }
 
@@ -130,8 +144,9 @@ public:
         CHECK(!writer_.staged(), "staged records may be of what is dropped");
         CHECK(flushed <= index_.last().index, "the state is never ahead of the log");
         const bool heavy = writer_.segments().back().sideloaded_bytes() >= options_.segment_bytes;
+        const Claim claim = all && writer_.holds_idle_segment() ? Claim::essential : Claim::none;
         if ((all || heavy) && index_.last().index > writer_.segments().back().before.index &&
-            writer_.begin_segment(before()))
+            writer_.begin_segment(before(), claim))
             writer_.sync();
         while (may_drop_oldest(flushed) && (all || keeps_too_much(flushed)))
             writer_.remove_oldest(all ? OldFile::removed : OldFile::recycled);
@@ -141,14 +156,15 @@ public:
         index_.drop_to(kept_after);
     }
 
-    // In a segment of its own, so that those before it can be removed.
+    // In a segment of its own, so that all older entries can be removed. On a full disk the record
+    // goes into the current segment: a start may depend on it.
     bool restart_after(EntryId entry) override {
         CHECK(!writer_.staged(), "staged records may be of what is forgotten");
         CHECK(bool(entry.index), "a snapshot holds something");
         std::vector<RecordParts> records;
         records.push_back(make_restart_record(entry));
-        if (!writer_.begin_segment(before())) return false;
-        CHECK(writer_.make_room(records), "a new segment has room for it");
+        writer_.begin_segment(before(), Claim::essential);
+        if (!writer_.make_room(records, essential_claim)) return false;
         writer_.place(std::move(records.front()), before());
         writer_.sync();
         index_.restart_after(entry);

@@ -11,6 +11,7 @@
 #include <optional>
 #include <vector>
 
+#include "messages/local/log.hpp"
 #include "messages/raft/batch.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/result.hpp"
@@ -124,9 +125,10 @@ public:
     // most last(). To keep nothing it ends the current segment if there is room for another.
     // Nothing is staged (CHECKed).
     virtual void compact(LogIndex flushed, Keep keep) = 0;
-    // True if half of the last segment is used, and the disk has no room for another. What is left
-    // is for entries that free room.
-    virtual bool nearly_full() = 0;
+    // How much more the log can store. When the disk has no room for another segment, the log
+    // continues in small segments that it borrows from the disk's reserve, and that compact()
+    // returns. So essential records never run out of room while the state can be flushed.
+    virtual LogRoom room() = 0;
     // True if compact() has kept more files of dropped segments than the next segment needs.
     virtual bool has_surplus() = 0;
     // Removes some of them; for when the log has been idle.

@@ -17,6 +17,10 @@ constexpr std::uint64_t kRestartRecordBytes = record_bytes(16);
 // write metadata with each sync: half as fast with 64 KiB values, and a tenth with 1 KiB
 // (docs/reference/performance.md).
 constexpr std::uint64_t kLargeSync = 48 << 10;
+// More than a leader has outstanding: its uncommitted entries and one huge body.
+constexpr std::uint64_t kAmpleBytes = 128 << 20;
+constexpr std::uint64_t kMeasureEveryBytes = 1 << 20;
+constexpr std::uint64_t kBorrowedSegmentBytesMax = 1 << 20;
 
 static_assert(kReserveBytesMax / 2 >= 1'000 * kHardStateRecordBytes,
               "a full disk leaves room for about a thousand elections");
@@ -80,13 +84,13 @@ std::uint64_t LogWriter::limit(const RecordParts& record, std::uint64_t segment_
     return segment_bytes > kept ? segment_bytes - kept : 0;
 }
 
-bool LogWriter::make_room(const std::vector<RecordParts>& records) {
+bool LogWriter::make_room(const std::vector<RecordParts>& records, const ClaimOf& claim) {
     std::uint64_t end = open_.back().end;
     std::uint64_t bytes = open_.back().bytes;
     std::size_t next = 0;  // of blanks_
     for (const RecordParts& record : records) {
         while (end + record.bytes() > limit(record, bytes)) {
-            if (next == blanks_.size() && !add_blank(record.bytes())) return false;
+            if (next == blanks_.size() && !add_blank(record.bytes(), claim)) return false;
             end = kSegmentHeaderBytes;
             bytes = blanks_[next++].bytes;
         }
@@ -97,8 +101,41 @@ bool LogWriter::make_room(const std::vector<RecordParts>& records) {
 
 bool LogWriter::nearly_full() {
     const OpenSegment& last = open_.back();
-    return blanks_.empty() && last.bytes - last.end < options_.segment_bytes / 2 &&
-           !disk_.has_room(options_.segment_bytes);
+    const auto whole = [&](const Blank& blank) { return blank.bytes >= options_.segment_bytes; };
+    return last.bytes - last.end < options_.segment_bytes / 2 &&
+           std::ranges::none_of(blanks_, whole) && !disk_.has_room(options_.segment_bytes);
+}
+
+// The bytes of a segment that clients' batches cannot use.
+std::uint64_t LogWriter::overhead() const {
+    return kSegmentHeaderBytes + reserve_ + kEndRecordBytes;
+}
+
+// A batch that does not fit leaves the rest of its segment unused, so only half of the space in
+// further segments is certain.
+LogRoom LogWriter::room() {
+    const bool nearly = nearly_full();
+    if (!nearly && unmeasured_bytes_ > 0) return {};
+    const auto usable = [&](std::uint64_t bytes) { return bytes - std::min(bytes, overhead()); };
+    const DiskRoom disk = disk_.room();
+    std::uint64_t room = usable(open_.back().bytes - open_.back().end + kSegmentHeaderBytes);
+    for (const Blank& blank : blanks_) room = std::max(room, usable(blank.bytes));
+    unmeasured_bytes_ = 0;
+    if (nearly) return {true, std::max(room, usable(disk.essential / 2))};
+    const std::uint64_t segments = disk.free / options_.segment_bytes;
+    room = std::max(room, (segments + 1) / 2 * usable(options_.segment_bytes));
+    if (room < kAmpleBytes) return {false, room};
+    unmeasured_bytes_ = kMeasureEveryBytes;
+    return {};
+}
+
+bool LogWriter::holds_idle_segment() {
+    constexpr long kUnpinned = 2;  // the list of files, and the pin that is taken here
+    const OpenSegment& last = open_.back();
+    if (last.bytes < options_.segment_bytes || !nearly_full()) return false;
+    if (options_.values && options_.values->pin(last.id.number).use_count() > kUnpinned)
+        return false;
+    return disk_.hold_reserve();  // otherwise the space would only refill the reserve
 }
 
 // The number of the segment after all that exist.
@@ -106,19 +143,35 @@ std::uint64_t LogWriter::next_blank() const {
     return (blanks_.empty() ? open_.back().id.number : blanks_.back().number) + 1;
 }
 
-bool LogWriter::add_blank(std::uint64_t for_record_bytes) {
+bool LogWriter::add_blank(std::uint64_t for_record_bytes, const ClaimOf& claim) {
     const std::uint64_t number = next_blank();
-    const std::uint64_t needed =
-        kSegmentHeaderBytes + for_record_bytes + reserve_ + kEndRecordBytes;
-    const std::uint64_t bytes = std::max(options_.segment_bytes, needed);
-    std::unique_ptr<DiskFile> file = disk_.create_file(segment_name(number), bytes);
+    const std::string name = segment_name(number);
+    const std::uint64_t needed = overhead() + for_record_bytes;
+    std::unique_ptr<DiskFile> file =
+        disk_.create_file(name, std::max(options_.segment_bytes, needed));
+    if (!file) {
+        unmeasured_bytes_ = 0;
+        file = borrow_segment(name, needed, claim());
+    }
     if (!file) return false;
     blanks_.push_back(Blank(number, std::move(file)));
     return true;
 }
 
-bool LogWriter::begin_segment(const Before& before) {
-    if (blanks_.empty() && !add_blank(0)) return false;
+// The segment is small, so that the log stays nearly full and the reserve soon gets it back.
+std::unique_ptr<DiskFile> LogWriter::borrow_segment(const std::string& name, std::uint64_t needed,
+                                                    Claim claim) {
+    if (claim == Claim::none) return nullptr;
+    const DiskRoom room = disk_.room();
+    const std::uint64_t most = claim == Claim::essential ? room.essential : room.ordinary;
+    const std::uint64_t usual =
+        std::min({options_.segment_bytes / 4, kBorrowedSegmentBytesMax, most / 2});
+    const std::uint64_t bytes = aligned(std::max({usual, needed + reserve_, kSegmentBytesMin}));
+    return bytes <= most ? disk_.create_from_reserve(name, bytes) : nullptr;
+}
+
+bool LogWriter::begin_segment(const Before& before, Claim claim) {
+    if (blanks_.empty() && !add_blank(0, [claim] { return claim; })) return false;
     roll(before);
     return true;
 }
@@ -197,6 +250,7 @@ void LogWriter::write(OpenSegment& segment) {
     CHECK(segment.written_end + bytes == segment.end, "each record is written where it was placed");
     segment.file->append(segment.written_end, parts);
     bytes_ += bytes;
+    unmeasured_bytes_ -= std::min(unmeasured_bytes_, bytes);
     segment.written_end = segment.end;
     segment.header.clear();
     segment.gathered.clear();

@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -73,11 +74,17 @@ public:
 
     LogWriter(Disk& disk, const LogOptions& options, LogEnd end);
 
+    // On which part of the disk's reserve a new segment may draw (see DiskRoom).
+    enum class Claim : std::uint8_t { none, ordinary, essential };
+    using ClaimOf = std::function<Claim()>;  // is called only when the disk is full
+
     // Makes sure that the records can be placed, one after the other; creates segments if needed.
     // False if the disk has no room for them.
-    bool make_room(const std::vector<RecordParts>& records);
+    bool make_room(const std::vector<RecordParts>& records, const ClaimOf& claim);
     // Ends the current segment: the next record begins a new one. False if the disk has no room.
-    bool begin_segment(const Before& before);
+    bool begin_segment(const Before& before, Claim claim);
+    // True if the log is nearly full, and ending the current segment would return its space.
+    bool holds_idle_segment();
     // Stages a record for which make_room() has made room. The body is kept until sync() returns.
     Place place(RecordParts record, const Before& before);
     bool staged() const { return !open_.front().gathered.empty(); }
@@ -93,7 +100,7 @@ public:
     // See Log.
     void sync();
     void seal();
-    bool nearly_full();
+    LogRoom room();
 
 private:
     struct OpenSegment {
@@ -116,7 +123,11 @@ private:
 
     std::uint64_t limit(const RecordParts& record, std::uint64_t segment_bytes) const;
     std::uint64_t next_blank() const;
-    bool add_blank(std::uint64_t for_record_bytes);
+    bool nearly_full();
+    std::uint64_t overhead() const;
+    bool add_blank(std::uint64_t for_record_bytes, const ClaimOf& claim);
+    std::unique_ptr<DiskFile> borrow_segment(const std::string& name, std::uint64_t needed,
+                                             Claim claim);
     void roll(const Before& before);
     static void gather(OpenSegment& segment, RecordParts record);
     void write(OpenSegment& segment);
@@ -129,7 +140,10 @@ private:
     std::deque<Blank> blanks_;  // in order of number
     std::deque<SegmentStart> segments_;
     std::uint64_t bytes_ = 0, syncs_ = 0;  // since the last segment was begun
-    bool sealed_;                          // nothing was written since the last seal
+    // The disk had ample room when it was last measured: this much may be written before it is
+    // measured again.
+    std::uint64_t unmeasured_bytes_ = 0;
+    bool sealed_;  // nothing was written since the last seal
 };
 
 }  // namespace raftbus

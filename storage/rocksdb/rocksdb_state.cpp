@@ -78,6 +78,7 @@ rocksdb::Options make_options(const KvRocksdbOptions& ours, rocksdb::Env& env,
     options.max_open_files = ours.open_files_max;
     options.write_buffer_size = 64 << 10;                    // never filled
     options.manifest_preallocation_size = kRoomBesides / 2;  // a start has no more
+    options.max_manifest_file_size = kRoomBesides / 2;  // each flush adds to it, on a full disk too
     // Merging many flushes at once rewrites large values less often.
     options.level0_file_num_compaction_trigger = 8;
     options.max_bytes_for_level_base = 512 << 20;
@@ -100,6 +101,24 @@ bool find_room(const std::string& directory, std::uint64_t bytes,
         return error || space.available >= bytes + kRoomBesides;
     };
     return has_room() || (make_room(start) && has_room());
+}
+
+// A closer bound on the size of a flush than the table's memory, which is several times as large
+// after a mass deletion. Takes a pass over the table.
+std::uint64_t file_bytes_of(const KvTable& table) {
+    constexpr std::uint64_t kEntryBytes = 16, kRecordBytes = 24;
+    constexpr std::uint64_t kWholeKeyEvery = 8;  // the others share their prefix with the last one
+    std::uint64_t bytes = table.note_bytes();
+    std::string_view last;
+    for (const auto& [key, entry] : table.entries()) {
+        const std::string_view name = key.view();
+        const auto shared =
+            static_cast<std::uint64_t>(std::ranges::mismatch(name, last).in1 - name.begin());
+        bytes += kEntryBytes + name.size() - shared + shared / kWholeKeyEvery;
+        if (entry->record) bytes += kRecordBytes + entry->record->value().size();
+        last = name;
+    }
+    return bytes;
 }
 
 class RocksdbBase final : public KvBase {
@@ -191,7 +210,9 @@ public:
     }
 
     bool write(const KvTable& table, const KvProgress& progress) override {
-        if (!find_room(directory_, table.bytes() + table.note_bytes(), make_room_)) return false;
+        if (!find_room(directory_, table.bytes() + table.note_bytes(), make_room_) &&
+            !find_room(directory_, file_bytes_of(table), make_room_))
+            return false;
         const rocksdb::Status status = try_write(table, progress);
         if (status.IsNoSpace() || state_directory::too_many_open(status.ToString())) return false;
         require(directory_, status);
@@ -234,8 +255,11 @@ public:
     }
 
     std::unique_ptr<IncomingSnapshot> receive() override {
-        return std::make_unique<DirectoryIntake>(directory_ +
-                                                 std::string(state_directory::kIncomingSuffix));
+        return std::make_unique<DirectoryIntake>(
+            directory_ + std::string(state_directory::kIncomingSuffix),
+            [directory = directory_, make_room = make_room_](std::uint64_t bytes) {
+                return find_room(directory, bytes, make_room);
+            });
     }
 
     Status install(IncomingSnapshot& snapshot, EntryId last, std::optional<std::uint64_t> digest,

@@ -14,6 +14,8 @@ namespace {
 constexpr std::uint64_t kShortOfRoom = 256 << 20;
 constexpr std::uint64_t kWorthMerging = 1 << 20;
 constexpr int kAttempts = 3;
+constexpr std::uint64_t kSmallFileBytes = 64 << 10;
+constexpr std::size_t kSmallFilesMax = 12;  // above the number at which RocksDB merges by itself
 
 }  // namespace
 
@@ -41,6 +43,31 @@ void RoomMerge::run_if_due(rocksdb::DB& db,
                            const std::function<bool(std::uint64_t)>& find_room) const {
     std::error_code unknown;  // counts as room
     if (std::filesystem::space(db.GetName(), unknown).available >= kShortOfRoom) return;
+    merge_all(db, find_room);
+    merge_newest(db, find_room);
+}
+
+// Renewals and elections go on while the disk is full, and each flush adds a small file. RocksDB
+// would merge these into the large files beneath them, for which there is no room. So they are
+// merged with each other.
+void RoomMerge::merge_newest(rocksdb::DB& db, const FindRoom& find_room) const {
+    rocksdb::ColumnFamilyMetaData family;
+    db.GetColumnFamilyMetaData(&family);
+    std::vector<std::string> names;
+    std::uint64_t bytes = 0;
+    for (const rocksdb::SstFileMetaData& file : family.levels.front().files) {  // the newest first
+        const bool much_larger = !names.empty() && file.size > bytes + kSmallFileBytes;
+        if (file.being_compacted || much_larger) break;
+        names.push_back(file.name);
+        bytes += file.size;
+    }
+    if (names.size() < kSmallFilesMax || !find_room(bytes)) return;
+    room_->found = true;
+    db.CompactFiles({}, names, /*output_level=*/0).PermitUncheckedError();
+    room_->found = false;
+}
+
+void RoomMerge::merge_all(rocksdb::DB& db, const FindRoom& find_room) const {
     std::vector<rocksdb::LiveFileMetaData> files;
     db.GetLiveFilesMetaData(&files);
     std::uint64_t bytes = 0, written = 0, deleted = 0;

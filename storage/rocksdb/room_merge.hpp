@@ -4,7 +4,8 @@
 // RocksDB merges after further flushes, which a full disk never sees. And once a merge has found no
 // room, it wants as much as the next one reads, however little that will write.
 //
-// Owns: when all files are merged at once. Must not know: what they hold, where room comes from.
+// Owns: when all files are merged at once, and when the newest small ones are. Must not know: what
+// they hold, where room comes from.
 #pragma once
 
 #include <rocksdb/db.h>
@@ -30,6 +31,10 @@ public:
 
 private:
     class Room;
+    using FindRoom = std::function<bool(std::uint64_t)>;
+    void merge_all(rocksdb::DB& db, const FindRoom& find_room) const;
+    void merge_newest(rocksdb::DB& db, const FindRoom& find_room) const;
+
     std::shared_ptr<Room> room_;
     std::shared_ptr<rocksdb::SstFileManager> manager_;
 };

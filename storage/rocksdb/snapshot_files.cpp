@@ -159,7 +159,8 @@ void DirectorySnapshot::read_part(Part& part, std::uint64_t from, std::size_t co
 
 // ---- receiving
 
-DirectoryIntake::DirectoryIntake(std::string directory) : directory_(std::move(directory)) {
+DirectoryIntake::DirectoryIntake(std::string directory, FindRoom find_room)
+    : directory_(std::move(directory)), find_room_(std::move(find_room)) {
     remove_directory(directory_);
 }
 
@@ -169,6 +170,7 @@ DirectoryIntake::~DirectoryIntake() {
 }
 
 bool DirectoryIntake::append(std::string_view bytes) {
+    if (!expect(bytes.size())) return false;  // the log may have taken the reserve back
     if (!listed_) {
         std::error_code error;
         fs::create_directory(directory_, error);

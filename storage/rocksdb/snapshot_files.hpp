@@ -63,10 +63,14 @@ private:
 
 class DirectoryIntake final : public IncomingSnapshot, public ReceivedAttachments {
 public:
-    // Creates the directory, empty.
-    explicit DirectoryIntake(std::string directory);
+    // Whether that many bytes can be written, if need be by releasing the disk's reserve.
+    using FindRoom = std::function<bool(std::uint64_t bytes)>;
+
+    // Creates the directory, empty. Without `find_room` it writes until the disk is full.
+    explicit DirectoryIntake(std::string directory, FindRoom find_room = {});
     ~DirectoryIntake() override;
 
+    bool expect(std::uint64_t bytes) override { return !find_room_ || find_room_(bytes); }
     bool append(std::string_view bytes) override;
     // Makes all files durable, except attachments. The error says what is wrong with the bytes.
     Status finish();
@@ -83,6 +87,7 @@ private:
     bool fill(std::string_view& bytes);
 
     const std::string directory_;
+    const FindRoom find_room_;
     std::string list_;  // as far as it was received
     bool listed_ = false;
     std::string wrong_;  // what is wrong with the bytes; empty if nothing is

@@ -27,18 +27,32 @@ protected:
         ASSERT_TRUE(actor.receive(from(sender), message));
         actor.on_drained();
     }
-    void peer_says(std::uint32_t peer, bool nearly_full) {
-        give(AppendEntriesReply{kTerm, Matched{LogIndex(1)}, 0, nearly_full}, replicator(peer));
+    void peer_says(std::uint32_t peer, bool nearly_full, std::optional<std::uint64_t> room = {},
+                   LogIndex match = LogIndex(1)) {
+        give(AppendEntriesReply{kTerm, Matched{match}, 0, nearly_full, room}, replicator(peer));
     }
-    bool takes(std::initializer_list<Command> commands) {
+    std::optional<Refusal> refusal_of(std::initializer_list<Command> commands) {
         std::string body;
         for (const Command& command : commands) append_command(body, command);
         give(Propose{kTerm, proposal = proposal.next(), static_cast<std::uint32_t>(commands.size()),
                      crc32c(body), SharedBytes::copy(body)},
              {NodeId(1), ActorName::gateway});
         const auto refused = node.take<ProposeRefused>();
-        for (const ProposeRefused& one : refused) EXPECT_EQ(one.why, Refusal::no_space);
-        return refused.empty();
+        return refused.empty() ? std::nullopt : std::optional(refused.at(0).why);
+    }
+    bool takes(std::initializer_list<Command> commands) {
+        const auto refusal = refusal_of(commands);
+        EXPECT_EQ(refusal.value_or(Refusal::no_space), Refusal::no_space);
+        return !refusal;
+    }
+    // Both peers answer heartbeats, and have stored the log up to `match`.
+    void pass(Duration time, LogIndex match) {
+        for (Duration passed{}; passed < time; passed += options.heartbeat) {
+            for (const std::uint32_t peer : {2, 3}) peer_says(peer, true, 1'000, match);
+            node.run(actor, options.heartbeat);
+            for (const Append& append : node.take<Append>())
+                give(AppendRefused{append.request}, storage(1));
+        }
     }
 
     FakeContext node{replicator(1)};
@@ -65,6 +79,9 @@ TEST_F(NearlyFull, TheRoomOfAPeerThatIsSilentOrAwayDoesNotCount) {
     EXPECT_TRUE(takes({set("k", "v")})) << "no disk is known to be short";
     give(LogRoom{true}, storage(1));
     peer_says(2, false);
+    EXPECT_EQ(refusal_of({set("k", "v")}), Refusal::transferring) << "node 3 may still answer";
+    node.pass(options.election_timeout_min + 1ms);
+    peer_says(2, false);
     EXPECT_FALSE(takes({set("k", "v")}));
     peer_says(3, false);
     EXPECT_TRUE(takes({set("k", "v")}));
@@ -72,6 +89,42 @@ TEST_F(NearlyFull, TheRoomOfAPeerThatIsSilentOrAwayDoesNotCount) {
     EXPECT_FALSE(takes({set("k", "v")}));
     give(LogRoom{false}, storage(1));
     EXPECT_TRUE(takes({set("k", "v")}));
+}
+
+TEST_F(NearlyFull, RenewalsAreTakenLikeDeletions) {
+    give(Lead{kTerm}, election(1));
+    for (const std::uint32_t peer : {2, 3}) peer_says(peer, true);
+    const std::string leases = pack_numbers(std::vector<std::uint64_t>{7});
+    EXPECT_TRUE(takes({{.kind = CommandKind::renew, .value = leases}}));
+}
+
+TEST_F(NearlyFull, ALeaderAppendsNoMoreThanAMajorityCanStore) {
+    give(Lead{kTerm}, election(1));
+    for (const std::uint32_t peer : {2, 3}) peer_says(peer, false, 1'000);
+    const std::string large(600, 'x');
+    EXPECT_FALSE(takes({set("k", large + large)}));
+    EXPECT_TRUE(takes({set("k", large)}));
+    EXPECT_FALSE(takes({set("k", large)})) << "the first one is still outstanding";
+    EXPECT_EQ(refusal_of({erase(large)}), Refusal::busy);
+    node.run(actor, options.heartbeat);
+    EXPECT_TRUE(node.take<Heartbeat>().back().room_wanted);
+}
+
+TEST_F(NearlyFull, ALeaderElectedByAFullNodeWaitsForItsPeersBeforeItTakesWrites) {
+    give(Lead{kTerm, /*nearly_full=*/true}, election(1));
+    EXPECT_EQ(refusal_of({set("k", "v")}), Refusal::transferring);
+    peer_says(2, true);
+    peer_says(3, false);
+    EXPECT_TRUE(takes({set("k", "v")}));
+}
+
+TEST_F(NearlyFull, AFullLeaderHandsOverOnlyToANodeThatHasStoredMoreAndBacksOff) {
+    give(Lead{kTerm}, election(1));
+    pass(5s, LogIndex(0));
+    EXPECT_FALSE(actor.leading()->hands_over());
+    EXPECT_TRUE(node.take<TimeoutNow>().empty());
+    pass(10s, LogIndex(1));
+    EXPECT_EQ(node.take<TimeoutNow>().size(), 4U) << "after 0, 1, 3 and 7 seconds";
 }
 
 TEST_F(NearlyFull, AFollowerTellsItsLeaderAndTriesToMakeRoom) {
@@ -85,7 +138,7 @@ TEST_F(NearlyFull, AFollowerTellsItsLeaderAndTriesToMakeRoom) {
     EXPECT_EQ(node.take<FlushState>().size(), 1U) << "more may be applied by now";
 }
 
-TEST(LastRoom, IsForTransactionsThatDeleteAndSetNothing) {
+TEST(LastRoom, IsForTransactionsThatSetNothing) {
     const auto may = [](StepKind then, StepKind otherwise) {
         std::string packed;
         append_transaction(packed, {.then = {{.kind = then, .key = "a"}},
@@ -94,7 +147,7 @@ TEST(LastRoom, IsForTransactionsThatDeleteAndSetNothing) {
     };
     EXPECT_TRUE(may(StepKind::erase_range, StepKind::get));
     EXPECT_TRUE(may(StepKind::count, StepKind::erase));
-    EXPECT_FALSE(may(StepKind::get, StepKind::get));
+    EXPECT_TRUE(may(StepKind::get, StepKind::get));
     for (const StepKind grows : {StepKind::set, StepKind::increment, StepKind::append})
         EXPECT_FALSE(may(StepKind::erase, grows));
 }

@@ -90,8 +90,24 @@ TEST_F(SenderTest, ResumesWhenTheConnectionComesBack) {
 TEST_F(SenderTest, SendsAgainWhatIsNotAcknowledged) {
     pieces();
     context.pass(options.election_timeout_min);
-    sender.resend_unanswered();
+    sender.resend_unanswered(LogIndex(20));
     EXPECT_EQ(pieces(), (Offsets{0, 100}));
+}
+
+TEST_F(SenderTest, ADeclinedSnapshotIsClosedAndANewerOneFollowsAfterGrowingPauses) {
+    for (const Duration pause : {1s, 2s, 4s, 8s, 8s}) {
+        ASSERT_EQ(pieces(), (Offsets{0, 100}));
+        sender.on(InstallSnapshotReply{kTerm, name, 0, false, /*declined=*/true}, kPeer);
+        EXPECT_EQ(context.take<ReadSnapshot>().at(0).bytes_max, 0U);
+        EXPECT_FALSE(sender.holds_log_at());
+        context.pass(pause - 1ms);
+        sender.resend_unanswered(LogIndex(20));
+        EXPECT_EQ(pieces(), Offsets{});
+        context.pass(1ms);
+        sender.resend_unanswered(LogIndex(20));
+    }
+    sender.drained();
+    EXPECT_EQ(context.take<ReadSnapshot>().at(0).at_least, LogIndex(20));
 }
 
 TEST_F(SenderTest, APeerThatLostItAllGetsItFromTheBeginning) {
@@ -164,7 +180,7 @@ TEST_F(SenderTest, KeepsTheLogForAPeerThatMakesProgress) {
 class ReceiverTest : public ::testing::Test {
 protected:
     std::uint64_t take(std::uint64_t offset, const std::string& bytes) {
-        return receiver.take({name, offset, crc32c(bytes), SharedBytes::copy(bytes)});
+        return receiver.take({name, offset, crc32c(bytes), SharedBytes::copy(bytes)}).received;
     }
     FakeContext context{{kSelf, ActorName::state_machine}};
     sim::SimBase base;
@@ -187,7 +203,7 @@ TEST_F(ReceiverTest, TakesPiecesInOrderAndWithoutGaps) {
 
 TEST_F(ReceiverTest, DropsADamagedPiece) {
     EXPECT_EQ(take(0, "abcd"), 4U);
-    EXPECT_EQ(receiver.take({name, 4, crc32c("efg"), SharedBytes::copy("eFg")}), 4U);
+    EXPECT_EQ(receiver.take({name, 4, crc32c("efg"), SharedBytes::copy("eFg")}).received, 4U);
     EXPECT_EQ(take(4, "efg"), 7U);
 }
 

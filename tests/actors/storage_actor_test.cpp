@@ -119,14 +119,16 @@ TEST_F(StorageActorTest, warns_when_half_of_the_last_segment_is_used_and_says_wh
     const std::string third(scene.options.segment_bytes / 3, 'v');
     append(1, {make_batch(1, 1, third)});
     storage.on_drained();
-    EXPECT_TRUE(context.take<LogRoom>().empty());
+    const LogRoom limited = context.take<LogRoom>().at(0);
+    EXPECT_FALSE(limited.nearly_full);
+    EXPECT_LT(limited.room.value(), 2 * third.size());
     append(2, {make_batch(2, 1, third)});
     storage.on_drained();
     EXPECT_TRUE(context.take<LogRoom>().at(0).nearly_full);
     append(3, {make_batch(3, 1)});
     context.run(storage, 1s);
     EXPECT_EQ(requests_of<Appended>(), (Requests{1, 2, 3}));
-    EXPECT_TRUE(context.take<LogRoom>().empty()) << "nothing has changed";
+    EXPECT_EQ(context.take<LogRoom>().size(), 1U) << "only for the last entry";
     scene.disk.set_room(1 << 20);
     context.run(storage, 100ms);
     EXPECT_FALSE(context.take<LogRoom>().at(0).nearly_full);
@@ -253,6 +255,7 @@ TEST_F(StorageActorTest, a_restart_of_the_log_waits_for_room_and_appends_wait_be
     storage.on_drained();
     EXPECT_EQ(requests_of<Appended>(), Requests{1});
     scene.disk.set_room(0);
+    while (scene.log->stage(HardState{})) scene.log->sync();
     tell(RestartLog{StorageNumber(2), {LogIndex(50), Term(3)}});
     append(3, {make_batch(51, 3)});
     storage.on_drained();

@@ -136,6 +136,35 @@ TEST_F(TimeInTheLog, ContinuesFromTheTimeOfThePreviousLeader) {
     EXPECT_EQ(context_.take<Append>().at(0).batches.at(0).header.time, kNewest);
 }
 
+TEST_F(TimeInTheLog, IncludesTheIdleTimeOfThePreviousLeaderButNoTimeWithoutOne) {
+    options_ = stage_options(3);
+    replicator_.emplace(context_, options_, RecoveredLog{}, LogIndex(0), WallTime());
+    give(Fence{Term(1)}, election(1));
+    give(TermSaved{Term(1)}, election(1));
+    Batch theirs = batch(1, 1, 1);
+    theirs.header.time = kNewest;
+    context_.pass(1min);
+    give(AppendEntries{Term(1), entry(0, 0), {}, {theirs}}, replicator(2));
+    context_.take<Append>();
+    context_.pass(7s);
+    give(Heartbeat{Term(1), LogIndex(1), Round(1)}, replicator(2));
+    context_.pass(1h);
+    lead(2);
+    EXPECT_EQ(context_.take<Append>().at(0).batches.at(0).header.time,
+              WallTime(kNewest.value + 7'000'000));
+}
+
+TEST_F(TimeInTheLog, IsNeverASecondOldWhileSomethingCanExpire) {
+    begin(kNewest, {});
+    settle();
+    wait_for(WallTime(kNewest.value + 10'000'000));
+    const auto ticks = pass(20s);
+    WallTime last = kNewest;
+    for (const BatchHeader& tick : ticks)
+        EXPECT_LT(tick.time.value - std::exchange(last, tick.time).value, 1'000'000);
+    EXPECT_LE(ticks.size(), 13U) << "none after the expiry";
+}
+
 TEST_F(TimeInTheLog, IgnoresTruncatedEntries) {
     options_ = stage_options(3);
     replicator_.emplace(context_, options_, RecoveredLog{}, LogIndex(0), WallTime());

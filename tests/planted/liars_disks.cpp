@@ -34,6 +34,11 @@ public:
     bool has_room(std::uint64_t bytes) override { return disk_.has_room(bytes); }
     bool has_surplus() override { return disk_.has_surplus(); }
     void trim() override { disk_.trim(); }
+    DiskRoom room() override { return disk_.room(); }
+    std::unique_ptr<DiskFile> create_from_reserve(const std::string& name,
+                                                  std::uint64_t bytes) override {
+        return disk_.create_from_reserve(name, bytes);
+    }
     bool hold_reserve() override { return disk_.hold_reserve(); }
     bool release_reserve(bool last) override { return disk_.release_reserve(last); }
 

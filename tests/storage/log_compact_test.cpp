@@ -200,12 +200,23 @@ TEST(Restart, is_atomic) {
     EXPECT_TRUE(before);
 }
 
-TEST(Restart, a_disk_without_room_refuses_and_keeps_the_log) {
+TEST(Restart, needs_no_new_segment) {
     Filled scene(60);
     scene.disk.set_room(0);
+    EXPECT_TRUE(scene.log->restart_after(entry(500, 7)));
+    scene.save(7, 0);
+    const Log& log = scene.crash_and_open();
+    EXPECT_EQ(log.last(), entry(500, 7));
+    EXPECT_EQ(log.before_first(), entry(500, 7));
+}
+
+TEST(Restart, a_log_without_any_room_refuses_and_keeps_its_entries) {
+    Filled scene(60);
+    scene.disk.set_room(0);
+    for (Term term(2); scene.log->stage(HardState{term, NodeId()}); term = term.next())
+        scene.log->sync();
     EXPECT_FALSE(scene.log->restart_after(entry(500, 7)));
     EXPECT_EQ(scene.log->last(), entry(60, 1));
-    scene.save(2, 0);
     EXPECT_EQ(scene.crash_and_open().last(), entry(60, 1));
 }
 

@@ -3,6 +3,7 @@
 // the log always opens again.
 #include <gtest/gtest.h>
 
+#include "storage/commands/command.hpp"
 #include "storage/log/writer.hpp"
 #include "tests/testing/log_scene.hpp"
 
@@ -95,6 +96,35 @@ TEST(FullDisk, the_default_reserve_lasts_for_a_thousand_elections) {
     EXPECT_FALSE(scene.log->stage(HardState{Term(saved + 2), NodeId(1)})) << "still full";
     scene.disk.set_room(4 << 20);
     EXPECT_TRUE(scene.log->stage(HardState{Term(saved + 2), NodeId(1)})) << "room came back";
+}
+
+TEST(FullDisk, with_a_reserve_elections_and_deletions_never_run_out_of_room) {
+    LogScene scene(16 << 10);
+    scene.open();
+    scene.disk.fill_with_state(32 << 10);
+    std::uint64_t last = fill_up(scene);
+    std::string deletion;
+    append_command(deletion, {.kind = CommandKind::erase, .key = "key"});
+    for (std::uint64_t term = 2; term < 2'000; ++term) {
+        ASSERT_TRUE(scene.log->stage(HardState{Term(term), NodeId(1)})) << term;
+        ASSERT_TRUE(scene.log->stage(LogIndex(0), {make_batch(++last, term, deletion)})) << term;
+        scene.log->sync();
+        ASSERT_TRUE(scene.log->room().nearly_full);
+        if (term % 10 == 0) scene.log->compact(LogIndex(last), Log::Keep::nothing);
+        if (term % 100 == 0) {
+            ASSERT_EQ(scene.crash_and_open().last().index.value, last);
+        }
+    }
+}
+
+TEST(FullDisk, ordinary_entries_leave_most_of_the_reserve) {
+    LogScene scene(16 << 10);
+    scene.open();
+    scene.disk.fill_with_state(32 << 10);
+    fill_up(scene);
+    EXPECT_LT(scene.disk.room().essential, 32U << 10);
+    EXPECT_GE(scene.disk.room().essential, 24U << 10);
+    EXPECT_TRUE(scene.log->restart_after({LogIndex(9'000), Term(3)})) << "after a snapshot";
 }
 
 TEST(FullDisk, room_that_comes_back_is_used) {

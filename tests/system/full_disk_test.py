@@ -90,6 +90,16 @@ def write_until_refused(disk, client, first):
     return acknowledged
 
 
+def write_values(cluster, first, most=10_000):
+    """Writes the keys k/NUMBER at node 1, until 50 writes in a row are refused. Returns the next number."""
+    number, refused = first, 0
+    with cluster.client(1) as client:
+        while refused < 50 and number < most:
+            reply = client.ask("SET", key=b"k/%d" % number, value=os.urandom(50_000), timeout_ms=2000)
+            number, refused = number + reply["ok"], 0 if reply["ok"] else refused + 1
+    return number
+
+
 @unittest.skipUnless(may_mount(), "mounting a small file system needs root")
 class ADiskIsFull(unittest.TestCase):
     def test_a_follower_without_room_for_a_snapshot_s_files_waits(self):
@@ -153,6 +163,58 @@ class ADiskIsFull(unittest.TestCase):
     def test_the_same_where_the_values_are_in_the_files_of_the_state(self):
         with FullDisks(nodes=1, options=("--value-in-log", "0"), reserve="16MiB") as disk:
             self.fill_and_delete(disk.cluster)
+
+    def test_full_disks_with_a_node_that_has_no_room_for_its_snapshot(self):
+        with FullDisks() as disk:
+            cluster = disk.cluster
+            cluster.wait_until_ready()
+            written = write_values(cluster, 0, most=250)
+            cluster.wait_until_equal()
+            cluster.node(3).kill()
+            for _ in range(4):
+                written = write_values(cluster, written)
+                cluster.kill_all()
+                cluster.start()
+                eventually(lambda: cluster.ask(1, "GET", key="k/1")["ok"], "reads go on")
+            complaint = "no room on the disk for the snapshot"
+            eventually(lambda: complaint in cluster.node(3).log.read_text(), "node 3 says what it lacks")
+            self.assertTrue(cluster.ask(1, "DELETE", prefix="k/")["ok"])
+            for number in cluster.numbers():
+                eventually(lambda: cluster.ask(number, "SET", key="after", value="v")["ok"], "writes go on")
+            self.assertLessEqual(cluster.node(3).log.read_text().count(complaint), 4, "once for each start")
+
+    def test_a_follower_whose_own_disk_is_full_recovers_when_keys_are_deleted(self):
+        with FullDisks() as disk:
+            cluster = disk.cluster
+            cluster.wait_until_ready()
+            (disk.directories[2] / "filler").write_bytes(bytes(6 << 20))
+            write_values(cluster, 0)
+            self.assertTrue(cluster.ask(1, "DELETE", prefix="k/")["ok"])
+            eventually(lambda: cluster.ask(3, "SET", key="after", value="v")["ok"], "node 3 serves again")
+
+    def test_renewals_and_deletions_outlast_many_segments_of_a_full_disk(self):
+        with FullDisks(nodes=1) as disk:
+            cluster = disk.cluster
+            cluster.wait_until_ready()
+            lease = cluster.ask(1, "LEASE", ttl_ms=600_000)["lease"]
+            write_values(cluster, 0)
+            with cluster.client(1) as client:
+                for _ in range(30):  # 3 MB
+                    eventually(lambda: all(reply["ok"] for reply in client.ask_all([("DELETE", dict(key="-" * 4000))] * 25)),
+                               "deletions are taken")
+                    eventually(lambda: client.ask("RENEW", lease=lease)["ok"], "renewals are taken")
+
+    def test_a_node_starts_again_and_again_while_another_program_takes_all_room(self):
+        with FullDisks(nodes=1) as disk:
+            cluster = disk.cluster
+            cluster.wait_until_ready()
+            self.assertTrue(cluster.ask(1, "SET", key="k", value="v")["ok"])
+            for _ in range(8):
+                disk.fill()
+                cluster.kill_all()
+                cluster.start()
+                cluster.wait_until_ready()
+                self.assertEqual(cluster.ask(1, "GET", key="k")["value"], b"v")
 
     def fill_and_delete(self, cluster, restart=True):
         def write(key):

@@ -127,3 +127,17 @@ class AcrossFaults(unittest.TestCase):
                         ("CONFIG", dict(name="watches-max"), "role operator")]:
                     self.assertEqual(bob.ask(name, **fields).get("needs"), needs, name)
             self.assertEqual(cluster.done(1, "REVOKE", lease=lease)["deleted"], 1)
+
+
+class OnAnIdleCluster(unittest.TestCase):
+    def test_leases_and_keys_expire_although_the_leader_keeps_changing(self):
+        with Cluster(3) as cluster:
+            cluster.wait_until_ready()
+            lease = cluster.ask(1, "LEASE", ttl_ms=3000)["lease"]
+            self.assertTrue(cluster.ask(1, "SET", key="lock", value="holder", lease=lease)["ok"])
+            self.assertTrue(cluster.ask(1, "SET", key="timed", value="v", ttl_ms=3000)["ok"])
+
+            def gone_after_another_election():
+                cluster.ask(1, "ELECT", node=cluster.wait_for_leader() % 3 + 1)
+                return cluster.ask(1, "COUNT", prefix="").get("count") == 0
+            eventually(gone_after_another_election, "both keys expire")
