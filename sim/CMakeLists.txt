@@ -12,6 +12,7 @@ add_library(raftbus_sim STATIC
     sim_node.cpp
     sim_node_directory.cpp
     simulation.cpp
+    checkers/clock_rule.cpp
     checkers/cluster_rules.cpp
     checkers/disk_record.cpp
     checkers/history.cpp
@@ -39,6 +40,7 @@ add_library(raftbus_sim STATIC
     faults/bit_rot.cpp
     faults/faults.cpp
     faults/forger.cpp
+    faults/full_disks.cpp
     faults/nemesis.cpp
     faults/nemesis_directories.cpp
     faults/nemesis_disks.cpp

@@ -388,6 +388,7 @@ void Cluster::stepped(SimNode& node, ActorName actor) {
             demand(rules_.on_step(node.id(), node.election(), node.replicator(), now()));
             if (actor != ActorName::replicator) return;
             demand(reply_rules_.on_step(node.id(), node.replicator()));
+            if (!options_.by_hand) demand(clock_rule_.on_step(node, node.clock().at(now())));
             if (options_.node.raft.lease) demand(check_leases());
             return;
         case ActorName::state_machine:

@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/checkers/clock_rule.hpp"
 #include "sim/checkers/cluster_rules.hpp"
 #include "sim/checkers/memory_rule.hpp"
 #include "sim/checkers/reply_rules.hpp"
@@ -209,6 +210,7 @@ private:
     ClusterRules rules_;
     ReplyRules reply_rules_;
     MemoryRule memory_rule_;
+    ClockRule clock_rule_;
     std::vector<NodeOptions> node_options_;  // by node
     std::vector<std::unique_ptr<SimNode>> nodes_;
     std::vector<bool> born_;  // by node

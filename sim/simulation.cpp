@@ -6,6 +6,7 @@
 #include "sim/checkers/linearizability.hpp"
 #include "sim/checkers/revision_order.hpp"
 #include "sim/checkers/value_rules.hpp"
+#include "sim/faults/full_disks.hpp"
 #include "storage/commands/command.hpp"
 #include "storage/commands/transaction.hpp"
 
@@ -316,6 +317,9 @@ void Simulation::judge() {
     if (std::holds_alternative<NotLinearizable>(verdict))
         return end(Ending::wrong, to_text(verdict));
     if (std::holds_alternative<Undecided>(verdict)) return end(Ending::undecided, to_text(verdict));
+    if (ends_on_full_disks(plan_))
+        if (const auto stuck = check_progress_on_full_disks(cluster_, plan_.asked.seed))
+            return end(Ending::stuck, *stuck);
     end(Ending::passed, {});
 }
 

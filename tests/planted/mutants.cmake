@@ -85,6 +85,16 @@ mutate(refused_suffix_kept actors/storage/storage_actor.cpp
 mutate(truncated_time_kept storage/log/recovery.cpp
     REPLACE [[times_.back().first >= *from]] BY false)
 
+# ---- full disks
+
+mutate(full_log_stays_full storage/log/writer.cpp
+    REPLACE [[claim == Claim::none]] BY true)
+mutate(room_of_absent_peer actors/leader/leader_proposals.cpp
+    AFTER [[voter_sets_,]] REPLACE room_of
+    BY [[std::function<Room(NodeId)>([&](NodeId node) {
+             return node != self_ && fits(peers_.at(node).room) ? Room::enough : room_of(node);
+         })]])
+
 # ---- snapshots
 
 mutate(compacts_unflushed actors/replicator/raft_log.cpp
@@ -115,6 +125,8 @@ mutate(expiry_by_local_time actors/leader/leader.cpp
     AFTER [[header.time =]] REPLACE [[time_.at(context_.now())]] BY [[context_.wall_time()]])
 mutate(no_ticks actors/leader/leader.cpp
     REPLACE [[append({.kind = BatchKind::tick, .count = 1, .origin = self_});]])
+mutate(idle_time_not_logged actors/leader/leader.cpp
+    REPLACE [[log_.something_expires()]] BY false)
 mutate(old_time_kept storage/commands/execute.cpp
     AFTER [[value_crc_, {]] REPLACE [[keys_.expiry_after(command.ttl_ms)]]
     BY [[!command.ttl_ms && target_.find(command.key) ? target_.find(command.key)->expires_at
