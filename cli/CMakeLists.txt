@@ -1,5 +1,6 @@
 # The commands, and the one program.
 add_library(raftbus_cli STATIC
+    cluster_facts.cpp
     files.cpp
     guarded_command.cpp
     help.cpp
@@ -13,6 +14,7 @@ add_library(raftbus_cli STATIC
     verbs.cpp
     commands/audit.cpp
     commands/backup.cpp
+    commands/backup_fetch.cpp
     commands/backup_file.cpp
     commands/bench.cpp
     commands/bench_report.cpp
@@ -28,11 +30,14 @@ add_library(raftbus_cli STATIC
     commands/log.cpp
     commands/members.cpp
     commands/node.cpp
+    commands/data/differences.cpp
     commands/data/past.cpp
+    commands/data/undo.cpp
     commands/data/read.cpp
     commands/recover.cpp
     commands/repair.cpp
     commands/data/requests.cpp
+    commands/restore.cpp
     commands/shell.cpp
     commands/state_copy.cpp
     commands/trace.cpp
@@ -65,6 +70,9 @@ add_library(raftbus_cli STATIC
     moving/notes.cpp
     moving/rdb_input.cpp
     moving/redis_dump.cpp
+    moving/restore_plan.cpp
+    moving/restore_writer.cpp
+    moving/revision_floor.cpp
     node/inspector.cpp
     node/join.cpp
     node/logger.cpp

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/files.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <cerrno>
 #include <cstring>
@@ -9,6 +11,7 @@
 
 #include "client/display.hpp"
 #include "client/failure.hpp"
+#include "storage/disk/posix_calls.hpp"
 
 namespace raftbus::cli {
 
@@ -32,6 +35,19 @@ std::string read_file(const std::string& path, std::string_view what, std::size_
                       with_reason(fmt::format("cannot read {} from {}", what, in_quotes(path))),
                       std::move(next));
     return bytes;
+}
+
+std::ofstream private_file(const std::string& path) {
+    const posix::Fd fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR));
+    struct stat status = {};
+    // The file may have existed. Changing its mode fails only if another user has provided it, or
+    // if the file system has no modes.
+    if (fd && ::fstat(fd.get(), &status) == 0 && S_ISREG(status.st_mode))
+        ::fchmod(fd.get(), S_IRUSR | S_IWUSR);
+    std::ofstream file;
+    if (fd) file.open(path, std::ios::binary | std::ios::trunc);
+    if (!file.is_open()) throw Failure(Exit::refused, with_reason("cannot write " + path));
+    return file;
 }
 
 std::string with_reason(std::string what) {

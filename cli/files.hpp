@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
-// files: reads whole files, and says why a file could not be read or written.
+// files: reads whole files, creates private ones, and says why a file could not be read or written.
 //
 // Owns: the text for a failed system call. Must not know: what is in the files.
 #pragma once
 
 #include <cstddef>
-#include <istream>
+#include <fstream>
 #include <string>
 #include <string_view>
 
@@ -17,6 +17,10 @@ std::string read_all(std::istream& stream, std::size_t most);
 // directory"; `next` as in Failure.
 std::string read_file(const std::string& path, std::string_view what, std::size_t most,
                       std::string next = {});
+
+// Opens a file for writing, and empties it. Only this user can read it afterwards, unless it is a
+// device or a pipe. Throws Failure{refused}.
+std::ofstream private_file(const std::string& path);
 
 // "cannot write x: No space left on device": adds the reason why the last system call failed. Use
 // it right after the call; set errno to 0 before calls that may fail without setting it.

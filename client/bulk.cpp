@@ -100,7 +100,7 @@ void BulkWriter::pump(bool wait) {
     }
     if (turned_at_ - progressed_at_ > std::max<Duration>(kPatience, client_.timeout()))
         throw Failure(Exit::unknown,
-                      fmt::format("no write was answered for too long: {}",
+                      fmt::format("no write has been acknowledged in time: {}",
                                   obstacle_.empty() ? "no node answers" : obstacle_),
                       "see `raftbus status`; the command can be repeated");
 }

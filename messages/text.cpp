@@ -32,7 +32,7 @@ public:
     void value(ReadMode v) { text += v == ReadMode::lease ? "lease" : "confirm"; }
     void value(BatchKind v) { text += to_string(v); }
     void value(ChangeKind v) {
-        one_of(v, {"add", "remove", "promote", "demote", "incarnate", "update", "moved"});
+        one_of(v, {"add", "remove", "promote", "demote", "incarnate", "update", "moved", "skip"});
     }
     void value(WatchEnd v) { one_of(v, {"compacted", "ahead", "other", "forgotten"}); }
     void value(WatchOnly v) { one_of(v, {"all", "sets", "deletes"}); }

@@ -1,7 +1,10 @@
 add_library(raftbus_storage STATIC
+    audit/archive_reader.cpp
+    audit/archive_walk.cpp
     audit/changes.cpp
     audit/files.cpp
     audit/records.cpp
+    audit/state_view.cpp
     commands/appended_values.cpp
     commands/change_history.cpp
     commands/command.cpp

@@ -25,8 +25,8 @@ public:
                                                       "from this node: ask for fewer at once",
                                                       {}});
         asked_[++last_ask_] = key;
-        context_.tell(ActorName::state_machine,
-                      ReadBackup{last_ask_, backup.backup, backup.offset, kPieceBytes});
+        context_.tell(ActorName::state_machine, ReadBackup{last_ask_, backup.backup, backup.offset,
+                                                           kPieceBytes, backup.local});
     }
 
     void on_read(const BackupRead& read) {

@@ -52,6 +52,7 @@ MemberChange change_of(const client::Demote& demote) {
             {.node = demote.node, .voter = !demote.learner, .disk = demote.disk}};
 }
 MemberChange change_of(const client::Incarnate& incarnate, std::uint64_t random) {
+    if (incarnate.skip_only) return {.kind = ChangeKind::skip, .above = incarnate.above};
     MemberChange change{.kind = ChangeKind::incarnate};
     change.incarnation = next_incarnation(random, {}, {}).id;
     change.above = incarnate.above;
@@ -136,6 +137,8 @@ void GatewayMembers::on_changed(const MembersChanged& changed,
     if (wanted->change.kind == ChangeKind::incarnate)
         replies_.give(wanted->key,
                       client::IncarnateReply{wanted->change.incarnation, changed.since});
+    else if (wanted->change.kind == ChangeKind::skip)
+        replies_.give(wanted->key, client::IncarnateReply{0, wanted->change.above});
     else
         replies_.give(wanted->key, client::MembersReply{members});
     prune();

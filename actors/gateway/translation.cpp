@@ -59,7 +59,8 @@ public:
         return numbered({.kind = CommandKind::lease, .ttl_ms = session.ttl_ms}, {life_ms});
     }
     Command operator()(const client::GrantLease& lease) {
-        return {.kind = CommandKind::lease, .ttl_ms = lease.ttl_ms};
+        const Command command{.kind = CommandKind::lease, .ttl_ms = lease.ttl_ms};
+        return lease.lease ? numbered(command, {lease.lease, lease.left_ms, lease.owner}) : command;
     }
     Command operator()(const client::Revoke& revoke) {
         return numbered({CommandKind::revoke}, {revoke.lease});

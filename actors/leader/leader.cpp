@@ -443,8 +443,16 @@ bool Leader::member(NodeId node) const {
 }
 
 void Leader::on(const ChangeMembers& ask, const Envelope& envelope) {
-    if (const auto next = changes_.on(ask, envelope, members_view()))
-        append_configuration(*next, ask.by);
+    const auto next = changes_.on(ask, envelope, members_view());
+    if (!next) return;
+    if (ask.wanted.kind == ChangeKind::skip) append_gap(ask.wanted.above);
+    append_configuration(*next, ask.by);
+}
+
+void Leader::append_gap(LogIndex end) {
+    const LogIndex last = log_.last().index;
+    if (end <= last) return;
+    append({.kind = BatchKind::tick, .count = end.distance_from(last), .origin = self_});
 }
 
 void Leader::continue_reconfiguration() {
@@ -465,12 +473,9 @@ void Leader::append_configuration(Configuration configuration, const std::string
     if (configuration.version >= 2 && !incarnation.id)
         incarnation = next_incarnation(context_.random(kIndexEnd), {}, Incarnation::Cause::formed);
     if (incarnation.id != now.incarnation.id && incarnation.cause != Incarnation::Cause::formed) {
-        const LogIndex before = std::max(log_.last().index, incarnation.since);
-        const LogIndex gap_end = before + options_.incarnation_gap;
-        append({.kind = BatchKind::tick,
-                .count = gap_end.distance_from(log_.last().index),
-                .origin = self_});
-        incarnation.since = gap_end.next();
+        const std::uint64_t gap = options_.incarnation_gap;
+        append_gap(gap_origin(log_.last().index, incarnation.since, gap) + gap);
+        incarnation.since = log_.last().index.next();
     }
     context_.log(LogLevel::info, "members: " + to_text(configuration));
     std::string body = encode_configuration(configuration);

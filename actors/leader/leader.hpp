@@ -111,6 +111,7 @@ private:
 
     // `header` says what the batch is; its place, term, leader and time are filled in.
     void append(BatchHeader header, SharedBytes body = {}, RequestId request = {});
+    void append_gap(LogIndex end);
     void append_configuration(Configuration configuration, const std::string& by = {});
     void follow_configuration();
     void forget_demoted(const Configuration& configuration);

@@ -42,7 +42,7 @@ std::optional<Configuration> Reconfiguration::on(const ChangeMembers& ask, const
         waiting_.erase(waiting_.begin());
     }
     if (view.handing_over) return refused(Refusal::transferring, "leadership is being handed over");
-    if (!may_begin || fulfilled(now, ask.wanted)) {
+    if (!may_begin || done(ask.wanted)) {
         wait(waiting);
         if (may_begin) answer_fulfilled();
         return std::nullopt;
@@ -69,7 +69,7 @@ std::optional<Configuration> Reconfiguration::on(const ChangeMembers& ask, const
     if (std::string what = plan->joint() ? unable_to_vote(*plan, view) : ""; !what.empty())
         return refused(Refusal::busy, std::move(what));
     wait(waiting);
-    if (*plan == now) return std::nullopt;
+    if (*plan == now && ask.wanted.kind != ChangeKind::skip) return std::nullopt;
     return *plan;
 }
 
@@ -96,7 +96,7 @@ void Reconfiguration::answer_fulfilled() {
     const Configuration& now = in_force().configuration;
     CHECK(!now.joint(), "a change is complete with the configuration after the joint one");
     std::erase_if(waiting_, [&](const Waiting& waiting) {
-        if (fulfilled(now, waiting.ask.wanted)) {
+        if (done(waiting.ask.wanted)) {
             context_.reply(waiting.asked,
                            MembersChanged{waiting.ask.change, now.members, now.incarnation.since});
             return true;
@@ -120,6 +120,11 @@ void Reconfiguration::wait(Waiting waiting) {
 
 void Reconfiguration::refuse(const Waiting& waiting, Refusal why, std::string message) {
     context_.reply(waiting.asked, ChangeRefused{waiting.ask.change, why, std::move(message)});
+}
+
+bool Reconfiguration::done(const MemberChange& wanted) const {
+    if (wanted.kind == ChangeKind::skip) return in_force().index > wanted.above;
+    return fulfilled(in_force().configuration, wanted);
 }
 
 bool Reconfiguration::under_way(const MemberChange& wanted) const {

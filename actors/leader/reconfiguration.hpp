@@ -59,6 +59,7 @@ private:
     void refuse(const Waiting& waiting, Refusal why, std::string message);
     void wait(Waiting waiting);
     void answer_fulfilled();
+    bool done(const MemberChange& wanted) const;
     bool under_way(const MemberChange& wanted) const;
     bool hears(NodeId node, const View& view) const;
     // Which voters do not answer, if no majority does; empty: a majority does.

@@ -22,6 +22,8 @@ public:
         if (fresh) {
             lines_.clear();
             now_ = context_.wall_time();
+            renewed_.clear();
+            append_time(lines_, batch, now_);
         }
         next_ = next;
         return this;
@@ -29,6 +31,7 @@ public:
     // `incarnation`: of the state, after the batch.
     void applied(const BatchHeader& batch, std::uint64_t incarnation) {
         if (!writer.wants(batch)) return;
+        add_renewals();
         if (std::exchange(incarnation_, incarnation) != incarnation) writer.write();
         std::string head;
         append_incarnation(head, incarnation);
@@ -37,8 +40,22 @@ public:
 
 private:
     void on_change(const Change& change) override {
+        add_renewals();
         append_change(lines_, change, now_);
         if (next_) next_->on_change(change);
+    }
+    // The renewals of one revision share a line.
+    void on_part(const PartChange& change) override {
+        const bool renews = change.kind == PartChange::Kind::renew;
+        if (!renews || change.revision != renewed_at_) add_renewals();
+        if (!renews) return append_part(lines_, change, now_);
+        renewed_at_ = change.revision;
+        renewed_.insert(renewed_.end(), change.numbers.begin(), change.numbers.end());
+    }
+    void add_renewals() {
+        if (renewed_.empty()) return;
+        append_part(lines_, {PartChange::Kind::renew, renewed_at_, renewed_, {}}, now_);
+        renewed_.clear();
     }
 
     Context& context_;
@@ -46,6 +63,8 @@ private:
     std::string lines_;  // of the batch under way
     WallTime now_;       // when it began
     std::uint64_t incarnation_ = 0;
+    std::vector<std::uint64_t> renewed_;  // leases that have no line yet,
+    std::uint64_t renewed_at_ = 0;        // and the revision of their renewal
 };
 
 }  // namespace raftbus

@@ -25,6 +25,8 @@ public:
     void applied(const Batch& batch, const OutcomeNotes& notes);
     // Hands what has gathered to a job.
     void write() { writer_.write(); }
+    TrailWriter& writer() { return writer_; }
+    bool backlogged() const { return writer_.backlogged(); }
 
     void on(const ReadAudit& query, LogIndex applied);
     // False: another part has asked for it. `notes`: null while the state cannot be read.

@@ -79,7 +79,11 @@ void StateMachine::on_job_done(JobId job) {
     if (collector_.on_job_done(job)) return collector_found(collector_.take_damage());
     if (job == kFetch) return fetched();
     if (job == kInstall) return installed();
-    if (job == kLeftovers || audit_.on_job_done(job) || archive_.writer.on_job_done(job)) return;
+    if (job == kLeftovers) return;
+    if (audit_.on_job_done(job) || archive_.writer.on_job_done(job)) {
+        if (!to_apply_.empty() && !apply_waits()) go_on_later();
+        return;
+    }
     if (job == kExplore) return explored();
     CHECK(job == kFlush, "there are no other jobs");
     flushed();

@@ -63,6 +63,9 @@ public:
     // Call these before start(). The files must outlive the node's jobs.
     void keep_audit_in(TrailFiles& files) { audit_.keep_in(files); }
     void keep_archive_in(TrailFiles& files) { archive_.writer.keep_in(files); }
+    // For TrailWriter::finish().
+    TrailWriter& audit_writer() { return audit_.writer(); }
+    TrailWriter& archive_writer() { return archive_.writer; }
 
     // Skips batches that are applied already: after a start the replicator sends the log again from
     // an earlier index. They are answered all the same, with Applied and OutcomesReady.
@@ -173,8 +176,12 @@ private:
     bool at_one_index() const { return !in<Installing>() && !mid_batch_; }
     // That, and this burst has work and bytes left for answers.
     bool may_answer() const;
-    // The batch that is half done needs something that another thread is looking for.
-    bool apply_waits() const { return apply_explores_ || values_.awaited(); }
+    // Applying waits for another thread: for something that the half-done batch needs, or for the
+    // audit or the archive to be written.
+    bool apply_waits() const {
+        return apply_explores_ || values_.awaited() || audit_.backlogged() ||
+               archive_.writer.backlogged();
+    }
 
     void apply_queued();
     void apply_batches();

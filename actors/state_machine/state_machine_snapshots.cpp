@@ -111,7 +111,7 @@ void StateMachine::on(const ReadSnapshot& read, const Envelope&) {
 }
 
 void StateMachine::on(const ReadBackup& read, const Envelope& envelope) {
-    if (!settled()) return early_.push_back({envelope, read});
+    if (!settled() && !read.local) return early_.push_back({envelope, read});
     backups_.on(read, envelope);
 }
 

@@ -6,7 +6,6 @@ namespace {
 
 constexpr Duration kGatherFor = std::chrono::milliseconds(200);
 constexpr std::size_t kGatherBytes = 1 << 20;
-constexpr std::uint64_t kWritingBytesMax = 64 << 20;
 
 }  // namespace
 
@@ -35,15 +34,25 @@ void TrailWriter::on_timer(TimerId id) {
 void TrailWriter::write() {
     if (!first_) return;
     const LogIndex first = std::exchange(first_, {});
-    const auto writing = std::make_shared<Writing>(Writing{std::exchange(lines_, {})});
-    if (writing_bytes_ > kWritingBytesMax)
-        return report(Error{"the " + files_->name() + "'s disk is too slow"});
+    const auto writing =
+        std::make_shared<Writing>(Writing{std::exchange(lines_, {}), first, last_});
+
     writing_bytes_ += writing->lines.size();
     writing_.push_back(writing);
     context_.run_in_background(
         job_, [writing, files = files_, first, last = last_, now = context_.wall_time()] {
             writing->done = files->append(first, last, writing->lines, now);
         });
+}
+
+Status TrailWriter::finish(TrailFiles& files, WallTime now) {
+    for (const auto& writing : std::exchange(writing_, {})) {
+        if (writing->first <= files.through()) continue;  // its job has run
+        if (Status done = files.append(writing->first, writing->last, writing->lines, now); !done)
+            return done;
+    }
+    if (!first_) return Done{};
+    return files.append(std::exchange(first_, {}), last_, lines_, now);
 }
 
 bool TrailWriter::on_job_done(JobId id) {

@@ -23,10 +23,18 @@ public:
     TrailFiles* files() const { return files_; }
     // False without files, and for a batch that is applied again after a start.
     bool wants(const BatchHeader& batch) const { return files_ && batch.first > last_; }
+    // The last revision that was added.
+    LogIndex last() const { return last_; }
     // The lines of a batch that it wants. `head` comes first if they begin a write.
     void add(const BatchHeader& batch, std::string_view lines, std::string_view head = {});
+    // True while the disk is so far behind that no further batch should be applied.
+    bool backlogged() const { return writing_bytes_ > kWritingBytesMax; }
+    static constexpr std::uint64_t kWritingBytesMax = 32 << 20;
     // Hands what has gathered to a job.
     void write();
+    // Writes all lines that are not in the files yet. Call it after the node's threads have ended,
+    // with the files behind those of keep_in().
+    Status finish(TrailFiles& files, WallTime now);
 
     void on_timer(TimerId id);
     // False: the job is another part's.
@@ -35,6 +43,7 @@ public:
 private:
     struct Writing {
         std::string lines;
+        LogIndex first, last;
         Status done = Done{};
     };
     void report(const Status& status);

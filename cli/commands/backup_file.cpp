@@ -44,7 +44,8 @@ std::string encode(const BackupHead& head) {
                                             {"made_ms", head.made_ms},
                                             {"size", head.size},
                                             {"version", head.version},
-                                            {"at", head.at}});
+                                            {"at", head.at},
+                                            {"local", head.local}});
     std::string bytes(kMagic);
     bytes += le32(head.at ? kBackupVersion : kBackupVersion - 1) +
              le32(static_cast<std::uint32_t>(map.size())) + map;
@@ -77,9 +78,9 @@ public:
         if (!value) return wrong("its header is damaged");
         const auto text = [&](const char* name) { return std::string((*value)[name].text()); };
         const auto number = [&](const char* name) { return (*value)[name].number(); };
-        head_ = {text("cluster"), number("node"),    number("revision"), number("term"),
-                 text("digest"),  number("time_us"), number("made_ms"),  number("size"),
-                 text("version"), number("at")};
+        head_ = {text("cluster"), number("node"),    number("revision"),         number("term"),
+                 text("digest"),  number("time_us"), number("made_ms"),          number("size"),
+                 text("version"), number("at"),      (*value)["local"].is_true()};
         left_ = head_.size;
         return head_;
     }
@@ -125,6 +126,13 @@ private:
 
 }  // namespace
 
+std::string local_warning(const BackupHead& head) {
+    return fmt::format(
+        "this is the local state of node {}, read without a quorum: acknowledged "
+        "writes after revision {} are missing, if there are any",
+        head.node, head.revision);
+}
+
 // ---- writing
 
 BackupWriter::~BackupWriter() {
@@ -136,8 +144,8 @@ BackupWriter::~BackupWriter() {
 
 void BackupWriter::begin(const BackupHead& head) {
     if (!to_stdout()) {
-        file_.open(path_ + ".part", std::ios::binary | std::ios::trunc);
-        if (!file_) throw Failure(Exit::refused, with_reason("cannot write " + path_ + ".part"));
+        ::unlink((path_ + ".part").c_str());  // another user may have a leftover open
+        file_ = private_file(path_ + ".part");
     }
     begun_ = true;
     left_ = head.size;
@@ -193,7 +201,8 @@ Result<BackupHead> unpack_backup(const std::string& path, DirectoryIntake& into,
         if (!piece) return piece.error();
         if (piece->empty()) break;
         if (!into.append(*piece))
-            return Error{"no room in " + into.directory() + ": name another directory with --tmp"};
+            return Error{"there is no free space in " + into.directory() +
+                         ": name another directory with --tmp"};
         done(behind += piece->size(), head->size);
     }
     if (const Status whole = reader.end(); !whole) return whole.error();

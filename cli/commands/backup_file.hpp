@@ -28,13 +28,17 @@ struct BackupHead {
     std::uint64_t size = 0;      // bytes of the state
     std::string version;         // of the program that made it
     std::uint64_t at = 0;        // it stands for this earlier revision; 0: for `revision`
+    bool local = false;          // no quorum has confirmed that the node was up to date
 };
+
+// What the user must know about a backup that is `local`.
+std::string local_warning(const BackupHead& head);
 
 // In version 1 the state has no attachments. Only a backup with `at` is of version 3.
 inline constexpr std::uint32_t kBackupVersion = 3;
 
-// Writes FILE.part, and renames it once it is complete and durable; "-" is stdout. The destructor
-// removes an unfinished part. Throws Failure.
+// Writes the private FILE.part, and renames it once it is complete and durable; "-" is stdout. The
+// destructor removes an unfinished part. Throws Failure.
 class BackupWriter {
 public:
     // `out` is where "-" writes to.

@@ -5,22 +5,20 @@
 #include <cerrno>
 #include <fstream>
 
+#include "cli/commands/backup_fetch.hpp"
 #include "cli/commands/state_copy.hpp"
 #include "cli/files.hpp"
 #include "cli/json.hpp"
 #include "cli/verb.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus::cli {
 namespace {
 
-std::string line_of(std::string_view key, const KvFound& found, WallTime clock) {
-    Value::Map map{{"key", Blob{std::string(key)}},
-                   {"value", Blob{std::string(found.value)}},
-                   {"revision", found.revision}};
-    if (found.expires_at)
-        map.emplace_back("ttl_ms", static_cast<std::uint64_t>(
-                                       (found.expires_at.value - clock.value + 999) / 1000));
+std::string line_of(const StateView::Key& one) {
+    Value::Map map{{"key", Blob{std::string(one.key)}},
+                   {"value", Blob{std::string(one.value)}},
+                   {"revision", one.revision}};
+    if (one.ttl_ms) map.emplace_back("ttl_ms", one.ttl_ms);
     return to_json(map);
 }
 
@@ -33,9 +31,10 @@ Exit run_export(Session& session) {
     const StateCopy copy = session.options.given("backup")
                                ? StateCopy::unpacked(session, session.options.text("backup"))
                                : StateCopy::fetched(session);
-    std::ofstream file;
+    if (session.options.given("backup") && copy.head().local)
+        session.output.note("warning: " + local_warning(copy.head()));
+    std::ofstream file = path == "-" ? std::ofstream() : private_file(path);
     errno = 0;
-    if (path != "-") file.open(path, std::ios::binary | std::ios::trunc);
     std::ostream& out = path == "-" ? session.output.out : file;
     const auto check = [&] {
         if (!out)
@@ -43,21 +42,16 @@ Exit run_export(Session& session) {
                           with_reason("cannot write " + (path == "-" ? "the output" : path)));
     };
     check();
-    const WallTime clock = copy.archive().progress().clock;
     std::uint64_t keys = 0;
-    const Status read = copy.archive().each(session.options.text("prefix"),
-                                            [&](std::string_view key, const KvFound& found) {
-                                                if (found.expires_at && found.expires_at <= clock)
-                                                    return true;
-                                                out << line_of(key, found, clock) << '\n';
-                                                ++keys;
-                                                return bool(out);
-                                            });
+    const auto read =
+        copy.view().each(session.options.text("prefix"), [&](const StateView::Key& one) {
+            ++keys;
+            return bool(out << line_of(one) << '\n');
+        });
     if (!read) throw Failure(Exit::refused, read.error().message, "try again");
     out.flush();
     check();
-    session.output.note(
-        fmt::format("exported {} keys as of revision {}", keys, copy.head().revision));
+    session.output.note(fmt::format("exported {} keys as of revision {}", keys, copy.revision()));
     return Exit::done;
 }
 
@@ -70,12 +64,14 @@ Verb export_verb() {
         .synopsis = "[FILE]",
         .summary = "write keys, as of one revision, as JSON lines",
         .details =
-            "Each line is an object with key, value, revision and, if the key has a time to live, "
-            "ttl_ms: what is left of it. Bytes that are not UTF-8 are written as {\"base64\": …}. "
-            "Without FILE, or with -, the output is stdout.",
+            "Each line is an object with key, value and revision. A key with a time to live or a "
+            "lease also has ttl_ms, its remaining time. Bytes that are not UTF-8 are written as "
+            "{\"base64\": …}. Leases, quotas and settings are not exported: use raftbus backup for "
+            "those. Only you can read FILE. Without FILE, or with -, the output goes to stdout.",
         .options =
             {{.name = "prefix", .value = "PREFIX", .help = "export only keys with this prefix"},
              {.name = "backup", .value = "FILE", .help = "read this backup instead of the cluster"},
+             kBackupConsistency,
              kTmpOption},
         .examples = {{{"raftbus export keys.jsonl", "export all keys"},
                       {"raftbus export --prefix user/ | jq .key",

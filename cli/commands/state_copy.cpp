@@ -2,61 +2,25 @@
 #include "cli/commands/state_copy.hpp"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
-#include <chrono>
 #include <ctime>
 #include <filesystem>
-#include <random>
 
+#include "cli/commands/backup_fetch.hpp"
 #include "cli/progress.hpp"
-#include "client/endpoints.hpp"
-#include "messages/crc32c.hpp"
-#include "messages/types.hpp"
-#include "storage/audit/changes.hpp"
-#include "storage/disk/disk.hpp"
 
 namespace raftbus::cli {
 namespace {
 
-using namespace std::chrono_literals;
-namespace fs = std::filesystem;
-
-// A large state takes time to flush.
-constexpr std::chrono::microseconds kBeginPatience = 60s;
-
-std::string fresh_directory(const Options& options) {
+std::string temporary_parent(const Options& options) {
+    namespace fs = std::filesystem;
     std::error_code error;
     const fs::path parent =
         options.given("tmp") ? fs::path(options.text("tmp")) : fs::temp_directory_path(error);
     if (error || !fs::is_directory(parent, error))
         throw Failure(Exit::refused, "there is no directory " + parent.string(),
                       "name a directory for temporary files with --tmp");
-    std::random_device device;
-    return (parent / fmt::format("raftbus-{}-{:08x}", ::getpid(), device())).string();
-}
-
-const Value& sound(const Value& piece) {
-    const std::string_view bytes = piece["bytes"].text();
-    if (crc32c(bytes) == piece["crc"].number()) return piece;
-    throw Failure(Exit::refused, "a piece of the backup was damaged on its way", "try again");
-}
-
-BackupHead head_of(const Value& piece, const Value& status) {
-    using std::chrono::duration_cast;
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    BackupHead head;
-    head.cluster = status["cluster"].text();
-    head.node = status["node"].number();
-    head.version = status["version"].text();
-    head.revision = piece["revision"].number();
-    head.term = piece["term"].number();
-    head.digest = piece["digest"].text();
-    head.time_us = piece["time_us"].number();
-    head.size = piece["size"].number();
-    head.made_ms =
-        static_cast<std::uint64_t>(duration_cast<std::chrono::milliseconds>(now).count());
-    return head;
+    return parent;
 }
 
 // "2026-12-25 14:02:11.048", in local time or, with a Z, in UTC; the T of ISO 8601 may stand for
@@ -86,46 +50,9 @@ const OptionSpec kTmpOption{
     .value = "DIR",
     .help = "directory for the unpacked state while the command runs (default TMPDIR, or /tmp)"};
 
-// All pieces come from one node. It has just answered a linearizable read, so it has applied
-// everything that was acknowledged before.
-void fetch_backup(Session& session, const std::function<void(const BackupHead&)>& begin,
-                  const std::function<void(std::string_view)>& add) {
-    const Reply read =
-        session.client->call({{"op", "SCAN"}, {"start", ""}, {"end", ""}}, Effect::reads);
-    succeeded(read);
-    Client node({read.endpoint}, session.client->timeout(), session.client->key());
-    const Value status = succeeded(node.call({{"op", "STATUS"}}, Effect::reads)).body;
-    Client patient({read.endpoint}, std::max(session.client->timeout(), kBeginPatience),
-                   session.client->key());
-    Value piece = succeeded(patient.call({{"op", "BACKUP"}}, Effect::writes)).body;
-    const std::uint64_t backup = piece["backup"].number(), size = piece["size"].number();
-    CHECK(backup < kIndexEnd);
-    begin(head_of(piece, status));
-    Progress progress(session.output);
-    for (std::uint64_t at = 0;;) {
-        const std::string_view bytes = sound(piece)["bytes"].text();
-        if (piece["offset"].number() != at || (bytes.empty() && at < size))
-            throw Failure(Exit::refused,
-                          "the node sent another piece of the backup than it was asked for",
-                          "use the same release here and on all nodes");
-        add(bytes);
-        at += bytes.size();
-        progress.bytes("reading", at, size);
-        if (at >= size) return;
-        const Reply next =
-            node.call({{"op", "BACKUP"}, {"backup", backup}, {"offset", at}}, Effect::reads);
-        if (next.error() == "BAD_REQUEST")
-            throw Failure(Exit::not_executed,
-                          fmt::format("the node at {} no longer has the backup: it was restarted, "
-                                      "or the backup was not read for too long",
-                                      short_form(read.endpoint)),
-                          "try again");
-        piece = succeeded(next).body;
-    }
-}
-
 StateCopy::StateCopy(Session& session)
-    : files_(std::make_unique<DirectoryIntake>(fresh_directory(session.options))) {}
+    : scratch_(std::make_unique<ScratchDirectory>("raftbus", temporary_parent(session.options))),
+      files_(std::make_unique<DirectoryIntake>(scratch_->path + "/state")) {}
 
 StateCopy StateCopy::fetched(Session& session, std::uint64_t at, BackupWriter* also) {
     StateCopy copy(session);
@@ -139,12 +66,13 @@ StateCopy StateCopy::fetched(Session& session, std::uint64_t at, BackupWriter* a
         [&](std::string_view bytes) {
             if (also) also->add(bytes);
             if (!copy.files_->append(bytes))
-                throw Failure(Exit::refused, "no room in " + copy.files_->directory(),
+                throw Failure(Exit::refused,
+                              "there is no free space in " + copy.files_->directory(),
                               "name another directory with --tmp");
         });
     if (const Status whole = copy.files_->finish(); !whole)
         throw Failure(Exit::refused, whole.error().message, "try again");
-    copy.open(session, "what the node sent");
+    copy.open(session, "the state that the node sent");
     return copy;
 }
 
@@ -160,6 +88,7 @@ StateCopy StateCopy::unpacked(Session& session, const std::string& path) {
                           "use another copy of the file, or another backup");
         copy.head_ = *head;
     }
+    if (copy.head_.local) copy.warnings_.push_back(local_warning(copy.head_));
     copy.open(session, path);
     return copy;
 }
@@ -170,66 +99,100 @@ void StateCopy::open(Session& session, const std::string& what) {
     };
     auto archive = KvArchive::open(files_->directory());
     if (!archive) refuse(archive.error().message);
-    archive_ = std::move(*archive);
+    stored_ = std::move(*archive);
     Progress progress(session.output);
-    const std::uint64_t all = archive_->bytes();
+    const std::uint64_t all = stored_->bytes();
     const auto damages =
-        archive_->verify([&](std::uint64_t done) { progress.bytes("checking", done, all); });
+        stored_->verify([&](std::uint64_t done) { progress.bytes("checking", done, all); });
     if (!damages.empty()) refuse(fmt::format("{}: {}", damages[0].file, damages[0].what));
-    const auto counts = archive_->count();
+    const auto counts = stored_->count();
     if (!counts) refuse(counts.error().message);
     counts_ = *counts;
-    const KvProgress& progress_of = archive_->progress();
+    const KvProgress& progress_of = stored_->progress();
     if (progress_of.applied.index.value != head_.revision ||
         progress_of.applied.term.value != head_.term ||
         fmt::format("{:016x}", progress_of.digest) != head_.digest)
         refuse("its header does not match the state in it");
-    revision_ = move_as_asked(session.options);
+    open_view(session.options);
 }
 
-void StateCopy::go_back_to(std::uint64_t revision) {
-    if (revision > head_.revision)
-        throw Failure(
-            Exit::refused,
-            fmt::format("the backup ends with revision {}, before {}", head_.revision, revision),
-            "restore reaches later revisions with the --archive of a node");
-    if (const Status there = archive_->go_back_to(LogIndex(revision)); !there)
-        throw Failure(Exit::refused,
-                      fmt::format("the state of revision {} cannot go back to {}: {}",
-                                  head_.revision, revision, there.error().message),
-                      "restore an older backup with the --archive of a node; for the future: "
-                      "raftbus config set history 1h");
-}
-
-std::uint64_t StateCopy::move_as_asked(const Options& options) {
+void StateCopy::open_view(const Options& options) {
     std::optional<std::uint64_t> at = options.number("at");
     const auto until = moment_from(options, "until");
+    const bool archive = options.given("archive");
     if (at && until)
         throw Failure(Exit::refused, "--at and --until cannot be used together",
                       "name either a revision or a moment");
-    if (until && !options.given("archive"))
+    if (until && !archive)
         throw Failure(Exit::refused, "--until needs --archive",
-                      "only the archive of a node knows when keys were changed");
-    if (until && until->value < static_cast<std::int64_t>(head_.made_ms * 1000))
+                      "only the archive of a node records when keys were changed");
+    if (until && *until < made())
         throw Failure(Exit::refused, "the backup was made after that moment",
                       "use an older backup");
-    if (!at && head_.at && !options.given("archive")) at = head_.at;
-    if (!options.given("archive") || (at && *at <= head_.revision)) {
-        if (at) go_back_to(*at);
-        return at.value_or(head_.revision);
-    }
-    const auto configuration = decode_configuration(archive_->progress().configuration.body.view());
-    ArchiveSpan span{
-        configuration ? configuration->incarnation.id : 0, LogIndex(head_.revision), {}, until};
+    if (!at && head_.at && !archive) at = head_.at;
+    if (at > head_.revision && !archive)
+        throw Failure(
+            Exit::refused,
+            fmt::format("the backup ends with revision {}, before {}", head_.revision, *at),
+            "restore reaches later revisions with the --archive of a node");
+    open_view_at(std::min(at.value_or(head_.revision), head_.revision));
+    if (archive && (!at || *at > head_.revision)) apply_archive(options.text("archive"), at, until);
+}
+
+void StateCopy::open_view_at(std::uint64_t revision) {
+    const bool back = revision < head_.revision;
+    auto view =
+        StateView::open(*stored_, made(), back ? std::optional(LogIndex(revision)) : std::nullopt);
+    if (!view && !back) throw Failure(Exit::refused, view.error().message, "use another backup");
+    if (!view)
+        throw Failure(
+            Exit::refused,
+            fmt::format("the state of revision {} cannot go back to {}: {}", head_.revision,
+                        revision, view.error().message),
+            "restore an older backup with the --archive of a node; to keep a history from "
+            "now on, run: raftbus config set history 1h");
+    view_ = std::move(*view);
+    revision_ = revision;
+    if (!back) return;
+    warnings_.push_back(
+        fmt::format("the history records only keys: quotas and settings are those of revision {}",
+                    head_.revision));
+    if (view_->lost_leases())
+        warnings_.push_back(
+            "a history from before cluster version 9 does not record leases: a key that lost its "
+            "lease before that upgrade gets a time to live instead");
+}
+
+void StateCopy::apply_archive(const std::string& directory, std::optional<std::uint64_t> at,
+                              std::optional<WallTime> until) {
+    const KvProgress& progress = stored_->progress();
+    const auto configuration = decode_configuration(progress.configuration.body.view());
+    ArchiveSpan span{configuration ? configuration->incarnation.id : 0,
+                     progress.applied,
+                     progress.clock,
+                     made(),
+                     {},
+                     until};
     if (at) span.up_to = LogIndex(*at);
-    ChangeSinkOf amend([&](const Change& change) { archive_->amend(change); });
-    const Result<LogIndex> reached = read_archive(options.text("archive"), span, amend);
-    if (!reached)
-        throw Failure(Exit::refused,
-                      fmt::format("the archive in {} cannot be used: {}", options.text("archive"),
-                                  reached.error().message),
-                      "use the archive of another node, another backup, or an earlier revision");
-    return reached->value;
+    const Result<ArchiveEnd> end = read_archive(directory, span, *view_);
+    if (!end)
+        throw Failure(
+            Exit::refused,
+            fmt::format("the archive in {} cannot be used: {}", directory, end.error().message),
+            "nothing was written; use the archive of another node or another backup, or "
+            "name the last revision that you want with --at");
+    revision_ = end->revision.value;
+    warnings_.clear();  // the archive continues a local backup as well as any other
+    if ((!at && !until) || end->by_stop)
+        warnings_.push_back(fmt::format(
+            "the archive ends with revision {} of {}; if the cluster continued without that node, "
+            "restore from the archive of another one",
+            revision_, auth::date_text(end->time)));
+    if (view_->approximate())
+        warnings_.push_back(
+            "an older release wrote part of this archive, and recorded only keys: its changes of "
+            "leases, quotas and settings are missing, and a key that it wrote with a lease gets a "
+            "time to live instead");
 }
 
 }  // namespace raftbus::cli

@@ -1,25 +1,19 @@
 // SPDX-License-Identifier: MPL-2.0
 // state_copy: a local copy of the cluster's state, from a running node or from a backup.
 //
-// Owns: the transfer, and a temporary directory that is removed with the object. Must not know:
-// what the copy is for.
+// Owns: a private temporary directory that is removed with the object, and the meaning of --at,
+// --until and --archive. Must not know: what the copy is for.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
-#include <string_view>
 
 #include "cli/commands/backup_file.hpp"
+#include "cli/inspect/child.hpp"
 #include "cli/verb.hpp"
-#include "storage/rocksdb/archive.hpp"
+#include "storage/audit/state_view.hpp"
 
 namespace raftbus::cli {
-
-// Reads a backup from the cluster piece by piece. It has everything that was acknowledged before
-// the call. Calls `begin` once, then `add` with the bytes. Throws Failure.
-void fetch_backup(Session& session, const std::function<void(const BackupHead&)>& begin,
-                  const std::function<void(std::string_view)>& add);
 
 class StateCopy {
 public:
@@ -29,24 +23,32 @@ public:
     // Checks the file as a whole: bytes, blocks, records.
     static StateCopy unpacked(Session& session, const std::string& path);
 
-    // That archive() shows: the one that --at, --until and --archive lead to, where the verb has
-    // them.
+    // The revision that view() shows: the one that --at, --until and --archive lead to, if the
+    // command has them.
     std::uint64_t revision() const { return revision_; }
     const BackupHead& head() const { return head_; }
     const ArchiveCounts& counts() const { return counts_; }
-    KvArchive& archive() const { return *archive_; }
+    StateView& view() const { return *view_; }
+    // The ways in which view() may differ from what the user expects of a restore.
+    const std::vector<std::string>& warnings() const { return warnings_; }
 
 private:
     explicit StateCopy(Session& session);
     void open(Session& session, const std::string& what);
-    std::uint64_t move_as_asked(const Options& options);
-    void go_back_to(std::uint64_t revision);
+    void open_view(const Options& options);
+    void open_view_at(std::uint64_t revision);
+    void apply_archive(const std::string& directory, std::optional<std::uint64_t> at,
+                       std::optional<WallTime> until);
+    WallTime made() const { return WallTime(static_cast<std::int64_t>(head_.made_ms * 1'000)); }
 
-    std::unique_ptr<DirectoryIntake> files_;
+    std::unique_ptr<ScratchDirectory> scratch_;
+    std::unique_ptr<DirectoryIntake> files_;  // in scratch_
     BackupHead head_;
-    std::unique_ptr<KvArchive> archive_;  // over files_
+    std::unique_ptr<KvArchive> stored_;  // over files_
+    std::unique_ptr<StateView> view_;    // over stored_
     ArchiveCounts counts_;
     std::uint64_t revision_ = 0;
+    std::vector<std::string> warnings_;
 };
 
 extern const OptionSpec kTmpOption;

@@ -77,9 +77,11 @@ std::string output_of(const std::vector<std::string>& command) {
                                  : shortened(escaped(output.substr(0, output.find('\n'))), 200));
 }
 
-ScratchDirectory::ScratchDirectory(const std::string& name) {
+ScratchDirectory::ScratchDirectory(const std::string& name, const std::string& parent) {
     std::error_code error;
-    path = std::filesystem::temp_directory_path(error) / (name + "-XXXXXX");
+    path = (parent.empty() ? std::filesystem::temp_directory_path(error)
+                           : std::filesystem::path(parent)) /
+           (name + "-XXXXXX");
     if (error || !mkdtemp(path.data()))
         throw Failure(Exit::refused, with_reason("cannot make a temporary directory"),
                       "set TMPDIR to a directory with room");

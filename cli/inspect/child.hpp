@@ -33,7 +33,8 @@ std::string output_of(const std::vector<std::string>& command);
 
 // A new directory that only this user can enter. It is removed with all that it holds.
 struct ScratchDirectory {
-    explicit ScratchDirectory(const std::string& name);
+    // `parent`: empty for TMPDIR, or /tmp.
+    explicit ScratchDirectory(const std::string& name, const std::string& parent = {});
     ScratchDirectory(ScratchDirectory&&) = delete;
     ~ScratchDirectory();
     std::string path;

@@ -7,9 +7,11 @@
 #include <set>
 #include <utility>
 
+#include "cli/cluster_facts.hpp"
 #include "cli/files.hpp"
 #include "cli/moving/dumps.hpp"
 #include "cli/moving/lanes.hpp"
+#include "cli/moving/revision_floor.hpp"
 #include "cli/progress.hpp"
 #include "cli/verb.hpp"
 #include "client/display.hpp"
@@ -85,13 +87,17 @@ void begin_notes(const Session& session, Lanes& lanes) {
     if (prefix == "none") return;
     try {
         if (lanes.keep_notes(prefix, !session.options.on("from-start")))
-            session.output.note("continuing an import of the same input that did not end");
+            session.output.note("continuing an unfinished import of the same input");
     } catch (const Failure& failure) {
-        if (failure.exit != Exit::unauthorized || session.options.given("notes")) throw;
-        session.output.note(fmt::format(
-            "warning: this import cannot be resumed, since this client may not write under {}; "
-            "--notes names another prefix",
-            prefix));
+        const bool too_long = std::string_view(failure.what()).starts_with("TOO_LARGE");
+        if ((failure.exit != Exit::unauthorized && !too_long) || session.options.given("notes"))
+            throw;
+        session.output.note(
+            fmt::format("warning: this import cannot be resumed, because {} under {}; --notes "
+                        "names another prefix",
+                        too_long ? "the cluster's limits are too low for its notes"
+                                 : "this client may not write",
+                        prefix));
     }
 }
 
@@ -141,10 +147,31 @@ void print_imported(const Session& session, const Imported& imported, const Inta
                  text);
 }
 
+// The options, with the cluster's limits where the user has given none.
+Options with_limits(const Session& session) {
+    Options options = session.options;
+    if (options.on("dry-run")) return options;
+    const ClusterFacts facts = ClusterFacts::of(*session.client);
+    for (const char* name : {"key-bytes-max", "value-bytes-max"})
+        if (const auto limit = facts.setting(name))
+            options.add(name, {std::to_string(*limit), name});
+    return options;
+}
+
+void raise_revisions(const Session& session, const Intake& intake) {
+    if (intake.revision() == 0 || session.options.on("dry-run") ||
+        session.options.on("keep-revisions"))
+        return;
+    RevisionFloor(*session.client, [&](std::string_view text) {
+        session.output.note(text);
+    }).keep_above_past(intake.revision());
+}
+
 Exit run_import(Session& session) {
     const std::uint64_t window = session.options.number("window").value_or(1'024);
-    Intake intake(session.options);
+    Intake intake(with_limits(session));
     const std::uint64_t lines = read_input(session.options, intake);
+    raise_revisions(session, intake);
     const Imported imported = session.options.on("dry-run") ? count_only(session, intake)
                               : session.options.on("if-absent")
                                   ? write_absent(session, intake, window)
@@ -154,35 +181,42 @@ Exit run_import(Session& session) {
 }
 
 std::vector<OptionSpec> import_options() {
-    return {{.name = "from",
-             .value = "STORE",
-             .help = "what wrote the input: raftbus (default), etcd, zookeeper or redis",
-             .choices = "raftbus|etcd|zookeeper|redis"},
-            {.name = "prefix", .value = "PREFIX", .help = "import only keys with this prefix"},
-            {.name = "if-absent", .value = "", .help = "do not overwrite existing keys"},
-            {.name = "dry-run", .value = "", .help = "only check the input; needs no cluster"},
-            {.name = "report",
-             .value = "FILE",
-             .help = "list everything that is not carried over in this file, as JSON lines"},
-            {.name = "ephemeral-ttl",
-             .value = "TIME",
-             .help = "import keys with a lease, and ephemeral znodes, with this time to live "
-                     "(default: leave them out)"},
-            {.name = "database", .value = "N", .help = "which database of Redis (default 0)"},
-            {.name = "notes",
-             .value = "PREFIX",
-             .help = "where the cluster keeps the import's progress, or none (default .raftbus/)"},
-            {.name = "from-start",
-             .value = "",
-             .help = "write all keys, also those that an interrupted import has written"},
-            {.name = "window",
-             .value = "N",
-             .help = "most requests in flight (default and at most 1024)"},
-            {.name = "key-bytes-max", .value = "SIZE", .help = "the nodes' limit (default 4K)"},
-            {.name = "value-bytes-max", .value = "SIZE", .help = "the nodes' limit (default 1M)"},
-            {.name = "tmp",
-             .value = "DIR",
-             .help = "directory for the keys while the command runs (default TMPDIR, or /tmp)"}};
+    return {
+        {.name = "from",
+         .value = "STORE",
+         .help = "format of the input: raftbus (default), etcd, zookeeper or redis",
+         .choices = "raftbus|etcd|zookeeper|redis"},
+        {.name = "prefix", .value = "PREFIX", .help = "import only keys with this prefix"},
+        {.name = "if-absent", .value = "", .help = "do not overwrite existing keys"},
+        {.name = "dry-run", .value = "", .help = "only check the input; needs no cluster"},
+        {.name = "report",
+         .value = "FILE",
+         .help = "list everything that is not carried over in this file, as JSON lines"},
+        {.name = "ephemeral-ttl",
+         .value = "TIME",
+         .help = "import keys with a lease, and ephemeral znodes, with this time to live "
+                 "(default: leave them out)"},
+        {.name = "database", .value = "N", .help = "number of the Redis database (default 0)"},
+        {.name = "notes",
+         .value = "PREFIX",
+         .help =
+             "prefix of the keys that record the import's progress, or none (default .raftbus/)"},
+        {.name = "from-start",
+         .value = "",
+         .help = "write all keys, also those that an interrupted import has written"},
+        {.name = "window",
+         .value = "N",
+         .help = "maximum number of requests in flight (default and at most 1024)"},
+        {.name = "key-bytes-max",
+         .value = "SIZE",
+         .help = "maximum key size (default: the cluster's limit; 4K with --dry-run)"},
+        {.name = "value-bytes-max",
+         .value = "SIZE",
+         .help = "maximum value size (default: the cluster's limit; 1M with --dry-run)"},
+        kKeepRevisions,
+        {.name = "tmp",
+         .value = "DIR",
+         .help = "directory for the keys while the command runs (default TMPDIR, or /tmp)"}};
 }
 
 }  // namespace
@@ -197,11 +231,15 @@ Verb import_verb() {
         .synopsis = "[FILE]",
         .summary = "write keys from JSON lines, or from a dump of etcd, ZooKeeper or Redis",
         .details =
-            "Reads the format that export writes: a line needs key and value, and may have "
-            "ttl_ms; revision is ignored. With --from it reads the output of `etcdctl get '' "
-            "--prefix -w json`, of zookeeper_dump.py, or an RDB file, and lists what it cannot "
-            "carry over. The whole input is checked before the first key is written. Without "
-            "FILE, or with -, the input is stdin.\n\n"
+            "Reads the format that export writes: a line needs key and value, and may have ttl_ms "
+            "and revision. With --from, it reads the output of `etcdctl get '' --prefix -w json`, "
+            "the output of zookeeper_dump.py, or an RDB file, and lists what it cannot carry over. "
+            "The whole input is checked before the first key is written. Without FILE, or with -, "
+            "the input is stdin.\n\n"
+            "Keys get new revisions. If the input has revisions, the command first raises those of "
+            "the cluster above them, so that fencing tokens and sequence keys keep increasing. "
+            "That "
+            "needs the key of an admin.\n\n"
             "If an import is interrupted or killed, repeat the command: it continues, and writes "
             "no key a second time.",
         .options = moving::import_options(),

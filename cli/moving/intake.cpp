@@ -12,6 +12,7 @@
 #include "cli/progress.hpp"
 #include "client/failure.hpp"
 #include "client/interrupt.hpp"
+#include "messages/client/protocol.hpp"
 #include "messages/crc32c.hpp"
 #include "process/clock.hpp"
 
@@ -27,6 +28,13 @@ struct SpoolHead {
 std::string spool_directory(const Options& options) {
     const char* usual = std::getenv("TMPDIR");
     return options.text("tmp", usual != nullptr && *usual != '\0' ? usual : "/tmp");
+}
+
+// Such a key may have been named by any revision up to now.
+bool looks_like_sequence_key(std::string_view key) {
+    return key.size() > client::kSequenceDigits &&
+           key.find_first_not_of("0123456789", key.size() - client::kSequenceDigits) ==
+               std::string_view::npos;
 }
 
 }  // namespace
@@ -51,9 +59,7 @@ Intake::Intake(const Options& options)
     if (file >= 0) spool_.reset(::fdopen(file, "w+b"));
     if (!spool_) throw_no_room();
     ::unlink(path.c_str());
-    if (report_path_.empty()) return;
-    report_.open(report_path_, std::ios::trunc);
-    if (!report_) throw Failure(Exit::refused, with_reason("cannot write " + report_path_));
+    if (!report_path_.empty()) report_ = private_file(report_path_);
 }
 
 std::string Intake::obstacle(const Pair& pair) const {
@@ -75,6 +81,7 @@ void Intake::take(const Pair& pair) {
         return lose(pair.key, "left out: " + why);
     // An expired key is kept all the same: the name of the input must not depend on the time.
     if (!ttl_now_ms(pair)) lose(pair.key, "left out: the key has expired");
+    if (looks_like_sequence_key(pair.key)) note_revision(kIncarnationGap);
     const SpoolHead head{pair.key.size(), pair.value.size(), pair.ttl_ms, pair.expires_at_ms};
     put({reinterpret_cast<const char*>(&head), sizeof head});
     put(pair.key);

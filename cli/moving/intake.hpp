@@ -6,6 +6,7 @@
 // formats of dumps, or the cluster.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 #include <fstream>
@@ -24,6 +25,7 @@ struct Pair {
     std::string value;
     std::uint64_t ttl_ms = 0;         // from when it is written; 0: none
     std::uint64_t expires_at_ms = 0;  // instead of that, since 1970; 0: never
+    std::uint64_t revision = 0;       // in the old store; 0: not known
 };
 
 // The time to live that the pair gets if it is written now. 0: none; nullopt: it has expired.
@@ -53,10 +55,15 @@ public:
     // Notes something that is not a key.
     void lose_other(std::string_view name, std::string_view reason);
 
+    // Notes that the old store has reached this revision.
+    void note_revision(std::uint64_t revision) { revision_ = std::max(revision_, revision); }
+
     // Ends the taking. next() then returns the pairs in their order, and false after the last.
     void close();
     bool next(Pair& pair);
 
+    // The highest revision that was noted; 0: the input has no revisions.
+    std::uint64_t revision() const { return revision_; }
     std::uint64_t keys() const { return keys_; }
     std::uint64_t bytes() const { return bytes_; }
     std::uint64_t value_bytes_max() const { return value_bytes_max_; }
@@ -79,6 +86,7 @@ private:
     std::uint64_t ephemeral_ttl_ms_ = 0;  // 0: such keys are left out
     std::unique_ptr<std::FILE, Close> spool_;
     std::ofstream report_;
+    std::uint64_t revision_ = 0;
     std::uint64_t keys_ = 0;
     std::uint64_t bytes_ = 0;
     std::uint64_t read_back_ = 0;  // keys

@@ -8,7 +8,7 @@
 #include "cli/moving/dumps.hpp"
 #include "client/display.hpp"
 #include "client/failure.hpp"
-#include "messages/types.hpp"
+#include "messages/raft/membership.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -61,9 +61,12 @@ std::optional<Pair> usual_pair(std::string_view line) {
     if (!skip(R"({"key":)") || !text(pair.key) || !skip(",") || !skip(R"("value":)") ||
         !text(pair.value))
         return std::nullopt;
-    if (skip(",") && (!skip(R"("revision":)") || !skip("") ||
-                      run_of([](char c) { return c >= '0' && c <= '9'; }).empty()))
-        return std::nullopt;
+    if (skip(",")) {
+        if (!skip(R"("revision":)") || !skip("")) return std::nullopt;
+        const auto revision = number_from(run_of([](char c) { return c >= '0' && c <= '9'; }));
+        if (!revision) return std::nullopt;
+        pair.revision = *revision;
+    }
     if (line != "}") return std::nullopt;
     return pair;
 }
@@ -85,7 +88,9 @@ Result<Pair> exported_pair(std::string_view text) {
             pair.ttl_ms = field.number();
             if (pair.ttl_ms == 0 || pair.ttl_ms >= kIndexEnd)
                 return Error{"the field 'ttl_ms' is not a whole number from 1 up"};
-        } else if (name != "revision") {
+        } else if (name == "revision") {
+            pair.revision = field.number();
+        } else {
             return Error{fmt::format("unknown field {}", in_quotes(name))};
         }
     }
@@ -149,14 +154,19 @@ std::string take_znode(const Value& znode, Intake& intake) {
 }  // namespace
 
 std::uint64_t read_export(const Dump& dump, Intake& intake) {
-    return each_dump_line(
+    const std::uint64_t lines = each_dump_line(
         dump, R"(a line has the form {"key": …, "value": …}; --from reads dumps of other stores)",
         [&](std::string_view line) {
             const auto pair = exported_pair(line);
             std::string wrong = pair ? intake.obstacle(*pair) : pair.error().message;
-            if (wrong.empty()) intake.take(*pair);
+            if (!wrong.empty()) return wrong;
+            intake.take(*pair);
+            intake.note_revision(std::min(pair->revision, kIndexEnd));
             return wrong;
         });
+    // A cluster without keys has handed out fencing tokens all the same.
+    if (lines == 0) intake.note_revision(kIncarnationGap);
+    return lines;
 }
 
 // The dump is one JSON document. Each entry is dropped from it as soon as it has been parsed.
@@ -181,6 +191,9 @@ void read_etcd(const Dump& dump, Intake& intake) {
         refuse_etcd(dump, "JSON with a number that is too large");
     }
     if (!rest.contains("header")) refuse_etcd(dump, "no 'header': this is not from etcdctl get");
+    const EtcdJson& header = rest["header"];
+    if (header.contains("revision") && header["revision"].is_number_unsigned())
+        intake.note_revision(std::min(header["revision"].get<std::uint64_t>(), kIndexEnd));
     if (rest.contains("count") && rest["count"] != entries)
         refuse_etcd(dump, fmt::format("it has {} of {} keys: it was made with --limit or "
                                       "--count-only",
@@ -191,6 +204,7 @@ void read_zookeeper(const Dump& dump, Intake& intake) {
     constexpr std::string_view kAdvice =
         "make the dump with zookeeper_dump.py HOST:PORT, since zkCli prints neither names nor "
         "binary data";
+    intake.note_revision(kIncarnationGap);  // zxids serve as tokens, and the dump has none
     bool complete = false;
     each_dump_line(dump, kAdvice, [&](std::string_view line) {
         const auto znode = object_in(line);

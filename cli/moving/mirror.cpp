@@ -7,6 +7,7 @@
 #include <map>
 #include <utility>
 
+#include "cli/cluster_facts.hpp"
 #include "cli/json.hpp"
 #include "client/display.hpp"
 #include "client/endpoints.hpp"
@@ -18,18 +19,12 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::string_view kPlaceNote = "place";
-constexpr std::size_t kMirrorBytes = 4 << 20;  // of one transaction, and one value more
-constexpr std::size_t kWideStepsMax = 1'022;   // where a transaction may have 1,024 parts
+constexpr std::size_t kMirrorBytes = 4 << 20;  // no more changes are gathered beyond this
+// Of the keys and values in one transaction. A single change always fits into a request.
+constexpr std::size_t kMirrorBytesMax = kMessageBytesMax - (1 << 20);
+constexpr std::size_t kWideStepsMax = 1'022;  // where a transaction may have 1,024 parts
 constexpr std::uint64_t kMirrorProgressMs = 100;
 constexpr auto kSaveEvery = 10s;
-
-// No key with this prefix is at or above the result.
-std::string end_of_prefix(std::string prefix) {
-    while (prefix.ends_with('\xff')) prefix.pop_back();
-    if (prefix.empty()) return std::string(4097, '\xff');
-    ++prefix.back();
-    return prefix;
-}
 
 // Throws a refusal as a Failure that names the node: there are two clusters.
 Reply answer_of(Client& cluster, Value::Map request, Effect effect = Effect::reads) {
@@ -49,9 +44,12 @@ struct KeyPage {
     std::optional<std::string> rest;  // where the next page begins
 };
 
-KeyPage page_of(Client& cluster, const std::string& start, const std::string& end) {
-    const Reply reply =
-        answer_of(cluster, {{"op", "SCAN"}, {"start", Blob{start}}, {"end", Blob{end}}});
+// Reads `keys` from `start` on, and only up to `end` if that is given.
+KeyPage page_of(Client& cluster, const KeyRange& keys, const std::string& start,
+                const std::optional<std::string>& end = {}) {
+    Value::Map request{{"op", "SCAN"}};
+    KeyRange{start, end ? end : keys.end, false, keys.open_end}.add_to(request, cluster);
+    const Reply reply = answer_of(cluster, std::move(request));
     KeyPage page;
     for (const Value& item : reply.body["items"].list())
         page.pairs.emplace_hint(page.pairs.end(), item[0].text(), item[1].text());
@@ -83,7 +81,10 @@ Mirror::Mirror(Client& source, Client& target, MirrorSettings settings,
       settings_(std::move(settings)),
       tell_(std::move(tell)),
       notes_(target, fmt::format("{}mirror/{}-{:08x}/", settings_.notes, settings_.prefix.size(),
-                                 crc32c(settings_.prefix))) {}
+                                 crc32c(settings_.prefix))),
+      floor_(target, tell_),
+      source_keys_(KeyRange::of_prefix(settings_.prefix)),
+      target_keys_(source_keys_) {}
 
 void Mirror::step(Clock::time_point deadline) {
     try {
@@ -112,29 +113,29 @@ std::optional<std::uint64_t> Mirror::revision() const {
 }
 
 void Mirror::begin() {
+    if (!started_)
+        for (Client* cluster : {&source_, &target_}) ClusterFacts::settled(*cluster);
     const SourceState source = state_of(source_, settings_.prefix);
     const SourceState target = state_of(target_, settings_.prefix);
     if (source.cluster == target.cluster && source.incarnation == target.incarnation)
         throw Failure(Exit::refused, "the source and the target are the same cluster",
                       "SOURCE is read; --endpoints names the cluster that is written");
+    source_keys_.open_end = ClusterFacts::of(source_).open_end();
+    target_keys_.open_end = ClusterFacts::of(target_).open_end();
     // A mirror that is refused must not take the claim from one that runs.
-    const Reply note = answer_of(target_, {{"op", "GET"}, {"key", Blob{notes_.key(kPlaceNote)}}});
-    const auto noted = from_json(note.body["value"].text());
-    if (!settings_.replace && !noted) expect_empty_target();
-    if (!settings_.replace && noted && (*noted)["cluster"].text() != source.cluster)
-        throw Failure(Exit::refused,
-                      fmt::format("the target mirrors the cluster {}, and the source is {}",
-                                  escaped((*noted)["cluster"].text()), escaped(source.cluster)),
-                      "if this is the right source, --replace makes the target equal to it");
+    expect_safe(source);
+    keep_above(source.revision);
+    source_stop_ = ChangeRoute::stop_of(source.cluster, source.incarnation);
+    target_stop_ = ChangeRoute::stop_of(target.cluster, target.incarnation);
     const std::optional<Place> place = noted_place();
     steps_max_ = probe_steps_max();
-    const bool same =
-        place && place->cluster == source.cluster && place->incarnation == source.incarnation;
+    const bool same = place && place->continues_in(source);
     if (place && !same && !changes_gone_)
         tell_("comparing all keys again: the source is in another incarnation");
     write({}, same && !changes_gone_ ? *place
                                      : Place{source.cluster, source.incarnation,
                                              source.revision + 1, 0, settings_.prefix});
+    if (!std::exchange(started_, true) && settings_.replace) replaces_up_to_ = source.revision;
     changes_gone_ = false;
     waiting_.clear();
     waiting_bytes_ = 0;
@@ -148,6 +149,64 @@ void Mirror::begin() {
                   tell_);
 }
 
+// Throws unless following this source can only delete keys that were deleted there, or that the
+// user has asked to replace.
+void Mirror::expect_safe(const SourceState& source) {
+    const Reply note = answer_of(target_, {{"op", "GET"}, {"key", Blob{notes_.key(kPlaceNote)}}});
+    const std::optional<Place> place = place_in(note.body["value"].text());
+    if (place && place->continues_in(source)) return;
+    const bool replace = settings_.replace && !started_;
+    const char* next =
+        "the target was not changed; if this is the right source, start the mirror "
+        "with --replace to make the target equal to it";
+    if (!replace && place && place->cluster != source.cluster)
+        throw Failure(Exit::refused,
+                      fmt::format("the target mirrors the cluster {}, but the source is {}",
+                                  escaped(place->cluster), escaped(source.cluster)),
+                      next);
+    if (!replace && place && place->belongs_to(source))
+        throw Failure(Exit::refused,
+                      fmt::format("the source has lost changes: it is at revision {}, but the "
+                                  "target has its revision {}",
+                                  source.revision, place->from - 1),
+                      next);
+    const std::optional<std::string> key = first_mirrored(target_);
+    if (!key) return;
+    if (!replace && !place)
+        throw Failure(Exit::refused,
+                      fmt::format("the target has keys of its own, such as {}",
+                                  in_quotes(key->substr(0, 64))),
+                      "nothing was written; --replace overwrites and deletes them, and --prefix "
+                      "mirrors only some keys");
+    if (!first_mirrored(source_))
+        throw Failure(Exit::refused,
+                      "the source has no keys, so mirroring it would empty the target",
+                      "the target was not changed; if the source has lost its data, mirror in the "
+                      "other direction; otherwise delete the target's keys with raftbus delete");
+}
+
+void Mirror::expect_same_source() {
+    if (place_.continues_in(state_of(source_, settings_.prefix))) return;
+    throw Failure(Exit::not_executed, "the source was replaced or restored during the copy");
+}
+
+void Mirror::expect_no_echo(const Value& change) const {
+    ChangeRoute route = own_route();
+    route.add(change["traceparent"].text());
+    if (!route.passes(target_stop_)) return;
+    if (change["revision"].number() <= replaces_up_to_)
+        throw ChangesGone(Exit::refused, "the source was a mirror of the target in the meantime");
+    throw Failure(Exit::refused,
+                  fmt::format("mirrors form a loop: the change of key {} came from the target",
+                              in_quotes(change["key"].text().substr(0, 64))),
+                  "mirror each prefix in one direction only; if the other mirror has ended, start "
+                  "this one with --replace");
+}
+
+void Mirror::keep_above(std::uint64_t revision) {
+    if (!settings_.keep_revisions) floor_.keep_above(revision);
+}
+
 // Claims the notes, so that no earlier write changes them afterwards.
 std::optional<Mirror::Place> Mirror::noted_place() {
     std::optional<Notes::Found> found = claimed_ ? notes_.claim_again() : notes_.claim();
@@ -156,7 +215,11 @@ std::optional<Mirror::Place> Mirror::noted_place() {
                       "another mirror of this prefix has taken over, or the target has lost keys",
                       "if no other mirror runs, start this one again");
     claimed_ = true;
-    const auto note = from_json((*found)[std::string(kPlaceNote)]);
+    return place_in((*found)[std::string(kPlaceNote)]);
+}
+
+std::optional<Mirror::Place> Mirror::place_in(std::string_view text) {
+    const auto note = from_json(text);
     if (!note || (*note)["from"].number() == 0) return std::nullopt;
     Place place{std::string((*note)["cluster"].text()), (*note)["incarnation"].number(),
                 (*note)["from"].number(), (*note)["from_part"].number()};
@@ -164,18 +227,14 @@ std::optional<Mirror::Place> Mirror::noted_place() {
     return place;
 }
 
-void Mirror::expect_empty_target() {
-    const std::string end = end_of_prefix(settings_.prefix);
+std::optional<std::string> Mirror::first_mirrored(Client& cluster) const {
+    const KeyRange& keys = &cluster == &source_ ? source_keys_ : target_keys_;
     for (KeyPage page{.rest = settings_.prefix}; page.rest;) {
-        page = page_of(target_, *page.rest, end);
+        page = page_of(cluster, keys, *page.rest);
         for (const auto& [key, value] : page.pairs)
-            if (mirrored(key))
-                throw Failure(Exit::refused,
-                              fmt::format("the target has keys of its own, such as {}",
-                                          in_quotes(key.substr(0, 64))),
-                              "nothing was written; --replace overwrites and deletes them, "
-                              "--prefix mirrors only some keys");
+            if (mirrored(key)) return key;
     }
+    return std::nullopt;
 }
 
 // Sends a transaction whose large branch is never carried out.
@@ -192,12 +251,14 @@ bool Mirror::follow(Clock::time_point deadline) {
         const bool whole = !waiting_.empty() && !waiting_.back()["more"].is_true();
         std::optional<Value> change = feed_->next(whole ? Clock::now() : deadline);
         if (!change) break;
+        if (mirrored((*change)["key"].text())) expect_no_echo(*change);
         waiting_bytes_ += change_bytes(*change);
         waiting_.push_back(std::move(*change));
     }
     const bool full = batch_full();
     Place place = place_;
     Value::List steps;
+    ChangeRoute route = own_route();
     for (std::size_t left = batch_size(); left > 0; --left, waiting_.pop_front()) {
         const Value& change = waiting_.front();
         const bool more = change["more"].is_true();
@@ -206,6 +267,7 @@ bool Mirror::follow(Clock::time_point deadline) {
         waiting_bytes_ -= change_bytes(change);
         std::string key(change["key"].text());
         if (!mirrored(key) || (place.copy_from && key >= *place.copy_from)) continue;
+        route.add(change["traceparent"].text());
         steps.push_back(change["event"].text() == "set"
                             ? set_step(std::move(key), std::string(change["value"].text()))
                             : delete_step(std::move(key)));
@@ -215,7 +277,10 @@ bool Mirror::follow(Clock::time_point deadline) {
         place.from_part = feed_->position().from_part;
     }
     const std::size_t count = steps.size();
-    if (count > 0) write(std::move(steps), place);
+    if (count > 0) {
+        keep_above(place.from);
+        write(std::move(steps), place, route);
+    }
     place_ = std::move(place);
     changes_ += count;
     return !full;
@@ -227,23 +292,32 @@ bool Mirror::batch_full() const {
 
 // Whole revisions, unless a single one is too large for a transaction.
 std::size_t Mirror::batch_size() const {
-    for (std::size_t size = waiting_.size(); size > 0; --size)
-        if (!waiting_[size - 1]["more"].is_true()) return size;
-    return batch_full() ? waiting_.size() : 0;
+    std::size_t fits = 0, whole = 0;
+    for (std::size_t bytes = 0; fits < waiting_.size();) {
+        bytes += change_bytes(waiting_[fits]);
+        if (bytes > kMirrorBytesMax && fits > 0) break;
+        if (!waiting_[fits++]["more"].is_true()) whole = fits;
+    }
+    return whole > 0 || !batch_full() ? whole : fits;
 }
 
 // Compares as far as both pages reach, and writes what differs.
 void Mirror::copy_page() {
-    const std::string end = end_of_prefix(settings_.prefix);
-    KeyPage wanted = page_of(source_, *place_.copy_from, end);
-    const KeyPage present = page_of(target_, *place_.copy_from, wanted.rest.value_or(end));
+    KeyPage wanted = page_of(source_, source_keys_, *place_.copy_from);
+    const KeyPage present = page_of(target_, target_keys_, *place_.copy_from, wanted.rest);
+    if (!present.pairs.empty()) expect_same_source();
     Place after = place_;
     after.copy_from = present.rest ? present.rest : wanted.rest;
     if (present.rest)
         wanted.pairs.erase(wanted.pairs.lower_bound(*present.rest), wanted.pairs.end());
     Value::List steps;
+    std::size_t bytes = 0;
     const auto add = [&](Value step) {
-        if (steps.size() == steps_max_) write(std::exchange(steps, {}), place_);
+        bytes += change_bytes(step);
+        if (steps.size() == steps_max_ || (bytes > kMirrorBytesMax && !steps.empty())) {
+            write(std::exchange(steps, {}), place_);
+            bytes = change_bytes(step);
+        }
         steps.push_back(std::move(step));
     };
     for (const auto& [key, value] : present.pairs)
@@ -258,7 +332,7 @@ void Mirror::copy_page() {
     write(std::move(steps), after);
 }
 
-void Mirror::write(Value::List steps, const Place& place) {
+void Mirror::write(Value::List steps, const Place& place, const ChangeRoute& route) {
     Value::Map note{{"prefix", Blob{settings_.prefix}},
                     {"cluster", place.cluster},
                     {"incarnation", place.incarnation},
@@ -266,9 +340,12 @@ void Mirror::write(Value::List steps, const Place& place) {
                     {"from_part", place.from_part}};
     if (place.copy_from) note.emplace_back("copy_from", Blob{*place.copy_from});
     steps.push_back(set_step(notes_.key(kPlaceNote), to_json(note)));
-    const Reply reply = answer_of(target_, notes_.guarded(std::move(steps)), Effect::writes_once);
+    Value::Map request = notes_.guarded(std::move(steps));
+    request.emplace_back("traceparent", route.traceparent());
+    const Reply reply = answer_of(target_, std::move(request), Effect::writes_once);
     if (!reply.body["succeeded"].is_true())
         throw Failure(Exit::not_executed, "the mirror's notes in the target were changed");
+    floor_.reached(reply.body["revision"].number());
     place_ = place;
     noted_from_ = place.from;
     noted_at_ = Clock::now();

@@ -16,7 +16,10 @@
 #include <string>
 #include <string_view>
 
+#include "cli/commands/data/requests.hpp"
+#include "cli/moving/change_route.hpp"
 #include "cli/moving/notes.hpp"
+#include "cli/moving/revision_floor.hpp"
 #include "client/client.hpp"
 #include "client/watch_feed.hpp"
 
@@ -24,8 +27,10 @@ namespace raftbus::cli::moving {
 
 struct MirrorSettings {
     std::string prefix;
-    std::string notes;     // a prefix; keys with it are neither copied nor deleted
-    bool replace = false;  // keys that no mirror of this source has written may be deleted
+    std::string notes;  // a prefix; keys with it are neither copied nor deleted
+    // At the start, keys that no mirror of this source has written may be deleted.
+    bool replace = false;
+    bool keep_revisions = false;  // the target's revisions are not raised
 };
 
 // What a node of the source says after a linearizable read.
@@ -63,17 +68,33 @@ private:
         std::uint64_t from = 0;  // the next change, as in WATCH
         std::uint64_t from_part = 0;
         std::optional<std::string> copy_from;  // the first key that is not copied yet
+
+        bool belongs_to(const SourceState& source) const {
+            return cluster == source.cluster && incarnation == source.incarnation;
+        }
+        bool continues_in(const SourceState& source) const {
+            return belongs_to(source) && from <= source.revision + 1;
+        }
     };
 
     void begin();
+    void expect_safe(const SourceState& source);
+    static std::optional<Place> place_in(std::string_view note);
     std::optional<Place> noted_place();
-    void expect_empty_target();
+    std::optional<std::string> first_mirrored(Client& cluster) const;
+    void expect_no_echo(const Value& change) const;
+    void expect_same_source();
     std::size_t probe_steps_max();
     bool follow(Clock::time_point deadline);
     bool batch_full() const;
     std::size_t batch_size() const;
     void copy_page();
-    void write(Value::List steps, const Place& place);
+    void write(Value::List steps, const Place& place, const ChangeRoute& route);
+    void write(Value::List steps, const Place& place) {
+        write(std::move(steps), place, own_route());
+    }
+    ChangeRoute own_route() const { return ChangeRoute(source_stop_); }
+    void keep_above(std::uint64_t revision);
     bool mirrored(std::string_view key) const { return !key.starts_with(settings_.notes); }
 
     Client& source_;
@@ -81,6 +102,11 @@ private:
     const MirrorSettings settings_;
     const std::function<void(std::string_view)> tell_;
     Notes notes_;
+    RevisionFloor floor_;
+    KeyRange source_keys_, target_keys_;     // those with the prefix
+    std::string source_stop_, target_stop_;  // see ChangeRoute
+    bool started_ = false;              // begin() has succeeded once: `replace` no longer applies
+    std::uint64_t replaces_up_to_ = 0;  // the source's revision then, if `replace` was given
     bool claimed_ = false;
     bool changes_gone_ = false;  // the noted place is of no use
     std::size_t steps_max_ = kStepsMax;

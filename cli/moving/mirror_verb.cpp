@@ -85,10 +85,12 @@ Client source_client(const Session& session) {
 
 MirrorSettings mirror_settings(const Options& options) {
     MirrorSettings settings{options.text("prefix"), options.text("notes", kNotesPrefix),
-                            options.on("replace")};
+                            options.on("replace"), options.on("keep-revisions")};
     if (settings.prefix.starts_with(settings.notes))
-        throw Failure(Exit::refused, "all keys of the mirror would be among its notes",
-                      "name another prefix with --notes");
+        throw Failure(
+            Exit::refused,
+            "--prefix is within the prefix of the mirror's notes, so no key would be mirrored",
+            "name another prefix with --notes");
     return settings;
 }
 
@@ -180,33 +182,38 @@ Verb mirror_verb() {
         .synopsis = "SOURCE",
         .summary = "copy the keys of another cluster, and keep following its changes",
         .details =
-            "SOURCE lists nodes of the cluster that is read; --endpoints names the one that is "
-            "written. The mirror notes its place in the target together with the changes, so a "
-            "restart, on any machine, misses and repeats nothing. It waits while a cluster is "
-            "away. If the source no longer has the changes, it compares all keys again. Keys "
-            "have no time to live in the target: they are deleted when they expire at the source. "
-            "Stops with Ctrl-C.",
+            "SOURCE lists nodes of the cluster that is read, and --endpoints names the target. The "
+            "mirror stores its position in the target together with the changes, so it can be "
+            "restarted on any machine without missing or repeating a change. It waits while a "
+            "cluster is unavailable. If the source no longer has the changes, it compares all keys "
+            "again. Keys have no time to live in the target: the mirror deletes them when they "
+            "expire at the source. Stop it with Ctrl-C.\n"
+            "The mirror keeps the target's revisions above the source's, so that fencing tokens "
+            "and sequence keys keep increasing after a move. That needs the key of an admin.\n"
+            "Exit 2: the source has lost its data or is another cluster, or mirrors form a loop.",
         .options =
             {{.name = "prefix", .value = "PREFIX", .help = "mirror only keys with this prefix"},
              {.name = "once",
               .value = "",
-              .help = "stop when the target has all that the source had at the start"},
+              .help = "stop when the target has caught up with the source"},
              {.name = "replace",
               .value = "",
-              .help = "overwrite and delete keys that the target has from elsewhere"},
+              .help = "at the start, overwrite and delete the target's own keys"},
+             moving::kKeepRevisions,
              {.name = "every",
               .value = "TIME",
-              .help = "how often to say how far behind the target is (default 5s)"},
+              .help = "interval between reports of the target's lag (default 5s)"},
              {.name = "source-key-file",
               .value = "FILE",
               .help = "this client's key for the source, or none (default as for --key-file)"},
              {.name = "notes",
               .value = "PREFIX",
-              .help = "where the target keeps the mirror's place; keys with this prefix are not "
-                      "mirrored (default .raftbus/)"}},
+              .help = "prefix of the keys that store the mirror's position in the target; such "
+                      "keys are "
+                      "not mirrored (default .raftbus/)"}},
         .examples = {{{"raftbus mirror a1,a2,a3 -e b1,b2,b3", "keep cluster b equal to cluster a"},
                       {"raftbus mirror a1 -e b1 --prefix config/ -o json",
-                       "some keys, with the lag for a script"},
+                       "mirror one prefix, and report the lag as JSON"},
                       {"raftbus mirror a1 -e b1 --once", "catch up, then stop"}}},
         .words_min = 1,
         .words_max = 1,

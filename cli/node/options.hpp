@@ -45,7 +45,8 @@ struct NodeSettings {
     std::uint64_t connections_per_address_max = 2'500;
     std::uint64_t handshakes_per_second = 1'000;
     AuditOptions audit;
-    AuditOptions archive{.bytes_max = UINT64_MAX, .name = std::string(kArchiveName)};
+    AuditOptions archive{
+        .bytes_max = UINT64_MAX, .name = std::string(kArchiveName), .checksums = true};
     RaftOptions raft;  // without members
     std::uint64_t connections_max = ClientPortOptions().connections_max;
     GatewayOptions gateway;  // only limits and leases

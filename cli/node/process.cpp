@@ -18,6 +18,7 @@
 #include "cli/node/sd_notify.hpp"
 #include "cli/node/signals.hpp"
 #include "cli/node/test_hooks.hpp"
+#include "cli/node/trails.hpp"
 #include "cli/page/gatherer.hpp"
 #include "cli/page/site.hpp"
 #include "client/display.hpp"
@@ -478,6 +479,9 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
         return make_actor(name, context, parts, settings, inspector, recorder);
     }));
     const bool clean = run_until_stopped(*node, inspector, settings, parts, *log);
+    const bool caught_up = clean && parts.log->last() == parts.state->applied();
+    if (clean)
+        finish_trails(parts.recorder->state_machine(), parts.audit, parts.archive, caught_up, *log);
     node.reset();
     if (!clean) return Exit::fatal;
     parts.log->seal();

@@ -48,7 +48,9 @@ struct Gate {
         return at_apply;
     }
     // Whose a lease is, is looked at where it is kept.
-    Certainty operator()(const client::GrantLease&) { return role(Role::app, at_apply); }
+    Certainty operator()(const client::GrantLease& grant) {
+        return role(grant.lease ? Role::admin : Role::app, at_apply);
+    }
     Certainty operator()(const client::Renew&) { return role(Role::app, at_apply); }
     Certainty operator()(const client::Revoke&) { return role(Role::app, at_apply); }
     Certainty operator()(const client::ListLeases&) { return role(Role::app, at_apply); }

@@ -48,7 +48,9 @@ public:
                           fields_.number(Field::disk).value_or(0)};
         if (op == "BACKUP") return backup();
         if (op == "KEEPALIVE") return KeepAlive{};
-        if (op == "INCARNATE") return Incarnate{LogIndex(fields_.number(Field::above).value_or(0))};
+        if (op == "INCARNATE")
+            return Incarnate{LogIndex(fields_.number(Field::above).value_or(0)),
+                             flag(Field::skip_only)};
         if (op == "UPDATE") return update();
         if (op == "KEYS") return Keys{};
         if (op == "CHANGE-KEY") return key_change(), ChangeKey{body_};
@@ -176,7 +178,8 @@ private:
 
     Operation backup() {
         const Backup backup{fields_.number(Field::backup).value_or(0),
-                            fields_.number(Field::offset).value_or(0)};
+                            fields_.number(Field::offset).value_or(0),
+                            fields_.text(Field::consistency) == "local"};
         if (backup.offset >= kNumbersEnd) bad("field 'offset' must be below 2^53");
         if (backup.offset != 0 && backup.backup == 0)
             missing("BACKUP", "'backup' (uint) along with 'offset': which backup");
@@ -234,7 +237,11 @@ std::string_view traceparent_in(Fields& fields) {
 // The oldest version of the cluster that can carry it out.
 std::uint64_t version_for(const Operation& operation) {
     if (op_of(operation) == Op::update) return kAddressesChangeSince;
-    return is_plain(operation) ? 0 : kKnowsLeases;
+    if (const auto* incarnate = std::get_if<Incarnate>(&operation))
+        return incarnate->skip_only ? kKnowsBounds : 0;
+    if (is_plain(operation)) return 0;
+    const auto* grant = std::get_if<GrantLease>(&operation);
+    return grant && grant->lease ? kKnowsBounds : kKnowsLeases;
 }
 
 }  // namespace

@@ -74,8 +74,12 @@ enum class Field : std::uint8_t {
     after,
     keys_max,
     bytes_max,
+    no_end,
+    left_ms,
+    owner,
+    skip_only,
 };
-inline constexpr std::size_t kFieldCount = 56;
+inline constexpr std::size_t kFieldCount = 60;
 std::string_view to_string(Field field);
 
 class Fields {

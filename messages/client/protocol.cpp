@@ -31,7 +31,8 @@ static_assert(kNumbered<Set, Op::set> && kNumbered<Get, Op::get> && kNumbered<De
 
 std::string span_text(const KeySpan& keys) {
     if (const auto* prefix = std::get_if<Prefix>(&keys)) return printable(prefix->prefix) + "*";
-    return printable(std::get<Range>(keys).start) + ".." + printable(std::get<Range>(keys).end);
+    const Range& range = std::get<Range>(keys);
+    return printable(range.start) + ".." + printable(range.end.value_or(""));
 }
 
 struct Line {

@@ -41,8 +41,8 @@ struct Prefix {
 // The smallest key above all that begin with `prefix`; nullopt if there is no such key.
 std::optional<std::string> end_of_prefix(std::string_view prefix);
 struct Range {
-    std::string_view start;  // inclusive
-    std::string_view end;    // exclusive
+    std::string_view start;               // inclusive
+    std::optional<std::string_view> end;  // exclusive; nullopt: up to the last key
 };
 using KeySpan = std::variant<Prefix, Range>;
 
@@ -104,6 +104,8 @@ struct History {
 
 struct GrantLease {
     std::uint64_t ttl_ms = 0;
+    // A restore chooses the id, the remaining time and the owner's place in the keyring.
+    std::uint64_t lease = 0, left_ms = 0, owner = 0;
 };
 // A valid renewal, whose leases read_renewal() lists.
 struct Renew {
@@ -165,6 +167,7 @@ struct Demote {
 struct Backup {
     std::uint64_t backup = 0;  // 0: begin one, of what this node has applied
     std::uint64_t offset = 0;
+    bool local = false;  // see ReadBackup
 };
 
 // A condition on a key, on all keys with a prefix, or on a lease; exactly one test is set.
@@ -224,6 +227,7 @@ struct Update {
 // Begins another incarnation, whose revisions are above all of this one and above `above`.
 struct Incarnate {
     LogIndex above;
+    bool skip_only = false;  // the incarnation continues, with revisions above `above`
 };
 
 struct Keys {};

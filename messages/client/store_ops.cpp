@@ -32,7 +32,7 @@ std::optional<Operation> StoreOps::read(std::string_view op) {
     if (op == "HISTORY")
         return History{get(op), limit(History().limit), fields_.number(Field::offset)};
     if (op == "SESSION") return OpenSession{positive(Field::ttl_ms).value_or(0)};
-    if (op == "LEASE") return GrantLease{needed(op, Field::ttl_ms)};
+    if (op == "LEASE") return grant();
     if (op == "RENEW") return renew();
     if (op == "REVOKE") return Revoke{needed(op, Field::lease)};
     if (op == "LEASES")
@@ -155,6 +155,13 @@ TxnParts StoreOps::txn_parts() {
 
 // ---- leases, quotas, settings
 
+GrantLease StoreOps::grant() {
+    const std::uint64_t ttl_ms = needed("LEASE", Field::ttl_ms);
+    if (!fields_.has(Field::left_ms)) return {ttl_ms};
+    return {ttl_ms, needed("LEASE with 'left_ms'", Field::lease), needed("LEASE", Field::left_ms),
+            positive(Field::owner).value_or(0)};
+}
+
 Renew StoreOps::renew() {
     if (fields_.has(Field::lease) && fields_.has(Field::leases))
         bad("RENEW takes either 'lease' or 'leases', not both");
@@ -211,17 +218,22 @@ std::string_view StoreOps::value(std::string_view op) {
 
 KeySpan StoreOps::span(std::string_view op) {
     const auto prefix = fields_.bytes(Field::prefix, limits_.key_bytes_max);
-    // One byte more than a key, so that the last key and a zero byte make the next start.
-    const auto start = fields_.bytes(Field::start, limits_.key_bytes_max + 1);
-    const auto end = fields_.bytes(Field::end, limits_.key_bytes_max + 1);
+    // The last key and a zero byte make the start of the next page. That key may have been written
+    // under a higher limit, so the bounds of a range do not depend on the limit in force.
+    constexpr std::uint64_t kBoundBytesMax = find_tunable("key-bytes-max")->most + 1;
+    const auto start = fields_.bytes(Field::start, kBoundBytesMax);
+    const auto end = fields_.bytes(Field::end, kBoundBytesMax);
+    const bool no_end = flag(Field::no_end);
     if (prefix && (start || end))
         bad(std::string(op) + " takes either 'prefix' or 'start' and 'end', not both");
+    else if (no_end && (end || !start))
+        bad("the field 'no_end' needs 'start', and replaces 'end'");
     else if (prefix)
         return Prefix{*prefix};
-    else if (start && end)
-        return Range{*start, *end};
+    else if (start && (end || no_end))
+        return Range{*start, end};
     else if (start)
-        missing(op, "'end' (bin or str) along with 'start'");
+        missing(op, "'end' (bin or str), or 'no_end', along with 'start'");
     else if (end)
         missing(op, "'start' (bin or str) along with 'end'");
     else

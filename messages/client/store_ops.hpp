@@ -40,6 +40,7 @@ private:
     Get get(std::string_view op);
     Scan scan(std::string_view op);
     Txn txn();
+    GrantLease grant();
     Renew renew();
     SetQuota quota();
     Configure configure();

@@ -154,7 +154,12 @@ void append_reply(std::string& out, const ReplyHead& head, const HistoryReply& r
     MapWriter map(out, head, true, 3);
     map.array("events", answer.versions.size());
     for (const KeyVersion& version : answer.versions) {
-        { const MapWriter only_its_head(out, kEventFields); }
+        {
+            MapWriter head_of_event(out,
+                                    kEventFields + !!version.prev_ttl_ms + !!version.prev_lease);
+            if (version.prev_ttl_ms) head_of_event.field("prev_ttl_ms", version.prev_ttl_ms);
+            if (version.prev_lease) head_of_event.field("prev_lease", version.prev_lease);
+        }
         append_event(out, version.event, answer.key.view(), version.value.view(), version.revision);
     }
     map.field("first", answer.first).field("more", answer.more);

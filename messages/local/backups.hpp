@@ -20,7 +20,9 @@ struct ReadBackup {
     std::uint64_t backup = 0;  // which one; 0: begin a new one, of what is applied now
     std::uint64_t offset = 0;
     std::uint64_t bytes_max = 0;
-    RAFTBUS_FIELDS(ReadBackup, ask, backup, offset, bytes_max);
+    // Does not wait until a restarted node has applied its log again, which takes a quorum.
+    bool local = false;
+    RAFTBUS_FIELDS(ReadBackup, ask, backup, offset, bytes_max, local);
 };
 struct BackupPiece {
     SnapshotName snapshot;     // its id is the backup's

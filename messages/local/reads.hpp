@@ -94,7 +94,9 @@ struct KeyVersion {
     KeyEvent event = KeyEvent::set;
     SharedBytes value;  // of a set
     std::uint64_t revision = 0;
-    RAFTBUS_FIELDS(KeyVersion, event, value, revision);
+    // Of the value that was overwritten or deleted: its remaining time, and its lease; 0: none.
+    std::uint64_t prev_ttl_ms = 0, prev_lease = 0;
+    RAFTBUS_FIELDS(KeyVersion, event, value, revision, prev_ttl_ms, prev_lease);
 };
 struct HistoryAnswer {
     SharedBytes key;

@@ -174,6 +174,13 @@ Result<Configuration> plan_incarnation(Configuration now, const MemberChange& ch
     return now;
 }
 
+Result<Configuration> plan_skip(const Configuration& now, const MemberChange& change) {
+    if (now.version < kKnowsBounds)
+        return Error{"skipping revisions needs cluster version 9: upgrade all nodes"};
+    if (change.above.value >= kIndexEnd / 2) return Error{"no revisions are left above that one"};
+    return now;
+}
+
 }  // namespace
 
 const Member* Configuration::find(NodeId node) const {
@@ -288,6 +295,8 @@ bool fulfilled(const Configuration& now, const MemberChange& change) {
                    (!wanted.disk || known->disk == wanted.disk);
         case ChangeKind::incarnate:
             return now.incarnation.id == change.incarnation;
+        case ChangeKind::skip:  // only the index of the configuration shows it
+            return false;
         case ChangeKind::update:
         case ChangeKind::moved:
             return known && (wanted.peer.empty() || known->peer == wanted.peer) &&
@@ -309,6 +318,8 @@ Result<Configuration> planned(const Configuration& now, const MemberChange& chan
             return plan_demote(now, change.member);
         case ChangeKind::incarnate:
             return plan_incarnation(now, change);
+        case ChangeKind::skip:
+            return plan_skip(now, change);
         case ChangeKind::update:
         case ChangeKind::moved:
             return plan_update(now, change);

@@ -9,6 +9,7 @@
 // alone. Learners count in no majority, so one configuration is enough for them.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -92,6 +93,13 @@ inline LogIndex revision_by_clock(WallTime now) {
     const auto us = static_cast<std::uint64_t>(now.value);
     return LogIndex(us < kIndexEnd / 16 * 7 ? us : 0);
 }
+// The index that a gap is counted from, given the last index that is known. While revisions stay
+// below the time of day plus one gap, every later incarnation begins above them, also one that
+// knows nothing of this history. So gaps must not add up: if `above` is such a time, and the gap
+// after it already ends beyond `last`, it counts alone.
+inline LogIndex gap_origin(LogIndex last, LogIndex above, std::uint64_t gap = kIncarnationGap) {
+    return above.value >= kIncarnationGap && last < above + gap ? above : std::max(last, above);
+}
 
 // "the cluster was restored from a backup at revision 17"; empty for one that was formed.
 std::string told(const Incarnation& incarnation);
@@ -110,8 +118,18 @@ struct StoredConfiguration {
 // ---- changes
 
 // `incarnate`, `update` and `moved` need version 2. `update`: an operator gives a member another
-// address; `moved`: the member itself does.
-enum class ChangeKind : std::uint8_t { add, remove, promote, demote, incarnate, update, moved };
+// address; `moved`: the member itself does. `skip` needs kKnowsBounds: the leader leaves out the
+// indexes up to `above`, and appends the unchanged configuration after them.
+enum class ChangeKind : std::uint8_t {
+    add,
+    remove,
+    promote,
+    demote,
+    incarnate,
+    update,
+    moved,
+    skip
+};
 
 struct MemberChange {
     ChangeKind kind = ChangeKind::add;

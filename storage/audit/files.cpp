@@ -13,6 +13,7 @@
 #include <sstream>
 
 #include "messages/client/protocol.hpp"
+#include "messages/crc32c.hpp"
 #include "storage/audit/records.hpp"
 
 namespace raftbus {
@@ -21,7 +22,7 @@ namespace audit {
 
 using Path = std::filesystem::path;
 
-constexpr std::string_view kMark = "# through ";
+constexpr std::string_view kMark = kThroughMark;
 constexpr std::size_t kDigits = 16;
 constexpr std::uint64_t kFileBytes = 2 << 20;
 constexpr std::uint64_t kFilesMin = 8;  // so that the removal of one leaves most of the audit
@@ -67,12 +68,27 @@ struct Finished {
     LogIndex through;
 };
 
-// The finished writes in the file that begins at `first`.
-Result<Finished> finished_in(const Path& path, LogIndex first) {
+Result<std::string> content_of(const Path& path) {
     const std::ifstream file(path);
     if (!file) return failed(path);
-    std::string text = (std::ostringstream() << file.rdbuf()).str();
-    text.resize(std::min(text.size(), text.find('\0')));  // a hole that a power cut has left
+    return (std::ostringstream() << file.rdbuf()).str();
+}
+
+// Where the first mark at or after `from` begins, including the line break before it.
+std::size_t next_mark(std::string_view text, std::size_t from) {
+    return text.find("\n" + std::string(kMark), from);
+}
+
+// The finished writes in the file that begins at `first`. A power cut may leave zeros in the last
+// write, which is then unfinished. Zeros in an earlier write are damage, and hide nothing after it.
+Result<Finished> finished_in(const Path& path, LogIndex first) {
+    Result<std::string> content = content_of(path);
+    if (!content) return content.error();
+    std::string text = std::move(*content);
+    const std::size_t last = text.rfind("\n" + std::string(kMark));
+    const bool several = last != std::string::npos && next_mark(text, 0) < last;
+    const std::size_t last_write = several ? text.rfind("\n" + std::string(kMark), last - 1) : 0;
+    text.resize(std::min(text.size(), text.find('\0', last_write)));
     text.resize(text.rfind('\n') + 1);
     const std::size_t mark = text.rfind("\n" + std::string(kMark)) + 1;
     if (text.compare(mark, kMark.size(), kMark) != 0) return Finished{{}, first.previous()};
@@ -85,8 +101,18 @@ Result<Finished> finished_in(const Path& path, LogIndex first) {
 void fill(AuditRead& page, const Finished& file, const ReadAudit& query) {
     page.next = file.through.next();
     std::size_t bytes = 0;
+    LogIndex whole = query.from.previous();  // no record up to this revision is missing
     for (std::string_view rest = file.lines; !rest.empty();) {
+        if (rest.substr(0, rest.find('\n')).find('\0') != std::string_view::npos) {
+            rest.remove_prefix(std::min(next_mark(rest, 0), rest.size() - 1) + 1);
+            const LogIndex end =
+                rest.empty() ? file.through : LogIndex(number_at(rest.substr(kMark.size())));
+            if (end > whole) page.records.push_back(audit_gap(whole.next(), end));
+            continue;
+        }
         const std::string_view line = take_field('\n', rest);
+        if (line.starts_with(kMark))
+            whole = std::max(whole, LogIndex(number_at(line.substr(kMark.size()))));
         const LogIndex revision(number_at(line));
         if (revision < query.from) continue;
         if (bytes >= kPageBytes && revision > page.records.back().revision) {
@@ -120,15 +146,15 @@ std::string from_printable(std::string_view text) {
 }
 
 Status each_file(const std::string& directory, std::string_view name, LogIndex from,
-                 const std::function<bool(LogIndex first, std::string_view lines)>& use) {
+                 const std::function<bool(LogIndex first, std::string_view text)>& use) {
     const auto files = audit::files_in(directory, name);
     if (!files) return files.error();
     auto at = files->upper_bound(from);
     if (at != files->begin()) --at;
     for (; at != files->end(); ++at) {
-        const auto file = audit::finished_in(at->second, at->first);
-        if (!file) return file.error();
-        if (!use(at->first, file->lines)) break;
+        const auto text = audit::content_of(at->second);
+        if (!text) return text.error();
+        if (!use(at->first, *text)) break;
     }
     return Done{};
 }
@@ -195,7 +221,7 @@ Status AuditFiles::claim(const std::string& owner) {
 
 Result<std::string> AuditFiles::set_aside_beyond(LogIndex end) {
     if (through_ <= end) return std::string();
-    std::string aside = directory() + "/undone-XXXXXX";
+    std::string aside = directory() + "/" + std::string(kAsidePrefix) + "XXXXXX";
     if (::mkdtemp(aside.data()) == nullptr) return audit::failed(directory());
     for (; !files_.empty() && through_ > end; files_.pop_back()) {
         const File& file = files_.back();
@@ -212,7 +238,7 @@ Result<std::string> AuditFiles::set_aside_beyond(LogIndex end) {
 Status AuditFiles::append(LogIndex first, LogIndex last, std::string_view lines, WallTime now) {
     CHECK(first > through_, "no revision is recorded twice");
     const std::uint64_t full = std::min(audit::kFileBytes, options_.bytes_max / audit::kFilesMin);
-    if (files_.empty() || files_.back().bytes > full) {
+    if (files_.empty() || (files_.back().bytes > full && first <= last)) {
         std::string name = std::to_string(through_.next().value);
         name.insert(0, audit::kDigits - std::min(audit::kDigits, name.size()), '0');
         files_.push_back({directory() + "/" + options_.name + "-" + name + ".tsv"});
@@ -220,7 +246,13 @@ Status AuditFiles::append(LogIndex first, LogIndex last, std::string_view lines,
     remove_old(now);
     std::string text;
     if (first > through_.next()) append_line(text, audit_gap(through_.next(), first.previous()));
-    text.append(lines).append(audit::kMark).append(std::to_string(last.value)) += '\n';
+    text.append(lines).append(audit::kMark).append(std::to_string(last.value));
+    if (options_.checksums) {
+        text += "\t" + std::to_string(through_.next().value);
+        text += "\t" + std::to_string(now.value / 1'000);
+        text += "\t" + std::to_string(crc32c(text));
+    }
+    text += '\n';
 
     File& file = files_.back();
     const posix::Fd fd(

@@ -19,12 +19,20 @@
 
 namespace raftbus {
 
+inline constexpr std::string_view kThroughMark = "# through ";
+
 struct AuditOptions {
     std::string directory;              // empty: no files are written
     std::uint64_t bytes_max = 1 << 30;  // of all files; the oldest are removed
     Duration keep{0};                   // files that are older are removed; 0: no limit
     std::string name = "audit";         // of the files, and of the node's option
+    // Each "# through" line continues with the first revision of its write, the time in ms, and the
+    // CRC32C of the write up to the last tab.
+    bool checksums = false;
 };
+
+// The names of the subdirectories that AuditFiles::set_aside_beyond() creates begin with this.
+inline constexpr std::string_view kAsidePrefix = "undone-";
 
 // Appends the record as a line.
 void append_line(std::string& lines, const AuditRecord& record);
@@ -33,10 +41,10 @@ void append_line(std::string& lines, const AuditRecord& record);
 // end before that. They may be written meanwhile.
 Result<AuditRead> read_audit_files(const std::string& directory, const ReadAudit& query);
 
-// Calls `use` with the first revision and the finished lines of each file of that name, in order,
+// Calls `use` with the first revision and the whole content of each file of that name, in order,
 // from the one that holds `from` on, until it returns false.
 Status each_file(const std::string& directory, std::string_view name, LogIndex from,
-                 const std::function<bool(LogIndex first, std::string_view lines)>& use);
+                 const std::function<bool(LogIndex first, std::string_view text)>& use);
 // Removes the next field, which ends with `end`, from the text.
 std::string_view take_field(char end, std::string_view& text);
 // The bytes that client::printable() has made this of.
@@ -69,6 +77,8 @@ public:
     // it into a new subdirectory, and returns that; empty if there were none.
     Result<std::string> set_aside_beyond(LogIndex end);
     Status append(LogIndex first, LogIndex last, std::string_view lines, WallTime now) override;
+    // Adds a write without revisions, which shows that the node has applied nothing until now.
+    Status mark_stop(WallTime now) { return append(through_.next(), through_, {}, now); }
     Result<AuditRead> read(const ReadAudit& query) const override {
         return read_audit_files(directory(), query);
     }

@@ -50,6 +50,7 @@ bool has_its_numbers(const Command& command) {
         case CommandKind::quota:
             return numbers->size() == 2;
         case CommandKind::lease:
+            if (numbers->size() == 3) return (*numbers)[0] > 0 && (*numbers)[1] > 0;
             return numbers->empty() ||
                    (numbers->size() == 1 && numbers->front() > 0 && !command.seq);
         default:

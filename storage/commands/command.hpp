@@ -67,6 +67,11 @@ struct Command {
     bool operator==(const Command&) const = default;
 };
 
+// True for a lease with three numbers: its id, its remaining ms and its owner. Since kKnowsBounds.
+inline bool restores_lease(const Command& command) {
+    return command.kind == CommandKind::lease && unpack_numbers(command.value).value().size() == 3;
+}
+
 // Returns why the log cannot hold the command, or null if the command is valid.
 const char* validate(const Command& command);
 

@@ -183,6 +183,7 @@ private:
             const bool ends = keys.empty();
             if (ends) {
                 parts_.leases.remove(id);
+                keys_.tell(PartChange::Kind::release, {&id, 1});
                 parts_.sessions.close(id);
                 note_gone(Gone::lease, index, id);
             } else if (const std::string key(*keys.begin()); keys_.ready(key, work)) {
@@ -218,6 +219,8 @@ private:
         }
         if (!running_ && command.if_value && !fetch_for(command)) return std::nullopt;
         if (command.kind >= CommandKind::lease && parts_.version < kKnowsLeases)
+            return pass_over(ConditionFailed{}, index, work);
+        if (restores_lease(command) && parts_.version < kKnowsBounds)
             return pass_over(ConditionFailed{}, index, work);
         if (command.kind <= CommandKind::erase && !keys_.ready(command.key, work))
             return std::nullopt;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/commands/key_writer.hpp"
 
+#include "messages/raft/versions.hpp"
+
 namespace raftbus {
 
 void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t crc,
@@ -11,6 +13,7 @@ void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t 
     parts.expiries.set(key, lifetime.expires_at);
     parts.leases.bind(key, lifetime.lease);
     if (!changes_) return;
+    change.lease = lifetime.lease;
     if (lifetime.lease) change.ttl_ms = parts.leases.find(lifetime.lease)->ttl_ms;
     if (const std::int64_t left_us = lifetime.expires_at.value - parts.progress.clock.value;
         lifetime.expires_at)
@@ -37,10 +40,16 @@ void KeyWriter::remove(std::string_view key, KeyEvent event) {
 void KeyWriter::replace(Change& change, std::optional<KvFound> old, Quotas::Size size) {
     parts.quotas.count(change.key, old ? Quotas::Size(old->size()) : std::nullopt, size);
     if (!parts.past.wants(change.key)) return;
-    if (const std::uint64_t lease = parts.leases.of(change.key))
-        old.value().expires_at = parts.leases.find(lease)->expires_at;
+    Past::Leased leased;
+    if (const std::uint64_t id = parts.leases.of(change.key)) {
+        const Leases::Lease& lease = *parts.leases.find(id);
+        old.value().expires_at = lease.expires_at;
+        if (parts.version >= kKnowsBounds)  // older releases cannot read such a record
+            leased = {id, lease.ttl_ms, lease.owner, parts.sessions.owner(id).has_value()};
+    }
     before_ =
-        parts.past.add({change.key, revision_, change.event, parts.progress.clock, old}).before;
+        parts.past.add({change.key, revision_, change.event, parts.progress.clock, old, leased})
+            .before;
     change.before = &before_;
 }
 

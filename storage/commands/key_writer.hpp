@@ -76,6 +76,11 @@ public:
     void erase(std::string_view key, KeyEvent event);
     // The same for one of a range, all of which the caller adds to the deletions at once.
     void erase_in_range(std::string_view key) { remove(key, KeyEvent::erase); }
+    // Reports a change that the caller has made to a lease, a quota or a setting.
+    void tell(PartChange::Kind kind, std::span<const std::uint64_t> numbers,
+              std::string_view name = {}) const {
+        if (changes_) changes_->on_part({kind, revision_, numbers, name});
+    }
 
 private:
     bool looks_up(std::string_view key) const {

@@ -32,7 +32,7 @@ auth::Needs& add_needs(const Command& command, auth::Needs& needs) {
         case CommandKind::lease:
         case CommandKind::renew:
         case CommandKind::revoke:
-            return needs.role(auth::Role::app);
+            return needs.role(restores_lease(command) ? auth::Role::admin : auth::Role::app);
         case CommandKind::quota:
             return needs.inspect();
         case CommandKind::setting:

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/commands/store_commands.hpp"
 
+#include <array>
 #include <numeric>
 
 #include "messages/access/budget.hpp"
@@ -25,6 +26,7 @@ public:
           erased_(parts_.outcome_notes, revision_, 0) {}
 
     std::optional<CommandOutcome> go_on(Work& work) override {
+        if (restores_lease(command_)) return restore(numbers_[0], numbers_[1], numbers_[2]);
         if (command_.kind == CommandKind::lease) return grant();
         if (command_.kind == CommandKind::renew) return renew(work);
         if (command_.kind == CommandKind::revoke) return revoke(work);
@@ -62,8 +64,41 @@ private:
                 parts_.sessions.open(id, revision_, std::chrono::milliseconds(numbers_[0]), clock_,
                                      caller_.holder),
                 parts_);
+        tell_lease(id, with_session);
         reply_.granted(id, command_.ttl_ms, with_session);
         return reply_.finish();
+    }
+
+    // Creates the lease of a backup, or sets its times again. It keeps the owner that it has.
+    CommandOutcome restore(std::uint64_t id, std::uint64_t left_ms, std::uint64_t owner) {
+        if (parts_.sessions.owner(id) || lease_of_evicted(id, parts_)) return lease_is_gone(id);
+        const bool known = parts_.leases.find(id) != nullptr;
+        if (known && !parts_.leases.alive(id, clock_)) return lease_is_gone(id);
+        if (const auto obstacle = known ? std::nullopt : lease_limit()) return refuse(*obstacle);
+        const bool named = owner > 0 && owner <= parts_.keyring.holders().size();
+        if (!known)
+            parts_.leases.grant(id, command_.ttl_ms, clock_,
+                                named ? static_cast<std::uint32_t>(owner) : caller_.holder);
+        // The time that a renewal may have promised to the holder is never cut short.
+        const Leases::Lease& lease = *parts_.leases.find(id);
+        const WallTime promised(keys_.expiry_after(lease.ttl_ms).value +
+                                renewal_slack(lease.ttl_ms).count());
+        WallTime expires_at = keys_.expiry_after(left_ms);
+        if (known && lease.expires_at <= promised)
+            expires_at = std::max(expires_at, lease.expires_at);
+        parts_.leases.set_times(id, command_.ttl_ms, expires_at);
+        tell_lease(id, false);
+        reply_.granted(id, command_.ttl_ms, false);
+        return reply_.finish();
+    }
+
+    void tell_lease(std::uint64_t id, bool with_session) const {
+        const Leases::Lease& lease = *parts_.leases.find(id);
+        const auto left_ms =
+            static_cast<std::uint64_t>(lease.expires_at.value - clock_.value) / 1'000;
+        keys_.tell(PartChange::Kind::lease,
+                   std::array<std::uint64_t, 4>{id, lease.ttl_ms, left_ms, with_session},
+                   lease.owner ? std::string_view(parts_.keyring.holder({lease.owner}).name) : "");
     }
 
     // The order of renewals becomes the order in which sessions are evicted. A flush does not store
@@ -87,6 +122,7 @@ private:
             if (!lease || !lease->usable_by(user)) continue;
             renewed_.ttl_ms[order_[next_]] = lease->ttl_ms;
             parts_.leases.renew(id, clock_);
+            keys_.tell(PartChange::Kind::renew, {&id, 1});
             parts_.sessions.keep_alive(id, revision_, clock_);
             work.spend(parts_.sessions.take_cost());
         }
@@ -125,6 +161,7 @@ private:
         }
         erased_.finish();
         parts_.leases.remove(id);
+        keys_.tell(PartChange::Kind::release, {&id, 1});
         parts_.sessions.close(id);
         reply_.erased_many(revision_, deleted_);
         return reply_.finish();
@@ -148,6 +185,7 @@ private:
         }
         parts_.quotas.set(
             {SharedBytes::copy(command_.key), numbers_[0], numbers_[1], quota_.keys, quota_.bytes});
+        keys_.tell(PartChange::Kind::quota, numbers_, command_.key);
         reply_.limited(revision_, quota_);
         return reply_.finish();
     }
@@ -158,6 +196,7 @@ private:
         if (!numbers_.empty())
             parts_.settings.push_back(
                 {std::string(command_.key), numbers_[0], LogIndex(revision_)});
+        keys_.tell(PartChange::Kind::setting, numbers_, command_.key);
         reply_.set(revision_);
         return reply_.finish();
     }

@@ -17,11 +17,17 @@ constexpr std::size_t kPinsMax = 32;
 // Pins that end within this time of one another hold their revisions together.
 constexpr Duration kHeldTogether = std::chrono::seconds(1);
 
-// Its revision, event, clock and key; then the revision before it, or 0; then, unless that is 0,
-// the expiry time and the value before it.
+constexpr std::uint64_t kLeasedFlag = 8;  // added to the event of a record
+
+// Its revision and event; with kLeasedFlag, the four fields of its lease; its clock and key; then
+// the revision before it, or 0; then, unless that is 0, the expiry time and the value before it.
 void append_undo(std::string& page, const Past::Undo& undo) {
     append_varint(page, undo.revision);
-    append_varint(page, static_cast<std::uint64_t>(undo.event));
+    const auto& [lease, ttl_ms, owner, session] = undo.leased;
+    append_varint(page, static_cast<std::uint64_t>(undo.event) | (lease ? kLeasedFlag : 0));
+    if (lease)
+        for (const std::uint64_t number : {lease, ttl_ms, owner, std::uint64_t{session}})
+            append_varint(page, number);
     append_varint(page, static_cast<std::uint64_t>(undo.clock.value));
     append_sized(page, undo.key);
     append_varint(page, undo.before ? undo.before->revision : 0);
@@ -34,7 +40,9 @@ void append_undo(std::string& page, const Past::Undo& undo) {
 Past::Undo read_undo(VarintReader& in) {
     Past::Undo undo;
     undo.revision = in.number();
-    const std::uint64_t event = in.number();
+    const std::uint64_t flagged = in.number(), event = flagged & ~kLeasedFlag;
+    if (flagged & kLeasedFlag)
+        undo.leased = {in.number(), in.number(), in.number(), in.number() != 0};
     if (event > static_cast<std::uint64_t>(KeyEvent::expire)) in.fail();
     undo.event = static_cast<KeyEvent>(event);
     undo.clock = WallTime(static_cast<std::int64_t>(in.number()));

@@ -29,6 +29,12 @@ class KvTable;
 
 class Past {
 public:
+    // The lease that a key had.
+    struct Leased {
+        std::uint64_t id = 0;  // 0: none, or the record was written before kKnowsBounds
+        std::uint64_t ttl_ms = 0, owner = 0;
+        bool session = false;  // the lease is also a session
+    };
     // Views are valid until the past changes.
     struct Undo {
         std::string_view key;
@@ -36,6 +42,7 @@ public:
         KeyEvent event = KeyEvent::set;
         WallTime clock;                 // of the state, then
         std::optional<KvFound> before;  // nullopt: the key was absent
+        Leased leased = {};             // of `before`
     };
     // Of memory, unless the history has a limit of bytes.
     static constexpr std::uint64_t kHistoryBytes = 256 << 20, kPinnedBytes = 64 << 20;

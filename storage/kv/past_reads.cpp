@@ -27,6 +27,12 @@ std::optional<Item> item_of(const std::optional<KvFound>& found) {
     return Item{{}, SharedBytes::copy(found->value), found->revision};
 }
 
+void add_lifetime(KeyVersion& version, const Past::Undo& undo) {
+    if (undo.event == KeyEvent::expire || !undo.before || !undo.before->expires_at) return;
+    version.prev_ttl_ms = std::max<std::uint64_t>(1, ms_until(undo.before->expires_at, undo.clock));
+    version.prev_lease = undo.leased.id;
+}
+
 // Walks over the keys of the past that are in a query's range, in its direction.
 class PastKeys {
 public:
@@ -176,7 +182,9 @@ Answer history_of(KvState& state, const HistoryQuery& query, Work& work) {
         work.spend(Work::kFind + value.size() / Work::kBytes);
         if (n > 0) {
             const Past::Undo undo = past.after(key, first, n - 1).value();
-            return KeyVersion{undo.event, value, undo.revision};
+            KeyVersion changed{undo.event, value, undo.revision};
+            add_lifetime(changed, undo);
+            return changed;
         }
         if (!held) return std::nullopt;
         return KeyVersion{KeyEvent::set, value, held->revision};

@@ -53,7 +53,7 @@ Result<SoleSurvivor> plan_sole_survivor(const Inspection& found, std::uint64_t r
     std::ranges::sort(plan.configuration.removed);
     plan.term = std::max(found.log->hard_state.term, end_of(found).term).next();
     plan.end = end_of(found).index;
-    plan.index = (std::max(plan.end, above) + kIncarnationGap).next();
+    plan.index = (gap_origin(plan.end, above) + kIncarnationGap).next();
     plan.configuration.incarnation =
         next_incarnation(random, plan.index, Incarnation::Cause::recovered);
     plan.time = found.log->newest_time;

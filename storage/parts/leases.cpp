@@ -51,6 +51,16 @@ void Leases::set_evicted(std::uint64_t id, std::optional<std::uint64_t> seq) {
     note(*found);
 }
 
+void Leases::set_times(std::uint64_t id, std::uint64_t ttl_ms, WallTime expires_at) {
+    Held* const found = held(id);
+    CHECK(found != nullptr, "the lease exists");
+    due_.erase({found->lease.expires_at, id});
+    found->lease.ttl_ms = ttl_ms;
+    found->lease.expires_at = expires_at;
+    due_.insert({expires_at, id});
+    note(*found);
+}
+
 void Leases::remove(std::uint64_t id) {
     Held* const found = held(id);
     CHECK(found && found->lease.keys.empty(), "its keys have gone first");

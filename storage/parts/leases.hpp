@@ -51,6 +51,8 @@ public:
     void end(std::uint64_t id, WallTime clock);
     // Sets Lease::evicted_at_seq of a lease that exists (CHECKed).
     void set_evicted(std::uint64_t id, std::optional<std::uint64_t> seq);
+    // It exists (CHECKed).
+    void set_times(std::uint64_t id, std::uint64_t ttl_ms, WallTime expires_at);
     // It has no keys left (CHECKed).
     void remove(std::uint64_t id);
     // The key goes with that lease from now on; 0: with none.

@@ -163,82 +163,25 @@ public:
         return counts;
     }
 
-    Status go_back_to(LogIndex revision) override {
-        const LogIndex applied = progress_.applied.index;
-        Past past;
-        if (Status loaded = load_notes(Past::kSpace, past); !loaded) return loaded;
-        past.loaded(applied);
-        if (const LogIndex first = past.first({}, applied); revision < first)
-            return Error{first == applied
-                             ? "it has no history"
-                             : "its history begins with revision " + std::to_string(first.value)};
-        for (const std::string_view key : past.keys()) {
-            const auto undo = past.after(key, revision);
-            if (!undo) continue;
-            std::optional<Amended>& amended = amended_[std::string(key)];
-            if (!undo->before) continue;
-            const KvFound& before = *undo->before;
-            const std::int64_t left_us =
-                std::max<std::int64_t>(1, before.expires_at.value - undo->clock.value);
-            amended = {std::string(before.value), before.revision,
-                       Duration(before.expires_at ? left_us : 0)};
-        }
+    Status load_parts(KvParts& parts, bool with_history) override {
+        parts.progress = progress_;
+        parts.read_configuration();
+        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(rocksdb::ReadOptions()));
+        const std::string damage = damage_in([&] {
+            parts.load([&](char space, const KvParts::UseNote& use) {
+                if (space == Expiries::kSpace || space == OutcomeNotes::kSpace) return;
+                if (space == Past::kSpace && !with_history) return;
+                const std::string begin(1, space);
+                for (at->Seek(begin); at->Valid() && at->key().starts_with(begin); at->Next())
+                    use(view(at->key()), view(at->value()));
+                if (!at->status().ok()) throw StateDamaged(at->status().ToString());
+            });
+        });
+        if (!damage.empty()) return Error{kv::damaged(directory_, damage)};
         return Done{};
-    }
-
-    void amend(const Change& change) override {
-        std::optional<Amended>& amended = amended_[std::string(change.key)];
-        amended.reset();
-        if (change.event == KeyEvent::set)
-            amended = {std::string(change.value), change.revision,
-                       std::chrono::milliseconds(change.ttl_ms)};
     }
 
     Status each(std::string_view prefix, const Use& use) override {
-        Leases leases;
-        for (const char space : {Leases::kSpace, Leases::kKeySpace})
-            if (Status loaded = load_notes(space, leases); !loaded) return loaded;
-        auto next = amended_.lower_bound(prefix);
-        bool wanted = true;
-        const auto use_amended = [&](std::optional<std::string_view> up_to) {
-            for (; wanted && next != amended_.end() && next->first.starts_with(prefix) &&
-                   (!up_to || next->first <= *up_to);
-                 ++next)
-                wanted = !next->second || use(next->first, next->second->found(progress_.clock));
-        };
-        const Status read = each_stored(prefix, [&](std::string_view key, KvFound found) {
-            use_amended(key);
-            if (const std::uint64_t lease = leases.of(key))
-                found.expires_at = leases.find(lease)->expires_at;
-            wanted = wanted && (amended_.contains(key) || use(key, found));
-            return wanted;
-        });
-        if (read) use_amended(std::nullopt);
-        return read;
-    }
-
-private:
-    struct Amended {
-        std::string value;
-        std::uint64_t revision = 0;
-        Duration ttl;  // 0: none
-        KvFound found(WallTime clock) const {
-            return {value, revision, WallTime(ttl == Duration(0) ? 0 : clock.value + ttl.count())};
-        }
-    };
-
-    template <class Part>
-    Status load_notes(char space, Part& part) {
-        const std::string begin(1, space);
-        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(rocksdb::ReadOptions()));
-        for (at->Seek(begin); at->Valid() && at->key().starts_with(begin); at->Next())
-            if (!part.load(view(at->key()), view(at->value())))
-                return Error{kv::damaged(directory_, "a lease, or its history, cannot be read")};
-        if (!at->status().ok()) return Error{kv::damaged(directory_, at->status().ToString())};
-        return Done{};
-    }
-
-    Status each_stored(std::string_view prefix, const Use& use) {
         rocksdb::ReadOptions options;
         options.fill_cache = false;
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
@@ -258,6 +201,7 @@ private:
         return Done{};
     }
 
+private:
     // Valid until the next call.
     Result<std::string_view> value_of(const ValueRef& ref) {
         value_.resize(ref.size);
@@ -275,7 +219,6 @@ private:
     std::map<std::string, ValueRef, std::less<>> references_;  // by key
     std::unique_ptr<ValueDisk> values_;                        // null without any
     std::string value_;
-    std::map<std::string, std::optional<Amended>, std::less<>> amended_;  // nullopt: it is absent
 };
 
 }  // namespace

@@ -42,14 +42,12 @@ public:
     // Reads every record. The error says what is damaged.
     virtual Result<ArchiveCounts> count() = 0;
 
-    // From now on each() shows the keys as of an earlier revision. The error says how far back the
-    // state's history reaches.
-    virtual Status go_back_to(LogIndex revision) = 0;
-    // From now on each() shows the keys with this later change, which is kept in memory.
-    virtual void amend(const Change& change) = 0;
+    // Loads the parts that a restore needs: leases, sessions, quotas, settings, the keyring and, if
+    // it is wanted, the history.
+    virtual Status load_parts(KvParts& parts, bool with_history) = 0;
 
-    // A key of a lease expires when that would. Visits the keys with that prefix, in order,
-    // until `use` returns false. The views are valid until it returns.
+    // Visits the keys with that prefix, in order, until `use` returns false. The views are valid
+    // until it returns.
     using Use = std::function<bool(std::string_view key, const KvFound& found)>;
     virtual Status each(std::string_view prefix, const Use& use) = 0;
 };

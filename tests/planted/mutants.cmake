@@ -207,9 +207,9 @@ mutate(rival_leader_believed actors/replicator/replicator.cpp
 mutate(sessions_outlive_restore storage/commands/execute.cpp
     REPLACE [[end_all_sessions(parts_);]])
 mutate(restored_too_low actors/leader/leader.cpp
-    REPLACE [[std::max(log_.last().index, incarnation.since)]] BY [[LogIndex(log_.last().index)]])
+    REPLACE [[gap_origin(log_.last().index, incarnation.since, gap)]] BY [[LogIndex(log_.last().index)]])
 mutate(recovered_too_low storage/log/sole_survivor.cpp
-    REPLACE [[std::max(plan.end, above) + kIncarnationGap]] BY [[plan.end.next()]])
+    REPLACE [[gap_origin(plan.end, above) + kIncarnationGap]] BY [[plan.end.next()]])
 
 # ---- addresses
 

@@ -116,7 +116,7 @@ Exit run_scan(Session& session) {
 Exit run_count(Session& session) {
     Value::Map request = fields_of_range(session.options);
     request.emplace_back("op", "COUNT");
-    range_in(session.options).add_to(request);
+    range_in(session.options).add_to(request, *session.client);
     const Value reply = succeeded(session.client->call(std::move(request), Effect::reads)).body;
     print_record(session.output, {{"count", reply["count"]}, {"at", reply["at"]}},
                  std::to_string(reply["count"].number()));
@@ -156,7 +156,7 @@ Verb scan_verb() {
             .summary = "list keys in order",
             .details =
                 "Without PREFIX or a range, lists all keys. Text output has one line per key: key, "
-                "tab, value. However many there are, all are of one revision.",
+                "tab, value. All keys are read as of one revision, however many there are.",
             .options = {kStart,
                         kEnd,
                         {.name = "limit",
@@ -183,12 +183,13 @@ Verb count_verb() {
             .synopsis = "[PREFIX]",
             .summary = "count keys",
             .details =
-                "Without PREFIX or a range, counts all keys. The count is exact, as of one "
-                "revision; writes go on meanwhile.",
+                "Without PREFIX or a range, counts all keys. The count is exact as of one "
+                "revision, and does not block writes.",
             .options = {kStart, kEnd, kMinRevision, kMaxRevision, kAt, kConsistency},
-            .examples = {{{"raftbus count user/", "how many keys begin with user/"},
-                          {"raftbus count --min-revision 1044", "how many were written since"},
-                          {"raftbus count jobs/ --at 1043", "how many there were then"}}},
+            .examples = {{{"raftbus count user/", "count the keys that begin with user/"},
+                          {"raftbus count --min-revision 1044",
+                           "count the keys written since revision 1044"},
+                          {"raftbus count jobs/ --at 1043", "count the keys as of revision 1043"}}},
             .words_max = 1,
             .words = Words::keys,
             .run = run_count};

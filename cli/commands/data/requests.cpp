@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/commands/data/requests.hpp"
 
+#include "cli/cluster_facts.hpp"
 #include "cli/trace/traced_request.hpp"
 #include "messages/client/protocol.hpp"
 
@@ -52,20 +53,25 @@ std::uint64_t positive_from(std::string_view what, const std::string& word) {
     return *number;
 }
 
+KeyRange KeyRange::of_prefix(const std::string& prefix) {
+    return {prefix, client::end_of_prefix(prefix), true};
+}
+
 KeyRange KeyRange::from(const std::optional<std::string>& prefix, const Options& options) {
-    // A request needs an end. This one is short enough for every node.
-    const std::string last(64, '\xff');
     const bool ranged = options.given("start") || options.given("end");
     if (prefix && ranged)
         throw Failure(Exit::refused, "a prefix and --start or --end cannot be used together",
                       "give either a prefix or a range");
-    if (ranged) return {options.text("start"), options.text("end", last)};
-    return {prefix.value_or(""), client::end_of_prefix(prefix.value_or("")).value_or(last), true};
+    if (!ranged) return of_prefix(prefix.value_or(""));
+    return {options.text("start"),
+            options.given("end") ? std::optional(options.text("end")) : std::nullopt};
 }
 
-void KeyRange::add_to(Value::Map& request) const {
+void KeyRange::add_to(Value::Map& request, Client& client) const {
     request.emplace_back(prefix ? "prefix" : "start", Blob{start});
-    if (!prefix) request.emplace_back("end", Blob{end});
+    if (prefix) return;
+    if (!end && !open_end) open_end = ClusterFacts::of(client).open_end();
+    request.push_back(end ? Value::Map::value_type("end", Blob{*end}) : *open_end);
 }
 
 const Value* ScanItems::item() {
@@ -74,7 +80,7 @@ const Value* ScanItems::item() {
     if (!more_ || left_ == 0) return nullptr;
     Value::Map request = fields_;
     request.insert(request.begin(), {{"op", "SCAN"}, {"limit", std::min(left_, kPageItems)}});
-    range_.add_to(request);
+    range_.add_to(request, client_);
     page_ = succeeded(client_.call(std::move(request), Effect::reads)).body;
     at_ = 0;
     const Value::List& items = page_["items"].list();

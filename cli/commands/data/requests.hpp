@@ -19,12 +19,17 @@ std::uint64_t positive_from(std::string_view what, const std::string& word);
 
 // All keys with a prefix, or those of --start and --end.
 struct KeyRange {
-    std::string start, end;
-    bool prefix = false;  // `start` is one
+    std::string start;
+    std::optional<std::string> end;  // nullopt: up to the last key
+    bool prefix = false;             // `start` is one
 
+    static KeyRange of_prefix(const std::string& prefix);
     // Throws Failure if there are both.
     static KeyRange from(const std::optional<std::string>& prefix, const Options& options);
-    void add_to(Value::Map& request) const;
+    // For a range without an end, asks `client` once how its cluster expresses that.
+    void add_to(Value::Map& request, Client& client) const;
+
+    mutable std::optional<Value::Map::value_type> open_end = {};
 };
 
 // The items of a scan, all of one revision, in as many requests as the nodes' limits require.

@@ -88,13 +88,13 @@ Exit delete_range(Session& session) {
         throw Failure(Exit::refused, "that would delete every key",
                       "if that is what you want, add --all");
     Value::Map request{{"op", "DELETE"}};
-    range.add_to(request);
+    range.add_to(request, *session.client);
     add_conditions(request, options);
     if (options.on("prev")) request.emplace_back("prev", true);
     std::uint64_t deleted = 0, all = 0;
     if (const auto batch = options.number("batch")) {
         Value::Map count{{"op", "COUNT"}};
-        range.add_to(count);
+        range.add_to(count, *session.client);
         all =
             succeeded(session.client->call(std::move(count), Effect::reads)).body["count"].number();
         request.emplace_back("limit", *batch);

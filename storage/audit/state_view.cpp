@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/audit/state_view.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "messages/raft/versions.hpp"
+
+namespace raftbus {
+
+Result<std::unique_ptr<StateView>> StateView::open(KvArchive& stored, WallTime made,
+                                                   std::optional<LogIndex> back_to) {
+    std::unique_ptr<StateView> view(new StateView(stored, made));
+    if (const Status loaded = stored.load_parts(view->parts_, back_to.has_value()); !loaded)
+        return loaded.error();
+    view->take_parts();
+    if (back_to)
+        if (const Status there = view->go_back_to(*back_to); !there) return there.error();
+    return view;
+}
+
+void StateView::take_parts() {
+    clock_ = parts_.progress.clock;
+    for (const std::uint64_t id : parts_.leases.ids()) {
+        const Leases::Lease& lease = *parts_.leases.find(id);
+        leases_[id] = {lease.ttl_ms, lease.expires_at, name_of(lease.owner),
+                       parts_.sessions.owner(id).has_value()};
+    }
+    for (const Quota& quota : parts_.quotas.all())
+        quotas_[std::string(quota.prefix.view())] = {quota.keys_max, quota.bytes_max};
+    for (const SettingValue& setting : parts_.settings) settings_[setting.name] = setting.value;
+}
+
+std::string StateView::name_of(std::uint64_t owner) const {
+    const auto& holders = parts_.keyring.holders();
+    return owner > 0 && owner <= holders.size() ? holders[owner - 1].name : std::string();
+}
+
+// ---- going back
+
+Status StateView::go_back_to(LogIndex revision) {
+    const LogIndex applied = parts_.progress.applied.index;
+    const Past& past = parts_.past;
+    if (const LogIndex first = past.first({}, applied); revision < first)
+        return Error{first == applied
+                         ? "it has no history"
+                         : "its history begins with revision " + std::to_string(first.value)};
+    clock_ = clock_at(revision);
+    drop_leases_granted_after(revision);
+    for (const std::string_view key : past.keys())
+        if (const auto first_later = past.after(key, revision)) undo(*first_later);
+    // Later renewals are not recorded. Without them a lease had at most its whole time left.
+    for (auto& [id, lease] : leases_)
+        lease.expires_at = std::min(lease.expires_at, after(lease.ttl_ms));
+    return Done{};
+}
+
+// The history has the clock only for revisions that changed a key. For the others this estimate
+// errs on the early side: while anything can expire, the log gets an entry twice a second.
+WallTime StateView::clock_at(LogIndex revision) const {
+    constexpr std::int64_t kEntryEveryUs = 500'000;
+    constexpr std::uint64_t kEntriesMax = 1'000'000'000;
+    const Past& past = parts_.past;
+    WallTime earlier, later = parts_.progress.clock;
+    LogIndex later_revision = parts_.progress.applied.index;
+    for (const std::string_view key : past.keys()) {
+        const std::size_t up_to = past.changes_after(key, {}) - past.changes_after(key, revision);
+        if (up_to > 0) earlier = std::max(earlier, past.after(key, {}, up_to - 1)->clock);
+        const auto next = past.after(key, revision);
+        if (!next || next->revision > later_revision.value) continue;
+        later_revision = LogIndex(next->revision);
+        later = next->clock;
+    }
+    const auto entries =
+        static_cast<std::int64_t>(std::min(later_revision.distance_from(revision), kEntriesMax));
+    return std::max(earlier, WallTime(later.value - entries * kEntryEveryUs));
+}
+
+// The id of a lease follows from the revision that granted it. A lease that is missed here has no
+// keys, and expires.
+void StateView::drop_leases_granted_after(LogIndex revision) {
+    constexpr std::uint64_t kRevisionsMax = 10'000'000;
+    const LogIndex end = std::min(parts_.progress.applied.index, revision + kRevisionsMax);
+    for (LogIndex index = revision.next(); index <= end && !leases_.empty(); index = index.next())
+        leases_.erase(parts_.sessions.fresh_id(parts_.incarnation.id, index.value));
+}
+
+void StateView::undo(const Past::Undo& undo) {
+    std::optional<Amended>& amended = amended_[std::string(undo.key)];
+    if (!undo.before) return;
+    const KvFound& before = *undo.before;
+    const Past::Leased& leased = undo.leased;
+    amended = {std::string(before.value), before.revision, before.expires_at, 0, leased.id};
+    // The version was raised by the last configuration, or by an earlier one.
+    const bool old =
+        parts_.version < kKnowsBounds || undo.revision < parts_.progress.configuration.index.value;
+    lost_leases_ |= old && before.expires_at && !leased.id;
+    if (!leased.id) return;
+    const Held then{leased.ttl_ms, before.expires_at, name_of(leased.owner), leased.session};
+    Held& lease = leases_.try_emplace(leased.id, then).first->second;
+    lease.expires_at = std::min(lease.expires_at, then.expires_at);
+}
+
+// ---- going forward
+
+// Without the cluster's clock, the view's clock follows the time of day.
+void StateView::on_time(WallTime time, std::optional<WallTime> clock) {
+    const WallTime estimate(clock_.value + std::max<std::int64_t>(0, time.value - time_.value));
+    if (clock && estimating_) shift_ = estimate.value - clock->value;
+    clock_ = clock ? std::max(clock_, WallTime(clock->value + shift_)) : estimate;
+    time_ = time;
+    estimating_ = !clock;
+    approximate_ |= estimating_;
+}
+
+void StateView::on_change(const Change& change) {
+    std::optional<Amended>& amended = amended_[std::string(change.key)];
+    amended.reset();
+    if (change.event != KeyEvent::set) return;
+    amended = {std::string(change.value), change.revision,
+               change.ttl_ms ? after(change.ttl_ms) : WallTime(), change.ttl_ms, change.lease};
+}
+
+void StateView::on_part(const PartChange& change) {
+    const auto number = [&](std::size_t n) {
+        return n < change.numbers.size() ? change.numbers[n] : 0;
+    };
+    const std::string name(change.name);
+    switch (change.kind) {
+        case PartChange::Kind::lease:
+            leases_[number(0)] = {number(1), after(number(2)), name, number(3) != 0};
+            return;
+        case PartChange::Kind::renew:
+            for (const std::uint64_t id : change.numbers) {
+                const auto found = leases_.find(id);
+                if (found == leases_.end()) continue;
+                Held& lease = found->second;
+                lease.expires_at =
+                    WallTime(after(lease.ttl_ms).value + renewal_slack(lease.ttl_ms).count());
+            }
+            return;
+        case PartChange::Kind::release:
+            leases_.erase(number(0));
+            return;
+        case PartChange::Kind::quota:
+            quotas_.erase(name);
+            if (number(0) || number(1)) quotas_[name] = {number(0), number(1)};
+            return;
+        case PartChange::Kind::setting:
+            settings_.erase(name);
+            if (!change.numbers.empty()) settings_[name] = number(0);
+            return;
+    }
+}
+
+// ---- reading
+
+WallTime StateView::after(std::uint64_t ms) const {
+    return WallTime(clock_.value + static_cast<std::int64_t>(std::min(ms, kIndexEnd)) * 1'000);
+}
+
+// An archive without renewals and without the cluster's clock still has the expiries of keys. So
+// what seems overdue there was in fact alive, and gets the time `otherwise`.
+std::uint64_t StateView::left_ms(WallTime expires_at, std::uint64_t otherwise) const {
+    const std::uint64_t left = ms_until(expires_at, clock_);
+    return left == 0 && approximate_ ? otherwise : left;
+}
+
+// `key.ttl_ms` comes in as the time that the key had when it was last seen.
+std::optional<StateView::Key> StateView::alive(Key key, WallTime expires_at) const {
+    const auto lease = leases_.find(key.lease);
+    if (lease == leases_.end() || lease->second.session) key.lease = 0;
+    if (lease != leases_.end())
+        key.ttl_ms = left_ms(lease->second.expires_at, lease->second.ttl_ms);
+    else if (expires_at)
+        key.ttl_ms = left_ms(expires_at, key.ttl_ms);
+    else
+        return key;
+    return key.ttl_ms ? std::optional(key) : std::nullopt;
+}
+
+Result<std::uint64_t> StateView::each(std::string_view prefix,
+                                      const std::function<bool(const Key&)>& use) {
+    std::uint64_t expired = 0;
+    bool wanted = true;
+    const auto visit = [&](const Key& key, WallTime expires_at) {
+        const std::optional<Key> shown = alive(key, expires_at);
+        expired += !shown;
+        wanted = !shown || use(*shown);
+    };
+    auto next = amended_.lower_bound(prefix);
+    const auto visit_amended = [&](std::optional<std::string_view> up_to) {
+        for (; wanted && next != amended_.end() && next->first.starts_with(prefix) &&
+               (!up_to || next->first <= *up_to);
+             ++next)
+            if (const std::optional<Amended>& one = next->second)
+                visit({next->first, one->value, one->revision, one->ttl_ms, one->lease},
+                      one->expires_at);
+    };
+    const Status read = stored_.each(prefix, [&](std::string_view key, const KvFound& found) {
+        visit_amended(key);
+        if (!wanted || amended_.contains(key)) return wanted;
+        const std::uint64_t lease = parts_.leases.of(key);
+        const WallTime expires_at =
+            lease ? parts_.leases.find(lease)->expires_at : found.expires_at;
+        visit(
+            {key, found.value, found.revision, ms_until(expires_at, parts_.progress.clock), lease},
+            expires_at);
+        return wanted;
+    });
+    if (!read) return read.error();
+    visit_amended(std::nullopt);
+    return expired;
+}
+
+// An archive that has only keys shows the end of a lease only as the loss of its keys.
+std::vector<StateView::Lease> StateView::leases() const {
+    std::set<std::uint64_t> bound;
+    for (const auto& [key, amended] : amended_)
+        if (approximate_ && amended) bound.insert(amended->lease);
+    const auto may_have_ended = [&](std::uint64_t id, const Held& lease) {
+        const Leases::Lease* stored = parts_.leases.find(id);
+        if (bound.contains(id)) return false;
+        if (!stored || stored->keys.empty()) return lease.expires_at <= clock_;
+        return std::ranges::all_of(stored->keys,
+                                   [&](std::string_view key) { return amended_.contains(key); });
+    };
+    std::vector<Lease> all;
+    for (const auto& [id, lease] : leases_) {
+        if (lease.session || (approximate_ && may_have_ended(id, lease))) continue;
+        if (const std::uint64_t left = left_ms(lease.expires_at, lease.ttl_ms))
+            all.push_back({id, lease.ttl_ms, left, lease.owner});
+    }
+    return all;
+}
+
+}  // namespace raftbus
