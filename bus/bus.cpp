@@ -105,7 +105,7 @@ Status Bus::bind() {
     const bool insecure = config.insecure_bind;
     Status bound = peers_at_.bind(config.peer_bind, keys_.peer_secret(), insecure);
     if (bound && !config.plain_client_bind.empty())
-        bound = Listener(client_port_.socket(), "clients without keys")
+        bound = Listener(client_port_.socket(), "unauthenticated clients")
                     .bind(config.plain_client_bind, {}, insecure);
     if (bound) bound = clients_at_.bind(config.client_bind, keys_.server_secret(), insecure);
     if (bound && !config.trace_bind.empty())
@@ -116,13 +116,14 @@ Status Bus::bind() {
 void Bus::warn_of_plain_ports() {
     const std::string_view security = shared_.config.security();
     if (security == "insecure")
-        context_.log(LogLevel::warning,
-                     "--insecure-bind: anyone who reaches this node can read, write and remove "
-                     "nodes; raftbus keys init makes keys (docs/operations/security.md)");
+        context_.log(
+            LogLevel::warning,
+            "--insecure-bind: anyone who can reach this node can read, write and remove nodes; "
+            "enable authentication with raftbus keys init (docs/operations/security.md)");
     if (security == "transition")
         context_.log(LogLevel::warning,
-                     "this node has keys, but still takes plain connections: it is safe only "
-                     "without --peer-encryption, and without --plain-client tcp://…");
+                     "this node has a key file but still accepts unencrypted connections; to "
+                     "secure it, remove --peer-encryption and --plain-client tcp://…");
 }
 
 void Bus::on(const KeysInForce& keys, const Envelope&) {
@@ -165,11 +166,10 @@ void Bus::warn_of_ephemeral_ports() {
     for (const std::string& endpoint : endpoints) {
         const auto port = port_of(endpoint);
         if (!port || *port < range->first || *port > range->second) continue;
-        context_.log(
-            LogLevel::warning,
-            fmt::format("{} uses a port that the kernel also gives to outgoing connections ({} to "
-                        "{}): after a restart it may be taken; use one below {}",
-                        endpoint, range->first, range->second, range->first));
+        context_.log(LogLevel::warning,
+                     fmt::format("{} uses a port in the ephemeral range ({} to {}), which another "
+                                 "connection may occupy after a restart; use a port below {}",
+                                 endpoint, range->first, range->second, range->first));
     }
 }
 
@@ -217,7 +217,8 @@ void Bus::on_timer(TimerId id) {
         links_.check(context_.now(), worker_.sources());
     } else {
         CHECK(id == kStopLimit);
-        context_.log(LogLevel::warning, "an actor did not stop in time; stopping without it");
+        context_.log(LogLevel::warning,
+                     "an actor did not stop in time; shutting down without waiting for it");
         advance_stop();
     }
 }
@@ -254,10 +255,11 @@ void Bus::tell_longest_turn() {
     const LongestTurn now{static_cast<std::uint64_t>(turn.took.count()), to_text(turn)};
     if (now == turn_told_) return;
     if (turn.took >= kWorthALine)
-        context_.log(LogLevel::warning,
-                     fmt::format("one turn took {} ms of processor time ({}): no heartbeats were "
-                                 "sent meanwhile",
-                                 turn.took / std::chrono::milliseconds(1), now.what));
+        context_.log(
+            LogLevel::warning,
+            fmt::format(
+                "one turn took {} ms of CPU time ({}); no heartbeats were sent during that time",
+                turn.took / std::chrono::milliseconds(1), now.what));
     turn_told_ = now;
     tell({ActorName::gateway}, now);
 }
@@ -268,7 +270,7 @@ void Bus::tell_unreachable() {
         const std::string endpoint = links_.endpoint(line.peer);
         if (endpoint.empty()) continue;  // no longer a member
         if (line.over)
-            context_.log(LogLevel::info, fmt::format("peer {} at {} can be reached again",
+            context_.log(LogLevel::info, fmt::format("peer {} at {} is reachable again",
                                                      line.peer.value, endpoint));
         else
             context_.log(LogLevel::warning, fmt::format("peer {} at {} cannot be reached: {}",
@@ -302,11 +304,9 @@ void Bus::on(const Reconfigured& reconfigured, const Envelope&) {
 }
 
 void Bus::on_guest(const Member& guest) {
-    context_.log(
-        LogLevel::info,
-        fmt::format("connecting to node {} at {}: not a member that this node knows, but it "
-                    "has a later configuration",
-                    guest.node.value, guest.peer));
+    context_.log(LogLevel::info, fmt::format("connecting to node {} at {}: it is not a known "
+                                             "member, but it has a newer configuration",
+                                             guest.node.value, guest.peer));
     guests_.push_back(guest);
     context_.set_timer(kChangeLinks, Duration(0));
 }
@@ -352,15 +352,14 @@ void Bus::on_peer_answer(NodeId peer, const Frames& frames) {
         refusal->cause == RefusalCause::wrong_cluster)
         links_.mistaken(peer, context_.now());
     if (!refusal) {
-        complaints_.say(
-            LogLevel::error, fmt::format("answer of {}", peer.value),
-            fmt::format("peer {} at {} does not answer as a raftbus peer; is that its port for "
-                        "clients? check --peers",
-                        peer.value, endpoint),
+        complaints_.say(LogLevel::error, fmt::format("answer of {}", peer.value),
+                        fmt::format("peer {} at {} does not respond as a raftbus peer; check that "
+                                    "--peers lists its peer port, not its client port",
+                                    peer.value, endpoint),
+                        context_.now());
+        reachability_.refused(
+            peer, "it does not respond as a raftbus peer; the address may be its client port",
             context_.now());
-        reachability_.refused(peer,
-                              "it does not answer as a raftbus peer: is that its port for clients?",
-                              context_.now());
         return;
     }
     const std::string text =

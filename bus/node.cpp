@@ -22,14 +22,13 @@ std::uint64_t draw() {
 }
 
 Status check_config(const NodeConfig& config) {
-    if (!config.id) return Error{"a node's id is a number from 1; pass --id"};
+    if (!config.id) return Error{"the node ID must be at least 1; pass --id"};
     if (config.layout.empty()) return Error{"the layout has no worker"};
     const auto self = std::ranges::find(config.members, config.id, &Member::node);
     if (self == config.members.end())
-        return Error{
-            fmt::format("node {} is not among its own peers; --peers lists all nodes, this one "
-                        "included",
-                        config.id.value)};
+        return Error{fmt::format(
+            "node {} is missing from --peers, which must list all nodes, including this one",
+            config.id.value)};
     for (const Member& member : config.members) {
         if (std::ranges::count(config.members, member.node, &Member::node) > 1)
             return Error{fmt::format("node {} appears twice in --peers", member.node.value)};

@@ -45,7 +45,7 @@ void PortLimit::take(const Frames& event) {
     CHECK(event[0].size() >= sizeof kind + sizeof value);
     std::memcpy(&kind, event[0].data(), sizeof kind);
     std::memcpy(&value, static_cast<const char*>(event[0].data()) + sizeof kind, sizeof value);
-    constexpr std::string_view kRaise = "raise the limit of open files (ulimit -n, LimitNOFILE)";
+    constexpr std::string_view kRaise = "raise the open file limit (ulimit -n, LimitNOFILE)";
     const Moment now = steady_now();
     visitors_.on_event(kind, value, now);
     if (kind == ZMQ_EVENT_LISTENING) listeners_.insert(value);
@@ -76,7 +76,7 @@ void PortLimit::shut(std::string_view why) {
         shut_ |= setsockopt(listener, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
     complaints_.say(
         LogLevel::error, "port shut to " + whose_,
-        fmt::format("closed the {}' port to new connections until some have left: {}", whose_, why),
+        fmt::format("the port for {} temporarily rejects new connections: {}", whose_, why),
         steady_now());
 }
 
@@ -90,7 +90,7 @@ void PortLimit::look(Moment now) {
         setsockopt(listener, SOL_SOCKET, SO_DETACH_FILTER, &unused, sizeof unused);
     shut_ = false;
     complaints_.say(LogLevel::info, "port open to " + whose_,
-                    fmt::format("further {} may connect again", whose_), now);
+                    fmt::format("the port for {} accepts new connections again", whose_), now);
 }
 
 }  // namespace raftbus

@@ -91,13 +91,13 @@ void TracePort::count_prefix(std::string_view prefix, int change) {
 void TracePort::begin(const TraceQuery& query) {
     if (!query.question.empty()) {
         if (!shared_.on_question || !shared_.on_question(query))
-            publish(query.id, progress(1, "it has too many questions: try again later"));
+            publish(query.id, progress(1, "it has too many pending queries; try again later"));
         return;
     }
     std::size_t free = 1;
     while (served_.contains(free)) ++free;
     if (free == tracing_.taps.size())
-        return publish(query.id, progress(1, "it has too many listeners: try again later"));
+        return publish(query.id, progress(1, "it has too many trace subscribers; try again later"));
     TraceSwitch::Tap& tap = tracing_.taps[free];
     tap.query = query.id;
     tap.term = query.term.value;
@@ -146,7 +146,7 @@ void TracePort::recall(Served& served, const TraceSwitch::Tap& tap) const {
     });
     if (recorded.covered > std::max(from, Moment()))
         served.shortfall =
-            fmt::format("its recorder reaches back only {:.1f} s",
+            fmt::format("its recorder covers only the last {:.1f} s",
                         std::chrono::duration<double>(now - recorded.covered).count());
     served.past = std::move(recorded.events);
     std::ranges::reverse(served.past);

@@ -13,18 +13,15 @@ namespace {
 
 constexpr std::size_t kOptionColumns = 26;
 constexpr std::size_t kLineColumns = 100;
-constexpr std::string_view kCommonTitle = "Options of every command that talks to a cluster";
+constexpr std::string_view kCommonTitle = "Options for all commands that connect to a cluster";
 constexpr std::string_view kOverviewNotes =
-    "\nThese options can also be set in the environment (RAFTBUS_ENDPOINTS, RAFTBUS_TIMEOUT, "
-    "…) or in\n"
-    "~/.config/raftbus/config (endpoints = …).\n"
-    "\nExit codes: 0 done, 1 answered no (not found, condition failed), 2 refused, 3 no node "
-    "reachable,\n"
-    "4 not executed (no leader, busy, no space), 5 outcome unknown, 6 unauthorized, 130 "
-    "interrupted.\n"
-    "A simulation that fails: 10 wrong answer, 11 no progress, 12 crash, 13 undecided.\n"
-    "\nraftbus help COMMAND explains a command; raftbus cheat shows examples of all "
-    "commands.\n";
+    "\nThese options can also be set in the environment (RAFTBUS_ENDPOINTS, RAFTBUS_TIMEOUT, …)\n"
+    "or in ~/.config/raftbus/config (endpoints = …).\n\n"
+    "Exit codes: 0 success, 1 negative result (not found, condition failed), 2 usage error or\n"
+    "rejected request, 3 no node reachable, 4 not executed (no leader, busy, no space),\n"
+    "5 outcome unknown, 6 unauthorized, 130 interrupted.\n"
+    "Exit codes of raftbus sim: 10 wrong result, 11 no progress, 12 crash, 13 inconclusive.\n\n"
+    "Run raftbus help COMMAND for details, or raftbus cheat for examples of all commands.\n";
 
 // Breaks the text between words; lines after the first begin with `indent` blanks.
 std::string wrapped(std::string_view text, std::size_t indent) {
@@ -153,7 +150,8 @@ std::string roff_head(std::string_view name, std::string_view summary, std::stri
 std::string overview() {
     std::string text =
         "raftbus: a replicated key-value store\n\n"
-        "Usage: raftbus COMMAND [options]        On a terminal, raftbus alone opens the shell.\n";
+        "Usage: raftbus COMMAND [options]        Without a command, raftbus opens a shell on a "
+        "terminal.\n";
     for (const std::string_view group : verb_groups()) {
         text += fmt::format("\n{}:\n", group);
         for (const Verb& verb : all_verbs()) {

@@ -63,7 +63,7 @@ Value value_of(const Json& json) {
 Result<Value> from_json(std::string_view text) {
     try {
         return value_of(Json::parse(text, [](int depth, Json::parse_event_t, const Json&) {
-            if (depth > 64) throw std::length_error("JSON that is nested more than 64 deep");
+            if (depth > 64) throw std::length_error("JSON nested more than 64 levels deep");
             return true;
         }));
     } catch (const Json::parse_error& wrong) {

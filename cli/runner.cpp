@@ -49,23 +49,24 @@ std::size_t verb_position(const std::vector<std::string>& arguments) {
                       "build it with cmake -DRAFTBUS_SIM=ON");
 #endif
     const std::string meant = nearest(word, verb_names());
-    throw Failure(Exit::refused, fmt::format("unknown command {}", in_quotes(word)),
-                  meant.empty()
-                      ? "raftbus help lists the commands"
-                      : fmt::format("did you mean {}? raftbus help lists the commands", meant));
+    throw Failure(
+        Exit::refused, fmt::format("unknown command {}", in_quotes(word)),
+        meant.empty()
+            ? "run raftbus help to list the commands"
+            : fmt::format("did you mean {}? Run raftbus help to list the commands", meant));
 }
 
 void check_words(const Verb& verb, const Options& options) {
     const std::size_t count = options.words.size();
     if (count >= verb.words_min && count <= verb.words_max) return;
     const std::string wanted(verb.synopsis.empty() ? "no arguments" : verb.synopsis);
-    std::string next = fmt::format("raftbus {} --help shows how", verb.name);
+    std::string next = fmt::format("see raftbus {} --help", verb.name);
     if (count > verb.words_max && verb.words_max > 0)
-        next += "; put quotes around an argument that contains blanks";
+        next += "; put quotes around an argument that contains spaces";
     throw Failure(
         Exit::refused,
         fmt::format(
-            "{} takes {}; {} given", verb.name, wanted,
+            "{} expects {}; {} given", verb.name, wanted,
             count == 0 ? "nothing" : fmt::format("{} argument{}", count, count == 1 ? "" : "s")),
         std::move(next));
 }
@@ -147,8 +148,8 @@ Exit Runner::dispatch(const std::vector<std::string>& arguments) {
     const Verb* verb = find_verb(arguments[at]);
     if (verb == nullptr) throw_unknown_verb(arguments[at]);
     if (in_shell_ && !verb->in_shell) {
-        throw Failure(Exit::refused, fmt::format("{} does not run inside the shell", verb->name),
-                      fmt::format("leave it with exit, then type raftbus {}", verb->name));
+        throw Failure(Exit::refused, fmt::format("{} cannot run inside the shell", verb->name),
+                      fmt::format("leave the shell with exit, then run raftbus {}", verb->name));
     }
     return run_verb(*verb, rest);
 }
@@ -228,12 +229,12 @@ Client& Runner::client_for(const Options& options) {
     if (!endpoints) {
         const Setting& setting = *options.find("endpoints");
         refuse(setting.where, setting.value, endpoints.error().message,
-               "write host:port, with commas between several");
+               "use a comma-separated list of host:port");
     }
     const auto timeout = options.duration("timeout", 1s).value_or(5s);
     if (timeout <= 0s)
         refuse(options.find("timeout")->where, options.text("timeout"), "must be more than zero",
-               "write 500ms or 5s");
+               "use a duration such as 500ms or 5s");
     const auth::ClientKey key =
         find_client_key(options.text("key-file"), environment_, endpoints->front());
     for (const auto& client : clients_) {

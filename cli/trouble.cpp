@@ -15,7 +15,7 @@ bool is_false(const Value& value) {
 
 std::string removed(const Value& status) {
     if (status["kept_out"].is_true())
-        return "kept out: the cluster knows this node by another data directory";
+        return "kept out: the cluster has a different data directory on record for this node";
     return is_false(status["member"]) ? "removed from the cluster" : "";
 }
 
@@ -29,15 +29,15 @@ std::string damaged(const Value& status) {
 }
 
 std::string silent_disk(const Value& status) {
-    return is_false(status["storage_answers"]) ? "its disk does not answer" : "";
+    return is_false(status["storage_answers"]) ? "disk not responding" : "";
 }
 
 std::string full_disk(const Value& status) {
-    return status["storage_full"].is_true() ? "no room on its disk" : "";
+    return status["storage_full"].is_true() ? "disk full" : "";
 }
 
 std::string leaderless(const Value& status) {
-    return status["leader"].number() == 0 ? "it knows no leader" : "";
+    return status["leader"].number() == 0 ? "no known leader" : "";
 }
 
 // A busy node is always some thousands of entries behind.
@@ -56,9 +56,9 @@ std::string unreachable(const Value& status) {
 }
 
 std::string unprotected(const Value& status) {
-    if (status["security"].text() == "transition") return "still takes connections without keys";
-    return status["security"].text() == "insecure" ? "open to all who reach it (--insecure-bind)"
-                                                   : "";
+    if (status["security"].text() == "transition")
+        return "still accepts unauthenticated connections";
+    return status["security"].text() == "insecure" ? "no authentication (--insecure-bind)" : "";
 }
 
 // One function for each kind of trouble, the gravest first.

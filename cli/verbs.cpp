@@ -47,27 +47,29 @@ const std::vector<OptionSpec>& common_options() {
     static const std::vector<OptionSpec> options = {
         {.name = "endpoints",
          .value = "HOST:PORT,…",
-         .help = "addresses of nodes for clients; any member will do (default "
+         .help = "comma-separated client addresses of one or more nodes (default "
                  "127.0.0.1:7238,7248,7258)",
          .letter = 'e',
          .from_surroundings = true},
         {.name = "key-file",
          .value = "FILE",
-         .help = "this client's key, or none (default RAFTBUS_KEY, or ~/.config/raftbus/key)"},
+         .help = "key file to authenticate with, or none (default RAFTBUS_KEY, or "
+                 "~/.config/raftbus/key)"},
         {.name = "timeout",
          .value = "TIME",
-         .help = "how long to try in total, for example 500ms (default 5s)",
+         .help = "total time limit including retries, for example 500ms (default 5s)",
          .letter = 't',
          .from_surroundings = true},
         {.name = "output",
          .value = "FORMAT",
-         .help = "output format: text, json or table; get also has raw",
+         .help = "output format: text, json or table; get also supports raw",
          .letter = 'o',
          .choices = "text|json|table|raw",
          .from_surroundings = true},
         {.name = "color",
          .value = "WHEN",
-         .help = "when to use colour: auto (on terminals, unless NO_COLOR is set), always or never",
+         .help =
+             "when to use colour: auto (on a terminal, unless NO_COLOR is set), always or never",
          .choices = "auto|always|never",
          .from_surroundings = true},
     };

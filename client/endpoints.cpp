@@ -43,7 +43,7 @@ Result<std::vector<std::string>> parse_endpoints(std::string_view text) {
         item.erase(item.find_last_not_of(' ') + 1);
         if (is_ipc(item)) {
             if (item.size() > kIpcBytesMax)
-                return Error{"the path of a socket has 107 bytes at most"};
+                return Error{"a socket path may have at most 107 bytes"};
             endpoints.push_back(item);
             continue;
         }
@@ -61,7 +61,7 @@ Result<std::vector<std::string>> parse_endpoints(std::string_view text) {
         const auto kind = host_kind(host);
         if (!kind) return Error{'"' + item + "\" is not host:port: " + kind.error().message};
         if (*kind == HostKind::any)
-            return Error{'"' + item + "\" names all addresses of a machine: name one"};
+            return Error{'"' + item + "\" is a wildcard address; use a specific address"};
         const std::string endpoint = Endpoint{host, port, *kind}.text();
         if (std::find(endpoints.begin(), endpoints.end(), endpoint) == endpoints.end()) {
             endpoints.push_back(endpoint);
@@ -81,9 +81,9 @@ std::string reachable(std::string_view endpoint, std::string_view seen_at) {
 std::string advice_when_unreachable() {
     std::error_code ignored;
     if (std::filesystem::exists("launch/cluster.sh", ignored))
-        return "start a cluster with launch/cluster.sh up, or name its nodes with --endpoints";
-    return "name a node's address for clients with --endpoints HOST:PORT (port 7238 by default), "
-           "or start a node: raftbus node --help";
+        return "start a cluster with launch/cluster.sh up, or list its nodes with --endpoints";
+    return "give a node's client address with --endpoints HOST:PORT (port 7238 by default), or "
+           "start a node: raftbus node --help";
 }
 
 std::string short_form(std::string_view endpoint) {

@@ -36,7 +36,7 @@ bool is_ipc(std::string_view endpoint);
 
 // What to do if nodes and client disagree about keys.
 inline constexpr const char* kAdviceAboutKeys =
-    "name this cluster's key file with --key-file or RAFTBUS_KEY (`none` for a cluster without "
-    "keys); an admin makes one with raftbus keys add";
+    "pass this cluster's key file with --key-file or RAFTBUS_KEY (`none` for a cluster without "
+    "authentication); an admin can create one with raftbus keys add";
 
 }  // namespace raftbus::cli

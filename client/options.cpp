@@ -59,10 +59,11 @@ std::vector<std::string> names_of(const std::vector<OptionSpec>& specs, std::str
 [[noreturn]] void refuse_unknown(const std::string& name, const std::vector<std::string>& known,
                                  const std::string& where) {
     const std::string meant = nearest(name, known);
-    throw Failure(Exit::refused, fmt::format("unknown option {}{}", name, where),
-                  meant.empty()
-                      ? "--help lists the options; everything after -- is a plain argument"
-                      : fmt::format("did you mean {}?", meant));
+    throw Failure(
+        Exit::refused, fmt::format("unknown option {}{}", name, where),
+        meant.empty()
+            ? "use --help to list the options; put -- before an argument that begins with a dash"
+            : fmt::format("did you mean {}?", meant));
 }
 
 const OptionSpec& spec_of(const std::vector<OptionSpec>& specs, std::string_view name) {
@@ -121,7 +122,7 @@ std::optional<std::uint64_t> Options::number(std::string_view name) const {
     const Setting* setting = find(name);
     if (setting == nullptr) return std::nullopt;
     const auto number = number_from(setting->value);
-    if (!number) refuse(setting->where, setting->value, "is not a whole number from 0 up");
+    if (!number) refuse(setting->where, setting->value, "is not a non-negative integer");
     return number;
 }
 
@@ -130,7 +131,9 @@ std::optional<std::chrono::microseconds> Options::duration(std::string_view name
     const Setting* setting = find(name);
     if (setting == nullptr) return std::nullopt;
     const auto duration = duration_from(setting->value, unit);
-    if (!duration) refuse(setting->where, setting->value, "is not a duration", "write 50ms or 5s");
+    if (!duration)
+        refuse(setting->where, setting->value, "is not a duration",
+               "use a duration such as 50ms or 5s");
     return duration;
 }
 
@@ -139,7 +142,8 @@ std::optional<std::uint64_t> Options::bytes(std::string_view name) const {
     if (setting == nullptr) return std::nullopt;
     const auto bytes = bytes_from(setting->value);
     if (!bytes)
-        refuse(setting->where, setting->value, "is not a size", "write 4096, 64KiB or 32MiB");
+        refuse(setting->where, setting->value, "is not a size",
+               "use a size such as 4096, 64KiB or 32MiB");
     return bytes;
 }
 
@@ -171,7 +175,7 @@ Options parse_arguments(const std::vector<OptionSpec>& specs,
                 continue;
             }
             if (options.given(option.string_key)) {
-                throw Failure(Exit::refused, where + " is given twice", "give it once");
+                throw Failure(Exit::refused, where + " is given twice", "give it only once");
             }
             options.add(option.string_key,
                         checked(spec_of(specs, option.string_key),
@@ -216,7 +220,7 @@ void add_file(Options& options, const std::vector<OptionSpec>& specs, const std:
         refuse_unknown(unknown.get_option_name(), names_of(taken, ""), " in " + path);
     } catch (const po::error& wrong) {
         throw Failure(Exit::refused, fmt::format("{}: {}", path, wrong.what()),
-                      "the file has lines of the form name = value");
+                      "each line must have the form name = value");
     }
 }
 

@@ -43,7 +43,7 @@ core::Body request_for(const WatchTarget& target) {
         error == "COMPACTED" ? reply["first"].number() : reply["revision"].number() + 1;
     throw ChangesGone(
         Exit::refused, message,
-        fmt::format("read what is there now with `raftbus {}{}{}`, then continue with --from {}",
+        fmt::format("read the current data with `raftbus {}{}{}`, then continue with --from {}",
                     target.prefix ? "scan" : "get", target.key.empty() ? "" : " ",
                     escaped(target.key), first));
 }
@@ -96,9 +96,9 @@ private:
     void on_left(core::Link& link, const v1::Failure& why, bool was_watching) override {
         left_ = fmt::format("{} ({})", short_form(link.endpoint()),
                             !why.reply.empty() ? why.message
-                            : link.up()        ? "it does not answer"
+                            : link.up()        ? "it does not respond"
                                                : link.trouble().reason);
-        if (was_watching) note_("continuing at another node: " + left_);
+        if (was_watching) note_("resuming on another node: " + left_);
     }
 
     void on_end(const v1::Failure& failure) override { end_ = failure; }
@@ -114,8 +114,8 @@ private:
         if (!core::is_passing(*end_)) refuse_watch(end_->reply, target_);
         throw Failure(
             Exit::unreachable,
-            "no node started the watch: " + (left_.empty() ? core_.nodes.trouble().reason : left_),
-            "see `raftbus status`, or name the nodes with --endpoints");
+            "no node accepted the watch: " + (left_.empty() ? core_.nodes.trouble().reason : left_),
+            "check the nodes with `raftbus status`, or list them with --endpoints");
     }
 
     WatchTarget target_;

@@ -11,28 +11,28 @@ usage() {
 usage: launch/cluster.sh COMMAND
 
   up [N]      install and build what is missing, start N nodes (default 3), wait for a leader
-              with --secure: encrypt everything, with keys that the command line finds
+              with --secure: enable encryption and authentication; raftbus finds the key file
   down        stop all nodes; their data is kept
-  status      show which nodes run, and their own status; exit 0 if one leads, else 1
+  status      show each node's process and status; exit with 0 if there is a leader, otherwise 1
   kill I      kill -9 node I, as in a crash
-  stop I      stop node I in good order: a leader hands over first
-  start I     start node I again
+  stop I      shut down node I gracefully; a leader transfers leadership first
+  start I     restart node I
   pause I     freeze node I, as if it hung
-  resume I    let a paused node continue
-  page        show the cluster in a browser, with buttons that write, kill, pause and cut
+  resume I    resume a paused node
+  page        serve the web UI, with controls for writes and fault injection
   logs I      show the end of node I's log; `logs I -f` follows it
   wipe        delete the data and logs of a stopped cluster
   help        show this help
 
-Any of them can safely be repeated. Exit code 0: done; 1: it failed, and the last lines say why and
-what to do; 2: wrong usage.
+Every command can safely be repeated. Exit codes: 0 success, 1 failure (the last lines give the
+cause and the next step), 2 usage error.
 
-Node I listens on 127.0.0.1: for clients on port 7238+10(I-1), for peers on the next one, for HTTP
-on the second after it, for traces on the third.
+Node I listens on 127.0.0.1. Its client port is 7238+10(I-1), and the next three ports are for
+peers, HTTP and traces.
   RAFTBUS_HOME          directory for data, logs and pids (default: .cluster in the checkout)
   RAFTBUS_PORT          the first port (default: 7238)
   RAFTBUS_BIN           program to run, instead of installing packages and building build/raftbus
-  RAFTBUS_NODE_OPTIONS  more options for `raftbus node`, for example '--log-level debug'
+  RAFTBUS_NODE_OPTIONS  additional options for `raftbus node`, for example '--log-level debug'
 END
 }
 
@@ -181,7 +181,7 @@ refuse_taken_port() {
 # fail_with_log I WHY: shows the end of node I's log, and fails.
 fail_with_log() {
     tail -n 15 "$home/n$1.log" >&2 || true
-    fail "$2" "its log ends as above: $home/n$1.log"
+    fail "$2" "the lines above are the end of its log: $home/n$1.log"
 }
 
 answers() {
@@ -194,8 +194,8 @@ answers() {
 wait_answering() {
     local deadline=$((SECONDS + leader_seconds))
     until answers "$1"; do
-        process_exists "$1" || fail_with_log "$1" "node $1 ended right after its start"
-        ((SECONDS < deadline)) || fail_with_log "$1" "node $1 does not answer"
+        process_exists "$1" || fail_with_log "$1" "node $1 exited immediately after starting"
+        ((SECONDS < deadline)) || fail_with_log "$1" "node $1 does not respond"
         sleep 0.1
     done
     touch "$home/n$1.ran" # from now on an empty directory is a loss, not a first start
@@ -237,7 +237,7 @@ build() {
     install_missing "$top/cmake/packages.txt" || exit 1
     # shellcheck source=launch/jobs.sh
     source "$top/launch/jobs.sh"
-    [[ -x $bin ]] || echo "building build/raftbus; this takes some minutes the first time" >&2
+    [[ -x $bin ]] || echo "building build/raftbus; this takes a few minutes the first time" >&2
     (
         cd "$top" || exit 1
         cmake -S . -B build -G Ninja >"$home/build.log" 2>&1 || {
@@ -255,12 +255,12 @@ cmd_up() {
     done
     no_more up 1 "${words[@]}"
     local wanted=${words[0]:-$((size ? size : 3))}
-    $secure && ((size)) && ! is_secure && fail "this cluster was made without keys" \
+    $secure && ((size)) && ! is_secure && fail "this cluster was created without --secure" \
         "$self down && $self wipe && $self up --secure   # a new cluster; this deletes the data"
     [[ $wanted =~ ^[1-9]$ ]] ||
         fail_usage "up takes a number of nodes from 1 to $nodes_max, not '$wanted'"
     if ((size && wanted != size)); then
-        fail "this cluster was made with $size nodes" \
+        fail "this cluster was created with $size nodes" \
             "$self down && $self wipe && $self up $wanted   # a new cluster; this deletes the data"
     fi
     build
@@ -272,7 +272,7 @@ cmd_up() {
     done
     if ! lead=$(wait_leader); then
         for ((i = 1; i <= size; i++)); do
-            process_exists "$i" || fail_with_log "$i" "node $i ended right after its start"
+            process_exists "$i" || fail_with_log "$i" "node $i exited immediately after starting"
         done
         is_paused_any &&
             fail "no leader within $leader_seconds s, and some nodes are paused" "$self status"
@@ -299,7 +299,7 @@ greet() {
             "$(client_port "$i")" "$(peer_port "$i")" "$(trace_port "$i")" \
             "$( ((i == $1)) && echo '  leads')"
     done
-    printf '\nThe page, with /metrics and /readyz: http://127.0.0.1:%d/\n' "$(http_port 1)"
+    printf '\nWeb UI, /metrics and /readyz: http://127.0.0.1:%d/\n' "$(http_port 1)"
     is_secure && printf '\nAll ports are encrypted. The command line uses %s.\n' "$RAFTBUS_KEY"
     is_secure && printf 'So that page shows nothing; launch/cluster.sh page opens one that does.\n'
     printf '\nThe cluster is ready. Try:\n'
@@ -315,7 +315,7 @@ cmd_down() {
     local i
     unlink_keys
     if ! any_runs; then
-        echo "no node runs"
+        echo "no node is running"
         return 0
     fi
     for ((i = 1; i <= size; i++)); do
@@ -326,7 +326,7 @@ cmd_down() {
         wait_gone "$i" "$stop_seconds" || {
             echo "node $i did not stop within $stop_seconds s, and was killed" >&2
             signal_node "$i" KILL
-            wait_gone "$i" 5 || fail "node $i cannot be killed: its disk or kernel hangs"
+            wait_gone "$i" 5 || fail "node $i cannot be killed: it is blocked on disk I/O or in the kernel"
         }
         rm -f "$home/n$i.pid"
     done
@@ -345,11 +345,11 @@ cmd_status() {
             printf 'n%d  running  pid %d   127.0.0.1:%d\n' "$i" "$pid" "$(client_port "$i")"
         fi
     done
-    any_runs || fail "no node runs" "$self up"
+    any_runs || fail "no node is running" "$self up"
     [[ -x $bin ]] ||
         fail "there is no program at $bin to query the nodes with" "$self up   # builds it"
     "$bin" status -e "$(endpoints)" -t 1s -o text || true
-    lead=$(leader) || fail "there is no leader: a majority of the $size nodes must run" \
+    lead=$(leader) || fail "there is no leader: a majority of the $size nodes must be running" \
         "$self up   # starts the nodes that are down"
     echo "node $lead leads"
 }
@@ -358,19 +358,19 @@ cmd_kill() {
     local was_running=false
     runs "$1" && was_running=true
     signal_node "$1" KILL
-    wait_gone "$1" 5 || fail "node $1 cannot be killed: its disk or kernel hangs"
+    wait_gone "$1" 5 || fail "node $1 cannot be killed: it is blocked on disk I/O or in the kernel"
     rm -f "$home/n$1.pid"
-    if $was_running; then echo "node $1 is killed"; else echo "node $1 does not run"; fi
+    if $was_running; then echo "node $1 was killed"; else echo "node $1 is not running"; fi
 }
 
 cmd_stop() {
     runs "$1" || {
-        echo "node $1 does not run"
+        echo "node $1 is not running"
         return 0
     }
     signal_node "$1" TERM
     signal_node "$1" CONT
-    wait_gone "$1" "$stop_seconds" || fail "node $1 does not stop within $stop_seconds s" \
+    wait_gone "$1" "$stop_seconds" || fail "node $1 did not stop within $stop_seconds s" \
         "$self logs $1" "$self kill $1"
     rm -f "$home/n$1.pid"
     echo "node $1 is stopped"
@@ -386,21 +386,21 @@ cmd_start() {
     fi
     spawn "$1"
     wait_answering "$1"
-    echo "node $1 runs: clients 127.0.0.1:$(client_port "$1")"
+    echo "node $1 is running: clients 127.0.0.1:$(client_port "$1")"
 }
 
 cmd_pause() {
-    runs "$1" || fail "node $1 does not run" "$self start $1"
+    runs "$1" || fail "node $1 is not running" "$self start $1"
     signal_node "$1" STOP
     until is_paused "$1"; do
-        runs "$1" || fail "node $1 has ended" "$self logs $1"
+        runs "$1" || fail "node $1 has exited" "$self logs $1"
         sleep 0.01
     done
     echo "node $1 is paused"
 }
 
 cmd_resume() {
-    runs "$1" || fail "node $1 does not run" "$self start $1"
+    runs "$1" || fail "node $1 is not running" "$self start $1"
     signal_node "$1" CONT
     echo "node $1 is resumed"
 }
@@ -443,14 +443,14 @@ lock() {
     [[ -d $home ]] || return 0 # there is nothing to lock, or to work on
     exec 9>"$home/lock"
     flock -w 60 9 ||
-        fail "another cluster.sh has been working in $home for a minute" "wait for it, or end it"
+        fail "another cluster.sh has been working in $home for a minute" "wait for that process, or stop it"
 }
 
 need_node() {
     local command=$1
     shift
-    (($#)) || fail_usage "$command takes a node: $command 1"
-    [[ $1 =~ ^[1-9]$ ]] || fail_usage "'$1' is not a node: give its number, as in $command 1"
+    (($#)) || fail_usage "$command needs a node: $command 1"
+    [[ $1 =~ ^[1-9]$ ]] || fail_usage "'$1' is not a node ID: give a number, as in $command 1"
     need_cluster
     (($1 <= size)) || fail_usage "there is no node $1: this cluster has $size"
 }
@@ -458,7 +458,7 @@ need_node() {
 no_more() {
     local command=$1 allowed=$2
     shift 2
-    (($# <= allowed)) || fail_usage "$command takes no '${*:allowed+1:1}'"
+    (($# <= allowed)) || fail_usage "$command does not accept '${*:allowed+1:1}'"
 }
 
 main() {

@@ -10,7 +10,7 @@ is_secure() { [[ -f $home/keys/admin.key ]]; }
 make_keys() {
     local said
     is_secure || said=$("$bin" keys init "$home/keys" --nodes "$size" 2>&1) ||
-        fail "could not make the keys" "$said"
+        fail "could not create the key files" "$said"
 }
 
 # For the commands that cluster.sh runs itself.

@@ -10,7 +10,7 @@ namespace raftbus {
 namespace {
 
 constexpr std::string_view kTcp = "tcp://";
-constexpr std::string_view kHint = "; write tcp://HOST:PORT";
+constexpr std::string_view kHint = "; use the form tcp://HOST:PORT";
 constexpr std::size_t kEndpointBytesMax = 255;
 constexpr std::size_t kLabelBytesMax = 63;
 constexpr std::size_t kZoneBytesMax = 15;  // an interface's name
@@ -44,12 +44,12 @@ Result<HostKind> ipv6_kind(std::string_view host) {
     if (percent != std::string_view::npos) {
         const std::string_view zone = address.substr(percent + 1);
         if (zone.empty() || zone.size() > kZoneBytesMax || !all_of(zone, "-_."))
-            return Error{"what follows its % is not the name of an interface"};
+            return Error{"the text after % is not an interface name"};
         address = address.substr(0, percent);
     }
     in6_addr bytes;
     if (inet_pton(AF_INET6, std::string(address).c_str(), &bytes) != 1)
-        return Error{"what its brackets hold is not an IPv6 address"};
+        return Error{"the text in brackets is not an IPv6 address"};
     // [::ffff:0.0.0.0] is another way to write 0.0.0.0.
     const bool any = IN6_IS_ADDR_UNSPECIFIED(&bytes) ||
                      (IN6_IS_ADDR_V4MAPPED(&bytes) && bytes.s6_addr32[3] == 0);
@@ -62,17 +62,18 @@ Result<HostKind> name_kind(std::string_view host) {
         const auto bad = std::find_if(host.begin(), host.end(), [](char c) {
             return !all_of({&c, 1}, "-_.");
         });
-        return Error{"its host contains " + quoted({&*bad, 1}) + ", which no host name may"};
+        return Error{"its host contains " + quoted({&*bad, 1}) +
+                     ", which is not allowed in a host name"};
     }
     if (!letter_or_digit(host.front()))
         return Error{"its host begins with " + quoted(host.substr(0, 1)) +
-                     "; a name begins with a letter or a digit"};
+                     "; a host name must begin with a letter or a digit"};
     std::size_t label = 0;
     for (std::size_t i = 0; i < host.size(); ++i) {
         label = host[i] == '.' ? 0 : label + 1;
         const bool empty = host[i] == '.' && host[i - 1] == '.';
         if (empty || label > kLabelBytesMax)
-            return Error{"its host has an empty part, or one of more than 63 characters"};
+            return Error{"its host has an empty label, or a label of more than 63 characters"};
     }
     return HostKind::name;
 }
@@ -84,14 +85,14 @@ std::string Endpoint::text() const {
 }
 
 Result<HostKind> host_kind(std::string_view host) {
-    if (host.empty()) return Error{"it names no host"};
+    if (host.empty()) return Error{"it has no host"};
     if (host == "*") return HostKind::any;
     if (host.front() == '[' && host.back() == ']' && host.size() > 2) return ipv6_kind(host);
     if (numeric<AF_INET6>(host) || std::count(host.begin(), host.end(), ':') > 1)
-        return Error{"an IPv6 address is written in brackets, as tcp://[::1]:7239"};
-    if (host.find(':') != std::string_view::npos) return Error{"it names two ports"};
+        return Error{"an IPv6 address needs brackets, as in tcp://[::1]:7239"};
+    if (host.find(':') != std::string_view::npos) return Error{"it has two ports"};
     if (host.find_first_not_of("0123456789.") == std::string_view::npos) {
-        if (!numeric<AF_INET>(host)) return Error{"its host is not an IPv4 address of four parts"};
+        if (!numeric<AF_INET>(host)) return Error{"its host is not a valid IPv4 address"};
         return host == "0.0.0.0" ? HostKind::any : HostKind::ipv4;
     }
     return name_kind(host);
@@ -110,7 +111,7 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
     const std::size_t bracket = rest.rfind(']');
     const bool inside =
         bracket != std::string_view::npos && colon != std::string_view::npos && colon < bracket;
-    if (colon == std::string_view::npos || inside) return fault("it names no port");
+    if (colon == std::string_view::npos || inside) return fault("it has no port");
     const std::string_view host = rest.substr(0, colon);
     const auto kind = host_kind(host);
     if (!kind) return fault(kind.error().message);
@@ -126,8 +127,8 @@ Result<Endpoint> parse_reachable(std::string_view text) {
     auto endpoint = parse_endpoint(text);
     if (endpoint && endpoint->kind == HostKind::any)
         return Error{quoted(text) +
-                     " names all addresses of a machine, which others cannot connect to; write "
-                     "the one at which they reach it"};
+                     " is a wildcard address, which other machines cannot connect to; use an "
+                     "address at which they can reach this node"};
     return endpoint;
 }
 

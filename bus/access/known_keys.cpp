@@ -53,8 +53,8 @@ Zap::Verdict KnownKeys::judge_peer(const std::string& address, const std::string
     for (const NodeKey& node : options_->file.founding.nodes.nodes)
         if (node.keys.honours(key, wall_now())) return Zap::Verdict::admit;
     complain("peer", address,
-             "its key is not a node's; if this node was away while keys changed, run raftbus keys "
-             "refresh on its key file");
+             "its credential does not belong to a known node; if credentials changed while this "
+             "node was offline, run raftbus keys refresh on this node's key file");
     return Zap::Verdict::refuse;
 }
 
@@ -69,16 +69,16 @@ bool KnownKeys::own_key_changed(Moment now) {
     rotated_.reset();
     const auto file = read_node_keys(options_->path);
     if (!file || file->own.public_key != wanted->current) {
-        complaints_.say(
-            LogLevel::error, "rotated",
-            "the cluster has another key for this node, but " +
-                (file ? options_->path + " does not: put the file from raftbus keys rotate there"
-                      : file.error().message),
-            now);
+        complaints_.say(LogLevel::error, "rotated",
+                        "the cluster has a new credential for this node, but " +
+                            (file ? options_->path + " does not contain it: install the key file "
+                                                     "from raftbus keys rotate at that path"
+                                  : file.error().message),
+                        now);
         return false;
     }
     held.own = file->own;
-    log_.write(LogLevel::info, ActorName::bus, "this node uses its new key from now on");
+    log_.write(LogLevel::info, ActorName::bus, "this node now uses its new credential");
     return true;
 }
 

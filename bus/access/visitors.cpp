@@ -63,10 +63,11 @@ void hang_up(int fd, std::uint64_t cookie) {
 // `value` of ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL.
 std::string protocol_failure(int value, bool has_keys) {
     if (value == ZMQ_PROTOCOL_ERROR_ZMTP_CRYPTOGRAPHIC)
-        return "it has the wrong server key: that of another cluster, or of another port";
+        return "it uses the wrong server key, which belongs to another cluster or another port";
     if (value != ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH) return {};
-    return has_keys ? "it has no key at an encrypted port, or a key at a plain one"
-                    : "it has a key, and this node runs without keys";
+    return has_keys ? "it has no key file and the port is encrypted, or it has one and the port is "
+                      "unencrypted"
+                    : "it uses a credential, but this node runs without --keys";
 }
 
 }  // namespace
@@ -77,11 +78,13 @@ void Visitors::on_event(int kind, int value, Moment now) {
     if (kind == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL)
         failure_ = protocol_failure(value, bool(keys_));
     if (kind == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL && keys_ && failure_.empty())
-        failure_ = "it did not finish the handshake: it has no key, or is not a ZeroMQ program";
+        failure_ =
+            "it did not complete the handshake: it has no credential, or is not a ZeroMQ program";
     if (kind != ZMQ_EVENT_DISCONNECTED) return;
     if (const std::string why = std::exchange(failure_, {}); !why.empty()) {
         const auto found = open_.find(value);
-        refuse(found == open_.end() ? "an address that has left already" : found->second.address,
+        refuse(found == open_.end() ? "an unknown address (already disconnected)"
+                                    : found->second.address,
                why);
     }
     closed(value);
@@ -150,7 +153,7 @@ void Visitors::look_at_suspects() {
     if (bytes <= kAllSuspectsBytes) return;
     for (const int fd : heavy) {
         hang_up(fd, open_.at(fd).cookie);
-        refuse(open_.at(fd).address, "it has sent too much without a key that is honoured");
+        refuse(open_.at(fd).address, "it sent too much data without a valid credential");
     }
 }
 

@@ -51,11 +51,11 @@ Zap::Verdict ClientGate::judge(const std::string& address, const std::string& ke
         limit_.visitors().stranger_at(address, now);
     }
     if (count_.admit(now)) return Zap::Verdict::admit;
-    complaints_.say(LogLevel::warning, "too many clients",
-                    fmt::format("refused a client: {} are connected, which is the limit "
-                                "(--connections-max)",
-                                max_),
-                    now);
+    complaints_.say(
+        LogLevel::warning, "too many clients",
+        fmt::format("refused a client: the limit of {} connections is reached (--connections-max)",
+                    max_),
+        now);
     return Zap::Verdict::later;
 }
 
@@ -78,8 +78,8 @@ void ClientGate::on_disconnected(int fd, Moment now) {
     if (!told)
         complaints_.say(
             LogLevel::warning, "older protocol",
-            "cut off a client that speaks ZMTP 1.0 or 2.0, or is not a ZeroMQ program: "
-            "this node speaks ZMTP 3 (libzmq 4.0 and later; docs/reference/protocol.md)",
+            "disconnected a client that uses ZMTP 1.0 or 2.0, or is not a ZeroMQ program; this "
+            "node requires ZMTP 3 (libzmq 4.0 or later; docs/reference/protocol.md)",
             now);
     else if (shaken_hands_ > 0)
         --shaken_hands_;

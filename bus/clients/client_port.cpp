@@ -170,7 +170,7 @@ void ClientPort::reply(const ClientReplies& replies) {
         shared_.counters.client_unsent.add(count);
         if (result == SendResult::full)
             complaints_.say(LogLevel::warning, "slow client",
-                            "dropped a reply: a client does not read its replies", steady_now());
+                            "dropped a reply: a client is not reading its replies", steady_now());
     }
     set_ready(true);
 }

@@ -21,15 +21,16 @@ std::string next_step(int error, std::string_view endpoint) {
         case EADDRINUSE:
             if (const auto port = port_of(endpoint))
                 return fmt::format(
-                    "is another node running? see who holds it: ss -ltnp 'sport = :{}'", *port);
+                    "is another node running? Find the process that uses the port: ss -ltnp 'sport "
+                    "= :{}'",
+                    *port);
             return "is another node running?";
         case EADDRNOTAVAIL:
         case ENODEV:
-            return "this machine does not have that address: use one that `ip address` lists; if "
-                   "others reach it at another one, say where to listen with --peer-bind or "
-                   "--client-bind";
+            return "this machine does not have that address: use one that `ip address` lists, or "
+                   "set a separate listen address with --peer-bind or --client-bind";
         case EACCES:
-            return "ports below 1024 need privileges; take one from 1024 to 32767";
+            return "ports below 1024 require privileges; use a port from 1024 to 32767";
         case EINVAL:
         case EPROTONOSUPPORT:
             return "an endpoint looks like tcp://127.0.0.1:7238";
@@ -53,10 +54,10 @@ Result<std::string> numeric_bind(const std::string& text) {
     if (endpoint->kind != HostKind::name || is_interface(endpoint->host)) return text;
     const Resolved resolved = resolve_host(endpoint->host);
     if (resolved.addresses.empty())
-        return Error{fmt::format(
-            "cannot resolve {}: {}; use an address of this machine, or say where to listen with "
-            "--peer-bind or --client-bind",
-            endpoint->host, resolved.fault)};
+        return Error{
+            fmt::format("cannot resolve {}: {}; use an address of this machine, or set a separate "
+                        "listen address with --peer-bind or --client-bind",
+                        endpoint->host, resolved.fault)};
     const std::string numeric = Endpoint{resolved.addresses.front(), endpoint->port}.text();
     return any_port ? numeric.substr(0, numeric.rfind(':')) + ":*" : numeric;
 }
@@ -98,16 +99,17 @@ Result<std::string> bind_endpoint(zmq::socket_t& socket, const std::string& endp
         return Error{
             fmt::format("cannot bind {} for {}: {}", endpoint, purpose, numeric.error().message)};
     if (!insecure && !is_loopback(*numeric))
-        return Error{fmt::format(
-            "refused to bind {} for {}: without keys, anyone who can reach this address "
-            "could read and write; make keys with `raftbus keys init DIR`, and start the node with "
-            "--keys; or bind 127.0.0.1, or pass --insecure-bind if the network is trusted",
-            endpoint, purpose)};
+        return Error{
+            fmt::format("refused to bind {} for {}: without authentication, anyone who can reach "
+                        "this address could read and write; create key files with `raftbus keys "
+                        "init DIR` and start the node with --keys, or bind 127.0.0.1, or pass "
+                        "--insecure-bind if the network is trusted",
+                        endpoint, purpose)};
     std::error_code unknown;
     const std::filesystem::path file =
         endpoint.starts_with(kIpc) ? endpoint.substr(kIpc.size()) : "";
     if (exists(file, unknown) && !is_socket(file, unknown))  // libzmq would remove it
-        return Error{fmt::format("cannot bind {} for {}: that file exists; name another one",
+        return Error{fmt::format("cannot bind {} for {}: that file exists; choose another path",
                                  endpoint, purpose)};
     try {
         socket.set(zmq::sockopt::ipv6, numeric->find('[') != std::string::npos);

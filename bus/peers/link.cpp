@@ -135,10 +135,10 @@ void PeerLink::on_monitor_event(std::uint16_t event) {
             break;
         case ZMQ_EVENT_CONNECTED:
             connecting_.reset();
-            trouble_ =
-                key_ ? "it does not complete the handshake: it hangs, has another key, or has none"
-                     : "it does not complete the handshake: it hangs, or is another program, or "
-                       "has keys";
+            trouble_ = key_ ? "the handshake does not complete: the peer is unresponsive, or has a "
+                              "different credential or none"
+                            : "the handshake does not complete: the peer is unresponsive, is "
+                              "another program, or requires encryption";
             break;
         case ZMQ_EVENT_CLOSED:
             trouble_ = connect_trouble();
@@ -155,7 +155,7 @@ void PeerLink::on_monitor_event(std::uint16_t event) {
             events_.on_peer_up(peer_.node);
             break;
         case ZMQ_EVENT_DISCONNECTED:
-            if (up_) trouble_ = "the connection broke";
+            if (up_) trouble_ = "the connection was lost";
             rejected_ = !up_;
             closed_ = true;
             lose();
@@ -163,9 +163,9 @@ void PeerLink::on_monitor_event(std::uint16_t event) {
         case ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL:
         case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
             trouble_ = event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH
-                           ? "it refuses this node's key: see raftbus keys list"
-                           : "it does not speak as a raftbus peer: another program has its "
-                             "address, or only one of the two has keys";
+                           ? "it rejects this node's credential: see raftbus keys list"
+                           : "it does not respond as a raftbus peer: another program uses its "
+                             "address, or only one of the two nodes runs with --keys";
             failed_ = rejected_ = true;
             lose();
             break;
@@ -181,7 +181,7 @@ std::string_view PeerLink::connect_trouble() const {
         return is_loopback(address_) ? "connection refused"
                                      : "connection refused, or no route to it";
     const bool slow = steady_now() - *connecting_ >= options_.connect_timeout * 9 / 10;
-    return slow ? "no answer: its machine is down or cut off" : "connection refused";
+    return slow ? "no answer: the host is down or unreachable" : "connection refused";
 }
 
 void PeerLink::lose() {

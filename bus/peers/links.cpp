@@ -300,7 +300,7 @@ std::vector<UnreachablePeer> PeerLinks::unreachable() const {
     std::vector<UnreachablePeer> peers;
     for (const auto& [peer, wanted] : wanted_) {
         if (keys_.ways_to(peer).empty())
-            peers.push_back({peer, "it has no key: raftbus keys add gives it one"});
+            peers.push_back({peer, "it has no credential: create one with raftbus keys add"});
         else if (!wanted.link)
             peers.push_back({peer, wanted.places.current().empty()
                                        ? "its host name cannot be resolved"

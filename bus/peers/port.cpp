@@ -33,13 +33,13 @@ std::vector<NodeId> peers_of(const NodeConfig& config) {
 // Why this peer may not send the message here; empty: it may.
 std::string_view misaddressed(const Delivery& delivery, const NodeShared& shared, NodeId peer) {
     const Envelope& envelope = delivery.envelope;
-    if (!from_peers_too(delivery.message.type())) return "its type is used only inside a node";
+    if (!from_peers_too(delivery.message.type())) return "its type is only valid inside a node";
     if (envelope.from.node != peer) return "its envelope names another sender";
     if (envelope.to.node != shared.config.id) return "its envelope names another receiver";
-    if (envelope.to.actor == ActorName::bus) return "it is for no actor";
+    if (envelope.to.actor == ActorName::bus) return "it is not addressed to an actor";
     const auto& actors = shared.actors;
     if (std::find(actors.begin(), actors.end(), envelope.to.actor) == actors.end())
-        return "it is for an actor that this node does not have";
+        return "it is addressed to an actor that this node does not have";
     return {};
 }
 
@@ -93,12 +93,13 @@ void PeerPort::take_message(Moment now) {
     if (frames_.size() <= kHeadFrame) return complain("short", "it has too few frames", now);
     const auto preamble = decode_preamble(view_of(frames_[kPreambleFrame]));
     if (!preamble) {
-        if (answer_client()) return complain("client", "a client sent it, to the wrong port", now);
+        if (answer_client()) return complain("client", "a client sent it to the wrong port", now);
         return complain("preamble", preamble.error().message, now);
     }
     if (!keys_.sent_by(preamble->from, frames_[kPreambleFrame]))
         return complain(
-            "key", fmt::format("its sender does not have the key of node {}", preamble->from.value),
+            "key",
+            fmt::format("its sender does not have the credential of node {}", preamble->from.value),
             now);
     const std::size_t provisional = admission_.provisional().size();
     const auto verdict = admission_.judge(*preamble, now);
@@ -117,7 +118,7 @@ void PeerPort::take_message(Moment now) {
 void PeerPort::take_admitted(const Preamble& preamble, Moment now) {
     if (preamble.from.value < 64 && (shared_.deaf_to >> preamble.from.value & 1)) return;
     if (frames_.size() > kHeadFrame && frames_[kHeadFrame].size() > kHeadBytesMax)
-        return complain("message", "its head is too long", now);
+        return complain("message", "its header is too long", now);
     const auto delivery = decode_frames(frames_, kHeadFrame);
     if (!delivery) return complain("message", delivery.error().message, now);
     const std::string_view fault = misaddressed(*delivery, shared_, preamble.from);
@@ -126,7 +127,7 @@ void PeerPort::take_admitted(const Preamble& preamble, Moment now) {
     ++heard_[preamble.from];
     if (!post_->take_from_peer(*delivery))
         complain("receiver",
-                 fmt::format("{} takes no {}", to_string(delivery->envelope.to.actor),
+                 fmt::format("{} does not accept {}", to_string(delivery->envelope.to.actor),
                              name_of(delivery->message.type())),
                  now);
 }
@@ -161,12 +162,12 @@ bool PeerPort::answer_client() {
     while (end < frames_.size() && !frames_[end].empty()) ++end;
     if (end + 2 != frames_.size()) return false;
     std::string body;
-    client::append_reply(body, client::ReplyHead{},
-                         client::Failure{.code = client::ErrorCode::bad_request,
-                                         .message = fmt::format(
-                                             "this is the port for peers of node {}; clients "
-                                             "connect to {}",
-                                             shared_.config.id.value, shared_.config.client_bind)});
+    client::append_reply(
+        body, client::ReplyHead{},
+        client::Failure{
+            .code = client::ErrorCode::bad_request,
+            .message = fmt::format("this is the peer port of node {}; clients must connect to {}",
+                                   shared_.config.id.value, shared_.config.client_bind)});
     Frames answer;
     for (std::size_t i = 0; i <= end; ++i) answer.push_back(std::move(frames_[i]));
     answer.push_back(copied_frame(body));
@@ -178,7 +179,7 @@ bool PeerPort::answer_client() {
 void PeerPort::complain(const std::string& cause, const std::string& text, Moment now) {
     shared_.counters.peer_malformed.add();
     complaints_.say(LogLevel::warning, "malformed " + cause,
-                    "dropped a message at the port for peers: " + text, now);
+                    "dropped a message on the peer port: " + text, now);
 }
 
 }  // namespace raftbus

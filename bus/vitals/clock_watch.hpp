@@ -24,7 +24,7 @@ public:
             context_.report(late >= 1s ? LogLevel::warning : LogLevel::debug,
                             {.kind = Incident::stalled, .took = gap},
                             "this node's main thread did not run for at least " +
-                                lasting_text(late) + ": it was paused, starved or busy");
+                                lasting_text(late) + ": it was paused, starved of CPU or busy");
         // A pause between the readings of the two clocks looks like a jump, but only once.
         const Duration ahead = wall_ahead(), jump = ahead - ahead_;
         const bool jumped = std::chrono::abs(jump) >= 1s;
@@ -34,7 +34,7 @@ public:
         if (jumped)
             context_.report(
                 LogLevel::warning, {.kind = Incident::clock_jumped, .took = jump},
-                fmt::format("the wall clock has jumped {} by {}", jump > 0s ? "forward" : "back",
+                fmt::format("the wall clock jumped {} by {}", jump > 0s ? "forward" : "back",
                             lasting_text(std::chrono::abs(jump))));
     }
 

@@ -93,9 +93,10 @@ void Worker::run() {
     enter_thread("raftbus-" + name_);
     const std::vector<int>& cpus = shared_.config.threads.cpus;
     if (!cpus.empty() && !pin_thread(cpus[index_ % cpus.size()]))
-        shared_.log.write(LogLevel::warning, ActorName::bus,
-                          fmt::format("cannot pin thread {} to processor {}: it runs on any", name_,
-                                      cpus[index_ % cpus.size()]));
+        shared_.log.write(
+            LogLevel::warning, ActorName::bus,
+            fmt::format("cannot pin thread {} to CPU {}; the thread may run on any CPU", name_,
+                        cpus[index_ % cpus.size()]));
     try {
         run_actors();
     } catch (const std::exception& error) {

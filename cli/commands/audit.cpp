@@ -31,9 +31,9 @@ AuditRead page_from_node(Client& client, const ReadAudit& query) {
 AuditRead page_from_files(const std::string& directory, const ReadAudit& query) {
     auto page = read_audit_files(directory, query);
     if (!page)
-        throw Failure(Exit::refused, page.error().message, "name a node's --audit directory");
+        throw Failure(Exit::refused, page.error().message, "pass a node's --audit directory");
     if (page->next == LogIndex(1))
-        refuse("--audit", directory, "holds no audit", "name a node's --audit directory");
+        refuse("--audit", directory, "contains no audit files", "pass a node's --audit directory");
     page->applied = page->next == query.from ? LogIndex() : LogIndex(kIndexEnd);
     return std::move(*page);
 }
@@ -71,34 +71,35 @@ Exit run_audit(Session& session) {
         end = std::min(end, page.applied);
         throw_if_interrupted();
     }
-    if (!found) session.output.note("the audit has no such record");
+    if (!found) session.output.note("no audit records match");
     return found ? Exit::done : Exit::answered_no;
 }
 
 }  // namespace
 
 Verb audit_verb() {
-    return {
-        .name = "audit",
-        .group = "Watching",
-        .synopsis = "[KEY]",
-        .summary = "show who wrote which key, and who changed keys and members",
-        .details =
-            "Prints one line for each change that took effect, oldest first: revision, time, name, "
-            "what, and the key; never a value. A node tells it from its log and, if it runs with "
-            "--audit, from files that outlive the log. A line `gap` names revisions of which it "
-            "knows nothing: ask another node.",
-        .options = {{"by", "NAME", "only what this name did"},
-                    {"since", "REVISION", "begin with this revision (default: the oldest)"},
-                    {"audit", "DIR", "read these files of a node, instead of asking the cluster"}},
-        .examples =
-            {{{"raftbus audit config/limit", "who changed this key"},
-              {"raftbus audit --by shop --since 5000 -o json", "one JSON object on each line"},
-              {"raftbus audit --audit /var/log/raftbus", "also while the cluster is down"}}},
-        .words_max = 1,
-        .words = Words::keys,
-        .offline = [](const Options& options) { return options.given("audit"); },
-        .run = run_audit};
+    return {.name = "audit",
+            .group = "Inspection",
+            .synopsis = "[KEY]",
+            .summary = "show the audit log: who changed which key, user or member",
+            .details =
+                "Prints one line per applied change, oldest first: revision, time, user, operation "
+                "and key. Values are never shown. The node reads its Raft log and, if it runs with "
+                "--audit, its audit files, which reach further back. A `gap` line marks revisions "
+                "for which the node has no records; another node may have them.",
+            .options = {{"by", "NAME", "show only changes made by this user"},
+                        {"since", "REVISION", "first revision to show (default: the oldest)"},
+                        {"audit", "DIR",
+                         "read a node's audit directory instead of querying the cluster"}},
+            .examples = {{{"raftbus audit config/limit", "show who changed this key"},
+                          {"raftbus audit --by shop --since 5000 -o json",
+                           "print one user's changes as JSON lines"},
+                          {"raftbus audit --audit /var/log/raftbus",
+                           "read the audit files while the cluster is down"}}},
+            .words_max = 1,
+            .words = Words::keys,
+            .offline = [](const Options& options) { return options.given("audit"); },
+            .run = run_audit};
 }
 
 }  // namespace raftbus::cli

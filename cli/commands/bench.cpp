@@ -56,8 +56,8 @@ std::vector<std::string> targets(Session& session) {
     std::erase(chosen, "");
     if (chosen.empty())
         throw Failure(Exit::unreachable,
-                      fmt::format("none of the nodes that --to {} selects answers", to),
-                      "`raftbus status` shows the nodes");
+                      fmt::format("none of the nodes selected by --to {} responds", to),
+                      "check the nodes with `raftbus status`");
     return chosen;
 }
 
@@ -77,8 +77,9 @@ LoadOptions load_options(const Options& options) {
     load.shape.consistency = options.text("consistency");
     load.shape.prefix = options.text("prefix", "bench/");
     if (load.shape.prefix.size() > kBenchPrefixBytesMax)
-        throw Failure(Exit::refused, fmt::format("--prefix has {} bytes", load.shape.prefix.size()),
-                      fmt::format("use at most {}", kBenchPrefixBytesMax));
+        throw Failure(Exit::refused,
+                      fmt::format("--prefix is too long: {} bytes", load.shape.prefix.size()),
+                      fmt::format("use at most {} bytes", kBenchPrefixBytesMax));
     load.seed = options.number("seed").value_or(load.seed);
     load.rate = static_cast<double>(options.number("rate").value_or(0));
     const std::string op = options.text("op", "set");
@@ -118,7 +119,7 @@ bench::LoadResult run_load(Session& session, const LoadOptions& options, const s
         return result;
     } catch (const bench::LoadFailed& failed) {
         if (live) session.output.err << "\n";
-        throw Failure(Exit::unreachable, failed.what(), "`raftbus status` shows the nodes");
+        throw Failure(Exit::unreachable, failed.what(), "check the nodes with `raftbus status`");
     }
 }
 
@@ -138,7 +139,7 @@ void prepare(Session& session, const LoadOptions& options) {
         throw Failure(Exit::not_executed,
                       fmt::format("{} keys could not be written: {}", result.errors.begin()->second,
                                   result.errors.begin()->first),
-                      "`raftbus status` shows the nodes");
+                      "check the nodes with `raftbus status`");
 }
 
 // Deletes the keys that such a load can write, and no others with their prefix.
@@ -168,7 +169,7 @@ void clean_up_after_load(Session& session, const bench::RequestShape& shape) {
         delete_load_keys(*session.client, shape);
     } catch (const Failure&) {
         session.output.err << fmt::format(
-            "keys that begin with {} may be left: the next bench with the same --keys deletes "
+            "keys with the prefix {} may remain; the next benchmark with the same --keys deletes "
             "them\n",
             in_quotes(shape.prefix));
         throw;
@@ -214,61 +215,63 @@ Verb bench_verb() {
         .name = "bench",
         .group = "Running",
         .synopsis = "",
-        .summary = "measure throughput and latency as clients see them",
+        .summary = "measure throughput and latency from the client side",
         .details =
             "Writes keys named bench/0000000000000 and up, and deletes them afterwards unless the "
-            "cluster has failed. Latency is "
-            "measured from the moment a request is sent; with --rate, from the moment it was due, "
-            "so that a stalled cluster is charged for every request that had to wait. Ctrl-C ends "
-            "the measurement and prints the results so far.",
+            "cluster has failed. Latency is measured from the time a request is sent. With --rate, "
+            "latency is measured from the time the request was due, so it includes any wait caused "
+            "by a stalled cluster. Ctrl-C stops the benchmark and prints the results so far.",
         .options =
             {
                 {.name = "op",
                  .value = "OP",
-                 .help = "requests to send: set, get, mixed or scan (default set)",
+                 .help = "type of request: set, get, mixed or scan (default set)",
                  .choices = "set|get|mixed|scan"},
                 {.name = "clients", .value = "N", .help = "number of connections (default 1)"},
                 {.name = "in-flight",
                  .value = "N",
                  .help = "requests in flight per client (default 1)"},
                 {.name = "value-bytes", .value = "SIZE", .help = "size of each value (default 64)"},
-                {.name = "keys", .value = "N", .help = "number of different keys (default 100000)"},
+                {.name = "keys", .value = "N", .help = "number of distinct keys (default 100000)"},
                 {.name = "prefix",
                  .value = "PREFIX",
-                 .help = "what the keys begin with, before 13 digits (default bench/)"},
+                 .help = "key prefix, which is followed by 13 digits (default bench/)"},
                 {.name = "keep", .value = "", .help = "do not delete the keys afterwards"},
-                {.name = "seconds", .value = "TIME", .help = "how long to measure (default 10)"},
+                {.name = "seconds",
+                 .value = "TIME",
+                 .help = "duration of the measurement (default 10s)"},
                 {.name = "count", .value = "N", .help = "stop after this many requests"},
                 {.name = "warm-up",
                  .value = "TIME",
-                 .help = "how long to run before measuring (default 1; 0 with --count)"},
+                 .help = "warm-up time before the measurement (default 1s; 0 with --count)"},
                 {.name = "rate",
                  .value = "N",
                  .help = "requests per second (default: as many as possible)"},
                 {.name = "reads",
                  .value = "PERCENT",
-                 .help = "share of reads with --op mixed (default 50)"},
+                 .help = "percentage of reads with --op mixed (default 50)"},
                 {.name = "scan-limit", .value = "N", .help = "keys per scan (default 100)"},
                 {.name = "consistency",
                  .value = "LEVEL",
-                 .help =
-                     "consistency of reads: linearizable, lease or local (default linearizable)",
+                 .help = "read consistency: linearizable, lease or local (default linearizable)",
                  .choices = "linearizable|lease|local"},
                 {.name = "to",
                  .value = "NODES",
-                 .help = "nodes to ask: leader, followers, all in turn, or endpoints as given "
-                         "(default all)",
+                 .help = "target nodes: leader, followers, all (round robin), or endpoints (those "
+                         "in --endpoints) (default all)",
                  .choices = "leader|followers|all|endpoints"},
                 {.name = "prepare",
                  .value = "WHEN",
-                 .help = "whether to write all keys before reading: on or off (default on)",
+                 .help = "write all keys before measuring reads (default on)",
                  .choices = "on|off"},
-                {.name = "seed", .value = "N", .help = "seed for choosing keys (default 1)"},
+                {.name = "seed", .value = "N", .help = "random seed for choosing keys (default 1)"},
             },
-        .examples = {{{"raftbus bench --in-flight 256", "durable writes, 256 in flight"},
+        .examples = {{{"raftbus bench --in-flight 256",
+                       "measure durable writes with 256 requests in flight"},
                       {"raftbus bench --op mixed --reads 90 --clients 50 --seconds 30",
-                       "nine reads per write"},
-                      {"raftbus bench --op get --rate 20000 -o json", "latency at a given rate"}}},
+                       "measure nine reads per write"},
+                      {"raftbus bench --op get --rate 20000 -o json",
+                       "measure latency at a fixed request rate"}}},
         .in_shell = false,
         .run = run_bench};
 }

@@ -131,7 +131,7 @@ std::string bench_text(const bench::LoadOptions& options, const bench::LoadResul
         text += fmt::format("  {} never answered\n", grouped(result.unanswered));
     if (result.all.count() > 0) text += "\n" + drawn(result.all, unicode);
     text += fmt::format("\n  measured with {:.0f} % of a core{}\n", 100 * result.cores,
-                        result.cores > kBusy ? ": the load generator itself may be the limit" : "");
+                        result.cores > kBusy ? ": the load generator may be the bottleneck" : "");
     return text;
 }
 

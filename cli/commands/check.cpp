@@ -124,31 +124,30 @@ Exit run_check(Session& session) {
 }  // namespace
 
 Verb check_verb() {
-    return {
-        .name = "check",
-        .group = "Maintenance",
-        .synopsis = "DIR|live|ready",
-        .summary = "check a data directory for damage, or the health of nodes",
-        .details =
-            "DIR: the node must be stopped. Nothing is changed. Reads the identity, every segment "
-            "of "
-            "the log and every block and record of the state, and checks that they belong "
-            "together. An unfinished write at the end of the log, left by a crash, is not damage.\n"
-            "Exit 0: sound. Exit 1: damaged. Exit 2: there is nothing to check, or a node is using "
-            "the directory.\n"
-            "live, ready: asks each of --endpoints whether it answers, or whether it can serve "
-            "clients (docs/operations/monitoring.md). Exits as Nagios expects: 0 all do, 1 some, 2 "
-            "none, 3 this "
-            "key is refused.",
-        .examples = {{{"raftbus check ./raftbus-data/n1", "check one directory"},
-                      {"raftbus check ready -e 127.0.0.1:7238", "as a probe of one running node"},
-                      {"for n in n1 n2 n3; do raftbus check $n; done",
-                       "find the newest log, before raftbus recover"}}},
-        .words_min = 1,
-        .words_max = 1,
-        .in_shell = false,
-        .offline = checks_a_directory,
-        .run = run_check};
+    return {.name = "check",
+            .group = "Maintenance",
+            .synopsis = "DIR|live|ready",
+            .summary = "check a data directory for damage, or check the health of nodes",
+            .details =
+                "check DIR verifies the data directory of a stopped node without changing it. The "
+                "command reads the identity file, every log segment, and every block and record of "
+                "the state, and checks that they are consistent. An incomplete write that a crash "
+                "left at the end of the log is not damage.\n"
+                "Exit codes: 0 intact, 1 damaged, 2 not a data directory, or in use by a node.\n"
+                "check live tests whether each node in --endpoints responds, and check ready "
+                "whether it can serve clients (docs/operations/monitoring.md).\n"
+                "Exit codes, as in Nagios: 0 all nodes pass, 1 some pass, 2 none pass, 3 the "
+                "credential was rejected.",
+            .examples = {{{"raftbus check ./raftbus-data/n1", "check one data directory"},
+                          {"raftbus check ready -e 127.0.0.1:7238",
+                           "probe one running node for readiness"},
+                          {"for n in n1 n2 n3; do raftbus check $n; done",
+                           "find the newest log before running raftbus recover"}}},
+            .words_min = 1,
+            .words_max = 1,
+            .in_shell = false,
+            .offline = checks_a_directory,
+            .run = run_check};
 }
 
 }  // namespace raftbus::cli

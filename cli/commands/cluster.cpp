@@ -75,9 +75,9 @@ void note_settings(const Output& output, const std::vector<NodeView>& views) {
     if (view == views.end()) return;
     for (const Value& setting : (*view->status)["settings"].list())
         if (setting["revision"].number() > 0 && setting["value"].number() > 0)
-            output.note(fmt::format(
-                "{} is {} on all nodes: raftbus config has set it at revision {}",
-                setting["name"].text(), setting["value"].number(), setting["revision"].number()));
+            output.note(fmt::format("{} is {} on all nodes, set by raftbus config at revision {}",
+                                    setting["name"].text(), setting["value"].number(),
+                                    setting["revision"].number()));
 }
 
 // The width of the records as aligned text.
@@ -171,8 +171,9 @@ std::string way_back_text(const std::vector<NodeView>& views) {
         if (version == spoken) old.push_back(node_name(node));
     if (old.empty() || old.size() == newest.size()) return {};
     return fmt::format(
-        "the cluster speaks version {}: each node can go back to a release that knows it\n"
-        "the last safe point is before {}{} is upgraded",
+        "the cluster version is {}: each node can be downgraded to a release that supports this "
+        "version\n"
+        "for a downgrade, the last safe point is before {}{} is upgraded",
         spoken, old.size() > 1 ? "the last of " : "", fmt::join(old, ", "));
 }
 
@@ -184,8 +185,9 @@ Exit run_status(Session& session) {
         session.output.note(way_back);
     if (leader_known(views)) return Exit::done;
     session.output.note(
-        "no leader: writes and linearizable reads fail until a majority of the voters can reach "
-        "each other;\neach node's log says what prevents an election");
+        "no leader: writes and linearizable reads fail until a quorum of voters can reach each "
+        "other;\n"
+        "the server log of each node shows what prevents an election");
     return Exit::not_executed;
 }
 
@@ -210,7 +212,8 @@ Exit run_elect(Session& session) {
         if (word.starts_with('n')) word.remove_prefix(1);
         const auto node = number_from(word);
         if (!node || *node == 0)
-            refuse("elect", session.options.words[0], "is not a node", "write 2 or n2");
+            refuse("elect", session.options.words[0], "is not a node ID",
+                   "use an ID such as 2 or n2");
         request.emplace_back("node", *node);
     }
     const Reply reply = session.client->call(std::move(request), Effect::writes);
@@ -239,66 +242,70 @@ Verb status_verb() {
         .synopsis = "",
         .summary = "show each node's role, term, log and state",
         .details =
-            "Nodes with equal digests at equal applied indexes have equal states. Nodes that do "
-            "not answer are listed as unreachable. If anything is wrong, there is one more column, "
-            "trouble: why a node is unreachable, that it was removed, that its disk does not "
-            "answer or is full, that its state differs, or which members it cannot reach. A "
-            "narrow terminal gets fewer columns, and the troubles below the table.\n"
-            "During an upgrade, it says until when nodes can go back to their old release.\n"
-            "Exit 3: no node answers. Exit 4: no node that answers knows a leader.",
+            "Nodes with the same digest at the same applied index have the same state. Nodes that "
+            "do not respond are listed as unreachable. If a node has a problem, an additional "
+            "column, trouble, describes it: for example, the node is unreachable or removed, its "
+            "disk is stalled or full, its state has diverged, or it cannot reach other members. A "
+            "narrow terminal shows fewer columns and lists the problems below the table.\n"
+            "During an upgrade, the output also shows whether nodes can still be downgraded.\n"
+            "Exit codes: 3 no node responds, 4 no responding node knows a leader.",
         .options = {},
-        .examples = {{{"raftbus status", "see all nodes at a glance"},
+        .examples = {{{"raftbus status", "show all nodes"},
                       {"raftbus status -o json | jq '.[] | select(.role==\"leader\").node'",
-                       "find the leader, in a script"},
-                      {"watch -n1 raftbus status", "watch nodes come and go"}}},
+                       "print the leader's ID"},
+                      {"watch -n1 raftbus status", "refresh the status every second"}}},
         .run = run_status};
 }
 
 Verb heartbeat_verb() {
-    return {.name = "heartbeat",
-            .group = "Cluster",
-            .synopsis = "",
-            .summary = "make the leader confirm with a majority that it still leads",
-            .details = "",
-            .options = {},
-            .examples = {{{"raftbus heartbeat", "see who leads, and how fast a majority answers"},
-                          {"raftbus heartbeat -o json", "the round trip in microseconds"},
-                          {"raftbus heartbeat -t 500ms",
-                           "exit 0 only if that takes less than half a second"}}},
-            .run = run_heartbeat};
+    return {
+        .name = "heartbeat",
+        .group = "Cluster",
+        .synopsis = "",
+        .summary = "check that the leader can reach a quorum",
+        .details = "",
+        .options = {},
+        .examples = {{{"raftbus heartbeat", "show the leader and the round-trip time to a quorum"},
+                      {"raftbus heartbeat -o json", "print the round-trip time in microseconds"},
+                      {"raftbus heartbeat -t 500ms",
+                       "exit with 0 only if a quorum responds within 500 ms"}}},
+        .run = run_heartbeat};
 }
 
 Verb elect_verb() {
-    return {.name = "elect",
-            .group = "Cluster",
-            .synopsis = "[NODE]",
-            .summary = "make a node campaign at once",
-            .details =
-                "Without NODE, the node that receives the request campaigns. Prints the leader "
-                "afterwards.",
-            .options = {},
-            .examples = {{{"raftbus elect 2", "make n2 the leader"},
-                          {"raftbus elect -e :7258", "make the node at this address campaign"},
-                          {"raftbus elect n1 -o json", "leader and term, for a script"}}},
-            .words_max = 1,
-            .words = Words::nodes,
-            .run = run_elect};
+    return {
+        .name = "elect",
+        .group = "Cluster",
+        .synopsis = "[NODE]",
+        .summary = "make a node start an election now",
+        .details =
+            "Without NODE, the node that receives the request starts the election. Prints the "
+            "resulting leader and term.",
+        .options = {},
+        .examples = {{{"raftbus elect 2", "make n2 the leader"},
+                      {"raftbus elect -e :7258", "start an election on the node at this address"},
+                      {"raftbus elect n1 -o json", "print the leader and term as JSON"}}},
+        .words_max = 1,
+        .words = Words::nodes,
+        .run = run_elect};
 }
 
 Verb snapshot_verb() {
-    return {.name = "snapshot",
-            .group = "Cluster",
-            .synopsis = "",
-            .summary = "make a node flush its state and compact its log now",
-            .details =
-                "Affects only the node that receives the request. Nodes do this themselves from "
-                "time to time; use it before a backup of the files, or to free disk space. A "
-                "follower that still needs a compacted entry gets the whole state instead.",
-            .options = {},
-            .examples = {{{"raftbus snapshot -e :7248", "the node at this address"},
-                          {"raftbus snapshot -o json", "the index, for a script"},
-                          {"raftbus snapshot -t 1min", "wait longer for a large state"}}},
-            .run = run_snapshot};
+    return {
+        .name = "snapshot",
+        .group = "Cluster",
+        .synopsis = "",
+        .summary = "flush a node's state to disk and compact its Raft log",
+        .details =
+            "Affects only the node that receives the request. Nodes also take snapshots "
+            "automatically. Use this command to free disk space, or before you copy a node's "
+            "files. A follower that needs a compacted entry receives the whole state instead. To "
+            "create a backup file, use raftbus backup.",
+        .options = {},
+        .examples = {{{"raftbus snapshot -e :7248", "take a snapshot on the node at this address"},
+                      {"raftbus snapshot -o json", "print the snapshot's index as JSON"},
+                      {"raftbus snapshot -t 1min", "allow more time for a large state"}}},
+        .run = run_snapshot};
 }
 
 }  // namespace raftbus::cli

@@ -17,9 +17,9 @@ namespace {
 const Verb& verb_named(const std::string& name) {
     if (const Verb* verb = find_verb(name)) return *verb;
     const std::string meant = nearest(name, verb_names());
-    throw Failure(
-        Exit::refused, fmt::format("unknown command {}", in_quotes(name)),
-        meant.empty() ? "raftbus help lists the commands" : fmt::format("did you mean {}?", meant));
+    throw Failure(Exit::refused, fmt::format("unknown command {}", in_quotes(name)),
+                  meant.empty() ? "run raftbus help to list the commands"
+                                : fmt::format("did you mean {}?", meant));
 }
 
 void write_manual_page(const std::string& folder, const std::string& name,
@@ -28,7 +28,7 @@ void write_manual_page(const std::string& folder, const std::string& name,
     errno = 0;
     if (!(std::ofstream(path) << roff << std::flush))
         throw Failure(Exit::refused, with_reason("cannot write " + in_quotes(path)),
-                      "--man takes a directory that exists");
+                      "--man needs an existing directory");
 }
 
 void write_manual(const std::string& folder, const std::vector<std::string>& words) {
@@ -69,14 +69,14 @@ Verb help_verb() {
     return {.name = "help",
             .group = "Help",
             .synopsis = "[COMMAND]",
-            .summary = "list the commands, or explain one",
+            .summary = "list the commands, or describe one",
             .details = "",
             .options = {{.name = "man",
                          .value = "DIR",
-                         .help = "write the help as manual pages into this directory"}},
+                         .help = "write the help as man pages into this directory"}},
             .examples = {{{"raftbus help", "list all commands"},
-                          {"raftbus help set", "explain one of them"},
-                          {"raftbus set --help", "the same"}}},
+                          {"raftbus help set", "describe one command"},
+                          {"raftbus set --help", "describe one command, using its --help option"}}},
             .words_max = 1,
             .words = Words::verbs,
             .speaks_to_cluster = false,
@@ -90,9 +90,9 @@ Verb cheat_verb() {
             .summary = "show three examples of each command",
             .details = "",
             .options = {},
-            .examples = {{{"raftbus cheat", "examples of all commands"},
-                          {"raftbus cheat trace", "examples of one command"},
-                          {"raftbus cheat | less", "page by page"}}},
+            .examples = {{{"raftbus cheat", "show examples of all commands"},
+                          {"raftbus cheat trace", "show examples of one command"},
+                          {"raftbus cheat | less", "browse the examples in a pager"}}},
             .words_max = 1,
             .words = Words::verbs,
             .speaks_to_cluster = false,

@@ -53,12 +53,13 @@ Exit run_keys(Session& session) {
     };
     const std::size_t words = std::max<std::size_t>(options.words.size(), 1) - 1;
     if (action.takes.empty() != (words == 0) || (words > 1 && !action.takes.ends_with("…")))
-        throw wrong(fmt::format("takes {}", action.takes.empty() ? "no arguments" : action.takes));
+        throw wrong(
+            fmt::format("expects {}", action.takes.empty() ? "no arguments" : action.takes));
     for (const OptionSpec& spec : find_verb("keys")->options) {
         const std::string name(spec.name);
         const bool allowed = std::ranges::count(split(action.options, ' '), name) > 0;
         const bool given = options.given(name) || options.lists.contains(name);
-        if (given && !allowed) throw wrong("takes no --" + name);
+        if (given && !allowed) throw wrong("does not accept --" + name);
         if (allowed && !given && name == "node-file") throw wrong("needs --node-file FILE");
     }
     action.run(session);
@@ -77,54 +78,60 @@ Verb keys_verb() {
         .name = "keys",
         .group = "Cluster",
         .synopsis = "[SUBCOMMAND [NAME]]",
-        .summary = "make, list, rotate and revoke the keys of clients and nodes",
+        .summary = "manage users, permissions and credentials (CURVE key files)",
         .details =
-            "init DIR: make the keys of a new cluster, for its nodes and a first admin.\n"
-            "list, show NAME: the names, and what they may do.\n"
-            "add NAME: print the three-line key file of a new client. For a new node NAME is n4, "
-            "and --node-file is any node's file.\n"
-            "grant NAME: change what a name may do, or when it expires. If --read or --write is "
-            "given, all its earlier prefixes of both kinds are dropped.\n"
-            "rotate NAME: make a new key; the old one is honoured for the grace time. For a node "
-            "NAME is n2, and its --node-file is rewritten.\n"
-            "revoke NAME: refuse the name for good, on all nodes, within a second.\n"
-            "resume NAME…: honour names again that a restore or a recovery has suspended.\n"
-            "refresh: write the current keys of all nodes into the --node-file of one that was "
-            "away.\n"
-            "recover: make a new admin if the last one's key is lost, at a majority of the nodes.\n"
-            "All but init and recover need an admin's key. docs/operations/security.md has the "
-            "runbooks.",
+            "init DIR: create the key files for the nodes and the first admin of a new cluster.\n"
+            "list, show NAME: show users and their permissions.\n"
+            "add NAME: create a user and print its key file. To create a key file for a new node, "
+            "use a NAME such as n4, and pass any existing node's key file as --node-file.\n"
+            "grant NAME: change a user's permissions or expiry. --read and --write replace all of "
+            "the user's previous read and write prefixes.\n"
+            "rotate NAME: create a new credential; the old one remains valid for the grace period. "
+            "For a node, use a NAME such as n2; its --node-file is rewritten.\n"
+            "revoke NAME: permanently revoke a user. All nodes reject the user within one second.\n"
+            "resume NAME…: reactivate users that were suspended by a restore or recovery.\n"
+            "refresh: write the current public keys of all nodes into the --node-file of a node "
+            "that was offline.\n"
+            "recover: create a new admin after the last admin credential is lost. Run this "
+            "subcommand on a majority of the nodes.\n"
+            "All subcommands except init and recover require an admin credential. See "
+            "docs/operations/credentials.md for procedures.",
         .options =
             {{.name = "read",
               .value = "PREFIX…",
-              .help = "keys that the name may read; '' for all",
+              .help = "key prefix that the user may read; '' for all keys",
               .repeats = true},
              {.name = "write",
               .value = "PREFIX…",
-              .help = "keys that it may read and write",
+              .help = "key prefix that the user may read and write",
               .repeats = true},
              {.name = "role",
               .value = "ROLE",
-              .help = "watcher, app, operator or admin (default app)",
+              .help = "the user's role: watcher, app, operator or admin (default app)",
               .choices = "watcher|app|operator|admin"},
              {"expires", "TIME",
-              "how long the key is honoured from now: 90d, or never (the default)"},
-             {"rate", "N", "requests a second at each node (default 0: no limit)"},
-             {"bytes-per-second", "SIZE", "the same for the bytes of requests and replies"},
-             {"grace", "TIME", "rotate: how long the old key is still honoured (default 24h)"},
-             {"out", "FILE", "write the new key file there, instead of printing it"},
-             {"public", "KEY", "use this public key, whose owner keeps its secret key"},
-             {"node-file", "FILE", "the key file of a node"},
+              "validity of the credential from now, for example 90d, or never (default: never; "
+              "rotate and grant keep the current expiry)"},
+             {"rate", "N", "maximum requests per second on each node (default 0: unlimited)"},
+             {"bytes-per-second", "SIZE",
+              "maximum request and reply bytes per second on each node (default 0: unlimited)"},
+             {"grace", "TIME", "rotate: how long the old credential remains valid (default 24h)"},
+             {"out", "FILE", "write the new key file to FILE instead of stdout"},
+             {"public", "KEY", "register this public key instead of generating a key pair"},
+             {"node-file", "FILE", "path of a node's key file"},
              {"from", "FILE",
-              "refresh: ask no node, but take the lines serial and peer of another node's file"},
+              "refresh: copy the serial and peer lines from another node's key file instead of "
+              "querying the cluster"},
              {.name = "force",
               .value = "",
-              .help = "rotate a node's key although another node is away"},
-             {"nodes", "N", "init: how many nodes, or their ids: 2,4,5 (default 3)"}},
-        .examples = {{{"raftbus keys init keys", "for three nodes and an admin"},
+              .help = "rotate a node's credential even if another node is unreachable"},
+             {"nodes", "N",
+              "init: number of nodes, or a list of node IDs such as 2,4,5 (default 3)"}},
+        .examples = {{{"raftbus keys init keys", "create key files for three nodes and an admin"},
                       {"raftbus keys add shop --read config/ --write shop/ --out shop.key",
-                       "a key for a program"},
-                      {"raftbus keys rotate n2 --node-file n2.key", "while the node runs"}}},
+                       "create a user for an application"},
+                      {"raftbus keys rotate n2 --node-file n2.key",
+                       "rotate the credential of a running node"}}},
         .words_max = SIZE_MAX,
         .words = Words::key_actions,
         .offline = keys_offline,

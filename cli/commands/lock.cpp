@@ -30,7 +30,7 @@ std::chrono::microseconds ttl_from(const Options& options) {
     if (ttl < kTtlMin)
         throw Failure(Exit::refused,
                       fmt::format("--ttl {} is too short: the minimum is 2s", options.text("ttl")),
-                      "the lock must be renewed in time; the default is 10s");
+                      "the lock needs time to be renewed; the default is 10s");
     return ttl;
 }
 
@@ -141,7 +141,7 @@ private:
         while (!command.wait(BootClock::time_point::max())) {
         }
         throw Failure(Exit::lock_lost,
-                      fmt::format("the lock {} was lost: {}; the command was ended",
+                      fmt::format("the lock {} was lost: {}; the command was terminated",
                                   in_quotes(session_.options.words[0]), why),
                       "see `raftbus status`; a longer --ttl tolerates longer outages");
     }
@@ -168,7 +168,7 @@ private:
 };
 
 Exit run_lock(Session& session) {
-    if (session.options.words[0].empty()) throw Failure(Exit::refused, "a lock needs a name");
+    if (session.options.words[0].empty()) throw Failure(Exit::refused, "the lock name is empty");
     if (session.options.on("no-wait") && session.options.given("wait"))
         throw Failure(Exit::refused, "--wait and --no-wait cannot be used together");
     watch_signals_to_forward();
@@ -183,37 +183,37 @@ Verb lock_verb() {
             .synopsis = "NAME -- COMMAND [ARGUMENT...]",
             .summary = "run a command while holding an exclusive lock",
             .details =
-                "Waits until the lock is free, runs the command, and releases the lock. The lock "
-                "is the key lock/NAME, whose value names the holder. It is renewed while the "
-                "command runs. If this process dies, the command is killed, and the lock expires "
-                "after --ttl. The same lock on several machines elects a leader: `raftbus get "
-                "lock/NAME` shows who holds it.\n"
-                "\n"
-                "The command finds in RAFTBUS_FENCING_TOKEN a number greater than that of every "
-                "earlier holder. A resource that refuses requests with a smaller token than it has "
-                "already seen is safe even from a holder that was paused for longer than --ttl.\n"
-                "\n"
-                "Signals to this process are forwarded to the command: HUP, INT, QUIT, TERM, USR1, "
-                "USR2 and others that would end it. While this process waits for the lock, they "
-                "end it.\n"
-                "\n"
-                "Exits with the command's exit code, or 128 + the signal's number if a signal "
-                "ended it. Exit 4: the lock was held, and the command was not run. Exit 74: the "
-                "lock was lost, and the command was ended with SIGTERM, then SIGKILL. Exit 126: "
-                "the command cannot be executed. Exit 127: it was not found.",
-            .options =
-                {{.name = "ttl",
-                  .value = "TIME",
-                  .help = "how long the lock outlives its holder (default 10s, at least 2s)"},
-                 {.name = "wait",
-                  .value = "TIME",
-                  .help = "how long to wait for the lock (default: forever)"},
-                 {.name = "no-wait", .value = "", .help = "give up at once if the lock is held"}},
+                "Waits for the lock, runs the command, and releases the lock. The lock is the key "
+                "lock/NAME, whose value identifies the holder, and is renewed while the command "
+                "runs. If the raftbus process dies, the command is killed and the lock expires "
+                "after --ttl. For leader election, take the same lock on several machines; "
+                "`raftbus get lock/NAME` shows the holder.\n\n"
+                "The command receives a fencing token in RAFTBUS_FENCING_TOKEN: a number greater "
+                "than the token of every earlier holder. A resource that rejects tokens lower than "
+                "the highest it has seen is safe even from a holder that was paused for longer "
+                "than --ttl.\n\n"
+                "Terminating signals (HUP, INT, QUIT, TERM, USR1, USR2 and others) are forwarded "
+                "to the command. While raftbus is waiting for the lock, these signals terminate "
+                "raftbus.\n\n"
+                "Exits with the command's exit code, or with 128 + the signal number if a signal "
+                "terminated the command. Other exit codes: 4 the lock was held and the command was "
+                "not run, 74 the lock was lost and the command was terminated (SIGTERM, then "
+                "SIGKILL), 126 the command cannot be executed, 127 the command was not found.",
+            .options = {{.name = "ttl",
+                         .value = "TIME",
+                         .help = "time after which the lock expires unless it is renewed (default "
+                                 "10s, minimum 2s)"},
+                        {.name = "wait",
+                         .value = "TIME",
+                         .help = "how long to wait for the lock (default: forever)"},
+                        {.name = "no-wait",
+                         .value = "",
+                         .help = "fail immediately if the lock is held"}},
             .examples = {{{"raftbus lock nightly -- ./backup.sh", "run one backup at a time"},
                           {"raftbus lock leader --ttl 5s -- ./serve",
-                           "elect a leader: one serves, the others wait"},
+                           "elect a leader: one process serves while the others wait"},
                           {"raftbus lock nightly --no-wait -- ./backup.sh",
-                           "exit 4 if another machine runs it"}}},
+                           "exit with 4 if another process holds the lock"}}},
             .words_min = 2,
             .words_max = 10'000,
             .in_shell = false,

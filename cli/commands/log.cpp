@@ -54,7 +54,7 @@ Value ask_node(Client& client, const std::string& endpoint, const Value::Map& re
     const auto answers = client.ask_each({endpoint}, request, client.timeout());
     if (!answers[0].reply) {
         throw Failure(Exit::unreachable, fmt::format("{}: {}", endpoint, answers[0].reason),
-                      "`raftbus status` shows which nodes answer");
+                      "check the nodes with `raftbus status`");
     }
     return succeeded(*answers[0].reply).body;
 }
@@ -74,11 +74,11 @@ Exit run_one(Session& session) {
     const bool earlier_left_out = !window.from && !entries.empty() && start > first;
     if (earlier_left_out) {
         session.output.note(fmt::format(
-            "these are the newest {} of n{}'s entries {} to {}; see others with --from and --limit",
+            "showing the newest {} of n{}'s entries {} to {}; use --from and --limit to see others",
             entries.size(), node, first, last));
     } else if (!entries.empty() && entries.back()["index"].number() < last) {
         session.output.note(fmt::format(
-            "n{}'s log continues to index {}; see more with --from and --limit", node, last));
+            "n{}'s log continues to index {}; use --from and --limit to see more", node, last));
     }
     return Exit::done;
 }
@@ -111,7 +111,7 @@ Exit run_all(Session& session) {
     session.output.note(differing == 0
                             ? "the logs agree wherever they overlap"
                             : fmt::format("{} entries differ (marked !): they are not committed, "
-                                          "and the leader will overwrite all versions but one",
+                                          "and the leader will overwrite the conflicting ones",
                                           differing));
     return Exit::done;
 }
@@ -123,28 +123,28 @@ Exit run_log(Session& session) {
 }  // namespace
 
 Verb log_verb() {
-    return {
-        .name = "log",
-        .group = "Cluster",
-        .synopsis = "",
-        .summary = "show a node's log, or all nodes' logs side by side",
-        .details =
-            "Shows the newest 1000 entries unless --from or --limit is given. Entries before a "
-            "node's `first` index (raftbus status) were compacted: their effect is in the state.",
-        .options = {{.name = "from",
-                     .value = "INDEX",
-                     .help = "first index to show; 0 for the oldest entry"},
-                    {.name = "limit",
-                     .value = "N",
-                     .help = "maximum number of entries (default 1000)"},
-                    {.name = "all",
-                     .value = "",
-                     .help = "show all nodes' logs side by side, with differences marked"}},
-        .examples = {{{"raftbus log", "the newest entries of one node"},
-                      {"raftbus log -e :7258 --from 1 --limit 20",
-                       "the first entries of another node"},
-                      {"raftbus log --all --limit 30", "compare the nodes' logs"}}},
-        .run = run_log};
+    return {.name = "log",
+            .group = "Cluster",
+            .synopsis = "",
+            .summary = "show a node's Raft log, or compare the logs of all nodes",
+            .details =
+                "Shows the newest 1000 entries unless --from or --limit is given. Entries before a "
+                "node's `first` index (see raftbus status) have been compacted into the state and "
+                "cannot be shown.",
+            .options = {{.name = "from",
+                         .value = "INDEX",
+                         .help = "first index to show; 0 for the oldest entry"},
+                        {.name = "limit",
+                         .value = "N",
+                         .help = "maximum number of entries (default 1000)"},
+                        {.name = "all",
+                         .value = "",
+                         .help = "show all nodes' logs side by side, with differences marked"}},
+            .examples = {{{"raftbus log", "show the newest entries of one node"},
+                          {"raftbus log -e :7258 --from 1 --limit 20",
+                           "show the first entries of a specific node"},
+                          {"raftbus log --all --limit 30", "compare the nodes' logs"}}},
+            .run = run_log};
 }
 
 }  // namespace raftbus::cli

@@ -44,13 +44,15 @@ std::uint64_t member_from(std::string_view word) {
     std::string_view digits = word;
     if (digits.starts_with('n')) digits.remove_prefix(1);
     const auto node = number_from(digits);
-    if (!node || *node == 0) refuse("members", word, "is not a node", "write 4 or n4");
+    if (!node || *node == 0)
+        refuse("members", word, "is not a node ID", "use an ID such as 4 or n4");
     return *node;
 }
 
 std::string endpoint_from(const std::string& where, const std::string& word) {
     const auto endpoint = parse_reachable(word);
-    if (!endpoint) refuse(where, word, endpoint.error().message, "write tcp://10.0.0.4:7239");
+    if (!endpoint)
+        refuse(where, word, endpoint.error().message, "use an address such as tcp://10.0.0.4:7239");
     return endpoint->text();
 }
 
@@ -63,7 +65,7 @@ Value::Map addresses_from(const Options& options) {
                                    endpoint_from(setting->where, setting->value));
     if (addresses.empty())
         throw Failure(Exit::refused, "members update needs a new address",
-                      "give its address for peers, for clients or both: --peer tcp://10.0.0.5:7239 "
+                      "give a new peer address, client address or both: --peer tcp://10.0.0.5:7239 "
                       "--client tcp://10.0.0.5:7238");
     return addresses;
 }
@@ -121,7 +123,7 @@ std::vector<Step> plan_replace(Session& session, std::vector<Known> members, std
                                std::uint64_t fresh) {
     if (old == fresh)
         refuse("members replace", fmt::format("{0} {0}", old), "a node cannot replace itself",
-               "NEW is a learner that is running: `raftbus members` lists them");
+               "NEW must be a running learner; `raftbus members` lists the learners");
     const Known* joined = find(members, fresh);
     if (joined == nullptr)
         throw Failure(Exit::refused, fmt::format("n{} is not a member of this cluster", fresh),
@@ -130,10 +132,10 @@ std::vector<Step> plan_replace(Session& session, std::vector<Known> members, std
                                   fresh, session.client->preferred()));
     if (!answers(session, joined->client))
         throw Failure(Exit::unreachable,
-                      fmt::format("n{} does not answer at {}: nothing was changed", fresh,
+                      fmt::format("n{} does not respond at {}; nothing was changed", fresh,
                                   joined->client.empty() ? "any address known to the cluster"
                                                          : short_form(joined->client)),
-                      "start it first: it must run before it can replace another node");
+                      "start it first: a node must be running before it can replace another");
     std::vector<Step> steps;
     const bool votes = joined->voter;
     if (!votes) steps.push_back(step(members, "PROMOTE", fresh));
@@ -145,13 +147,14 @@ std::vector<Step> plan(Session& session, std::vector<Known> members) {
     const std::vector<std::string>& words = session.options.words;
     const auto takes = [&](std::size_t count, std::string_view synopsis) {
         if (words.size() != count)
-            throw Failure(Exit::refused, fmt::format("members {} takes {}", words[0], synopsis),
+            throw Failure(Exit::refused, fmt::format("members {} expects {}", words[0], synopsis),
                           "see raftbus members --help");
     };
     for (const std::string_view name : {"peer", "client"})
         if (words[0] != "update" && session.options.given(name))
-            refuse("members", words[0], fmt::format("takes no --{}", name),
-                   "only members update does; members add takes the addresses as plain arguments");
+            refuse("members", words[0], fmt::format("does not accept --{}", name),
+                   "only members update accepts this option; members add takes the addresses as "
+                   "arguments");
     if (words[0] == "update") {
         takes(2, "NODE, and --peer, --client or both");
         return {step(members, "UPDATE", member_from(words[1]), addresses_from(session.options))};
@@ -226,35 +229,33 @@ Verb members_verb() {
         .synopsis =
             "[add NODE PEER CLIENT | remove NODE | promote NODE | demote NODE | "
             "replace OLD NEW | update NODE --peer ENDPOINT --client ENDPOINT]",
-        .summary = "list the cluster's members; add, remove, promote, demote, replace or move one",
+        .summary = "list or change the cluster's members",
         .details =
-            "add: NODE joins as a learner, and becomes a voter once it has caught up (unless "
+            "add: add NODE as a learner, and promote it to a voter once it has caught up (unless "
             "--learner is given). A node that is started with --join adds itself.\n"
-            "remove: the node leaves the cluster. Its id is never used again.\n"
-            "promote: a learner becomes a voter. Returns once it votes.\n"
-            "demote: a voter becomes a learner, and votes again once it has caught up (unless "
-            "--learner is given).\n"
-            "replace: NEW, a running learner, is promoted, and only then OLD is removed.\n"
-            "update: the node has new addresses. A node that is started with a changed --peers, "
-            "--peer or --client reports them itself.\n"
-            "A change that is already in effect succeeds.",
-        .options = {{.name = "peer",
-                     .value = "ENDPOINT",
-                     .help = "update: the node's new address for the other nodes"},
-                    {.name = "client",
-                     .value = "ENDPOINT",
-                     .help = "update: the node's new address for clients"},
-                    {.name = "learner",
-                     .value = "",
-                     .help = "add, demote: keep the node a learner"},
-                    {.name = "dry-run",
-                     .value = "",
-                     .help = "only show the steps, with the voters and the quorum after each"}},
-        .examples = {{{"raftbus members -o json", "ids, kinds and addresses as JSON"},
+            "remove: remove NODE from the cluster. Its ID cannot be reused.\n"
+            "promote: make a learner a voter, and wait until the change is complete.\n"
+            "demote: make a voter a learner. The node is promoted again once it has caught up "
+            "(unless --learner is given).\n"
+            "replace: promote NEW, which must be a running learner, and then remove OLD.\n"
+            "update: change the addresses of NODE. A node that is restarted with a different "
+            "--peers, --peer or --client reports its new addresses automatically.\n"
+            "Repeating a change that is already in effect succeeds.",
+        .options =
+            {{.name = "peer", .value = "ENDPOINT", .help = "update: the node's new peer address"},
+             {.name = "client",
+              .value = "ENDPOINT",
+              .help = "update: the node's new client address"},
+             {.name = "learner", .value = "", .help = "add, demote: keep the node as a learner"},
+             {.name = "dry-run",
+              .value = "",
+              .help = "show the steps, with the voters and quorum after each, without changing "
+                      "anything"}},
+        .examples = {{{"raftbus members -o json", "list IDs, kinds and addresses as JSON"},
                       {"raftbus members update 2 --peer tcp://10.0.0.5:7239",
-                       "tell the cluster that n2 has moved"},
+                       "change the peer address of n2"},
                       {"raftbus members replace 2 4 --dry-run",
-                       "show the steps without taking them"}}},
+                       "preview the replacement of n2 by n4"}}},
         .words_max = 4,
         .words = Words::changes,
         .run = run_members};

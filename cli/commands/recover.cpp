@@ -50,14 +50,15 @@ std::string endpoint_from(const Options& options, std::string_view name) {
     const auto endpoint = parse_reachable(setting->value);
     if (!endpoint)
         refuse(setting->where, setting->value, endpoint.error().message,
-               fmt::format("write --{} tcp://10.0.0.5:7239", name));
+               fmt::format("use an address such as --{} tcp://10.0.0.5:7239", name));
     return endpoint->text();
 }
 
 NewAddress new_address(const Options& options) {
     const NewAddress address{endpoint_from(options, "peer"), endpoint_from(options, "client")};
     if (!address.peer.empty() && address.peer == address.client)
-        refuse("--client", address.client, "is also --peer's address", "each needs its own port");
+        refuse("--client", address.client, "is the same address as --peer",
+               "use a different port for each");
     return address;
 }
 
@@ -77,7 +78,7 @@ void remember(Disk& disk, const Inspection& found, const NewAddress& address) {
     own.at = address.peer;
     own.news = false;
     if (!save_own_address(disk, own))
-        throw Failure(Exit::refused, "no room on the disk for the new address",
+        throw Failure(Exit::refused, "not enough disk space to store the new address",
                       "free some space, and start the node with --peer " + address.peer);
 }
 
@@ -85,35 +86,33 @@ void tell_plan(const Output& output, const Inspection& found, const SoleSurvivor
     const std::uint64_t certain = found.state ? found.state->applied.index.value : 0;
     const std::uint64_t last = plan.end.value;
     output.out << fmt::format(
-        "what would be done:\n"
+        "planned changes:\n"
         "  node {0} becomes the only voter of its cluster, with entry {1} of term {2}\n"
-        "  removed for good, and refused if they come back: {3}\n"
+        "  removed permanently, and rejected if they return: {3}\n"
         "  other nodes reach node {0} at {6}\n"
-        "what that means:\n"
-        "  entries up to {4} are certain: they are in the state\n"
+        "consequences:\n"
+        "  entries up to {4} are committed and already in the state\n"
         "  {5}\n"
-        "  writes that other nodes acknowledged and this node never received are lost. Run\n"
-        "  raftbus check on all survivors, and choose the one whose last entry has the highest\n"
-        "  term; among equals, the one with the longest log\n"
-        "  new revisions are far above all earlier ones. Sessions and watches of clients end\n"
-        "  with an error that says that the cluster was recovered\n"
-        "  with keys: all names but admins are suspended until raftbus keys resume. An admin\n"
-        "  whose revocation this node has missed is an admin again\n"
-        "Nothing was changed. Repeat the command with --yes to do it\n",
+        "  acknowledged writes that this node never received are lost. Run raftbus check on all\n"
+        "  surviving nodes, and choose the one whose last entry has the highest term;\n"
+        "  if the terms are equal, choose the longest log\n"
+        "  new revisions are much higher than all earlier ones. Client sessions and watches end\n"
+        "  with an error that reports the recovery\n"
+        "  in a secured cluster, all users except admins are suspended until raftbus keys resume.\n"
+        "  An admin whose revocation this node missed becomes an admin again\n"
+        "Nothing was changed. Repeat the command with --yes to perform the recovery.\n",
         found.identity->node.value, plan.index.value, plan.term.value, removed_text(plan), certain,
-        last > certain
-            ? fmt::format(
-                  "entries {} to {} may have been committed or not: they are kept, and take effect",
-                  certain + 1, last)
-            : std::string("the log has no entries after that"),
+        last > certain ? fmt::format("entries {} to {} may or may not have been committed; they "
+                                     "are kept and will be applied",
+                                     certain + 1, last)
+                       : std::string("the log has no later entries"),
         plan.configuration.members.front().peer);
 }
 
 void refuse_damaged(const Inspection& found) {
     if (!found.sound())
-        throw Failure(Exit::refused, "the cluster cannot continue with damaged data",
-                      "choose another survivor; if there is none, restore a backup into a new "
-                      "cluster");
+        throw Failure(Exit::refused, "cannot recover the cluster from damaged data",
+                      "choose another surviving node, or restore a backup into a new cluster");
 }
 
 Exit run_recover(Session& session) {
@@ -148,17 +147,19 @@ Exit run_recover(Session& session) {
             print_json(session.output, record(found, *plan, yes));
         } else if (yes) {
             session.output.out << fmt::format(
-                "done: node {} is the only voter. Start it, then add nodes with --join and ids "
-                "that were never used.\nRemoved nodes: {}. Empty their data directories before you "
-                "use them again.\nWith keys: read raftbus keys list, and repeat each revocation of "
-                "an admin that this node has missed\n",
+                "done: node {} is the only voter. Start it, then add nodes with --join and IDs "
+                "that were never used.\n"
+                "Removed nodes: {}. Empty their data directories before you reuse them.\n"
+                "In a secured cluster, check raftbus keys list, and repeat any admin revocation "
+                "that this node missed.\n",
                 found.identity->node.value, removed_text(*plan));
         } else {
             tell_plan(session.output, found, *plan);
         }
         return Exit::done;
     } catch (const DiskFailed& failed) {
-        throw Failure(Exit::refused, failed.what(), "the disk has failed: check it first");
+        throw Failure(Exit::refused, failed.what(),
+                      "the disk has failed; check it before you retry");
     }
 }
 
@@ -166,36 +167,38 @@ Exit run_recover(Session& session) {
 
 Verb recover_verb() {
     std::vector<OptionSpec> options = offline_options();
-    options.push_back({.name = "yes", .value = "", .help = "do it, instead of only describing it"});
+    options.push_back(
+        {.name = "yes", .value = "", .help = "perform the recovery instead of only describing it"});
     options.push_back({.name = "peer",
                        .value = "ENDPOINT",
-                       .help = "this node's address for other nodes, if it has changed"});
+                       .help = "this node's new peer address, if it has changed"});
     options.push_back({.name = "client",
                        .value = "ENDPOINT",
-                       .help = "this node's address for clients, if it has changed"});
-    return {
-        .name = "recover",
-        .group = "Maintenance",
-        .synopsis = "DIR",
-        .summary = "continue with a single survivor when the majority is lost for good",
-        .details =
-            "The last resort: acknowledged writes may be lost. DIR is the data directory of the "
-            "survivor with the newest log; that node must be stopped. Without --yes nothing is "
-            "changed. With --yes this node becomes the only voter. All others are removed, and "
-            "refused for good, even if they come back.\n"
-            "Then start the node, and add new nodes with --join and new ids. Other survivors join "
-            "in the same way, with an empty data directory. The cluster keeps its name and its "
-            "keys. If the survivor has moved, give its new addresses with --peer and --client.",
-        .options = std::move(options),
-        .examples = {{{"raftbus check n1; raftbus check n3",
-                       "find the survivor with the newest log"},
-                      {"raftbus recover n1", "show what it would do"},
-                      {"raftbus recover n1 --yes", "do it"}}},
-        .words_min = 1,
-        .words_max = 1,
-        .speaks_to_cluster = false,
-        .in_shell = false,
-        .run = run_recover};
+                       .help = "this node's new client address, if it has changed"});
+    return {.name = "recover",
+            .group = "Maintenance",
+            .synopsis = "DIR",
+            .summary = "recover from permanent quorum loss, using one surviving node",
+            .details =
+                "Use this command only as a last resort: acknowledged writes may be lost. DIR is "
+                "the data directory of the surviving node with the newest log; that node must be "
+                "stopped. Without --yes, nothing is changed. With --yes, the node becomes the only "
+                "voter. All other nodes are removed permanently, and are rejected if they return.\n"
+                "Afterwards, start the node, and add nodes with --join and new IDs. Other "
+                "survivors must also join with a new ID and an empty data directory. The cluster "
+                "keeps its name and credentials, but users other than admins are suspended until "
+                "raftbus keys resume. If the node has moved, pass its new addresses with --peer "
+                "and --client. See docs/operations/recovery.md.",
+            .options = std::move(options),
+            .examples = {{{"raftbus check n1; raftbus check n3",
+                           "find the surviving node with the newest log"},
+                          {"raftbus recover n1", "preview the recovery"},
+                          {"raftbus recover n1 --yes", "perform the recovery"}}},
+            .words_min = 1,
+            .words_max = 1,
+            .speaks_to_cluster = false,
+            .in_shell = false,
+            .run = run_recover};
 }
 
 }  // namespace raftbus::cli

@@ -57,8 +57,8 @@ private:
         if (!fs::is_directory(directory_, error)) {
             if (!session_.options.given("node"))
                 throw Failure(Exit::refused, "there is no directory " + directory_,
-                              "name the node's data directory; if all of it is lost, name the node "
-                              "with --node");
+                              "pass the node's data directory; if the directory is lost, also pass "
+                              "the node's ID with --node");
             return;
         }
         const auto disk = opened(open_disk_to_read(directory_));
@@ -72,7 +72,7 @@ private:
                       rebuilding && !found_.state
                           ? "the directory is already repaired: start the node"
                           : "nothing is damaged: start the node",
-                      "use --force to rebuild it from its peers nevertheless");
+                      "use --force to rebuild the node from its peers anyway");
     }
 
     // ---- the cluster
@@ -87,23 +87,23 @@ private:
         node_ = node_to_repair();
         if (found_.identity && found_.identity->cluster != cluster_)
             throw Failure(Exit::refused,
-                          fmt::format("{} belongs to cluster {}, and the node at {} to {}",
+                          fmt::format("{} belongs to cluster {}, but the node at {} belongs to {}",
                                       directory_, in_quotes(found_.identity->cluster),
                                       short_form(client_.preferred()), in_quotes(cluster_)),
-                          "give --endpoints of the right cluster");
+                          "pass the --endpoints of the correct cluster");
         members_ = ask({{"op", "MEMBERS"}}, Effect::reads);
         const Value& self = member(node_);
         if (self.empty())
             throw Failure(Exit::refused,
                           fmt::format("node {} is not a member of cluster {}", node_.value,
                                       in_quotes(cluster_)),
-                          "an id that was removed is never used again: empty the directory, and "
-                          "start a node with --join and another --id");
+                          "the ID of a removed node cannot be reused: empty the directory, and "
+                          "start a node with --join and a new --id");
         refuse_if_it_runs(std::string(self["client"].text()));
         if (only_voter())
             throw Failure(
                 Exit::refused,
-                fmt::format("node {} is the only voter: no other node has what it has lost",
+                fmt::format("node {} is the only voter, so no other node has a copy of its data",
                             node_.value),
                 "restore a backup into a new cluster; `raftbus check` shows what can still be "
                 "read");
@@ -115,13 +115,13 @@ private:
         const auto given = session_.options.number("node");
         if (!found_.identity) {
             if (!given || *given == 0)
-                throw Failure(Exit::refused, directory_ + " does not say which node it belongs to",
-                              "name the node with --node");
+                throw Failure(Exit::refused, directory_ + " does not identify its node",
+                              "pass the node's ID with --node");
             return NodeId(static_cast<std::uint32_t>(*given));
         }
         if (given && *given != found_.identity->node.value)
             throw Failure(Exit::refused,
-                          fmt::format("{} belongs to node {}, but --node says {}", directory_,
+                          fmt::format("{} belongs to node {}, but --node is {}", directory_,
                                       found_.identity->node.value, *given));
         return found_.identity->node;
     }
@@ -149,7 +149,7 @@ private:
         if (!answer.reply || answer.reply->body["node"].number() != node_.value) return;
         throw Failure(
             Exit::refused,
-            fmt::format("node {} is running, and answers at {}", node_.value, short_form(client)),
+            fmt::format("node {} is still running at {}", node_.value, short_form(client)),
             "stop it first, and make sure that this is its data directory");
     }
 
@@ -158,10 +158,9 @@ private:
         if (reply.ok()) return;
         throw Failure(
             Exit::not_executed,
-            fmt::format(
-                "{}: no majority of the voters answers, and a node cannot be rebuilt without one",
-                reply.error()),
-            "start the other nodes; if a majority is lost for good, see `raftbus recover`");
+            fmt::format("{}: no quorum of voters responds, and rebuilding a node requires a quorum",
+                        reply.error()),
+            "start the other nodes; if the quorum is lost permanently, see `raftbus recover`");
     }
 
     // ---- the steps
@@ -172,7 +171,7 @@ private:
                         {"learner", learner_},
                         {"disk", disk_}},
                        Effect::writes);
-        session_.output.note(fmt::format("node {} is a learner for now", node_.value));
+        session_.output.note(fmt::format("node {} is temporarily a learner", node_.value));
     }
 
     // Commits a write without the node, which is down. Before the node counts again, its log must
@@ -202,7 +201,7 @@ private:
         identity.rejoin_term = rejoin_term_;
         identity.disk = disk_;
         if (!save_identity(*lock_, identity))
-            throw Failure(Exit::refused, "no room on the disk for the file identity",
+            throw Failure(Exit::refused, "not enough disk space to write the identity file",
                           "free some space, and try again");
     }
 
@@ -242,11 +241,11 @@ private:
 
     Exit tell_plan() const {
         session_.output.out << fmt::format(
-            "what would be done:\n"
+            "planned changes:\n"
             "  the cluster makes node {0} a learner, and commits a write without it\n"
-            "  {1} is marked: node {0} does not vote until its log has that write\n"
+            "  {1} is marked so that node {0} does not vote until its log contains that write\n"
             "  its log and state are moved to {1}/damaged-…\n"
-            "Then start the node: its peers send it everything, and make it a voter again\n",
+            "Then start the node: it copies the data from its peers and becomes a voter again.\n",
             node_.value, directory_);
         return Exit::done;
     }
@@ -259,12 +258,12 @@ private:
                       {"rejoin_at", rejoin_at_.value},
                       {"rejoin_term", rejoin_term_.value},
                       {"moved_to", aside_}},
-                     fmt::format("repaired: {}. Start node {} now: its peers send it everything, "
-                                 "and it votes again once it has caught up",
+                     fmt::format("repaired: {}. Start node {} now: it copies the data from its "
+                                 "peers, and votes again once it has caught up",
                                  moved, node_.value));
         if (session_.client->key())
             session_.output.note(
-                "before that, bring its key file up to date: raftbus keys refresh --node-file "
+                "before you start the node, update its key file: raftbus keys refresh --node-file "
                 "FILE");
     }
 
@@ -290,7 +289,8 @@ Exit run_repair(Session& session) {
     try {
         return Repair(session, session.options.words[0]).run();
     } catch (const DiskFailed& failed) {
-        throw Failure(Exit::refused, failed.what(), "the disk has failed: check it first");
+        throw Failure(Exit::refused, failed.what(),
+                      "the disk has failed; check it before you retry");
     } catch (const fs::filesystem_error& failed) {
         throw Failure(Exit::refused, failed.what(), "fix this, and try again");
     }
@@ -303,25 +303,24 @@ Verb repair_verb() {
         .name = "repair",
         .group = "Maintenance",
         .synopsis = "DIR",
-        .summary = "prepare a node whose data is damaged or lost to be rebuilt by its peers",
+        .summary = "prepare a node with damaged or lost data to be rebuilt from its peers",
         .details =
-            "The node must be stopped, and a majority of the others must run. The node is demoted "
-            "to a learner, and what is in its data directory is moved to DIR/damaged-DATE. When "
-            "you start it, its peers send it everything, and make it a voter again once it has "
-            "caught up. It keeps its id. If the repair is interrupted, repeat it. The last voter "
-            "cannot be rebuilt: see raftbus recover and raftbus restore.",
+            "The node must be stopped, and a quorum of the other voters must be running. The "
+            "command demotes the node to a learner and moves the contents of its data directory to "
+            "DIR/damaged-DATE. When you start the node, it copies the data from its peers, and "
+            "becomes a voter again once it has caught up. The node keeps its ID. If the repair is "
+            "interrupted, run it again. A cluster's only voter cannot be rebuilt: see raftbus "
+            "recover and raftbus restore.",
         .options =
             {{.name = "force", .value = "", .help = "repair the node even if nothing is damaged"},
-             {.name = "dry-run", .value = "", .help = "only show what would be done"},
+             {.name = "dry-run", .value = "", .help = "show the steps without changing anything"},
              {.name = "node",
               .value = "N",
-              .help =
-                  "the node that the directory belongs to, if the directory no longer says so"}},
+              .help = "ID of the node, if the directory is empty or its identity file is damaged"}},
         .examples = {{{"raftbus repair ./raftbus-data/n1 -e 10.0.0.2:7238",
-                       "with the help of the node at this address"},
-                      {"raftbus repair n1 --dry-run",
-                       "show what is damaged, and what would be done"},
-                      {"raftbus repair n1 --node 1", "the directory is empty: it was node 1's"}}},
+                       "repair n1, contacting the cluster at this address"},
+                      {"raftbus repair n1 --dry-run", "show the damage and the planned steps"},
+                      {"raftbus repair n1 --node 1", "rebuild node 1, whose directory is empty"}}},
         .words_min = 1,
         .words_max = 1,
         .in_shell = false,

@@ -38,7 +38,7 @@ std::vector<std::string> complete_line(const std::string& before, std::size_t& s
 }
 
 Exit run_shell(Session& session) {
-    if (session.runner.in_shell()) throw Failure(Exit::refused, "this is already the shell");
+    if (session.runner.in_shell()) throw Failure(Exit::refused, "the shell is already open");
     if (!session.runner.terminal().in) {
         const LineSource lines = [](const std::string&) -> std::optional<std::string> {
             std::string line;
@@ -48,7 +48,7 @@ Exit run_shell(Session& session) {
         return Shell(session, lines, false).run();
     }
     session.output.note("raftbus " RAFTBUS_VERSION
-                        ": help lists the commands, menu shows the common ones, exit leaves");
+                        ": type help for all commands, menu for common ones, exit to quit");
     Client* client = session.client;
     LineEditor editor(history_file(session.runner.environment()),
                       [client](const std::string& before, std::size_t& start) {
@@ -62,22 +62,23 @@ Exit run_shell(Session& session) {
 }  // namespace
 
 Verb shell_verb() {
-    return {.name = "shell",
-            .group = "Watching",
-            .synopsis = "",
-            .summary = "type commands at a prompt, with history and completion",
-            .details =
-                "The prompt shows the node that answers, its role and its term. Tab completes "
-                "commands, options and keys. Words are quoted as in redis-cli: \"two words\", "
-                "\"\\x41\". `menu` offers the common commands by number. Lines can also come from "
-                "a pipe: then the exit code is that of the first line that failed.",
-            .options = {},
-            .examples = {{{"raftbus shell", "or just: raftbus"},
-                          {"raftbus shell -e 10.0.0.7 -o json", "the options apply to every line"},
-                          {"printf 'set a 1\\nget a\\n' | raftbus shell",
-                           "run commands from a script"}}},
-            .in_shell = true,
-            .run = run_shell};
+    return {
+        .name = "shell",
+        .group = "Inspection",
+        .synopsis = "",
+        .summary = "open an interactive shell with history and completion",
+        .details =
+            "The prompt shows the connected node, its role and its term. Tab completes commands, "
+            "options and keys. Quote arguments as in redis-cli: \"two words\", \"\\x41\". `menu` "
+            "shows a numbered menu of common commands. The shell also reads commands from a pipe, "
+            "and then exits with the code of the first line that failed.",
+        .options = {},
+        .examples = {{{"raftbus shell", "open the shell; raftbus without arguments also opens it"},
+                      {"raftbus shell -e 10.0.0.7 -o json", "apply these options to every command"},
+                      {"printf 'set a 1\\nget a\\n' | raftbus shell",
+                       "run commands from a script"}}},
+        .in_shell = true,
+        .run = run_shell};
 }
 
 }  // namespace raftbus::cli

@@ -43,24 +43,24 @@ Exit run_console(Session& session, const SimSettings& settings) {
         return SimConsole(session, settings, lines, false).run();
     }
     session.output.note(
-        "time passes only while a command runs: run 2s, set k v; help lists the commands");
+        "virtual time advances only while a command runs, such as run 2s or set k v; type help for "
+        "all commands");
     LineEditor editor({}, complete);
     const LineSource lines = [&](const std::string& prompt) { return editor.read(prompt); };
     return SimConsole(session, settings, lines, true).run();
 }
 
 constexpr std::string_view kDetails =
-    "Runs the same actors as `raftbus node` in one thread, on a simulated network, disks, clocks "
-    "and clients. The same seed makes the same run on every machine. Rules are checked after every "
-    "step. In the end all faults heal, the cluster must recover, and what clients were told must "
-    "be linearizable. A failure is printed with the messages before it and the command that "
-    "replays it; --trace and the options that select messages show all of them.\n"
-    "--interactive steps the cluster by hand, also from a pipe, without faults and clients unless "
-    "you ask for them: run 2s, set k v, kill 2, cut 1,2|3, heal, show; help lists all commands.\n"
-    "Exit 0: passed. Exit 10: a rule was broken, or clients were told something impossible. Exit "
-    "11: no progress. Exit 12: a check inside an actor failed. Exit 13: the history was too hard "
-    "to judge. Of several failures the gravest decides: 10, 12, 11, 13. Exit 130: interrupted "
-    "before anything failed.";
+    "Runs the same actors as `raftbus node` in one thread, with a simulated network, disks, clocks "
+    "and clients. A seed produces the same run on every machine. Invariants are checked after "
+    "every step. At the end, all faults are healed, the cluster must recover, and the client "
+    "history must be linearizable. A failure is printed with the preceding messages and a command "
+    "that reproduces it. --trace prints all messages, and the filter options select among them.\n"
+    "--interactive lets you control the cluster from a prompt or a pipe, by default without faults "
+    "or clients: run 2s, set k v, kill 2, cut 1,2|3, heal, show. Type help for all commands.\n"
+    "Exit codes: 0 passed, 10 an invariant or linearizability was violated, 11 no progress, 12 an "
+    "assertion in an actor failed, 13 the linearizability check was inconclusive, 130 interrupted "
+    "before any failure. With several failures, the order of precedence is 10, 12, 11, 13.";
 
 std::string meanings_of_faults() {
     std::string text = "\n\nFaults, for --faults and --without:";
@@ -85,12 +85,13 @@ Verb sim_verb() {
     return {.name = "sim",
             .group = "Running",
             .synopsis = "",
-            .summary = "simulate a whole cluster in virtual time, under faults drawn from a seed",
+            .summary = "simulate a cluster in virtual time, with faults chosen by a seed",
             .details = details,
             .options = sim_option_specs(),
-            .examples = {{{"raftbus sim", "watch a run of a random seed"},
+            .examples = {{{"raftbus sim", "run a random seed"},
                           {"raftbus sim --seeds 1..1000 --nodes 5", "search for a failure"},
-                          {"raftbus sim --interactive --nodes 3", "step the cluster by hand"}}},
+                          {"raftbus sim --interactive --nodes 3",
+                           "control the cluster from a prompt"}}},
             .speaks_to_cluster = false,
             .in_shell = false,
             .run = run_sim};

@@ -38,7 +38,8 @@ public:
             survey(*session.client, std::min<Duration>(session.client->timeout(), 2s));
         for (const NodeId node : wanted_)
             if (std::ranges::count(views, node.value, &NodeView::node) == 0)
-                refuse("--node", to_text(node), "is not a member", "raftbus members lists them");
+                refuse("--node", to_text(node), "is not a member",
+                       "raftbus members lists the members");
         if (query.past_us) query.past_us += (Clock::now() - began) / 1us;
         source.emplace(*session.client, query);
         connect(views);
@@ -49,7 +50,7 @@ public:
         }
         if (connected.empty())
             throw Failure(Exit::unreachable, "no node can be traced" + whys,
-                          "raftbus status shows which nodes run");
+                          "check the nodes with raftbus status");
     }
 
     void look_for_the_missing() {
@@ -108,7 +109,7 @@ void trace_live(Session& session) {
     for (const OrderedEvent& gap : nodes.gaps) sink.add(gap);
     if (!span && !options.given("count"))
         session.output.note(
-            fmt::format("stops {}with Ctrl-C; -n and --for change that",
+            fmt::format("stops {}on Ctrl-C; use -n or --for to change this",
                         endless ? "" : fmt::format("after {} events or ", kDefaultCount)));
 
     TraceMerge merge(kReorderWindow);
@@ -144,7 +145,7 @@ std::vector<OrderedEvent> recall_events(Session& session, const TraceQuery& quer
         throw_if_interrupted();
     }
     for (const NodeId node : awaited)
-        nodes.gaps.push_back(trace_gap(node, "it has not sent all that it recorded"));
+        nodes.gaps.push_back(trace_gap(node, "it did not send all recorded events"));
     std::vector<OrderedEvent> events = merge.take_all();
     events.insert(events.begin(), nodes.gaps.begin(), nodes.gaps.end());
     return events;
@@ -166,7 +167,8 @@ void trace_last(Session& session) {
 void trace_around(Session& session) {
     const std::string& name = session.options.words[1];
     const auto request = request_from_text(name);
-    if (!request) refuse("trace around", name, "is not a request", "it looks like n1-7f3a-42");
+    if (!request)
+        refuse("trace around", name, "is not a request ID", "a request ID looks like n1-7f3a-42");
     const std::vector<OrderedEvent> events = recall_events(session, {.past_us = kIndexEnd});
     std::set<std::int64_t> times;
     for (const OrderedEvent& ordered : events)
@@ -181,8 +183,8 @@ void trace_around(Session& session) {
     sink.finish();
     add_recordings(session, sink);
     if (times.empty())
-        throw Failure(Exit::answered_no, "no recorder has " + name,
-                      "it is too long ago, or it travelled in a batch under another's name");
+        throw Failure(Exit::answered_no, "no node has recorded events for " + name,
+                      "the request is too old, or was sent in a batch under another request's ID");
 }
 
 void trace_read(Session& session) {
@@ -192,7 +194,7 @@ void trace_read(Session& session) {
     for (auto event = file.next(); event && !sink.full(); event = file.next())
         sink.add({std::move(*event)});
     if (!sink.full() && file.broke_off())
-        session.output.note(path + " breaks off here: the rest cannot be read");
+        session.output.note(path + " is truncated; the rest cannot be read");
     sink.finish();
 }
 
@@ -217,11 +219,11 @@ void trace_diff(Session& session) {
     std::uint64_t same = 0;
     std::optional<TraceEvent> a, b;
     while (a = one.next(), b = other.next(), a && b && essence(*a) == essence(*b)) ++same;
-    if (one.file.broke_off() && !a) output.note(words[1] + " breaks off");
-    if (other.file.broke_off() && !b) output.note(words[2] + " breaks off");
+    if (one.file.broke_off() && !a) output.note(words[1] + " is truncated");
+    if (other.file.broke_off() && !b) output.note(words[2] + " is truncated");
     if (!a && !b && same == 0)
         throw Failure(Exit::refused, "neither file has an event to compare",
-                      "raftbus trace read FILE shows what the filters leave");
+                      "raftbus trace read FILE shows which events match the filters");
     if (!a && !b)
         return print_record(output, {{"same", same}},
                             fmt::format("all {} events are the same", same));
@@ -231,7 +233,7 @@ void trace_diff(Session& session) {
                   {"b", b ? event_record(*b) : Value()}},
                  fmt::format("< {}\n> {}", a ? event_line(output, *a) : "(the end)",
                              b ? event_line(output, *b) : "(the end)"));
-    throw Failure(Exit::answered_no, fmt::format("they differ after {} events", same));
+    throw Failure(Exit::answered_no, fmt::format("the files differ after {} events", same));
 }
 
 struct TraceAction {
@@ -271,21 +273,22 @@ Exit run_trace(Session& session) {
     const std::size_t given = std::max<std::size_t>(options.words.size(), 1) - 1;
     const std::size_t most = split(action.takes, ' ').size();
     if (given > most || given + (action.takes.ends_with(']') ? 1 : 0) < most)
-        throw wrong(fmt::format("takes {}", action.takes.empty() ? "no arguments" : action.takes));
+        throw wrong(
+            fmt::format("expects {}", action.takes.empty() ? "no arguments" : action.takes));
     for (const std::string& name : split(action.without, ' '))
-        if (options.given(name)) throw wrong("takes no --" + name);
+        if (options.given(name)) throw wrong("does not accept --" + name);
     if (action.name == "record" && !options.given("write")) throw wrong("needs -w FILE");
     const std::string view = options.text("view", "text");
     if (view != "text" && (options.given("write") || session.output.format == Format::json))
-        refuse("--view", view, "goes with neither -w nor -o json");
+        refuse("--view", view, "cannot be used with -w or -o json");
     if (view == "path" &&
         (action.name != "read" || !options.given("request") || options.given("count")))
-        refuse("--view", view, "is for one request in a file",
-               "write raftbus trace read FILE --request ID --view path");
+        refuse("--view", view, "requires a single request in a trace file",
+               "use raftbus trace read FILE --request ID --view path");
     if (view == "otlp" && !options.given("request"))
-        refuse("--view", view, "is for one request", "add --request ID");
+        refuse("--view", view, "requires a single request", "add --request ID");
     if (view == "perfetto" && session.output.out_terminal)
-        refuse("--view", view, "is binary", "add > run.pftrace");
+        refuse("--view", view, "is a binary format", "redirect the output: > run.pftrace");
     action.run(session);
     return Exit::done;
 }
@@ -301,17 +304,17 @@ std::vector<OptionSpec> trace_options() {
          {.name = "for", .value = "TIME", .help = "stop after this time, for example 10s"},
          {.name = "rate",
           .value = "N",
-          .help = "events a second from each node; it counts the rest (default 2000; 0, and with "
-                  "--key: no limit)"},
+          .help = "maximum events per second from each node; excess events are only counted "
+                  "(default 2000; unlimited with 0 or with --key)"},
          {.name = "view",
           .value = "VIEW",
-          .help = "text; ladder: a column for each node; tree: by cause; path: where one --request "
-                  "spent its time; for other tools: mermaid, perfetto, shiviz, otlp",
+          .help = "text, ladder (one column per node), tree (by cause), path (where one --request "
+                  "spent its time), or an export format: mermaid, perfetto, shiviz, otlp",
           .choices = "text|ladder|tree|path|mermaid|perfetto|shiviz|otlp"},
          {.name = "values",
           .value = "",
-          .help = "live: add keys and values to the lines that name entries; they are read from "
-                  "the log, with your key"},
+          .help =
+              "live: show the keys and values of log entries, which are read with your credential"},
          {.name = "write",
           .value = "FILE",
           .help = "write the events to a new file",
@@ -322,41 +325,43 @@ std::vector<OptionSpec> trace_options() {
 }  // namespace
 
 Verb trace_verb() {
-    return {.name = "trace",
-            .group = "Watching",
-            .synopsis = "[SUBCOMMAND]",
-            .summary = "show the messages between all actors of all nodes, in one order",
-            .details =
-                "Prints one line per event: time, node, actor, -> sent or <- handled (* for an "
-                "actor's remark), the other side, the message, and the request that it serves. "
-                "Causes come before effects; only unrelated events are ordered by the clocks. Keys "
-                "and values appear as their sizes, except in the gateway's remarks, and with "
-                "--values.\n"
-                "live (the default): events as they happen. The nodes make only those that the "
-                "filters let through, except for --key.\n"
-                "last [TIME]: what running nodes have recorded of the last 5s, or that time. They "
-                "keep names, terms and causes, and no other fields.\n"
-                "around REQUEST: the same, from 50 ms before a request to 50 ms after it.\n"
-                "record -w FILE, read FILE: keep a live trace, and look at it later "
-                "(docs/operations/tracing.md).\n"
-                "diff FILE FILE: the first event in which two files differ; then exit 1.\n"
-                "why leader|term|commit|refused|slow [REQUEST]: the chain of causes, in sentences; "
-                "exit 1 if its end is not known.\n"
-                "check [FILE]: whether a Raft node in one piece may do what the nodes did lately "
-                "(docs/operations/replay.md).",
-            .options = trace_options(),
-            .examples = {{{"raftbus trace why leader", "what led to the last election"},
-                          {"raftbus trace last 1m --type '*Vote*' --view ladder",
-                           "the election that has just happened"},
-                          {"raftbus trace --key colour -o json",
-                           "what requests for one key cause, in a script"}}},
-            .words_max = 3,
-            .offline =
-                [](const Options& options) {
-                    return options.words.size() > 1 &&
-                           trace_action(options).takes.find("FILE") != std::string_view::npos;
-                },
-            .run = run_trace};
+    return {
+        .name = "trace",
+        .group = "Inspection",
+        .synopsis = "[SUBCOMMAND]",
+        .summary = "show the messages between the actors of all nodes, in causal order",
+        .details =
+            "Prints one line per event: time, node, actor, direction (-> sent, <- handled, * a "
+            "note by the actor), the other actor, the message, and the request ID. Causes precede "
+            "their effects; unrelated events are ordered by timestamp. Keys and values are shown "
+            "only as sizes, except in the gateway's notes and with --values. Nodes must run with "
+            "--trace.\n"
+            "live (the default): stream events as they happen. The nodes apply all filters except "
+            "--key.\n"
+            "last [TIME]: show the events that running nodes recorded in the last TIME (default "
+            "5s). Recorded events contain only names, terms and causes.\n"
+            "around REQUEST: show recorded events from 50 ms before a request to 50 ms after it.\n"
+            "record -w FILE, read FILE: save a live trace, and display it later "
+            "(docs/operations/tracing.md).\n"
+            "diff FILE FILE: show the first event that differs between two files; exit with 1 if "
+            "there is one.\n"
+            "why leader|term|commit|refused|slow [REQUEST]: explain the chain of causes; exit with "
+            "1 if the root cause is unknown.\n"
+            "check [FILE]: replay the nodes' recordings and check them against a reference model "
+            "of Raft (docs/operations/replay.md).",
+        .options = trace_options(),
+        .examples = {{{"raftbus trace why leader", "explain the last election"},
+                      {"raftbus trace last 1m --type '*Vote*' --view ladder",
+                       "show a recent election as a diagram"},
+                      {"raftbus trace --key colour -o json",
+                       "stream the events for one key as JSON"}}},
+        .words_max = 3,
+        .offline =
+            [](const Options& options) {
+                return options.words.size() > 1 &&
+                       trace_action(options).takes.find("FILE") != std::string_view::npos;
+            },
+        .run = run_trace};
 }
 
 }  // namespace raftbus::cli

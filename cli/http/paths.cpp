@@ -11,11 +11,11 @@ namespace raftbus::cli::http {
 namespace {
 
 constexpr const char* kIndex =
-    "/                the cluster, for people\n"
-    "/metrics         for Prometheus\n"
-    "/livez           200 if this node's actors answer\n"
-    "/readyz?verbose  200 if it can serve clients; and why not\n"
-    "/status          its STATUS, as JSON\n";
+    "/                web UI\n"
+    "/metrics         Prometheus metrics\n"
+    "/livez           200 if this node's actors respond\n"
+    "/readyz?verbose  200 if this node can serve clients; lists each check\n"
+    "/status          this node's STATUS reply as JSON\n";
 
 // In the form of Kubernetes's own probes.
 Response verdict_of(const std::vector<HealthCheck>& checks, bool verbose) {

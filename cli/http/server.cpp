@@ -28,10 +28,10 @@ bool comes_from_this_machine(const mg_connection* connection) {
 std::string body_of(mg_connection* connection) {
     const long long size = mg_get_request_info(connection)->content_length;
     if (size < 0 || size > 4 << 20)
-        throw Failure(Exit::refused, "a request needs a length, of at most 4 MiB");
+        throw Failure(Exit::refused, "the request needs a Content-Length of at most 4 MiB");
     std::string body(static_cast<std::size_t>(size), 0);
     if (mg_read(connection, body.data(), body.size()) != size)
-        throw Failure(Exit::refused, "the request broke off");
+        throw Failure(Exit::refused, "the request is incomplete");
     return body;
 }
 
@@ -64,10 +64,10 @@ Server::Server(const Endpoint& endpoint, Handler handler)
     };
     context_ = mg_start(&callbacks, this, options);
     if (!context_)
-        throw Failure(
-            Exit::refused, fmt::format("cannot bind {} for HTTP", address),
-            fmt::format("is another node running? see who holds it: ss -ltnp 'sport = :{}'",
-                        endpoint.port));
+        throw Failure(Exit::refused, fmt::format("cannot bind {} for HTTP", address),
+                      fmt::format("is another node running? Find the process that uses the port: "
+                                  "ss -ltnp 'sport = :{}'",
+                                  endpoint.port));
     mg_server_port bound{};
     mg_get_server_ports(context_, 1, &bound);
     endpoint_.port = static_cast<std::uint16_t>(bound.port);
@@ -90,8 +90,8 @@ Response Server::answer(mg_connection* connection) const {
     const std::string_view method = request.request_method;
     if (!comes_from_this_machine(connection))
         return {403,
-                "this port answers only under the names localhost, 127.0.0.1 and [::1]; a proxy "
-                "has to send one as Host, and no Origin\n"};
+                "this port accepts only the host names localhost, 127.0.0.1 and [::1]; a proxy "
+                "must send one of them as Host, and no Origin header\n"};
     if (method != "GET" && method != "HEAD" && method != "POST") return {405, "use GET\n"};
     try {
         return handler_({method == "POST", or_empty(request.local_uri),

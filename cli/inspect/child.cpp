@@ -83,8 +83,8 @@ ScratchDirectory::ScratchDirectory(const std::string& name, const std::string& p
                            : std::filesystem::path(parent)) /
            (name + "-XXXXXX");
     if (error || !mkdtemp(path.data()))
-        throw Failure(Exit::refused, with_reason("cannot make a temporary directory"),
-                      "set TMPDIR to a directory with room");
+        throw Failure(Exit::refused, with_reason("cannot create a temporary directory"),
+                      "set TMPDIR to a directory with free space");
 }
 
 ScratchDirectory::~ScratchDirectory() {

@@ -37,9 +37,9 @@ public:
                 if (node.status) (this->*rule)(node);
         for (const NodeLook& node : now_.nodes)
             if (node.status && !node.vitals.error.empty())
-                made_.unknown.push_back(
-                    fmt::format("The disk times, clock and messages of {} are not known: {}.",
-                                node.name(), node.vitals.error));
+                made_.unknown.push_back(fmt::format(
+                    "Disk latency, clock and message metrics of {} are unavailable: {}.",
+                    node.name(), node.vitals.error));
         conclude();
         return std::move(made_);
     }
@@ -91,57 +91,59 @@ private:
 
     void state(const NodeLook& node) {
         constexpr std::string_view kRepair =
-            "Stop it, and rebuild it from the others: `raftbus repair DIRECTORY`.";
+            "Stop the node, and rebuild it from its peers: `raftbus repair DIRECTORY`.";
         if (!node["diverged"].empty())
             add("diverged", node,
-                fmt::format("'s data differs from the others' at entry {}.",
+                fmt::format("'s data differs from the other nodes' data at entry {}.",
                             node["diverged"]["index"].number()),
                 node["diverged"]["by_majority"].is_true()
                     ? kRepair
-                    : "No majority says which node is right. Compare them with `raftbus status` "
-                      "before you repair any.");
+                    : "No majority agrees on the correct state. Compare the nodes with `raftbus "
+                      "status` before you repair any of them.");
         if (!node["damaged"].empty())
-            add("damaged", node, " cannot read a part of its data.",
-                "Check its disk. If the leader's snapshot does not heal it, stop it and run "
-                "`raftbus repair DIRECTORY`.");
+            add("damaged", node, " cannot read part of its data.",
+                "Check the node's disk. If a snapshot from the leader does not fix the damage, "
+                "stop the node and run `raftbus repair DIRECTORY`.");
         if (node["kept_out"].is_true())
-            add("kept-out", node, " has another data directory than the cluster knows.", kRepair);
+            add("kept-out", node,
+                " has a different data directory from the one that the cluster has on record.",
+                kRepair);
     }
 
     void presence(const NodeLook& node) {
         if (!node.status)
             add("dead-node", node,
-                node.reason == "no answer" ? " does not answer."
-                                           : fmt::format(" does not answer ({}).", node.reason),
-                !leader_ ? "Start it again, and keep its data."
-                         : "Start it again, and keep its data. Only if its machine is lost: "
-                           "`raftbus members "
-                           "remove {}`.");
+                node.reason == "no answer" ? " does not respond."
+                                           : fmt::format(" does not respond ({}).", node.reason),
+                !leader_ ? "Restart the node, and keep its data."
+                         : "Restart the node, and keep its data. Only if its machine is lost: "
+                           "`raftbus members remove {}`.");
         else if (!node.reason.empty())
-            add("crowded", node, fmt::format(" answers no new client ({}).", node.reason),
-                "If this lasts, close idle clients, or raise `--connections-max` and `ulimit -n`.");
+            add("crowded", node, fmt::format(" does not accept new clients ({}).", node.reason),
+                "If this persists, close idle clients, or raise `--connections-max` and `ulimit "
+                "-n`.");
         else if (node["member"] == Value(false) && !node["kept_out"].is_true())
-            add("removed", node, " runs, but is not a member.",
-                "Stop it, unless it is joining: see `raftbus members`.");
+            add("removed", node, " is running, but is not a member.",
+                "Stop the node, unless it is joining: see `raftbus members`.");
     }
 
     void room(const NodeLook& node) {
         if (node["storage_full"].is_true())
             add("full-disk", node, "'s disk is full.",
-                "Free some space beside its data; it then goes on. `raftbus snapshot` shortens its "
-                "log.");
+                "Free space on the node's data disk; the node then resumes automatically. `raftbus "
+                "snapshot` compacts its log.");
     }
 
     void disk(const NodeLook& node) {
         constexpr std::string_view kAdvice =
-            "See what else uses that disk: `iostat -x 1`. Writes wait for it only if a majority "
-            "needs it.";
+            "Check what else uses the disk: `iostat -x 1`. Writes wait for this disk only if the "
+            "quorum needs the node.";
         const Figures growth = node.since((then_ ? *then_ : looks_.front()).find(node.node));
         const double mean = growth.sum("log_sync_duration_seconds_sum") /
                             std::max(growth.sum("log_sync_duration_seconds_count"), 1.0);
         const double waited = node.figures.sum("actor_turn_age_seconds", R"(actor="storage")");
         if (node["storage_answers"] == Value(false))
-            add("slow-disk", node, "'s disk does not answer.", kAdvice);
+            add("slow-disk", node, "'s disk is not responding.", kAdvice);
         else if (mean >= 0.1 || waited >= 0.5)
             add("slow-disk", node,
                 fmt::format("'s disk is slow: a write takes {:.0f} ms.",
@@ -156,13 +158,13 @@ private:
         if (cut_off(node))
             return add(
                 "cut-link", node,
-                fmt::format(" is cut off from the leader, {}, although it runs.", leader_->name()),
+                fmt::format(" is running, but is cut off from the leader, {}.", leader_->name()),
                 kAdvice);
         for (const Value& peer : node["unreachable"].list())
             if (const std::uint64_t id = peer["node"].number();
                 lasts(node, [&](const Look& look, const NodeLook&) { return look.find(id); }))
                 add("cut-link", node,
-                    fmt::format(" cannot reach n{}, which runs ({}).", id,
+                    fmt::format(" cannot reach n{}, which is running ({}).", id,
                                 escaped(peer["reason"].text())),
                     kAdvice);
     }
@@ -171,25 +173,26 @@ private:
         const std::size_t needed = voters_ / 2 + 1;
         if (now_.nodes.empty())
             made_.findings.push_back(
-                {"no-answer", 0, now_.trouble + ".", "`raftbus status` says more."});
+                {"no-answer", 0, now_.trouble + ".", "Run `raftbus status` for details."});
         else if (working_ < needed)
             made_.findings.insert(
                 made_.findings.begin(),
                 {"no-quorum", 0,
-                 fmt::format("a majority is {} of the {} voters, and {} can work.", needed, voters_,
+                 fmt::format("no quorum: {2} of {1} voters available, {0} needed.", needed, voters_,
                              working_),
-                 "Bring nodes back, and delete no data. If they are lost for "
-                 "good, read `raftbus recover --help`."});
+                 "Bring the failed nodes back, and do not delete any data. If they are lost "
+                 "permanently, read `raftbus recover --help`."});
         else if (!leader_)
-            made_.findings.push_back({"no-leader", 0, "no node leads.",
-                                      "An election takes under a second. If this lasts, the nodes "
-                                      "cannot hear each other: `raftbus trace --actor election`."});
+            made_.findings.push_back(
+                {"no-leader", 0, "there is no leader.",
+                 "An election normally takes less than a second. If this persists, the nodes "
+                 "cannot reach each other: `raftbus trace --actor election`."});
         else if (working_ == needed && working_ < voters_)
             made_.findings.push_back(
                 {"quorum-one-away", 0,
-                 fmt::format("one more failure stops the cluster: {} of {} voters work.", working_,
-                             voters_),
-                 "Restart no other node until `raftbus status` shows no trouble."});
+                 fmt::format("one more failure stops the cluster: {} of {} voters are available.",
+                             working_, voters_),
+                 "Do not restart another node until `raftbus status` shows no trouble."});
     }
 
     void elections() {
@@ -198,10 +201,10 @@ private:
         if (first != looks_.end() && now_.term() >= first->term() + 3)
             made_.findings.push_back(
                 {"election-loop", 0,
-                 fmt::format("the leader keeps changing: {} elections in ten seconds.",
+                 fmt::format("the leader keeps changing: {} elections in 10 seconds.",
                              now_.term() - first->term()),
-                 "`raftbus trace last 10s --actor election` shows what starts them. Slow machines "
-                 "need a longer `--election-timeout`."});
+                 "`raftbus trace last 10s --actor election` shows what triggers the elections. "
+                 "Slow machines need a longer `--election-timeout`."});
     }
 
     void lag(const NodeLook& node) {
@@ -215,10 +218,11 @@ private:
             fmt::format(", a {}, lags behind: it has applied {} of {} entries{}.", node.kind,
                         applied, commit,
                         size > 0
-                            ? fmt::format(", and has {:.0f} % of a snapshot",
+                            ? fmt::format(", and has received {:.0f} % of a snapshot",
                                           100 * node.figures.sum("snapshot_received_bytes") / size)
                             : ""),
-            "It catches up if its disk and network allow: `raftbus top --node {}`.");
+            "The node catches up if its disk and network are fast enough: `raftbus top --node "
+            "{}`.");
     }
 
     // Against the median, since this machine's clock may be the wrong one.
@@ -234,21 +238,22 @@ private:
                                  .count();
             std::abs(off) >= 2)
             add("clock", node,
-                fmt::format("'s clock is {} s {} the others.", std::abs(off),
+                fmt::format("'s clock is {} s {} the other nodes.", std::abs(off),
                             off > 0 ? "ahead of" : "behind"),
-                "Check the time service on its machine: `timedatectl`.");
+                "Check time synchronization on that machine: `timedatectl`.");
     }
 
     void clients(const NodeLook& node) {
         constexpr std::string_view kAdvice =
-            "On that machine, `ss -tnp` shows it by its long Send-Q. Restart that client.";
+            "On that machine, find the connection with a large Send-Q in `ss -tnp`, and restart "
+            "that client.";
         const std::uint64_t unread = node["unread_bytes"].number();
         double dropped = -1;
         if (unread > 0 && lasts(node, [&](const Look&, const NodeLook& it) {
                 return it["unread_bytes"].number() == unread;
             }))
             add("slow-client", node,
-                fmt::format(" has a client that does not read: {} of replies wait.",
+                fmt::format(" has a client that is not reading: {} of replies are waiting.",
                             bytes_text(unread)),
                 kAdvice);
         else if (lasts(node, [&](const Look&, const NodeLook& it) {
@@ -257,7 +262,8 @@ private:
                      return dropped > before;
                  }))
             add("slow-client", node,
-                " keeps dropping replies, whose clients do not read or have gone.", kAdvice);
+                " keeps dropping replies because clients are not reading or have disconnected.",
+                kAdvice);
     }
 
     void garbage(const NodeLook& node) {
@@ -271,7 +277,7 @@ private:
                 fmt::format("'s garbage collection is behind: {} of files hold {} of values.",
                             bytes_text(node["value_file_bytes"].number()),
                             bytes_text(node["large_value_bytes"].number())),
-                "After many deletes this passes. Otherwise restart it with a higher "
+                "This is temporary after many deletes. Otherwise, restart the node with a higher "
                 "`--collect-rate`.");
     }
 
@@ -281,15 +287,18 @@ private:
             newest = std::max(newest, each["speaks"][1].number());
         if (const std::uint64_t its = node["speaks"][1].number(); its < newest)
             add("version", node,
-                fmt::format(" holds the cluster back at version {}; others speak {}.", its, newest),
-                "Restart it with the newer release. `raftbus status` shows the versions.");
+                fmt::format(
+                    " holds the cluster back at version {}; other nodes support version {}.", its,
+                    newest),
+                "Restart the node with the newer release. `raftbus status` shows the versions.");
     }
 
     void conclude() {
         if (made_.findings.empty()) {
             made_.state = "healthy";
             made_.sentence = fmt::format(
-                "The cluster is healthy: {} leads, and {} of {} voters agree.", leader_->name(),
+                "The cluster is healthy: {} is the leader, and {} of {} voters agree.",
+                leader_->name(),
                 std::ranges::count_if(now_.nodes,
                                       [&](const NodeLook& node) {
                                           return node.kind == "voter" &&
@@ -300,9 +309,9 @@ private:
         }
         const bool serves = leader_ && 2 * working_ > voters_;
         made_.state = serves ? "impaired" : "down";
-        made_.sentence = (serves               ? "The cluster serves, but "
-                          : now_.nodes.empty() ? "The cluster cannot be seen: "
-                                               : "The cluster takes no writes: ") +
+        made_.sentence = (serves               ? "The cluster is available, but "
+                          : now_.nodes.empty() ? "The cluster is unreachable: "
+                                               : "The cluster cannot accept writes: ") +
                          made_.findings.front().text;
         for (Finding& finding : made_.findings)
             if (finding.node == 0)

@@ -18,7 +18,7 @@ struct AnswerPieces {
     NodeAnswer ended_by(const TraceEvent& end, WallTime asked) const {
         if (!end.text.empty()) return {.error = escaped(end.text)};
         const Result<Value> reply = from_json(json);
-        if (end.sequence != count + 1 || !reply) return {.error = "a part of its answer was lost"};
+        if (end.sequence != count + 1 || !reply) return {.error = "part of its reply was lost"};
         const WallTime nearest = std::min(std::max(end.wall, asked), wall_now());
         return {(*reply)["answer"], escaped((*reply)["error"].text()),
                 Duration(end.wall.value - nearest.value), steady_now()};
@@ -37,7 +37,7 @@ std::map<std::uint64_t, NodeAnswer> ask_nodes(const Client& like,
     for (const NodeView& view : nodes) {
         answers[view.node].error = view.status ? "it runs without --trace" : view.reason;
         if (view.trace().empty()) continue;
-        answers[view.node].error = "no answer at its trace port";
+        answers[view.node].error = "no answer on its trace port";
         awaited[view.node] = {};
         source.connect(view.trace());
     }
@@ -68,11 +68,10 @@ std::vector<NodeView> nodes_named(const std::vector<NodeView>& nodes, std::strin
     for (const std::string& name : split(list, ',')) {
         const auto found = std::ranges::find(nodes, node_from(name), &NodeView::node);
         if (found == nodes.end())
-            refuse(where, name, "is not a member",
-                   "write a node's number; raftbus status lists them");
+            refuse(where, name, "is not a member", "use a node ID from raftbus status");
         named.push_back(*found);
     }
-    if (named.empty()) refuse(where, list, "names no node", "write 2, or 1,3");
+    if (named.empty()) refuse(where, list, "contains no node ID", "use IDs such as 2 or 1,3");
     return named;
 }
 

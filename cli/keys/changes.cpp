@@ -36,9 +36,11 @@ Value::Map request_from(const Options& options) {
     const bool never = options.text("expires") == "never";
     const std::uint64_t life_ms = never ? 0 : milliseconds_in(options, "expires");
     if (number_from(options.text("expires")))
-        refuse("--expires", options.text("expires"), "has no unit", "write 90d, 12h, or never");
+        refuse("--expires", options.text("expires"), "has no unit",
+               "use a value such as 90d, 12h or never");
     if (!never && life_ms == 0)
-        refuse("--expires", options.text("expires"), "is no time at all", "write 90d, or never");
+        refuse("--expires", options.text("expires"), "must be more than zero",
+               "use a value such as 90d or never");
     request.emplace_back("expires_ms", life_ms);
     return request;
 }
@@ -56,7 +58,7 @@ Value::Map grant_from(const Options& options, const Value& now) {
             for (const std::string& prefix : given->second) {
                 if (prefix.ends_with('*'))
                     refuse("--" + field, prefix, "is a prefix, not a pattern",
-                           "leave out the *; '' covers every key");
+                           "omit the *; '' matches every key");
                 prefixes.emplace_back(Blob{prefix});
             }
         request.emplace_back(field, std::move(prefixes));
@@ -78,7 +80,7 @@ void send(Session& session, const Value::Map& request) {
                         succeeded(reply).body["revision"].number()));
     } catch (Failure& failure) {
         if (failure.exit == Exit::unknown)
-            failure.next = "raftbus keys show tells whether it is done";
+            failure.next = "check with raftbus keys show whether the change was applied";
         throw;
     }
 }
@@ -92,7 +94,7 @@ void send_with(Session& session, Value::Map request, const Keys& keys, const std
     if (path.empty()) {
         protect_stdout();
         if (!(session.output.out << file_text(keys) << std::flush))
-            throw Failure(Exit::refused, with_reason("cannot print the key"),
+            throw Failure(Exit::refused, with_reason("cannot print the key file"),
                           "nothing was changed");
         return send(session, request);
     }
@@ -101,7 +103,8 @@ void send_with(Session& session, Value::Map request, const Keys& keys, const std
         send(session, request);
     } catch (Failure& failure) {
         if (failure.exit == Exit::unknown || failure.exit >= Exit::interrupted)
-            failure.next = "if raftbus keys show names the new key, it is in " + file.draft();
+            failure.next =
+                "if raftbus keys show lists the new public key, the key file is " + file.draft();
         else
             file.discard();
         throw;
@@ -116,7 +119,8 @@ void send_client_key(Session& session, Value::Map request, Existing existing) {
                          auth::ClientKey{session.client->key().server, make_key_pair()},
                          options.text("out"), existing);
     if (options.given("out"))
-        refuse("--out", options.text("out"), "there is no secret key to write with --public");
+        refuse("--out", options.text("out"),
+               "cannot be used with --public, which generates no secret key");
     request.emplace_back("public_key", options.text("public"));
     send(session, request);
     session.output.out << "server " << session.client->key().server << '\n';
@@ -145,11 +149,11 @@ auth::NodeKeyFile fresh_node_file(Session& session) {
 void require_all_nodes(Session& session, NodeId except) {
     for (const NodeView& view : survey(*session.client, session.client->timeout()))
         if (!view.status && view.node != except.value)
-            throw Failure(
-                Exit::refused,
-                fmt::format("node {} would not hear of the new key: {}", view.node, view.reason),
-                "start it first; or add --force, and run raftbus keys refresh on its file before "
-                "it starts");
+            throw Failure(Exit::refused,
+                          fmt::format("node {} would not learn of the new credential: {}",
+                                      view.node, view.reason),
+                          "start that node first; or add --force, and run raftbus keys refresh on "
+                          "its key file before it starts");
 }
 
 }  // namespace
@@ -159,9 +163,8 @@ void require_all_nodes(Session& session, NodeId except) {
 void add(Session& session) {
     const Options& options = session.options;
     if (options.lists.empty() && !options.given("role"))
-        throw Failure(
-            Exit::refused, options.words[1] + " could neither read nor write",
-            "give --read PREFIX or --write PREFIX, where '' covers every key; or a --role");
+        throw Failure(Exit::refused, options.words[1] + " would have no permissions",
+                      "give --read PREFIX, --write PREFIX ('' matches every key) or --role");
     send_client_key(session, grant_from(options, {}), Existing::refused);
 }
 
@@ -169,7 +172,8 @@ void grant(Session& session) {
     send(session,
          grant_from(session.options, entry_of(ask_keyring(session), session.options.words[1])));
     if (!session.options.lists.empty())
-        session.output.note("these prefixes replace all that it had, for reading and for writing");
+        session.output.note(
+            "these prefixes replace all of the user's previous read and write prefixes");
 }
 
 // Only the name's own file may be replaced.
@@ -187,9 +191,9 @@ void revoke(Session& session) {
     const Reply members = session.client->call({{"op", "MEMBERS"}}, Effect::reads);
     for (const Value& member : succeeded(members).body["members"].list())
         if (member["node"].number() == auth::node_named(name).value)
-            throw Failure(Exit::refused, name + " is a member, and would be cut off",
-                          "run raftbus members remove first; or give it another key with raftbus "
-                          "keys rotate");
+            throw Failure(Exit::refused, name + " is a cluster member, and would be disconnected",
+                          "run raftbus members remove first, or replace its credential with "
+                          "raftbus keys rotate");
     send(session, request_for("revoke", name));
 }
 
@@ -213,12 +217,13 @@ void rotate_node(Session& session) {
     auth::NodeKeyFile file = fresh_node_file(session);
     const NodeId node = auth::node_named(options.words[1]);
     if (std::exchange(file.node, node) != node && !options.given("out"))
-        refuse("--node-file", options.text("node-file"), "belongs to another node",
-               "name this node's file; if that is lost, add --out FILE for a new one");
+        refuse(
+            "--node-file", options.text("node-file"), "belongs to another node",
+            "pass this node's key file; if that file is lost, add --out FILE to create a new one");
     // With less, the node may be cut off before it has heard of its new key.
     if (milliseconds_in(options, "grace") < 5'000)
-        refuse("--grace", options.text("grace"), "is too short for a node to take up its key",
-               "write at least 5s");
+        refuse("--grace", options.text("grace"),
+               "is too short for a node to load its new credential", "use at least 5s");
     if (!options.on("force")) require_all_nodes(session, node);
     file.own = make_key_pair();
     // The file must still fit if the log forgets the rotation, by a restore.
@@ -230,14 +235,14 @@ void rotate_node(Session& session) {
     send_with(session, request_from(options), file, options.text("out", options.text("node-file")),
               options.given("out") ? Existing::refused : Existing::replaced);
     session.output.note(
-        "the node takes up its new key by itself, once the file is at the path of its --keys");
+        "the node loads its new credential automatically once the file is at its --keys path");
 }
 
 void refresh(Session& session) {
     if (session.options.given("from")) return refresh_from_file(session);
     const std::string path = session.options.text("node-file");
     SecretFile(path, file_text(fresh_node_file(session)), Existing::replaced).keep();
-    session.output.note(path + " has the keys of all nodes as they are now: restart its node");
+    session.output.note(path + " now has the current public keys of all nodes; restart its node");
 }
 
 // ---- restores
@@ -245,17 +250,18 @@ void refresh(Session& session) {
 void revoke_as_in(const auth::Keyring& backup, Session& session) {
     if (!backup.changed()) return;
     session.output.note(
-        "the backup's names are not restored, since some may have been revoked after it was made: "
-        "give out keys again with raftbus keys add");
+        "the backup's users are not restored, because some may have been revoked since the backup; "
+        "create them again with raftbus keys add");
     if (!session.client->key()) return;
     const Value keyring = ask_keyring(session);
     for (const Value& name : keyring["names"].list()) {
         if (name["standing"].text() == "revoked" || !backup.ended(name["public_key"].text()))
             continue;
         if (name["public_key"].text() == session.client->key().own.public_key)
-            throw Failure(Exit::unauthorized,
-                          "this key was revoked or rotated in the cluster of the backup",
-                          "form the new cluster with new keys: raftbus keys init DIR");
+            throw Failure(
+                Exit::unauthorized,
+                "this credential was revoked or rotated in the cluster that the backup came from",
+                "form the new cluster with new key files: raftbus keys init DIR");
         send(session, request_for("revoke", name["name"].text()));
     }
 }
@@ -264,8 +270,8 @@ void suspend_others(Session& session) {
     if (!session.client->key()) return;
     send(session, request_for("suspend", ""));
     session.output.note(
-        "the copies may be older than a revocation: repeat each rotation and grant that was made "
-        "since, then let the names that are still good in again with raftbus keys resume NAME…");
+        "the copies may predate a revocation: repeat every rotation and grant made since then, and "
+        "reactivate the users that are still valid with raftbus keys resume NAME…");
 }
 
 }  // namespace raftbus::cli::keys

@@ -43,14 +43,14 @@ SecretFile::SecretFile(std::string path, std::string_view text, Existing existin
     const bool exists = ::stat(path_.c_str(), &old) == 0;
     if (exists && (existing == Existing::refused || !S_ISREG(old.st_mode)))
         throw Failure(Exit::refused, path_ + " already exists",
-                      "name another file: a key that is overwritten is lost");
+                      "choose another path; overwriting a key file would destroy its credential");
     if (exists) path_ = std::filesystem::canonical(path_);
     const posix::Fd fd(
         ::open(draft().c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
     if (!fd) {
         const char* const next = errno == EEXIST
-                                     ? "an earlier attempt left it: if raftbus keys show names its "
-                                       "public key, rename it; otherwise remove it"
+                                     ? "an earlier attempt left this file: rename it if raftbus "
+                                       "keys show lists its public key, and otherwise delete it"
                                      : "";
         throw Failure(Exit::refused, with_reason("cannot write " + draft()), next);
     }
@@ -68,7 +68,7 @@ SecretFile::SecretFile(std::string path, std::string_view text, Existing existin
 void SecretFile::keep() const {
     if (::rename(draft().c_str(), path_.c_str()) != 0)
         throw Failure(Exit::refused, with_reason("cannot write " + path_),
-                      "the key is in " + draft());
+                      "the credential is in " + draft());
     sync_directory_of(path_);
 }
 

@@ -34,8 +34,9 @@ void make_empty_directory(const std::string& directory) {
     if (errno != EEXIST) throw Failure(Exit::refused, with_reason("cannot create " + directory));
     std::error_code error;
     if (!std::filesystem::is_empty(directory, error))
-        throw Failure(Exit::refused, directory + " is not empty",
-                      "name a new directory: keys that are overwritten are lost");
+        throw Failure(
+            Exit::refused, directory + " is not empty",
+            "choose a new directory; overwriting key files would destroy their credentials");
 }
 
 }  // namespace
@@ -44,7 +45,8 @@ void init(Session& session) {
     const std::string nodes = session.options.text("nodes", "3");
     const auto pairs = pairs_for_nodes(nodes);
     if (pairs.empty())
-        refuse("--nodes", nodes, "is neither a count up to 100 nor ids", "write 5, or 2,4,5");
+        refuse("--nodes", nodes, "is neither a count up to 100 nor a list of node IDs",
+               "use a value such as 5 or 2,4,5");
     const std::filesystem::path directory = session.options.words[1];
     make_empty_directory(directory);
 
@@ -70,18 +72,19 @@ void init(Session& session) {
     write("admin.key", auth::ClientKey{server.public_key, admin}, "the admin",
           "RAFTBUS_KEY=FILE, or ~/.config/raftbus/key");
     print_list(session.output, written);
-    session.output.note(
-        fmt::format("made the keys of cluster {}. Copy each with scp -p, and keep it secret.\nOnce "
-                    "the nodes run, give each program a key: raftbus keys add NAME --write PREFIX",
-                    file.cluster));
+    session.output.note(fmt::format(
+        "created the key files of cluster {}. Copy each file with scp -p, and keep it secret.\n"
+        "Once the nodes are running, create a user for each application: raftbus keys add NAME "
+        "--write PREFIX",
+        file.cluster));
 }
 
 void recover(Session& session) {
     const Options& options = session.options;
     if (options.given("out") == options.given("public"))
-        throw Failure(Exit::refused, "keys recover takes either --out or --public",
-                      "--out FILE makes the new admin's key, at the first node; --public KEY names "
-                      "it at the others");
+        throw Failure(Exit::refused, "keys recover needs either --out or --public",
+                      "use --out FILE on the first node to create the admin's key file, and "
+                      "--public KEY on the other nodes");
     auth::NodeKeyFile file = node_keys_in(options.text("node-file"));
     std::string& endorsed = file.founding.endorsed = options.text("public");
     if (options.given("out")) {
@@ -91,27 +94,29 @@ void recover(Session& session) {
     }
     if (!auth::is_key(endorsed)) refuse("--public", endorsed, "is not 40 characters of Z85");
     SecretFile(options.text("node-file"), file_text(file), SecretFile::Existing::replaced).keep();
-    print_record(session.output,
-                 {{"node", std::uint64_t{file.node.value}}, {"public_key", endorsed}},
-                 fmt::format("n{} endorses the key once you restart it. It becomes an admin's when "
-                             "a majority of the voters has; at the others run\n  raftbus keys "
-                             "recover --node-file FILE --public='{}'",
-                             file.node.value, endorsed));
+    print_record(
+        session.output, {{"node", std::uint64_t{file.node.value}}, {"public_key", endorsed}},
+        fmt::format(
+            "n{} will endorse the credential when you restart it. The credential becomes an "
+            "admin's once a majority of the voters have endorsed it. On the other nodes, run\n"
+            "  raftbus keys recover --node-file FILE --public='{}'",
+            file.node.value, endorsed));
 }
 
 void refresh_from_file(Session& session) {
     const std::string path = session.options.text("node-file"), from = session.options.text("from");
     auth::NodeKeyFile file = node_keys_in(path);
     const auto nodes =
-        auth::parse_peer_keys(read_file(from, "the keys of nodes", auth::Keyring::kBytesMax));
+        auth::parse_peer_keys(read_file(from, "the nodes' public keys", auth::Keyring::kBytesMax));
     if (!nodes) refuse("--from", from, nodes.error().message);
     const PublicKeys* own = nodes->of(file.node);
     if (nodes->serial < file.founding.nodes.serial || !own || own->current != file.own.public_key)
-        refuse("--from", from, "is older than " + path + ", or of another cluster",
-               "take the file with the highest serial");
+        refuse("--from", from, "is older than " + path + ", or belongs to another cluster",
+               "use the key file with the highest serial");
     file.founding.nodes = *nodes;
     SecretFile(path, file_text(file), SecretFile::Existing::replaced).keep();
-    session.output.note(path + " has the keys of all nodes as in " + from + ": restart its node");
+    session.output.note(path + " now has the nodes' public keys from " + from +
+                        "; restart its node");
 }
 
 }  // namespace raftbus::cli::keys

@@ -13,8 +13,8 @@ inline HistoryLimits history_from(const Setting& setting) {
     if (setting.value == "off") return limits;
     const auto refuse_it = [&](const std::string& why) {
         refuse(setting.where, setting.value, why,
-               "write a time (1h), a number of revisions (100000), a size (512MiB), several of "
-               "these with commas, or off");
+               "use a time (1h), a number of revisions (100000), a size (512MiB), a "
+               "comma-separated combination, or off");
     };
     for (const std::string& part : split(setting.value, ',')) {
         if (const auto revisions = number_from(part))
@@ -25,12 +25,12 @@ inline HistoryLimits history_from(const Setting& setting) {
         else if (const auto bytes = bytes_from(part))
             limits.bytes = *bytes;
         else
-            refuse_it("is not a limit of the history");
+            refuse_it("is not a valid history limit");
     }
     if (limits.time_ms > find_tunable("history-time")->most ||
         limits.revisions > find_tunable("history-revisions")->most ||
         limits.bytes > find_tunable("history-bytes")->most)
-        refuse_it("is too much");
+        refuse_it("is too large");
     return limits;
 }
 

@@ -231,14 +231,14 @@ Value Inspector::answer(const http::Observed& observed, const Value& question) {
         log_.logger()->info("the log level is now {}", log_.levels());
         return log_.levels();
     }
-    if (ask != "faults") throw Failure(Exit::refused, "it does not know that question");
+    if (ask != "faults") throw Failure(Exit::refused, "it does not support this query");
     cause_faults(observed.node, question);
     return true;
 }
 
 void Inspector::cause_faults(Node& node, const Value& faults) {
     if (!settings_.allow_faults) throw Failure(Exit::refused, "it runs without --allow-faults");
-    log_.logger()->warn("faults on request: {}", to_json(faults));
+    log_.logger()->warn("injecting faults on request: {}", to_json(faults));
     if (!faults["deaf_to"].empty()) node.drop_messages_of(faults["deaf_to"].number());
     if (!faults["sync_us"].empty())
         sync_delay_ =
@@ -271,12 +271,13 @@ void Inspector::dump(const Node& node, const std::string& name) try {
         TraceWriter second(with_values);
         add(second, recording::Part::gateway, gateway);
     }
-    log_.logger()->warn(
-        "wrote the recent past to {}{}: see raftbus replay --help", path,
-        settings_.recording_bytes ? ", and with keys and values to " + with_values : "");
+    log_.logger()->warn("wrote the recording to {}{}; see raftbus replay --help", path,
+                        settings_.recording_bytes
+                            ? ", and the recording with keys and values to " + with_values
+                            : "");
     log_.logger()->flush();
 } catch (const std::exception& failed) {
-    log_.logger()->error("the recent past is not kept: {}", failed.what());
+    log_.logger()->error("cannot write the recording: {}", failed.what());
 }
 
 void Inspector::reload() try {
@@ -293,11 +294,11 @@ void Inspector::reload() try {
         if (reloadable)
             log_.logger()->info("{} is now {}", spec.name, fresh.text(spec.name, "the default"));
         else
-            log_.logger()->warn("{} has changed, which takes a restart", spec.name);
+            log_.logger()->warn("{} has changed; restart the node to apply it", spec.name);
     }
     options_ = std::move(in_force);
 } catch (const std::exception& wrong) {
-    log_.logger()->error("the configuration stays as it was: {}", wrong.what());
+    log_.logger()->error("the configuration was not reloaded: {}", wrong.what());
 }
 
 // From the reply backwards. Only the first request of a batch gives its name to the messages.
@@ -329,13 +330,13 @@ std::string slow_path(const SlowRequest& request, std::span<const FlightEvent> e
         if (event->other.node != self)
             steps.front() += (sent ? " to " : " from ") + to_text(event->other.node);
     }
-    return steps.empty() ? "no message of it is recorded"
+    return steps.empty() ? "no messages were recorded for it"
                          : fmt::format("{}", fmt::join(steps, ", "));
 }
 
 std::string machine_facts(const std::string& directory) {
     const auto [major, minor, patch] = zmq::version();
-    std::string facts = fmt::format("raftbus {}, libzmq {}.{}.{}, {} processors\n", RAFTBUS_VERSION,
+    std::string facts = fmt::format("raftbus {}, libzmq {}.{}.{}, {} CPUs\n", RAFTBUS_VERSION,
                                     major, minor, patch, std::thread::hardware_concurrency());
     std::error_code ignored;
     const std::string path = std::filesystem::weakly_canonical(directory, ignored).string() + "/";

@@ -65,11 +65,11 @@ private:
             if (failure.exit == Exit::interrupted || failure.exit == Exit::terminated) throw;
             if (failure.exit == Exit::unauthorized)
                 fail(failure.exit, failure.what(),
-                     "a node joins a cluster that has keys with --keys, from raftbus keys add, and "
-                     "an operator's --key-file");
+                     "to join a secured cluster, pass --keys with a key file from raftbus keys "
+                     "add, and --key-file with an operator's key file");
             fail(failure.exit, failure.what(),
-                 "--join takes the address for clients of a running node; start again with the "
-                 "same command line");
+                 "--join needs the client address of a running node; retry with the same command "
+                 "line");
         }
     }
 
@@ -80,15 +80,15 @@ private:
         const std::string cluster(cluster_name(status));
         formed_ = status["cluster"].text() != cluster;
         if (!status["ok"].is_true() || cluster.empty())
-            fail(Exit::refused, "that is not a raftbus node", "give a node's address for clients");
+            fail(Exit::refused, "that is not a raftbus node", "give the client address of a node");
         if (settings_.cluster && *settings_.cluster != cluster)
             fail(Exit::refused, fmt::format("it belongs to cluster \"{}\"", cluster),
-                 "give the right --cluster, or leave it out");
+                 "correct or omit --cluster");
         if (begun_ && begun_->cluster != cluster)
             fail(Exit::refused,
-                 fmt::format("it belongs to cluster \"{}\", and {} to \"{}\"", cluster,
+                 fmt::format("it belongs to cluster \"{}\", but {} belongs to \"{}\"", cluster,
                              settings_.data, begun_->cluster),
-                 "give an empty --data");
+                 "use an empty --data directory");
         return cluster;
     }
 
@@ -105,9 +105,10 @@ private:
                 awaited_ = item["client"].text() == self_.client;
             } else if (!begun_ || member.peer != self_.peer) {
                 fail(Exit::refused,
-                     fmt::format("id {} is taken by the node at {}", settings_.id.value,
+                     fmt::format("ID {} is taken by the node at {}", settings_.id.value,
                                  short_form(member.peer)),
-                     "give another --id; a node that has lost its data needs a new one too");
+                     "choose another --id; a node that has lost its data also needs a new ID to "
+                     "join");
             }
         }
         return members;
@@ -132,7 +133,7 @@ private:
         if (reply["ok"].is_true()) return reply;
         const std::string message(reply["message"].text());
         if (reply["executed"].text() != "no")
-            fail(Exit::unknown, message, "start again with the same command line");
+            fail(Exit::unknown, message, "retry with the same command line");
         if (!begun_) forget_identity(disk_);
         fail(exit_of(reply), message, "");
     }
@@ -140,7 +141,8 @@ private:
     void save(Identity& identity) {
         std::ranges::sort(identity.members, {}, &Member::node);
         if (!save_identity(disk_, identity))
-            throw Failure(Exit::refused, fmt::format("no room on the disk for {}", settings_.data),
+            throw Failure(Exit::refused,
+                          fmt::format("not enough disk space for {}", settings_.data),
                           "free some space");
     }
 

@@ -81,10 +81,10 @@ bool open_log_file() {
 
 void log_to_file(const std::string& path) {
     g_log_file = path;
-    if (isatty(STDERR_FILENO)) fmt::print(stderr, "the log goes to {}, with all errors\n", path);
+    if (isatty(STDERR_FILENO)) fmt::print(stderr, "logging to {}, including all errors\n", path);
     if (!open_log_file())
         throw Failure(Exit::refused, with_reason("cannot write the log to " + path),
-                      "give --log-file a path in a directory that this user may write to");
+                      "set --log-file to a path in a directory that this user can write to");
 }
 
 void reopen_log_file() {
@@ -132,8 +132,8 @@ NodeLogger::NodeLogger(const std::string& level, const std::string& format)
 void NodeLogger::set_level(const std::string& level, std::string_view actor) {
     const spdlog::level::level_enum wanted = spdlog::level::from_str(level);
     if (wanted < spdlog::level::debug || wanted > spdlog::level::err)
-        throw Failure(Exit::refused, in_quotes(level) + " is not a level",
-                      "write debug, info, warning or error");
+        throw Failure(Exit::refused, in_quotes(level) + " is not a log level",
+                      "use debug, info, warning or error");
     if (actor.empty())
         for (auto& each : sink_->levels) each = wanted;
     else if (Sink::place_of(actor) < kActorCount)

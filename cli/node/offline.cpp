@@ -51,7 +51,8 @@ std::vector<OptionSpec> offline_options() {
          .choices = "text|json"},
         {.name = "color",
          .value = "WHEN",
-         .help = "when to use colour: auto (on terminals, unless NO_COLOR is set), always or never",
+         .help =
+             "when to use colour: auto (on a terminal, unless NO_COLOR is set), always or never",
          .choices = "auto|always|never"}};
 }
 
@@ -75,10 +76,11 @@ Inspection inspect_directory(const Session& session, Disk& disk, const std::stri
         if (found.empty())
             throw Failure(Exit::refused,
                           fmt::format("{} is not the data directory of a node", directory),
-                          "name a node's --data directory");
+                          "pass a node's --data directory");
         return found;
     } catch (const DiskFailed& failed) {
-        throw Failure(Exit::refused, failed.what(), "the disk cannot be read: check it first");
+        throw Failure(Exit::refused, failed.what(),
+                      "the disk cannot be read; check it before you retry");
     }
 }
 
@@ -123,11 +125,11 @@ void print_inspection(const Output& output, const std::string& directory, const 
         output.out << output.painted("sound", Colour::green) << '\n';
         return;
     }
-    output.out << "A node does not start on this directory, or fails when it reads the damaged "
+    output.out << "A node cannot start with this directory, or fails when it reads the damaged "
                   "part. Next: raftbus repair "
                << directory
-               << " -e HOST:PORT, with the address of a running node; if no majority is left, "
-               << "raftbus recover on a sound directory\n";
+               << " -e HOST:PORT, with the address of a running node; if the quorum is lost, "
+               << "raftbus recover on an intact directory\n";
 }
 
 }  // namespace raftbus::cli

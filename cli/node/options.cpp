@@ -57,14 +57,14 @@ std::string checked_endpoint(const Options& options, std::string_view name, std:
         for_others ? parse_reachable(setting->value) : parse_endpoint(setting->value);
     if (!endpoint) {
         refuse(setting->where, setting->value, endpoint.error().message,
-               fmt::format("write --{} tcp://127.0.0.1:PORT", name));
+               fmt::format("use an address such as --{} tcp://127.0.0.1:PORT", name));
     }
     return endpoint->text();
 }
 
 NodeId node_id(const Options& options) {
     const auto id = options.number("id");
-    if (!id) refuse_missing("id", "give this node's number in --peers: --id 1");
+    if (!id) refuse_missing("id", "give this node's ID from --peers: --id 1");
     if (*id == 0 || *id > UINT32_MAX)
         refuse_option(options, "id", "must be from 1 to 4294967295", "");
     return NodeId(static_cast<std::uint32_t>(*id));
@@ -77,13 +77,14 @@ void read_join(const Options& options, NodeSettings& settings) {
     settings.expect_existing = options.on("expect-existing");
     if (join == nullptr) {
         if (settings.learner)
-            refuse_option(options, "learner", "needs --join",
-                          "name a node of the cluster to join: --join tcp://HOST:PORT");
+            refuse_option(
+                options, "learner", "needs --join",
+                "give the client address of a node in the cluster: --join tcp://HOST:PORT");
         return;
     }
     if (options.given("peers")) {
         refuse_option(options, "join", "cannot be used together with --peers",
-                      "--peers is for the nodes that form a new cluster");
+                      "--peers is only for the nodes that form a new cluster");
     }
     settings.join = checked_endpoint(options, "join", "");
     if (settings.peer.empty()) settings.peer = default_peer(settings.id);
@@ -95,7 +96,8 @@ void read_join(const Options& options, NodeSettings& settings) {
     if (parse_endpoint(settings.peer)->kind == HostKind::any)
         refuse_option(options, "peer",
                       "is not an address at which the other nodes can reach this one",
-                      "write --peer tcp://10.0.0.4:7239; the address to listen on is --peer-bind");
+                      "use an address such as --peer tcp://10.0.0.4:7239; set the listen address "
+                      "with --peer-bind");
 }
 
 void read_members(const Options& options, NodeSettings& settings) {
@@ -106,9 +108,9 @@ void read_members(const Options& options, NodeSettings& settings) {
                                  [&](const Member& member) { return member.node == settings.id; });
     if (!own) {
         refuse(peers->where, peers->value,
-               fmt::format("node {} ({}) is not among them", settings.id.value,
+               fmt::format("node {} ({}) is not in the list", settings.id.value,
                            where_of(options, "id")),
-               "the list must name every node, including this one");
+               "the list must contain every node, including this one");
     }
 }
 
@@ -122,19 +124,20 @@ void read_endpoints(const Options& options, NodeSettings& settings) {
     if (!settings.trace_bind.empty() && settings.trace.empty())
         settings.trace = settings.trace_bind;
     if (settings.client.empty())
-        refuse_missing("client", "give the address for clients: --client tcp://127.0.0.1:7238");
+        refuse_missing("client", "give the client address: --client tcp://127.0.0.1:7238");
     std::string peer = settings.peer_bind;
     for (const Member& member : settings.members) {
         if (member.node == settings.id && peer.empty()) peer = member.peer;
     }
     if (settings.client_bind == settings.trace_bind) {
-        refuse_option(options, "trace", "is also --client's address", "each needs its own port");
+        refuse_option(options, "trace", "is the same address as --client",
+                      "use a different port for each");
     }
     for (const std::string_view name : {"client", "trace"}) {
         if (!peer.empty() &&
             peer == (name == "client" ? settings.client_bind : settings.trace_bind)) {
-            refuse_option(options, name, "is also this node's address for its peers",
-                          "each needs its own port");
+            refuse_option(options, name, "is the same as this node's peer address",
+                          "use a different port for each");
         }
     }
     settings.insecure_bind = options.on("insecure-bind");
@@ -147,13 +150,14 @@ void read_security(const Options& options, NodeSettings& settings) {
     settings.keys = options.text("keys");
     settings.join_key = options.text("key-file");
     if (options.given("keys") && settings.keys.empty())
-        refuse_option(options, "keys", "names no file", "");
+        refuse_option(options, "keys", "must be the path of a key file", "");
     if (options.given("key-file") && settings.keys.empty() && settings.join.empty())
         refuse_option(options, "key-file",
-                      "is only for --join, and would leave this node without keys",
-                      "give a node its own file with --keys");
+                      "is only used with --join, and does not secure this node",
+                      "pass the node's own key file with --keys");
     if (options.given("peer-encryption") && settings.keys.empty())
-        refuse_option(options, "peer-encryption", "needs --keys", "raftbus keys init makes them");
+        refuse_option(options, "peer-encryption", "needs --keys",
+                      "create key files with raftbus keys init");
     const std::string step = options.text("peer-encryption");
     if (step == "allow") settings.peer_encryption = PeerEncryption::allow;
     if (step == "prefer") settings.peer_encryption = PeerEncryption::prefer;
@@ -161,8 +165,8 @@ void read_security(const Options& options, NodeSettings& settings) {
     if (!is_ipc(settings.plain_client))
         settings.plain_client = checked_endpoint(options, "plain-client", "");
     if (settings.plain_client == settings.client_bind)
-        refuse_option(options, "plain-client", "is also --client's address",
-                      "each needs its own port");
+        refuse_option(options, "plain-client", "is the same address as --client",
+                      "use a different port for each");
     for (const auto& [name, limit] :
          {std::pair("connections-per-address-max", &settings.connections_per_address_max),
           std::pair("handshakes-per-second", &settings.handshakes_per_second)})
@@ -184,7 +188,8 @@ void read_election_timeout(const Options& options, RaftOptions& raft) {
     const auto parts = split(setting->value, '-');
     const auto min = parts.size() == 2 ? duration_from(parts[0], 1ms) : std::nullopt;
     const auto max = parts.size() == 2 ? duration_from(parts[1], 1ms) : std::nullopt;
-    if (!min || !max) refuse(setting->where, setting->value, "is not MIN-MAX", "write 300ms-600ms");
+    if (!min || !max)
+        refuse(setting->where, setting->value, "is not MIN-MAX", "use a range such as 300ms-600ms");
     raft.election_timeout_min = *min;
     raft.election_timeout_max = *max;
 }
@@ -256,11 +261,11 @@ std::vector<int> cpus_from(const Setting& setting) {
     std::vector<int> cpus;
     for (const std::string& item : split(setting.value, ',')) {
         const auto cpu = number_from(item);
-        if (!cpu) refuse(setting.where, setting.value, "is not N,N,…", "write 0,1,2");
+        if (!cpu) refuse(setting.where, setting.value, "is not N,N,…", "use a list such as 0,1,2");
         if (*cpu >= CPU_SETSIZE || !CPU_ISSET(*cpu, &allowed))
             refuse(setting.where, setting.value,
-                   fmt::format("this process may not use processor {}", *cpu),
-                   "`taskset -pc $$` shows which ones it may use");
+                   fmt::format("this process is not allowed to use CPU {}", *cpu),
+                   "`taskset -pc $$` lists the allowed CPUs");
         cpus.push_back(static_cast<int>(*cpu));
     }
     return cpus;
@@ -273,7 +278,7 @@ void read_threads(const Options& options, ThreadOptions& threads) {
     threads.spin = options.duration("spin", 1us).value_or(threads.spin);
     if (threads.spin > kSpinMax)
         refuse_option(options, "spin", "must be at most 100ms",
-                      "useful values are about a round trip, 50us to 500us");
+                      "useful values are about one round trip, 50us to 500us");
     if (const Setting* cpus = options.find("cpus")) threads.cpus = cpus_from(*cpus);
 }
 
@@ -297,7 +302,7 @@ NodeSettings node_settings(const Options& options) {
     settings.data = options.text("data");
     if (settings.data.empty()) {
         refuse_missing(
-            "data", fmt::format("name a directory for the node's files: --data ./raftbus-data/n{}",
+            "data", fmt::format("give a directory for the node's data: --data ./raftbus-data/n{}",
                                 settings.id.value));
     }
     if (const Setting* cluster = options.find("cluster")) {
@@ -344,13 +349,17 @@ std::optional<Endpoint> http_endpoint(const Options& options) {
         if (address.starts_with(scheme)) address.erase(0, scheme.size());
     const auto endpoint = parse_endpoint("tcp://" + address);
     if (!endpoint)
-        refuse(setting->where, setting->value, "is not HOST:PORT", "write 127.0.0.1:7240");
+        refuse(setting->where, setting->value, "is not HOST:PORT",
+               "use an address such as 127.0.0.1:7240");
     if (endpoint->kind == HostKind::ipv6)
-        refuse(setting->where, setting->value, "is IPv6, which the HTTP library is built without",
-               "write 127.0.0.1:7240");
+        refuse(setting->where, setting->value,
+               "is an IPv6 address, which the HTTP server does not support",
+               "use an address such as 127.0.0.1:7240");
     if (!http::is_local_host(endpoint->host))
-        refuse(setting->where, setting->value, "is not on loopback, and HTTP has no keys",
-               "write 127.0.0.1:7240, and put a proxy before it (docs/operations/monitoring.md)");
+        refuse(setting->where, setting->value,
+               "is not a loopback address, and the HTTP port has no authentication",
+               "use an address such as 127.0.0.1:7240, behind a reverse proxy "
+               "(docs/operations/monitoring.md)");
     return *endpoint;
 }
 
@@ -362,23 +371,25 @@ std::vector<Member> parse_peers(const std::string& where, const std::string& tex
         const auto id = number_from(item.substr(0, equals));
         if (!id || *id == 0 || *id > UINT32_MAX || equals == item.size()) {
             refuse(where, item, "is not N=tcp://host:port",
-                   "write 1=tcp://127.0.0.1:7239,2=tcp://127.0.0.1:7249,…");
+                   "use a list such as 1=tcp://127.0.0.1:7239,2=tcp://127.0.0.1:7249,…");
         }
         const auto endpoint = parse_reachable(item.substr(equals + 1));
-        if (!endpoint) refuse(where, item, endpoint.error().message, "write N=tcp://host:port");
+        if (!endpoint)
+            refuse(where, item, endpoint.error().message, "use the form N=tcp://host:port");
         const NodeId node(static_cast<std::uint32_t>(*id));
         for (const Member& member : members) {
             if (member.node == node)
-                refuse(where, text, fmt::format("node {} is named twice", *id),
-                       "every node needs its own id");
+                refuse(where, text, fmt::format("node {} is listed twice", *id),
+                       "every node needs its own ID");
         }
         if (!endpoints.insert(endpoint->text()).second) {
-            refuse(where, text, fmt::format("{} is named twice", endpoint->text()),
+            refuse(where, text, fmt::format("{} is listed twice", endpoint->text()),
                    "every node needs its own address");
         }
         members.push_back({.node = node, .peer = endpoint->text()});
     }
-    if (members.empty()) refuse(where, text, "names no node", "write 1=tcp://127.0.0.1:7239,…");
+    if (members.empty())
+        refuse(where, text, "contains no node", "use a list such as 1=tcp://127.0.0.1:7239,…");
     std::sort(members.begin(), members.end(),
               [](const Member& a, const Member& b) { return a.node < b.node; });
     return members;

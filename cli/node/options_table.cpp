@@ -51,190 +51,217 @@ std::vector<OptionSpec> with_defaults(const NodeSettings& defaults) {
     const RaftOptions& raft = defaults.raft;
     const GatewayOptions& gateway = defaults.gateway;
     return {
-        spec("id", "N", "this node's id: its number in --peers, or a new one with --join"),
-        spec("data", "DIR", "directory for this node's log and state; created if missing"),
+        spec("id", "N", "this node's ID: its number in --peers, or an unused number with --join"),
+        spec("data", "DIR", "directory for this node's Raft log and state; created if missing"),
         spec("peers", "N=ENDPOINT,…",
-             "ids of all nodes, and their addresses for each other; the same list on every node. "
-             "It forms a new cluster; later on, only a change of this node's own address matters"),
+             "IDs and peer addresses of all nodes of a new cluster; use the same list on every "
+             "node. After the first start, only a change to this node's own address has an effect"),
         spec("join", "ENDPOINT",
              "client address of a node in the cluster to join; ignored once this node has joined"),
-        spec("learner", "", "with --join: remain a learner, which does not vote"),
+        spec("learner", "", "with --join: remain a non-voting learner"),
         spec("expect-existing", "",
-             "refuse to start on an empty data directory: this node has run before"),
+             "refuse to start if the data directory is empty; set this after the first start"),
         spec("client", "ENDPOINT",
-             fmt::format("address for clients (default {}, port +{} for each further id)",
+             fmt::format("advertised client address (default {} for node 1; the port increases by "
+                         "{} per ID)",
                          default_client(NodeId(1)), kPortStride)),
-        spec("trace", "ENDPOINT", "address where traces are published (default: no traces)"),
+        spec("trace", "ENDPOINT",
+             "advertised trace address, used by raftbus trace, top, log-level, debug and page "
+             "(default: disabled)"),
         spec("peer", "ENDPOINT",
-             fmt::format("without --peers: address at which the other nodes reach this one "
-                         "(default {}, port +{} for each further id); with --peers: same as "
-                         "--peer-bind",
+             fmt::format("without --peers: advertised peer address (default {} for node 1; the "
+                         "port increases by {} per ID); with --peers: same as --peer-bind",
                          default_peer(NodeId(1)), kPortStride)),
         spec("peer-bind", "ENDPOINT",
-             "address to listen on for peers, if they reach this node at another one"),
+             "address to listen on for peers (default: the advertised peer address)"),
         spec("client-bind", "ENDPOINT", "address to listen on for clients (default: --client)"),
         spec("trace-bind", "ENDPOINT", "address to listen on for traces (default: --trace)"),
-        spec(
-            "http", "HOST:PORT",
-            "loopback address for the page, /metrics, /livez, /readyz and /status (default: none)"),
-        spec("cluster", "NAME", "the cluster's name, one word (default: derived from --peers)"),
+        spec("http", "HOST:PORT",
+             "loopback address for the web UI, /metrics, /livez, /readyz and /status (default: "
+             "disabled)"),
+        spec("cluster", "NAME", "cluster name, without spaces (default: derived from --peers)"),
         spec("keys", "FILE",
-             "this node's file from raftbus keys init: encrypts all ports, and lets only known "
-             "keys in"),
+             "this node's key file from raftbus keys init; enables encryption and authentication "
+             "on the peer, client and trace ports"),
         spec("key-file", "FILE",
-             "with --keys and --join: an operator's key to ask with (default RAFTBUS_KEY)"),
+             "with --keys and --join: an operator's key file, which authorizes the join (default "
+             "RAFTBUS_KEY)"),
         spec("peer-encryption", "STEP",
-             "with --keys: take all nodes of a running cluster through allow, then prefer, to "
-             "require (default require)",
+             "with --keys: encryption of peer connections. To secure a running cluster, restart "
+             "all nodes with allow, then prefer, then require (default require)",
              "allow|prefer|require"),
         spec("plain-client", "ENDPOINT",
-             "a further address for clients, who need no key there and may do everything but "
-             "manage keys: ipc://PATH, or tcp:// while clients move to keys"),
-        spec("audit", "DIR", "directory for files that tell who wrote what, beyond the log"),
-        spec(
-            "audit-bytes-max", "SIZE",
-            "size of those files; the oldest are removed" + default_size(defaults.audit.bytes_max)),
+             "additional client address without authentication, which permits everything except "
+             "credential management: ipc://PATH, or tcp:// while clients migrate to credentials"),
+        spec("audit", "DIR",
+             "directory for audit files, which record who changed what and outlast log compaction "
+             "(default: disabled)"),
+        spec("audit-bytes-max", "SIZE",
+             "maximum total size of the audit files; the oldest are deleted first" +
+                 default_size(defaults.audit.bytes_max)),
         spec("audit-keep", "TIME",
-             "age at which they are removed, for example 90d (default: none)"),
+             "how long to keep audit files, for example 90d (default: unlimited)"),
         spec("history", "LIMITS",
-             "how far back keys can be read: a time (1h), revisions (100000), memory (512MiB), or "
-             "several of these (default off)"),
+             "how much history to keep for reads at past revisions: a time (1h), a number of "
+             "revisions (100000), a memory size (512MiB), or a comma-separated combination "
+             "(default off)"),
         spec("archive", "DIR",
-             "directory for files of all changes, by which a backup is restored to a later moment"),
+             "directory for an archive of all changes, used for point-in-time restore (default: "
+             "disabled)"),
         spec("archive-keep", "TIME",
-             "age at which they are removed, for example 30d (default: none)"),
-        spec("insecure-bind", "", "listen beyond loopback, without encryption or authentication"),
+             "how long to keep archive files, for example 30d (default: unlimited)"),
+        spec("insecure-bind", "",
+             "allow listening on non-loopback addresses without encryption or authentication"),
         spec("heartbeat", "TIME",
-             "interval between a leader's heartbeats" + default_time(raft.heartbeat)),
+             "interval between the leader's heartbeats; must be less than half of the minimum "
+             "election timeout" +
+                 default_time(raft.heartbeat)),
         spec("election-timeout", "MIN-MAX",
-             "how long a follower waits without hearing a leader before it campaigns: a random "
-             "time in this range" +
+             "time without contact from the leader after which a follower starts an election, "
+             "chosen randomly from this range" +
                  by_default(time_option(raft.election_timeout_min) + "-" +
                             time_option(raft.election_timeout_max))),
         spec("lease-duration", "TIME",
-             "length of leader leases, for lease reads; on all nodes or none (default: no leases)"),
+             "duration of leader leases, which enable lease reads; set it on all nodes or on none "
+             "(default: disabled)"),
         spec("clock-drift", "PERCENT",
-             "with leases: how much a node's clock may run fast or slow" +
+             "with leader leases: maximum clock drift of a node, in percent" +
                  default_number(raft.clock_drift_percent)),
         spec("fast-failover", "on|off",
-             fmt::format("campaign at once when the leader's connection breaks (default {}; off "
-                         "with leases)",
+             fmt::format("start an election as soon as the connection to the leader breaks "
+                         "(default {}; off with leader leases)",
                          raft.fast_failover ? "on" : "off"),
              "on|off"),
         spec("priority", "N",
-             "preference for this node as leader: a leader with a lower priority hands over to it "
-             "once it has been healthy for a while" +
+             "leader priority; a leader transfers leadership to a node with a higher priority once "
+             "that node has been healthy for 10 election timeouts" +
                  default_number(raft.priority)),
         spec("key-bytes-max", "SIZE",
              "maximum size of a key" + default_size(gateway.key_bytes_max)),
         spec("value-bytes-max", "SIZE",
              "maximum size of a value" + default_size(gateway.value_bytes_max)),
         spec("requests-max", "N",
-             "maximum requests in flight, of all clients" + default_number(gateway.requests_max)),
+             "maximum number of requests in flight from all clients" +
+                 default_number(gateway.requests_max)),
         spec("requests-per-client-max", "N",
-             "the same, per connection" + default_number(gateway.requests_per_client_max)),
+             "maximum number of requests in flight per connection" +
+                 default_number(gateway.requests_per_client_max)),
         spec("requests-bytes-max", "SIZE",
-             "maximum size of requests in flight" + default_size(gateway.bytes_max)),
+             "maximum total size of requests in flight" + default_size(gateway.bytes_max)),
         spec("unread-bytes-max", "SIZE",
-             "maximum size of replies that clients have not read yet" +
+             "maximum total size of replies that clients have not yet read" +
                  default_size(gateway.unread_bytes_max)),
         spec("unread-bytes-per-client-max", "SIZE",
-             "the same, per connection" + default_size(gateway.unread_bytes_per_client_max)),
+             "maximum size of unread replies per connection" +
+                 default_size(gateway.unread_bytes_per_client_max)),
         spec("connections-max", "N",
-             "maximum number of connected clients" + default_number(defaults.connections_max)),
+             "maximum number of client connections" + default_number(defaults.connections_max)),
         spec("connections-per-address-max", "N",
-             fmt::format("the same, from one address; 0: no limit (default {}, without --keys 0)",
+             fmt::format("maximum number of client connections from one IP address; 0 means "
+                         "unlimited (default {}, without --keys 0)",
                          defaults.connections_per_address_max)),
-        spec("handshakes-per-second", "N",
-             fmt::format("new connections of clients from one address, and half of those from all; "
-                         "0: no limit (default {}, without --keys 0)",
-                         defaults.handshakes_per_second)),
+        spec(
+            "handshakes-per-second", "N",
+            fmt::format(
+                "maximum new client connections per second from one IP address; all addresses "
+                "together may make twice as many; 0 means unlimited (default {}, without --keys 0)",
+                defaults.handshakes_per_second)),
         spec("watches-max", "N",
-             "maximum number of watches, of all clients" + default_number(gateway.watches_max)),
+             "maximum number of watches from all clients" + default_number(gateway.watches_max)),
         spec("watches-per-client-max", "N",
-             "the same, per connection" + default_number(gateway.watches_per_client_max)),
+             "maximum number of watches per connection" +
+                 default_number(gateway.watches_per_client_max)),
         spec("batch-bytes-max", "SIZE",
              "maximum size of a batch of commands" + default_size(gateway.batch_bytes_max)),
         spec("scan-items-max", "N",
              "maximum number of items in a SCAN reply" + default_number(gateway.scan_items_max)),
         spec("flush-bytes", "SIZE",
-             "changed state to keep in memory before it is flushed to disk" +
+             "flush the state to disk when this much changed data is in memory" +
                  default_size(defaults.state.flush_bytes)),
         spec("flush-entries", "N",
-             "log entries to apply before the state is flushed in any case" +
+             "flush the state to disk after this many applied log entries" +
                  default_number(defaults.state.replay_entries)),
         spec("segment-bytes", "SIZE",
-             "size of one file of the log" + default_size(defaults.log.segment_bytes)),
+             "size of one Raft log segment file" + default_size(defaults.log.segment_bytes)),
         spec("log-keep-bytes", "SIZE",
-             "log to keep after a flush, for followers that are slightly behind" +
+             "size of the Raft log to retain after a flush, so that lagging followers do not need "
+             "a snapshot" +
                  default_size(defaults.log.keep_bytes)),
         spec("log-keep-entries", "N",
-             "the same, in entries; the lower of both limits applies" +
+             "number of log entries to retain after a flush; the lower of this limit and "
+             "--log-keep-bytes applies" +
                  default_number(defaults.log.keep_entries)),
         spec("value-in-log", "SIZE",
-             "values of this size or more stay where the log has written them; 0: none" +
+             "minimum size of a large value, which stays in its log segment instead of being "
+             "copied into the state; 0 disables this" +
                  default_size(defaults.state.values.threshold)),
         spec("value-cache-bytes", "SIZE",
-             "memory for the large values that were written or read last" +
+             "size of the cache for recently written or read large values" +
                  default_size(defaults.state.values.cache_bytes)),
         spec("value-index-bytes", "SIZE",
-             "memory for the keys of large values; beyond it they are stored like small ones" +
+             "memory for the index of large values; when the index is full, large values are "
+             "stored like small ones" +
                  default_size(defaults.state.values.index_bytes_max)),
         spec("collect-rate", "SIZE",
-             "bytes per second that garbage collection may copy, plus twice what clients write" +
+             "bytes per second that garbage collection may copy, in addition to twice the clients' "
+             "write rate" +
                  default_size(defaults.state.values.collect_rate)),
         spec("log-writes", "HOW",
-             "direct: past the page cache where that is possible; cached: through it" +
+             "how to write the Raft log: direct bypasses the page cache where possible, and cached "
+             "uses it" +
                  by_default(defaults.disk.direct_appends ? "direct" : "cached"),
              "direct|cached"),
         spec("disk-reserve", "SIZE",
-             "disk space held in reserve, so that a full disk stops only writes; a third more than "
-             "--flush-bytes is enough" +
+             "disk space to reserve so that a full disk stops only writes; 4/3 of --flush-bytes is "
+             "enough" +
                  default_size(defaults.disk.reserve_bytes)),
         spec("snapshot-rate", "SIZE",
-             "bytes per second when the state is sent to followers far behind" +
+             "maximum bytes per second for sending snapshots to followers" +
                  default_size(raft.snapshot_bytes_per_second)),
         spec("write-throttle", "on|off",
-             "slow heavy loads of large values to half their speed while a follower or garbage "
-             "collection is behind" +
+             "halve the rate of heavy large-value writes while a follower or garbage collection is "
+             "behind" +
                  by_default(raft.throttle.enabled ? "on" : "off"),
              "on|off"),
         spec("storage-stall", "TIME",
-             "how long a leader waits for its disk before it hands over" +
+             "how long a leader waits for a stalled disk before it transfers leadership" +
                  default_time(raft.storage_stall)),
         spec("spin", "TIME",
-             "how long idle threads poll before they sleep: lower latency, busy CPUs" +
+             "how long idle threads poll before they sleep; reduces latency but uses more CPU" +
                  default_time(defaults.threads.spin)),
         spec("scheduling", "HOW",
-             "batch: threads that wake up let others finish, so each does more at a time; normal: "
-             "they may preempt others; auto: batch, unless other programs keep the threads waiting "
-             "(default auto)",
+             "thread scheduling policy: batch (waking threads do not preempt others, which "
+             "increases batching), normal, or auto (batch unless other processes delay the "
+             "threads) (default auto)",
              "auto|batch|normal"),
         spec("cpus", "N,N,…",
-             "processors for the main, storage and network thread, in this order (default: any)"),
+             "CPUs to pin the main, storage and network threads to, in that order (default: any)"),
         spec("log-level", "LEVEL",
-             "lowest level to log: debug, info, warning or error" + by_default(defaults.log_level),
+             "minimum level of the server log: debug, info, warning or error" +
+                 by_default(defaults.log_level),
              "debug|info|warning|error"),
         spec("log-format", "FORMAT",
-             "text, logfmt or json (default: text on a terminal, logfmt elsewhere)",
+             "server log format: text, logfmt or json (default: text on a terminal, otherwise "
+             "logfmt)",
              "auto|text|logfmt|json"),
         spec("log-file", "FILE",
-             "append the log to this file instead of stderr; SIGHUP opens it anew"),
+             "append the server log to this file instead of stderr; SIGHUP reopens the file"),
         spec("slow-request", "TIME",
-             "log requests that take this long, at least 1ms, with their path (default 0, which "
-             "logs none)"),
+             "log requests that take at least this long (minimum 1ms), with their path; 0 disables "
+             "this (default 0)"),
         spec("recording-bytes", "SIZE",
-             "memory for the recent past of the actors, for raftbus replay; 0: none (default "
-             "48MiB)"),
+             "memory for recording the actors' recent activity for raftbus replay; 0 disables "
+             "recording (default 48MiB)"),
         spec("record-values", "SIZE",
-             "record all actors from the start, with keys and values, in values.rbt of --data, "
-             "until it has this size; for raftbus replay; 0: none (default 0)"),
+             "record all actors from startup, including keys and values, in values.rbt in the data "
+             "directory, up to this size; for raftbus replay; 0 disables this (default 0)"),
         spec("allow-faults", "",
-             "let tracers cut this node's links and slow its disk, as raftbus demo does"),
-        spec("config", "FILE", "INI file with any of these options, as name = value"),
+             "allow trace clients to inject network and disk faults, as raftbus demo does"),
+        spec("config", "FILE",
+             "configuration file that sets any of these options as name = value lines"),
         {.name = "print-config",
          .value = "",
-         .help = "print every option with its value and its source, and exit"},
+         .help = "print the value and source of every option, and exit"},
     };
 }
 

@@ -68,9 +68,9 @@ ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
         share_files(limit, used, tables_open_max(limit) + kReserve, settings.connections_max);
     if (files.connections < settings.connections_max)
         log.warn(
-            "open files are limited to {}, of which the node itself needs {}: it serves at most {} "
-            "clients, not {} (--connections-max); raise the limit with ulimit -n, or LimitNOFILE "
-            "in the service file",
+            "open files are limited to {}, and the node itself needs {}, so it serves at most {} "
+            "clients instead of {} (--connections-max); raise the limit with ulimit -n, or "
+            "LimitNOFILE in the service file",
             limit, used + tables_open_max(limit) + kReserve, files.connections,
             settings.connections_max);
     return files;
@@ -93,8 +93,10 @@ std::optional<Identity> known_identity(Disk& disk, const NodeSettings& settings,
         (settings.cluster && *settings.cluster != known->cluster) ||
         (!settings.members.empty() && !same_peers(settings.members, known->members));
     if (!corrected || !never_took_part(disk, *known)) return known;
-    log.info("{} was set up before, but its node never took part in a cluster: setting it up again",
-             settings.data);
+    log.info(
+        "{} was initialized before, but its node never took part in a cluster; initializing it "
+        "again",
+        settings.data);
     forget_first_start(disk);
     set_up_again = true;
     return std::nullopt;
@@ -108,10 +110,10 @@ Identity identity_for(Disk& disk, const NodeSettings& settings,
     if (!known && settings.expect_existing && !set_up_again)
         throw Failure(
             Exit::refused,
-            fmt::format("{} is empty, and --expect-existing says that node {} has run before",
+            fmt::format("{} is empty, but --expect-existing means that node {} has run before",
                         settings.data, settings.id.value),
-            fmt::format("put its data back; if it is lost, run raftbus repair {} --node {}; for a "
-                        "first start, leave out --expect-existing",
+            fmt::format("restore the directory; if its data is lost, run raftbus repair {} --node "
+                        "{}; for a first start, omit --expect-existing",
                         settings.data, settings.id.value));
     const bool belongs = known && known->node == settings.id;
     if (!settings.join.empty() && (!known || (known->joining && belongs)))
@@ -120,7 +122,7 @@ Identity identity_for(Disk& disk, const NodeSettings& settings,
         if (settings.members.empty()) {
             throw Failure(
                 Exit::refused, "--peers is missing",
-                fmt::format("{} is new: name all nodes with --peers {}=tcp://127.0.0.1:7239,…, or "
+                fmt::format("{} is new: list all nodes with --peers {}=tcp://127.0.0.1:7239,…, or "
                             "join a running cluster with --join tcp://127.0.0.1:7238",
                             settings.data, settings.id.value));
         }
@@ -129,7 +131,7 @@ Identity identity_for(Disk& disk, const NodeSettings& settings,
                        settings.id, settings.members};
         fresh.disk = draw_id();
         if (!save_identity(disk, fresh)) {
-            throw Failure(Exit::refused, fmt::format("no room on the disk for {}", settings.data),
+            throw Failure(Exit::refused, fmt::format("not enough disk space for {}", settings.data),
                           "free some space");
         }
         return fresh;
@@ -137,9 +139,9 @@ Identity identity_for(Disk& disk, const NodeSettings& settings,
     if (known->node != settings.id) {
         throw Failure(
             Exit::refused,
-            fmt::format("{} belongs to node {} of cluster {}, but --id says {}", settings.data,
+            fmt::format("{} belongs to node {} of cluster {}, but --id is {}", settings.data,
                         known->node.value, known->cluster, settings.id.value),
-            "give the right --data or the right --id");
+            "correct either --data or --id");
     }
     if (known->joining) {
         throw Failure(Exit::refused,
@@ -149,9 +151,9 @@ Identity identity_for(Disk& disk, const NodeSettings& settings,
     }
     if (settings.cluster && *settings.cluster != known->cluster) {
         throw Failure(Exit::refused,
-                      fmt::format("{} belongs to cluster {}, but --cluster says {}", settings.data,
+                      fmt::format("{} belongs to cluster {}, but --cluster is {}", settings.data,
                                   known->cluster, *settings.cluster),
-                      "give the right --data or the right --cluster");
+                      "correct either --data or --cluster");
     }
     return *known;
 }
@@ -205,8 +207,10 @@ OwnAddress own_address(const Parts& parts, const NodeSettings& settings, spdlog:
     OwnAddress now = follow_command_line(before, at_peer, settings.peer, {});
     now = follow_command_line(now, {}, {}, reachable(settings.client, now.at));
     if (now.news)
-        log.info("this node has moved: peers reach it at {}, clients at {}; telling the cluster",
-                 now.at, now.client);
+        log.info(
+            "this node has moved: its peer address is {}, and its client address is {}; updating "
+            "the cluster",
+            now.at, now.client);
     return now;
 }
 
@@ -214,7 +218,7 @@ OwnAddress own_address(const Parts& parts, const NodeSettings& settings, spdlog:
 void remember(const Parts& parts, const NodeSettings& settings) {
     if (parts.address == load_own_address(*parts.disk)) return;
     if (!save_own_address(*parts.disk, parts.address))
-        throw Failure(Exit::refused, fmt::format("no room on the disk for {}", settings.data),
+        throw Failure(Exit::refused, fmt::format("not enough disk space for {}", settings.data),
                       "free some space");
 }
 
@@ -233,10 +237,11 @@ void refuse_newer_data(const Parts& parts, const std::string& data) {
         if (!one.index) continue;
         const auto configuration = decode_configuration(one.body.view());
         if (!configuration || configuration->version <= own.newest) continue;
-        throw Failure(Exit::refused,
-                      fmt::format("{} belongs to a cluster that speaks version {}, this release {}",
-                                  data, configuration->version, to_text(own)),
-                      "install a newer release; a cluster never returns to an older version");
+        throw Failure(
+            Exit::refused,
+            fmt::format("{} belongs to a cluster at version {}, but this release supports {}", data,
+                        configuration->version, to_text(own)),
+            "install a newer release; the cluster version cannot be lowered");
     }
 }
 
@@ -245,7 +250,7 @@ void give_id(Disk& disk, Identity& identity, const std::string& data) {
     if (identity.disk) return;
     identity.disk = draw_id();
     if (!save_identity(disk, identity))
-        throw Failure(Exit::refused, fmt::format("no room on the disk for {}", data),
+        throw Failure(Exit::refused, fmt::format("not enough disk space for {}", data),
                       "free some space");
 }
 
@@ -254,9 +259,9 @@ std::optional<KeyOptions> keys_for(const NodeSettings& settings) {
     const auth::NodeKeyFile file = node_keys_in(settings.keys);
     if (file.node != settings.id)
         throw Failure(Exit::refused,
-                      fmt::format("{} holds the key of node {}, but --id says {}", settings.keys,
+                      fmt::format("{} is the key file of node {}, but --id is {}", settings.keys,
                                   file.node.value, settings.id.value),
-                      "give each node its own file");
+                      "give each node its own key file");
     return KeyOptions{settings.keys, file, auth::provisional_keyring(file.founding),
                       settings.peer_encryption};
 }
@@ -270,7 +275,8 @@ std::optional<AuditFiles> open_trail(const AuditOptions& options, const Parts& p
     const LogIndex end = std::max(parts.log->recovered().last.index, parts.identity.rejoin_at);
     if (const std::string aside = opened(files.set_aside_beyond(end)); !aside.empty())
         log.warn(
-            "the {} went beyond revision {}, where this node's data ends: moved those files to {}",
+            "the {} extends beyond revision {}, where this node's data ends; moved those files to "
+            "{}",
             options.name, end.value, aside);
     return files;
 }
@@ -285,8 +291,8 @@ void open_security(Parts& parts, const NodeSettings& settings, spdlog::logger& l
         parts.gateway.keys = founding;
     } else if (keyring.changed()) {
         log.warn(
-            "this cluster has keys, but this node runs without --keys: it serves its data to every "
-            "client that reaches it");
+            "this cluster uses authentication, but this node runs without --keys and serves its "
+            "data to any client that can reach it");
     }
     parts.audit = open_trail(settings.audit, parts, log);
     parts.archive = open_trail(settings.archive, parts, log);
@@ -302,10 +308,7 @@ void open_state(Parts& parts, const NodeSettings& settings, std::shared_ptr<Valu
         return disk->release_reserve(start);
     };
     state_options.failed = [&log](const std::string& what) {
-        log.error(
-            "fatal: {}. A disk that has failed once cannot be trusted: check it before you start "
-            "the node again",
-            what);
+        log.error("fatal: {}. Check the disk before you restart the node", what);
         log.flush();
         std::_Exit(static_cast<int>(Exit::fatal));
     };
@@ -466,7 +469,7 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
     raise_open_files();
     if (!ThreadScheduling(settings.threads.scheduling).begin())
         log->warn(
-            "this process may not use SCHED_BATCH: it runs with the system's default scheduling");
+            "this process is not allowed to use SCHED_BATCH; using the default scheduling policy");
     Parts parts = open_parts(settings, inspector, *log);
     NodeConfig config = config_for(settings, parts, log);
     config.on_fatal = [&](const std::string&) {

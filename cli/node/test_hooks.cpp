@@ -49,7 +49,7 @@ Versions spoken_versions(spdlog::logger& log) {
     constexpr std::uint64_t kMost = 1'000;
     if (!oldest || !newest || *oldest == 0 || *oldest > *newest || *newest > kMost)
         throw Failure(Exit::refused, fmt::format("RAFTBUS_FAKE_VERSIONS={} is not a range", fake),
-                      "write RAFTBUS_FAKE_VERSIONS=1..2, or unset it");
+                      "use RAFTBUS_FAKE_VERSIONS=1..2, or unset it");
     const Versions versions{static_cast<std::uint32_t>(*oldest),
                             static_cast<std::uint32_t>(*newest)};
     log.warn("RAFTBUS_FAKE_VERSIONS: this node pretends to speak version {}", to_text(versions));
@@ -67,7 +67,7 @@ std::unique_ptr<KvState> with_faults(std::unique_ptr<KvState> state, spdlog::log
         fault.starts_with(kForget) ? number_from(fault.substr(kForget.size())) : std::nullopt;
     if (!index)
         throw Failure(Exit::refused, fmt::format("RAFTBUS_FAULT={} is not a fault", fault),
-                      "write RAFTBUS_FAULT=forget-writes@INDEX or overflow-stack, or unset it");
+                      "use RAFTBUS_FAULT=forget-writes@INDEX or overflow-stack, or unset it");
     log.warn("RAFTBUS_FAULT: the first writes from index {} on will be forgotten here", *index);
     return std::make_unique<KvForgetful>(
         std::move(state), [from = LogIndex(*index), done = false](const Batch& batch) mutable {

@@ -41,7 +41,7 @@ ValueRecording::ValueRecording(NodeId node, const std::string& directory, std::u
     file_.emplace(path_);
     for (const Part part : recording::kParts)
         tapes_.push_back(std::make_unique<PartTape>(*this, part, ring_of(part)));
-    log.warn("--record-values: {} will hold every key and value that this node sees", path_);
+    log.warn("--record-values: {} will contain every key and value that this node handles", path_);
     writer_ = std::jthread([this](const std::stop_token& stop) {
         enter_thread("raftbus-record");
         for (; !stop.stop_requested(); flush())
@@ -60,9 +60,9 @@ void ValueRecording::add(Part part, std::string_view steps) {
     const std::scoped_lock lock(mutex_);
     if (!ended_.empty()) return;
     if (steps.size() > bytes_left_)
-        ended_ = "it has the size that --record-values allows";
+        ended_ = "it reached the size limit of --record-values";
     else if (waiting_bytes_ > kWaitingBytesMax)
-        ended_ = "the disk is too slow for it";
+        ended_ = "the disk is too slow";
     if (!ended_.empty()) return;
     waiting_[static_cast<std::size_t>(part)] += steps;
     waiting_bytes_ += steps.size();
@@ -89,8 +89,10 @@ void ValueRecording::flush() {
     }
     if (ended.empty()) return;
     file_.reset();
-    log_.warn("{} ends here: {}; the node continues, and its next start begins a new file", path_,
-              ended);
+    log_.warn(
+        "stopped recording to {}: {}; the node keeps running, and creates a new file at its next "
+        "start",
+        path_, ended);
 }
 
 }  // namespace raftbus::cli

@@ -37,9 +37,9 @@ Value ClientPage::call(const Value& request) {
     if (op == "history") return history(request["key"]);
     const bool reads = op == "GET" || op == "SCAN", changes_a_key = op == "SET" || op == "DELETE";
     if (!reads && !changes_a_key && op != "ELECT" && op != "SNAPSHOT")
-        throw Failure(Exit::refused, "the page may not ask for that");
+        throw Failure(Exit::refused, "the web UI is not allowed to send this request");
     if (!reads && !writes_)
-        throw Failure(Exit::refused, "this page is read-only", "run raftbus page --write");
+        throw Failure(Exit::refused, "the web UI is read-only", "run raftbus page --write");
     Value::Map fields;
     for (const char* name :
          {"op", "key", "value", "if_revision", "prefix", "limit", "keys_only", "node"})

@@ -30,15 +30,16 @@ void Faults::cause(std::string_view line) {
     if (!knows(command) || words.size() != (command == "heal"        ? 1U
                                             : command == "slow-disk" ? 3U
                                                                      : 2U))
-        refuse("the fault", line, "is not understood",
-               "write kill 2, cut 1|2,3, slow-disk 3 300ms, or heal");
+        refuse("the fault", line, "is not valid",
+               "use kill 2, cut 1|2,3, slow-disk 3 300ms, or heal");
     if (command == "heal") return heal();
     if (command == "cut") return cut(words[1]);
     for (const NodeView& node : nodes_named(nodes_, words[1], command)) {
         if (command == "slow-disk") {
             const auto delay = duration_from(words[2], 1ms);
             if (!delay || *delay > 10s)
-                refuse(command, words[2], "is not a time of up to 10s", "write 300ms");
+                refuse(command, words[2], "is not a duration of at most 10s",
+                       "use a duration such as 300ms");
             tell(node, {{"sync_us", delay->count()}});
             continue;
         }

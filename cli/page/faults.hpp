@@ -12,12 +12,12 @@
 namespace raftbus::cli::page {
 
 inline constexpr std::string_view kFaultCommands =
-    "kill 2               end a node, as in a crash\n"
-    "start 2              start it again\n"
-    "pause 2, resume 2    freeze it, as if it hung; let it continue\n"
-    "cut 1|2,3            drop all messages between the groups; cut 1: from all others\n"
-    "slow-disk 3 [300ms]  delay each of its syncs\n"
-    "heal                 undo all of it\n";
+    "kill 2               kill a node, as in a crash\n"
+    "start 2              restart a node\n"
+    "pause 2, resume 2    freeze or unfreeze a node\n"
+    "cut 1|2,3            partition the network into groups; cut 1 isolates one node\n"
+    "slow-disk 3 [300ms]  delay each disk sync of a node\n"
+    "heal                 undo all faults\n";
 
 class Faults {
 public:

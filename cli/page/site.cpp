@@ -40,7 +40,7 @@ http::Response json(const Value& value) {
 }
 
 constexpr const char* kNeedsLink =
-    "This page needs a link that was not used before. The command that serves it prints one.";
+    "The web UI needs an unused link. The command that serves the web UI prints one.";
 
 }  // namespace
 
@@ -53,7 +53,7 @@ bool Site::has(const http::Request& request) const {
 }
 
 http::Response Site::answer(const http::Request& request) {
-    if (!has(request)) return {404, "the page is at /\n"};
+    if (!has(request)) return {404, "the web UI is at /\n"};
     if (request.path == "/") return html();
     if (request.path == "/enter") return enter(request.query);
     if (offer_.call && !is_secret(request.query, token_)) return {403, kNeedsLink};

@@ -14,8 +14,8 @@ namespace {
 
 Failure unusable(const std::string& why) {
     return {Exit::refused, "cannot use a copy of the data directory: " + why,
-            "if its node runs, its files may have changed meanwhile: try again; TMPDIR needs room "
-            "for the copy"};
+            "if the node is running, its files may have changed during the copy, so try again; "
+            "TMPDIR needs enough free space for the copy"};
 }
 
 }  // namespace
@@ -38,7 +38,7 @@ void Checkpoint::copy(const std::string& directory, const std::string& to) try {
     namespace fs = std::filesystem;
     if (!is_in(directory))
         throw Failure(Exit::refused, directory + " is not the data directory of a node",
-                      "name one with --data");
+                      "pass a data directory with --data");
     fs::copy(state_path(directory), state_path(to));
     std::vector<fs::path> files(fs::directory_iterator(directory), {});
     std::ranges::sort(files);
@@ -57,7 +57,7 @@ Status Checkpoint::open() {
     disk_ = std::move(*disk);
     const auto identity = load_identity(*disk_);
     if (!identity) return identity.error();
-    if (!*identity) return Error{"it has no identity"};
+    if (!*identity) return Error{"it has no identity file"};
     LogOptions of_log;
     KvRocksdbOptions of_state;
     of_log.values = of_state.values =

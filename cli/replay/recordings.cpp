@@ -21,14 +21,14 @@ Recordings recordings_in(const Session& session, const std::string& path) {
     all.whole = !file.broke_off();
     for (const auto& [whose, recording] : all) {
         if (!recording.damaged) continue;
-        session.output.note(
-            fmt::format("the recording of {} breaks off at a wrong checksum", whose_text(whose)));
+        session.output.note(fmt::format("the recording of {} is cut short by a checksum mismatch",
+                                        whose_text(whose)));
         all.whole = false;
     }
-    if (file.broke_off()) session.output.note(path + " breaks off: the rest cannot be read");
+    if (file.broke_off()) session.output.note(path + " is truncated; the rest cannot be read");
     if (all.empty())
         throw Failure(Exit::refused, path + " has no recording",
-                      "raftbus trace last -w FILE makes a file that has");
+                      "create a file with recordings: raftbus trace last -w FILE");
     if (!session.options.given("node")) return all;
     Recordings named{{}, all.whole};
     for (const std::string& name : split(session.options.text("node"), ',')) {
@@ -37,10 +37,12 @@ Recordings recordings_in(const Session& session, const std::string& path) {
         };
         if (std::ranges::none_of(all, is_named))
             refuse("--node", name, "has no recording in " + path,
-                   "raftbus trace check " + path + " lists those that it has");
+                   "raftbus trace check " + path + " lists the file's recordings");
         std::ranges::copy_if(all, std::inserter(named, named.end()), is_named);
     }
-    if (named.empty()) refuse("--node", session.options.text("node"), "names no node", "write 2");
+    if (named.empty())
+        refuse("--node", session.options.text("node"), "contains no node ID",
+               "use an ID such as 2");
     return named;
 }
 
@@ -76,22 +78,22 @@ Failure replay_failure(Whose whose, const Recording& recording, const recording:
     std::string what, next;
     for (const std::string& line : split(fault.what, '\n')) what += "\n  " + escaped(line);
     if (recording.build != build_id())
-        next =
-            fmt::format("it was recorded by build {}, and this is {}", recording.build, build_id());
+        next = fmt::format("it was recorded by build {}, but this is build {}", recording.build,
+                           build_id());
     if (fault.kind == ReplayFault::unreadable || replay.turns() == 0)
         return {Exit::refused,
                 fmt::format("the recording of {} cannot be read:{}", whose_text(whose), what),
                 next};
     next += next.empty() ? "" : "; ";
     next += path.empty()
-                ? "raftbus trace last -w FILE keeps the recording, if you are quick"
+                ? "save the recording now, before it is overwritten: raftbus trace last -w FILE"
                 : fmt::format(
                       "to stop there: raftbus replay {} --node {} --actor {} --break turn={} --gdb",
                       path, whose.node.value, to_string(replay.last_turn().actor), replay.turns());
     const std::string_view verdict =
-        fault.kind == ReplayFault::differs   ? "does something else than was recorded"
+        fault.kind == ReplayFault::differs   ? "behaves differently from the recording"
         : fault.kind == ReplayFault::crashes ? "fails a check"
-                                             : "does what no Raft node may do";
+                                             : "violates the reference model of Raft";
     return {Exit::answered_no,
             fmt::format("{} {}:\n  {}{}", whose_text(whose), verdict, turn_line(whose.node, replay),
                         what),
@@ -122,7 +124,7 @@ Value replayed_state(const Replay& replay, std::string_view actor) {
 void trace_check(Session& session) {
     const std::string path = session.options.words.size() > 1 ? session.options.words[1] : "";
     const auto all = path.empty() ? recordings_of_nodes(session) : recordings_in(session, path);
-    if (all.empty()) throw Failure(Exit::unreachable, "no node gives its recording");
+    if (all.empty()) throw Failure(Exit::unreachable, "no node returned a recording");
     for (const auto& [whose, recording] : all) {
         Replay replay(true);
         if (const auto fault = replay.play(recording.steps, Replay::End::anywhere))
@@ -130,8 +132,9 @@ void trace_check(Session& session) {
         std::string text =
             fmt::format("{}: {} turns replay exactly", whose_text(whose), grouped(replay.turns()));
         if (whose.part == recording::Part::raft)
-            text += fmt::format("; a Raft node in one piece may do the {} that could be judged",
-                                grouped(replay.judged()));
+            text +=
+                fmt::format("; the {} that could be checked conform to the reference model of Raft",
+                            grouped(replay.judged()));
         print_record(session.output,
                      {{"node", std::uint64_t{whose.node.value}},
                       {"part", name_of_part(whose.part)},
@@ -140,7 +143,8 @@ void trace_check(Session& session) {
                      text);
     }
     if (!all.whole)
-        throw Failure(Exit::unreachable, "not everything could be checked", "--node chooses nodes");
+        throw Failure(Exit::unreachable, "some nodes could not be checked",
+                      "use --node to select nodes");
 }
 
 }  // namespace raftbus::cli

@@ -80,7 +80,7 @@ std::optional<Duration> until_from(const Options& options) {
     const auto until = end_of_time(options.text("until"));
     if (options.given("until") && !until)
         refuse("--until", options.text("until"), "is not a time of day",
-               "write it as traces do: 14:02:11.048");
+               "use the format of traces, such as 14:02:11.048");
     return until;
 }
 
@@ -126,7 +126,7 @@ private:
         broke = line;
         if (!debugged_) return false;
         output_.note(line);
-        output_.note("its handler comes next: " + breakpoint_for(turn));
+        output_.note("to stop in the next turn's handler: " + breakpoint_for(turn));
         std::raise(SIGTRAP);
         return true;
     }
@@ -225,7 +225,7 @@ Exit verdict(const Options& options, const Player& player) {
     if (options.given("break") && player.broke.empty())
         throw Failure(Exit::answered_no,
                       "no turn matches --break " + in_quotes(options.text("break")),
-                      "--verbose lists them all");
+                      "--verbose lists all turns");
     return Exit::done;
 }
 
@@ -238,10 +238,11 @@ Exit replay_steps(Session& session, Whose whose, const Recording& recording) {
         throw replay_failure(whose, recording, replay, *fault, options.words[0]);
     if (replay.turns() == 0)
         throw Failure(Exit::refused,
-                      fmt::format("the recording of {} has no whole turn", whose_text(whose)));
+                      fmt::format("the recording of {} has no complete turn", whose_text(whose)));
     if (!player.broke.empty() && options.on("gdb")) return run_gdb(session, whose.node, replay);
     if (!replay.disk_failure().empty())
-        session.output.note("its disk failed in the end: " + escaped(replay.disk_failure()));
+        session.output.note("the recording ends with a disk failure: " +
+                            escaped(replay.disk_failure()));
     if (options.on("state"))
         print_json(session.output, replayed_state(replay, options.text("actor")));
     else
@@ -257,7 +258,7 @@ std::string data_directory(const Options& options) {
     if (Checkpoint::is_in(directory.empty() ? "." : directory))
         return directory.empty() ? "." : directory;
     throw Failure(Exit::refused, "the state machine is replayed from a checkpoint and the log",
-                  "name the node's data directory with --data");
+                  "pass the node's data directory with --data");
 }
 
 // `recording` is that of the node's election and replicator.
@@ -275,12 +276,12 @@ Exit replay_log(Session& session, NodeId node, const Recording& recording) {
                       fmt::format("the recording applies nothing after entry {}, up to which the "
                                   "state in {} is flushed",
                                   flushed.value, directory),
-                      "replay before the node flushes or stops, or use --data of another node");
+                      "replay before the node flushes or stops, or use the --data of another node");
     if (past.last() > last)
         throw Failure(Exit::refused,
                       fmt::format("the recording applies entry {}, but the log in {} ends with {}",
                                   past.last().value, directory, last.value),
-                      "use --data of a node that has those entries");
+                      "use the --data of a node that has those entries");
     Player player(session, node);
     recording::LogReplay replay(node, checkpoint.state(), checkpoint.log(), player.watch());
     player.played = &replay;
@@ -289,7 +290,7 @@ Exit replay_log(Session& session, NodeId node, const Recording& recording) {
                              options.words[0] + " --data " + directory);
     if (!player.broke.empty() && for_gdb) return run_gdb(session, node, replay, for_gdb->path);
     print_end(session, node, player,
-              fmt::format("applied the log after entry {} again; {} recorded digests are equal",
+              fmt::format("reapplied the log after entry {}; {} recorded digests match",
                           flushed.value, grouped(replay.compared())));
     return verdict(options, player);
 }
@@ -299,7 +300,7 @@ void refuse_conflicts(const Session& session, recording::Part part) {
     const bool machine = part == recording::Part::state_machine;
     if (options.on("state") && machine)
         throw Failure(Exit::refused, "--state cannot show the state machine",
-                      "look at it with --break and --gdb");
+                      "inspect it with --break and --gdb");
     if (options.given("data") && !machine)
         throw Failure(Exit::refused, "only the state machine needs --data",
                       "add --actor state_machine");
@@ -307,9 +308,10 @@ void refuse_conflicts(const Session& session, recording::Part part) {
         throw Failure(Exit::refused, "election, replicator and storage are recorded without values",
                       "add --actor state_machine or gateway");
     if (options.on("gdb") && !options.given("break"))
-        throw Failure(Exit::refused, "--gdb needs --break", "say where to stop: --break 'term=7'");
+        throw Failure(Exit::refused, "--gdb needs --break",
+                      "choose where to stop: --break 'term=7'");
     if (options.on("verbose") && session.output.format == Format::json)
-        throw Failure(Exit::refused, "--verbose prints text", "leave out -o json");
+        throw Failure(Exit::refused, "--verbose prints text", "omit -o json");
 }
 
 Exit run_replay(Session& session) {
@@ -320,19 +322,20 @@ Exit run_replay(Session& session) {
     const Recordings all = recordings_in(session, path);
     const Whose first = all.begin()->first, whose{first.node, part};
     if (all.rbegin()->first.node != first.node)
-        throw Failure(Exit::refused, "one node is replayed at a time",
+        throw Failure(Exit::refused, "only one node can be replayed at a time",
                       fmt::format("choose one: --node {}", first.node.value));
     if (all.contains(whose) && !session.options.given("data"))
         return replay_steps(session, whose, all.at(whose));
     if (part == state_machine && first.part == raft)
         return replay_log(session, first.node, all.at(first));
-    throw Failure(Exit::refused, fmt::format("{} is not recorded in {}", whose_text(whose), path),
-                  part == gateway
-                      ? "its recording holds keys and values, so it stays in the node's data "
-                        "directory: SIGUSR1 makes dump-gateway.rbt there, a crash crash-gateway.rbt"
-                  : first.part == gateway
-                      ? "add --actor gateway, or use the file without -gateway in its name"
-                      : "raftbus trace check " + path + " lists what it has");
+    throw Failure(
+        Exit::refused, fmt::format("{} is not recorded in {}", whose_text(whose), path),
+        part == gateway
+            ? "the gateway's recording contains keys and values, so it stays in the node's data "
+              "directory: dump-gateway.rbt after SIGUSR1, and crash-gateway.rbt after a crash"
+        : first.part == gateway
+            ? "add --actor gateway, or use the file without -gateway in its name"
+            : "raftbus trace check " + path + " lists the file's recordings");
 }
 
 }  // namespace
@@ -340,58 +343,59 @@ Exit run_replay(Session& session) {
 Verb replay_verb() {
     return {
         .name = "replay",
-        .group = "Watching",
+        .group = "Inspection",
         .synopsis = "FILE",
-        .summary = "run a node's actors again, from a recording",
+        .summary = "replay a node's actors from a recording",
         .details =
-            "Gives the real classes the recorded messages, timers, clock and random numbers, and "
-            "compares all that they do with the recording, byte for byte. Exits with 1 at the "
-            "first difference, or where a check fails.\n"
-            "Nodes always record their recent past. raftbus trace last -w FILE fetches that of "
-            "election, replicator and storage; a node that crashes leaves it in crash.rbt in its "
-            "data directory, and SIGUSR1 makes dump.rbt there. The gateway's holds keys and "
-            "values, and is only written beside these, as crash-gateway.rbt and dump-gateway.rbt. "
-            "The state machine runs again from a copy of the node's checkpoint and log, and its "
-            "digests are compared. The files of --record-values and raftbus sim -w have each turn "
-            "of all five (docs/operations/replay.md).",
-        .options =
-            {{.name = "node", .value = "N", .help = "whose recording, if the file has several"},
-             {.name = "actor",
-              .value = "ACTOR",
-              .help = "replay, show and stop this one (default: election and replicator)",
-              .choices = "election|replicator|storage|state_machine|gateway"},
-             {.name = "data",
-              .value = "DIR",
-              .help = "the state machine's checkpoint and log: a node's data directory (default: "
-                      "that of FILE)"},
-             {.name = "values",
-              .value = "",
-              .help = "lines also show the bodies of messages, and what the disk answers"},
-             {.name = "until",
-              .value = "TIME",
-              .help = "stop after this time of day, such as 14:02:11.048"},
-             {.name = "break",
-              .value = "WORDS",
-              .help =
-                  "stop before the first turn whose line has all these words; * matches anything"},
-             {.name = "gdb", .value = "", .help = "start gdb, stopped in the handler of that turn"},
-             {.name = "state",
-              .value = "",
-              .help = "print all members of the actors at the end, as JSON"},
-             {.name = "verbose",
-              .value = "",
-              .help = "print each turn, and what the actor does in it",
-              .letter = 'v'},
-             {.name = "output",
-              .value = "FORMAT",
-              .help = "output format: text or json",
-              .letter = 'o',
-              .choices = "text|json"}},
-        .examples = {{{"raftbus replay data/crash.rbt", "fail again, as the node did"},
+            "Feeds the recorded messages, timers, clock readings and random numbers to the real "
+            "actors, and compares their output with the recording byte for byte. Exits with 1 at "
+            "the first difference or failed assertion.\n"
+            "Nodes record their recent activity by default. raftbus trace last -w FILE fetches the "
+            "recordings of election, replicator and storage. A node also writes them to its data "
+            "directory: to crash.rbt when it crashes, and to dump.rbt on SIGUSR1. The gateway's "
+            "recording contains keys and values, so it is written only to crash-gateway.rbt and "
+            "dump-gateway.rbt in that directory. The state machine is replayed from a copy of the "
+            "node's checkpoint and log, and its digests are compared. Files from --record-values "
+            "and raftbus sim -w contain every turn of all five actors (docs/operations/replay.md).",
+        .options = {{.name = "node",
+                     .value = "N",
+                     .help = "node to replay, if the file contains several"},
+                    {.name = "actor",
+                     .value = "ACTOR",
+                     .help = "actor to replay (default: election and replicator)",
+                     .choices = "election|replicator|storage|state_machine|gateway"},
+                    {.name = "data",
+                     .value = "DIR",
+                     .help = "data directory with the state machine's checkpoint and log (default: "
+                             "the directory of FILE)"},
+                    {.name = "values",
+                     .value = "",
+                     .help = "also show message bodies and the results of disk operations"},
+                    {.name = "until",
+                     .value = "TIME",
+                     .help = "stop after this time of day, such as 14:02:11.048"},
+                    {.name = "break",
+                     .value = "WORDS",
+                     .help = "stop before the first turn whose line contains all these words; * is "
+                             "a wildcard"},
+                    {.name = "gdb",
+                     .value = "",
+                     .help = "start gdb, stopped in the handler of the turn that --break selects"},
+                    {.name = "state", .value = "", .help = "print the actors' final state as JSON"},
+                    {.name = "verbose",
+                     .value = "",
+                     .help = "print each turn and the actor's actions",
+                     .letter = 'v'},
+                    {.name = "output",
+                     .value = "FORMAT",
+                     .help = "output format: text or json",
+                     .letter = 'o',
+                     .choices = "text|json"}},
+        .examples = {{{"raftbus replay data/crash.rbt", "reproduce a crash"},
                       {"raftbus replay data/dump.rbt --actor state_machine",
-                       "find where its state went wrong"},
+                       "find where the state diverged"},
                       {"raftbus replay f.rbt --node 2 --break 'Lead term=7' --gdb",
-                       "debug how it begins to lead"}}},
+                       "debug the turn in which the node becomes leader"}}},
         .words_min = 1,
         .words_max = 1,
         .speaks_to_cluster = false,

@@ -35,8 +35,8 @@ public:
             const char quote = rest_.front();
             const bool is_quoted = quote == '"' || quote == '\'';
             if (is_quoted && !take_quoted(word)) {
-                return Error{
-                    fmt::format("the quote {} is not closed, or no blank follows it", quote)};
+                return Error{fmt::format(
+                    "the quote {} is not closed, or is not followed by a space", quote)};
             }
             if (!is_quoted) take_plain(word);
             words.push_back(std::move(word));

@@ -83,8 +83,8 @@ struct AnswerText {
 Duration time_from(const std::string& word) {
     const auto time = duration_from(word, 1s);
     if (!time || *time <= 0s)
-        throw Failure(Exit::refused, fmt::format("{} is not a time", in_quotes(word)),
-                      "write 500ms, 2s or 1m");
+        throw Failure(Exit::refused, fmt::format("{} is not a duration", in_quotes(word)),
+                      "use a duration such as 500ms, 2s or 1m");
     return *time;
 }
 
@@ -92,35 +92,34 @@ Duration time_from(const std::string& word) {
 
 const std::vector<SimConsole::Command>& SimConsole::commands() {
     static const std::vector<Command> all = {
-        {"run", "TIME", "let time pass: run 2s", 1, 1, &SimConsole::run_for},
-        {"step", "[N]", "run until actors have handled a message, or N of them", 0, 1,
+        {"run", "TIME", "advance virtual time, for example run 2s", 1, 1, &SimConsole::run_for},
+        {"step", "[N]", "run until the actors have handled N messages (default 1)", 0, 1,
          &SimConsole::step},
-        {"set", "KEY VALUE", "write as a client, and run until it is answered", 2, 2,
+        {"set", "KEY VALUE", "write a key, and run until the reply arrives", 2, 2,
          &SimConsole::set},
-        {"get", "KEY", "read as a client", 1, 1, &SimConsole::get},
-        {"delete", "KEY", "delete as a client", 1, 1, &SimConsole::erase},
+        {"get", "KEY", "read a key", 1, 1, &SimConsole::get},
+        {"delete", "KEY", "delete a key", 1, 1, &SimConsole::erase},
         {"kill", "N", "kill node N's process", 1, 1, &SimConsole::kill},
-        {"crash", "N", "cut the power of node N; what was not synced is lost", 1, 1,
+        {"crash", "N", "cut the power of node N; unsynced writes are lost", 1, 1,
          &SimConsole::crash},
-        {"start", "N", "start node N's process again", 1, 1, &SimConsole::start},
-        {"stop", "N", "stop node N in good order", 1, 1, &SimConsole::stop},
+        {"start", "N", "restart node N", 1, 1, &SimConsole::start},
+        {"stop", "N", "shut down node N gracefully", 1, 1, &SimConsole::stop},
         {"pause", "N", "freeze node N's process", 1, 1, &SimConsole::pause},
-        {"resume", "N", "let a frozen process continue", 1, 1, &SimConsole::resume},
-        {"elect", "N", "make node N campaign", 1, 1, &SimConsole::elect},
-        {"add", "N", "add the next node, first as a learner", 1, 1, &SimConsole::add},
+        {"resume", "N", "resume a frozen node", 1, 1, &SimConsole::resume},
+        {"elect", "N", "make node N start an election", 1, 1, &SimConsole::elect},
+        {"add", "N", "add the next node, initially as a learner", 1, 1, &SimConsole::add},
         {"remove", "N", "remove node N from the cluster", 1, 1, &SimConsole::remove},
-        {"cut", "1,2|3", "cut the links between groups; 1>3: in one direction", 1, 1,
+        {"cut", "1,2|3", "partition the network into groups; 1>3 cuts one direction", 1, 1,
          &SimConsole::cut},
         {"heal", "", "restore all links", 0, 0, &SimConsole::heal},
         {"disconnect", "A B", "break the connections between two nodes", 2, 2,
          &SimConsole::disconnect},
         {"full", "N", "fill node N's disk", 1, 1, &SimConsole::full},
-        {"room", "N", "make room on node N's disk", 1, 1, &SimConsole::room},
+        {"room", "N", "free space on node N's disk", 1, 1, &SimConsole::room},
         {"show", "", "show the cluster, one row per node", 0, 0, &SimConsole::show},
         {"log", "N", "show the newest entries of node N's log", 1, 1, &SimConsole::log},
         {"trace", "on|off", "start or stop showing every message", 1, 1, &SimConsole::trace},
-        {"finish", "", "heal everything, and check what clients were told", 0, 0,
-         &SimConsole::finish},
+        {"finish", "", "heal all faults, and check the client history", 0, 0, &SimConsole::finish},
         {"seed", "", "print the command that replays this run from its start", 0, 0,
          &SimConsole::seed},
         {"help", "", "list the commands", 0, 0, &SimConsole::show_help},
@@ -141,7 +140,7 @@ Exit SimConsole::step(const Words& words) {
     const auto count = words.empty() ? std::optional<std::uint64_t>(1) : number_from(words.front());
     if (!count || *count == 0)
         throw Failure(Exit::refused, fmt::format("{} is not a number of messages", words.front()),
-                      "write step or step 10");
+                      "use step or step 10");
     const bool traced = listener_.messages != nullptr;
     if (!traced)
         listener_.messages = [this](const TraceEvent& event) {
@@ -189,8 +188,8 @@ Exit SimConsole::ask(sim::Ask ask, const std::string& key) {
     if (simulation_.done()) return exit_of(simulation_.result().ending);
     if (!answer)
         throw Failure(Exit::unknown,
-                      "no answer within 10 virtual seconds; this client keeps asking",
-                      "show tells which node leads; heal, start N or run 5s may help");
+                      "no answer within 10 virtual seconds; the client keeps retrying",
+                      "use show to find the leader; heal, start N or run 5s may help");
     print_news();
     Exit exit = Exit::done;
     output_.out << std::visit(AnswerText{&exit}, answer->outcome) << '\n';
@@ -223,11 +222,12 @@ Exit SimConsole::start(const Words& words) {
     sim::SimNode& node = simulation_.cluster().node(number);
     if (node.alive())
         throw Failure(Exit::refused, fmt::format("node {} is already running", number),
-                      fmt::format("kill {} ends it", number));
+                      fmt::format("kill {} stops it", number));
     act([&] { node.boot(); });
     run_until([&] { return node.state() != sim::SimNode::State::starting; }, kEffectPatience);
     if (node.runs()) return Exit::done;
-    throw Failure(Exit::refused, fmt::format("node {} does not start: {}", number, node.refusal()));
+    throw Failure(Exit::refused,
+                  fmt::format("node {} failed to start: {}", number, node.refusal()));
 }
 
 Exit SimConsole::stop(const Words& words) {
@@ -256,9 +256,9 @@ Exit SimConsole::elect(const Words& words) {
     sim::Cluster& cluster = simulation_.cluster();
     act([&] { cluster.send({node, ActorName::bus}, {node, ActorName::election}, Campaign{}); });
     if (run_until([&] { return cluster.leader() == node; }, kEffectPatience)) return Exit::done;
-    throw Failure(
-        Exit::not_executed, fmt::format("node {} did not become the leader", node.value),
-        "show tells which node leads; a leader's log must be at least as new as a majority's");
+    throw Failure(Exit::not_executed, fmt::format("node {} did not become the leader", node.value),
+                  "use show to find the leader; a candidate's log must be at least as up to date "
+                  "as those of a majority");
 }
 
 // ---- links and disks
@@ -278,7 +278,7 @@ Exit SimConsole::heal(const Words&) {
 
 Exit SimConsole::disconnect(const Words& words) {
     const NodeId a(sim_node_from(words[0], nodes())), b(sim_node_from(words[1], nodes()));
-    if (a == b) throw Failure(Exit::refused, "these are the same node", "name two different nodes");
+    if (a == b) throw Failure(Exit::refused, "these are the same node", "give two different nodes");
     act([&] {
         simulation_.cluster().network().disconnect(a, b);
         simulation_.cluster().network().disconnect(b, a);
@@ -327,8 +327,8 @@ Exit SimConsole::trace(const Words& words) {
         listener_.messages = nullptr;
     else
         throw Failure(Exit::refused,
-                      fmt::format("trace takes on or off, not {}", in_quotes(words.front())),
-                      "write trace on or trace off");
+                      fmt::format("trace expects on or off, not {}", in_quotes(words.front())),
+                      "use trace on or trace off");
     return Exit::done;
 }
 

@@ -112,9 +112,9 @@ Exit SimConsole::perform(const Words& words) {
     const std::size_t given = words.size() - 1;
     if (given < command->words_min || given > command->words_max)
         throw Failure(Exit::refused,
-                      fmt::format("{} takes {}", command->name,
+                      fmt::format("{} expects {}", command->name,
                                   command->usage.empty() ? "no arguments" : command->usage),
-                      fmt::format("write {} {}", command->name, command->usage));
+                      fmt::format("usage: {} {}", command->name, command->usage));
     return (this->*command->run)({words.begin() + 1, words.end()});
 }
 
@@ -148,7 +148,8 @@ std::uint32_t SimConsole::alive_node_in(const Words& words) const {
 
 void SimConsole::act(const std::function<void()>& action) {
     if (simulation_.done())
-        throw Failure(Exit::refused, "the run is over", "show and log still work; quit leaves");
+        throw Failure(Exit::refused, "the run is over",
+                      "show and log still work; type quit to exit");
     simulation_.attempt(action);
 }
 

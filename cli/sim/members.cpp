@@ -29,7 +29,7 @@ void SimConsole::change(const MemberChange& wanted,
                         const std::function<bool(const Configuration&)>& done) {
     sim::Cluster& cluster = simulation_.cluster();
     if (!run_until([&] { return cluster.leader().has_value(); }, kChangePatience))
-        throw Failure(Exit::not_executed, "there is no leader", "run 2s lets time pass");
+        throw Failure(Exit::not_executed, "there is no leader", "run 2s advances time");
     act([&] {
         cluster.send({*cluster.leader(), ActorName::gateway},
                      {*cluster.leader(), ActorName::replicator},
@@ -51,8 +51,8 @@ Exit SimConsole::add(const Words& words) {
     sim::Cluster& cluster = simulation_.cluster();
     const std::uint32_t node = sim_node_from(words.front(), cluster.size());
     if (node != nodes() + 1)
-        throw Failure(Exit::refused, fmt::format("node {} is not the next one", node),
-                      nodes() < cluster.size() ? fmt::format("write add {}", nodes() + 1)
+        throw Failure(Exit::refused, fmt::format("node {} is not the next node to add", node),
+                      nodes() < cluster.size() ? fmt::format("use add {}", nodes() + 1)
                                                : "there are no more nodes to add");
     change({ChangeKind::add, sim::simulated_member(NodeId(node), true)},
            [&](const Configuration& now) { return now.find(NodeId(node)) != nullptr; });

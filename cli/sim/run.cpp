@@ -190,7 +190,7 @@ private:
     std::optional<sim::RunOptions> make_smaller(const SimReport& report) const {
         if (!settings_.shrink) return std::nullopt;
         if (output_.out_terminal)
-            output_.note("looking for a smaller run that fails in the same way …");
+            output_.note("searching for a smaller run that fails in the same way …");
         const sim::Shrunk shrunk = sim::shrink(settings_.run, report.result, kTriesMax,
                                                [] { return interrupt_pending() == 0; });
         if (replay_command(shrunk.options) == replay_command(settings_.run)) return std::nullopt;
@@ -221,7 +221,7 @@ Exit play_seed(Session& session, const SimSettings& settings) {
     for (; !page.is_open(); throw_if_interrupted()) std::this_thread::sleep_for(kFrame);
     const Exit exit = SingleRun(session, settings, &page).run();
     session.output.out.flush();
-    session.output.note("the page stays until Ctrl-C");
+    session.output.note("the web UI stays available until Ctrl-C");
     while (interrupt_pending() == 0) std::this_thread::sleep_for(kFrame);
     return exit;
 }

@@ -43,10 +43,11 @@ SeedRange seeds_from(const Setting& setting) {
     const auto first = number_from(text.substr(0, dots));
     const auto last =
         dots == std::string_view::npos ? std::nullopt : number_from(text.substr(dots + 2));
-    if (!first || !last) refuse(setting.where, text, "is not a range of seeds", "write 1..1000");
+    if (!first || !last)
+        refuse(setting.where, text, "is not a range of seeds", "use a range such as 1..1000");
     if (*first > *last)
         refuse(setting.where, text, "ends before it begins",
-               fmt::format("write {}..{}", *last, *first));
+               fmt::format("use {}..{}", *last, *first));
     return {*first, *last};
 }
 
@@ -56,7 +57,8 @@ std::vector<std::size_t> strikes_from(const Setting& setting) {
     for (const std::string& part : split(setting.value, ',')) {
         const auto number = number_from(part);
         if (!number)
-            refuse(setting.where, part, "is not the number of a strike", "write 3,7,12 or none");
+            refuse(setting.where, part, "is not the number of a strike",
+                   "use a list such as 3,7,12, or none");
         strikes.push_back(*number);
     }
     return strikes;
@@ -68,7 +70,7 @@ double speed_from(const Setting& setting) {
     const bool plain = setting.value.find_first_not_of("0123456789.") == std::string::npos;
     if (!plain || !speed || *speed <= 0s)
         refuse(setting.where, setting.value, "is not a speed",
-               "write virtual seconds per second, 10 or 0.5, or max");
+               "use virtual seconds per second, such as 10 or 0.5, or max");
     return std::chrono::duration<double>(*speed).count();
 }
 
@@ -98,7 +100,7 @@ sim::RunOptions run_options(const Options& options) {
     run.raft_only = options.on("raft-only");
     if (run.raft_only && !run.refine)
         throw Failure(Exit::refused, "--raft-only needs --refine",
-                      "add --refine, which checks each turn against a Raft node in one piece");
+                      "add --refine, which checks each turn against a reference model of Raft");
     return run;
 }
 
@@ -106,7 +108,7 @@ void refuse_together(const Options& options, std::string_view one, std::string_v
     if (options.given(one) && options.given(other))
         throw Failure(Exit::refused,
                       fmt::format("--{} and --{} cannot be used together", one, other),
-                      "give one of them");
+                      "give only one of them");
 }
 
 // These options select messages, so they need --trace or the `trace on` of the console.
@@ -122,60 +124,62 @@ void refuse_without_trace(const Options& options) {
 
 std::vector<OptionSpec> make_option_specs() {
     std::vector<OptionSpec> specs = {
-        {.name = "seed", .value = "N", .help = "seed to play (default: a random one)"},
-        {.name = "seeds", .value = "A..B", .help = "play all seeds from A to B"},
+        {.name = "seed", .value = "N", .help = "seed to run (default: random)"},
+        {.name = "seeds", .value = "A..B", .help = "run all seeds from A to B"},
         {.name = "nodes",
          .value = "N",
-         .help = "number of nodes, 1 to 15 (default: drawn from the seed)"},
+         .help = "number of nodes, 1 to 15 (default: chosen by the seed)"},
         {.name = "clients",
          .value = "N",
-         .help = "number of clients (default: drawn from the seed; 0 with --interactive)"},
+         .help = "number of clients (default: chosen by the seed; 0 with --interactive)"},
         {.name = "duration",
          .value = "TIME",
-         .help = "how long faults occur, in virtual time (default 60s)"},
+         .help = "virtual time during which faults are injected (default 60s)"},
         {.name = "faults",
          .value = "LIST",
-         .help = "faults to use: all, from which the seed chooses (default), none, or a list of "
-                 "those above"},
-        {.name = "without", .value = "LIST", .help = "faults to leave out of the seed's choice"},
+         .help = "faults to inject: all (default; the seed chooses among them), none, or a list of "
+                 "fault names"},
+        {.name = "without", .value = "LIST", .help = "faults to exclude from the seed's choice"},
         {.name = "strikes",
          .value = "N,…",
-         .help = "use only these strikes of the seed's plan, by number, or none"},
+         .help = "inject only these strikes (numbered fault events) of the seed's plan, or none"},
         {.name = "refine",
          .value = "",
-         .help = "also replay each turn of each actor, and check elections and replicators against "
-                 "a Raft node in one piece"},
+         .help = "also replay every turn of every actor, and check election and replicator against "
+                 "a reference model of Raft"},
         {.name = "raft-only",
          .value = "",
-         .help = "with --refine: replay only elections and replicators, which is faster"},
+         .help = "with --refine: replay only election and replicator, which is faster"},
         {.name = "jobs",
          .value = "N",
-         .help = "number of seeds to play at a time (default: one per core)",
+         .help = "number of seeds to run in parallel (default: one per CPU core)",
          .letter = 'j'},
-        {.name = "stop-on-failure", .value = "", .help = "start no more seeds once one has failed"},
-        {.name = "no-shrink", .value = "", .help = "do not look for a smaller run if one fails"},
+        {.name = "stop-on-failure", .value = "", .help = "do not start more seeds after a failure"},
+        {.name = "no-shrink", .value = "", .help = "do not search for a smaller failing run"},
         {.name = "speed",
          .value = "X",
-         .help = "virtual seconds per second, or max (default 10 on a terminal, else max)"},
+         .help =
+             "virtual seconds per real second, or max (default 10 on a terminal, otherwise max)"},
         {.name = "page",
          .value = "",
-         .help = "show the run in a browser, at --speed 0.2 unless that is given"},
+         .help = "show the run in the web UI; --speed then defaults to 0.2"},
         {.name = "interactive",
          .value = "",
-         .help = "step the cluster by hand, at a prompt",
+         .help = "control the cluster from a prompt",
          .letter = 'i'},
-        {.name = "verbose", .value = "", .help = "print what happens, line by line", .letter = 'v'},
+        {.name = "verbose", .value = "", .help = "print events as they happen", .letter = 'v'},
         {.name = "trace",
          .value = "",
-         .help = "print every message; the options below select some"},
+         .help = "print every message that matches the filter options"},
         {.name = "write",
          .value = "FILE",
          .help = "write all messages and recordings to a new file, for raftbus trace, raftbus "
-                 "replay and the page",
+                 "replay and the web UI",
          .letter = 'w'},
         {.name = "view",
          .value = "VIEW",
-         .help = "how to show messages: lines, or a diagram of those between nodes (default lines)",
+         .help = "how to show messages: as lines, or as a diagram of messages between nodes "
+                 "(default lines)",
          .choices = "lines|diagram"},
     };
     const auto& filters = trace_filter_specs();
@@ -188,7 +192,8 @@ std::vector<OptionSpec> make_option_specs() {
     specs.push_back(
         {.name = "color",
          .value = "WHEN",
-         .help = "when to use colour: auto (on terminals, unless NO_COLOR is set), always or never",
+         .help =
+             "when to use colour: auto (on a terminal, unless NO_COLOR is set), always or never",
          .choices = "auto|always|never"});
     return specs;
 }
@@ -203,12 +208,12 @@ sim::Faults faults_from(std::string_view list, std::string_view where) {
         if (!fault) {
             const std::string meant = nearest(name, fault_names());
             refuse(where, name, "is not a fault",
-                   meant.empty() ? fmt::format("there are {}", fmt::join(fault_names(), ", "))
+                   meant.empty() ? fmt::format("valid faults: {}", fmt::join(fault_names(), ", "))
                                  : fmt::format("did you mean {}?", meant));
         }
         faults.set(static_cast<std::size_t>(*fault));
     }
-    if (faults.none()) refuse(where, list, "names no fault", "write none for no faults");
+    if (faults.none()) refuse(where, list, "contains no fault", "use none to disable faults");
     return faults;
 }
 

@@ -26,8 +26,8 @@ void refuse_twice(const std::vector<Group>& groups) {
     for (const Group& group : groups)
         for (const std::uint32_t node : group)
             if (!seen.insert(node).second)
-                throw Failure(Exit::refused, fmt::format("node {} is named twice", node),
-                              "name each node once");
+                throw Failure(Exit::refused, fmt::format("node {} is listed twice", node),
+                              "list each node once");
 }
 
 void add_one_way(SimCuts& cuts, const Group& from, const Group& to) {
@@ -43,7 +43,7 @@ std::uint32_t sim_node_from(std::string_view word, std::size_t nodes) {
     const auto number = number_from(digits);
     if (!number || *number < 1 || *number > nodes)
         throw Failure(Exit::refused, fmt::format("{} is not a node", in_quotes(word)),
-                      fmt::format("there are 1 to {}", nodes));
+                      fmt::format("use a node from 1 to {}", nodes));
     return static_cast<std::uint32_t>(*number);
 }
 
@@ -55,7 +55,7 @@ SimCuts sim_cuts_from(std::string_view text, std::size_t nodes) {
     std::erase_if(groups, [](const Group& group) { return group.empty(); });
     if (groups.size() < 2 || (one_way && groups.size() > 2))
         throw Failure(Exit::refused, fmt::format("{} cuts nothing", in_quotes(text)),
-                      "write 1,2|3 for two groups, 1>3 for one direction");
+                      "use 1,2|3 for two groups, or 1>3 for one direction");
     refuse_twice(groups);
     SimCuts cuts;
     for (std::size_t i = 0; i < groups.size(); ++i)

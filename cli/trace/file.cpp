@@ -26,7 +26,8 @@ constexpr std::size_t kRecordingPieceBytes = 256 << 10;
 
 TraceWriter::TraceWriter(std::string path) : path_(std::move(path)) {
     if (!posix::Fd(::open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)))
-        throw Failure(Exit::refused, with_reason("cannot write " + path_), "name a new file");
+        throw Failure(Exit::refused, with_reason("cannot write " + path_),
+                      "choose a file that does not exist yet");
     Value::List actors;
     for (std::size_t i = 0; i < kActorCount; ++i) actors.emplace_back(to_string(ActorName(i)));
     file_.open(path_, std::ios::binary);
@@ -63,7 +64,7 @@ void TraceWriter::flush() {
     for (auto& [whose, recording] : std::exchange(unwritten_, {})) write_piece(whose, recording);
     if (!file_.flush())
         throw Failure(Exit::refused, with_reason("cannot write " + path_),
-                      "what was written so far can be read");
+                      "the events written so far are readable");
 }
 
 TraceReader::TraceReader(const std::string& path) : file_(path, std::ios::binary) {
@@ -71,10 +72,11 @@ TraceReader::TraceReader(const std::string& path) : file_(path, std::ios::binary
     const std::string_view bytes = next_value();
     const Result<Value> head = unpack(bytes);
     if (!head || (*head)["format"].text() != kTraceFormat)
-        throw Failure(Exit::refused, path + " is not a trace",
-                      "raftbus trace record -w FILE makes one");
+        throw Failure(Exit::refused, path + " is not a trace file",
+                      "create one with raftbus trace record -w FILE");
     if ((*head)["version"].number() > kTraceVersion)
-        throw Failure(Exit::refused, path + " was written by a newer release", "read it with that");
+        throw Failure(Exit::refused, path + " was written by a newer release",
+                      "read it with that release");
     taken_ += bytes.size();
 }
 

@@ -48,11 +48,10 @@ void check_type(const std::string& glob) {
     const auto fits = [&](const std::string& name) { return matches_glob(name, glob); };
     if (std::any_of(names.begin(), names.end(), fits)) return;
     const std::string meant = nearest(glob, names);
-    refuse("--type", glob, "matches no message",
-           meant.empty()
-               ? "write a name from docs/internals/architecture.md, such as AppendEntries, or a "
-                 "pattern, such as '*Vote*'"
-               : fmt::format("did you mean {}?", meant));
+    refuse("--type", glob, "matches no message type",
+           meant.empty() ? "use a message type such as AppendEntries (see "
+                           "docs/internals/architecture.md), or a pattern such as '*Vote*'"
+                         : fmt::format("did you mean {}?", meant));
 }
 
 NodeId traced_node(std::string_view word) {
@@ -60,7 +59,7 @@ NodeId traced_node(std::string_view word) {
     if (digits.starts_with('n')) digits.remove_prefix(1);
     const auto node = number_from(digits);
     if (!node || *node == 0 || *node > UINT32_MAX)
-        refuse("--node", word, "is not a node", "write 2 or n2");
+        refuse("--node", word, "is not a node ID", "use an ID such as 2 or n2");
     return NodeId(static_cast<std::uint32_t>(*node));
 }
 
@@ -86,17 +85,19 @@ bool matches_glob(std::string_view text, std::string_view pattern) {
 
 const std::vector<OptionSpec>& trace_filter_specs() {
     static const std::vector<OptionSpec> specs = {
-        {.name = "node", .value = "N,…", .help = "only events of these nodes"},
+        {.name = "node", .value = "N,…", .help = "show only events of these nodes"},
         {.name = "actor",
          .value = "NAME,…",
-         .help = "only events of these actors: election, replicator, storage, state_machine, "
+         .help = "show only events of these actors: election, replicator, storage, state_machine, "
                  "gateway, bus"},
         {.name = "type",
          .value = "GLOB,…",
-         .help = "only messages with these names, for example 'RequestVote*'"},
-        {.name = "term", .value = "N", .help = "only messages of this term"},
-        {.name = "key", .value = "KEY", .help = "only requests for this key"},
-        {.name = "request", .value = "ID", .help = "only this request, for example n1-7f3a-42"},
+         .help = "show only these message types, for example 'RequestVote*'"},
+        {.name = "term", .value = "N", .help = "show only messages of this term"},
+        {.name = "key", .value = "KEY", .help = "show only requests for this key"},
+        {.name = "request",
+         .value = "ID",
+         .help = "show only this request, for example n1-7f3a-42"},
         {.name = "heartbeats", .value = "", .help = "include heartbeats"},
     };
     return specs;
@@ -115,8 +116,8 @@ TraceFilter TraceFilter::from(const Options& options) {
     if (const Setting* request = options.find("request")) {
         const auto id = request_from_text(request->value);
         if (!id)
-            refuse(request->where, request->value, "is not a request",
-                   "a request looks like n1-7f3a-42");
+            refuse(request->where, request->value, "is not a request ID",
+                   "a request ID looks like n1-7f3a-42");
         filter.requests_.insert(*id);
     }
     filter.by_request_ = options.given("request") || options.given("key");

@@ -21,14 +21,14 @@ TraceSink::TraceSink(Session& session, std::uint64_t most)
     if (session.options.on("values")) values_.emplace(*session.client);
     if (session.options.given("write")) file_.emplace(session.options.text("write"));
     if (filter_.hides_heartbeats() && !session.options.given("type"))
-        output_.note("heartbeats are left out; --heartbeats shows them");
+        output_.note("heartbeats are hidden; use --heartbeats to show them");
 }
 
 void TraceSink::add(const OrderedEvent& ordered) {
     const TraceEvent& event = ordered.event;
     if (full()) return;
     if (ordered.lost_before > 0)
-        note_gap(event, fmt::format("{} events were left out", ordered.lost_before));
+        note_gap(event, fmt::format("{} events were dropped", ordered.lost_before));
     if (event.type == kGapType) return note_gap(event, event.text);
     ++since_progress_[event.node];
     if (event.type == kTraceProgress) {
@@ -72,7 +72,8 @@ void TraceSink::finish(std::uint64_t rate) {
     for (const auto& [node, events] : since_progress_)
         if (rate > 0 && events >= rate && !full())
             note_gap({.node = node},
-                     "it reached --rate in the last second, whose rest is not counted");
+                     "it reached --rate in the last second; later events of that second are not "
+                     "counted");
     if (view_ == "ladder")
         output_.out << draw_diagram(
             output_, to_draw_, [](const TraceEvent& event) { return time_of_day(event.wall); });
@@ -82,7 +83,7 @@ void TraceSink::finish(std::uint64_t rate) {
     if (view_ == "perfetto") output_.out << as_perfetto(to_draw_);
     if (view_ == "otlp") {
         if (to_draw_.empty())
-            throw Failure(Exit::answered_no, "there is no event of " + to_text(request_));
+            throw Failure(Exit::answered_no, "there are no events for " + to_text(request_));
         output_.out << as_otlp(to_draw_, request_);
     }
     if (view_ == "path") {
@@ -91,7 +92,7 @@ void TraceSink::finish(std::uint64_t rate) {
             }))
             throw Failure(Exit::answered_no,
                           "the file does not show how " + to_text(request_) + " began",
-                          "a path needs a file of raftbus trace record, without filters");
+                          "a path needs an unfiltered file from raftbus trace record");
         output_.out << draw_path(output_, trace_path(to_draw_, request_));
     }
     flush();

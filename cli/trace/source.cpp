@@ -49,8 +49,9 @@ std::vector<TraceEvent> TraceSource::receive(std::chrono::milliseconds patience)
         zmq::poll(&item, 1, patience);
         zmq::message_t topic, body;
         if (refusals_.recv(body, zmq::recv_flags::dontwait))
-            throw Failure(Exit::unauthorized, "a node refuses its trace to this key",
-                          "traces name keys, so they need an admin, or an operator with --read ''");
+            throw Failure(
+                Exit::unauthorized, "a node denied this credential access to its trace",
+                "traces reveal key names, so they require an admin, or an operator with --read ''");
         while (events.size() < kBurstMax && subscriber_.recv(topic, zmq::recv_flags::dontwait)) {
             bool more = topic.more();
             if (more) (void)subscriber_.recv(body);

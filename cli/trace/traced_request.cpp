@@ -46,7 +46,7 @@ void wait_until_heard(Session& session, TraceSource& source, const std::vector<N
     }
     for (const std::uint64_t node : silent) {
         session.output.note(
-            fmt::format("n{} publishes no events: its part of the path is missing", node));
+            fmt::format("n{} publishes no events, so its part of the path is missing", node));
     }
 }
 
@@ -104,7 +104,7 @@ Reply traced_request(Session& session, Value::Map request, Effect effect) {
 
     const auto id = request_from_text(reply.body["request"].text());
     if (!id) {
-        session.output.note("the node did not return the id under which the request is traced");
+        session.output.note("the node did not return the request's trace ID");
         return reply;
     }
     const TracePath path = trace_path(gather(source, *id), *id);

@@ -21,13 +21,13 @@ public:
     T value(const std::string& word) {
         T value{};
         if (lines_.count(word) != 1 || !(std::istringstream(lines_.find(word)->second) >> value))
-            fail("it needs one line \"" + word + " …\"");
+            fail("it must have exactly one line \"" + word + " …\"");
         return value;
     }
 
     std::string key(const std::string& word) {
         auto key = value<std::string>(word);
-        if (!is_key(key)) fail("the line \"" + word + "\" does not hold 40 characters of Z85");
+        if (!is_key(key)) fail("the line \"" + word + "\" does not contain 40 characters of Z85");
         return key;
     }
 
@@ -38,7 +38,7 @@ public:
             std::istringstream(line->second) >> node.value >> keys.current >> keys.previous >>
                 keys.previous_until.value;
             if (!node || !is_key(keys.current) || !(keys.previous.empty() || is_key(keys.previous)))
-                fail("a line \"peer\" does not hold a node's id and its key");
+                fail("a line \"peer\" does not contain a node ID and a public key");
         }
         return peers;
     }

@@ -82,23 +82,25 @@ std::string fault_in(const KeyChange& change) {
     using enum Action;
     const Action action = change.action;
     const Grant& given = change.grant;
-    if (action > endorse || given.role > Role::admin) return "no such action or role";
-    if (action == suspend) return change.name.empty() ? "" : "suspend takes no name";
+    if (action > endorse || given.role > Role::admin) return "unknown action or role";
+    if (action == suspend) return change.name.empty() ? "" : "suspend does not accept a user name";
     if (!is_name(change.name))
-        return "a name has 1 to 64 letters, digits and . _ - @, and does not begin with -";
+        return "a user name must have 1 to 64 letters, digits and . _ - @, and must not begin with "
+               "-";
     if ((action == add || action == rotate || action >= found) && !is_key(change.key))
-        return "a public key is 40 characters of Z85, as zmq_curve_keypair writes them";
+        return "a public key must be 40 characters of Z85, as zmq_curve_keypair writes them";
     if (std::max(change.life_ms.value_or(0), change.grace_ms) > kLifeMsMax)
-        return "a time of more than 100 years";
+        return "a duration must not exceed 100 years";
     if (given.read.size() + given.write.size() > kPrefixesMax)
-        return "a name has at most 256 prefixes";
+        return "a user may have at most 256 prefixes";
     if (given.role == Role::watcher && !given.write.empty())
-        return "a watcher does not write: give it the role app";
+        return "a watcher cannot write: use the role app";
     if (given.role == Role::admin && given.read.size() + given.write.size() > 0)
-        return "an admin reads and writes every key, so it takes no prefixes";
+        return "an admin can read and write every key, so prefixes are not allowed";
     if (node_named(change.name) &&
         (action == grant || action == resume || change.life_ms || given != Grant()))
-        return change.name + " names a node, which has a key and nothing else";
+        return change.name +
+               " is a node, which has a credential but no role, permissions or expiry";
     return {};
 }
 
@@ -176,22 +178,26 @@ Caller Keyring::by_name(std::string_view name, std::uint32_t rotations) const {
 
 std::string Keyring::refusal(Caller caller, WallTime now) const {
     if (!caller || caller.holder > holders().size())
-        return "this key is unknown to the cluster: an admin makes one with raftbus keys add";
+        return "this credential is unknown to the cluster: an admin can create one with raftbus "
+               "keys add";
     const Holder& who = holder(caller);
-    const auto its_key = [&](const std::string& what) { return "the key of " + who.name + what; };
+    const auto its_key = [&](const std::string& what) {
+        return "the credential of " + who.name + what;
+    };
     if (who.standing == Standing::revoked)
-        return its_key(" was revoked: ask an admin for another name");
+        return its_key(" was revoked: ask an admin to create a new user");
     if (who.standing == Standing::suspended)
         return its_key(
-            " is suspended, since the cluster went back in time: an admin ends that with raftbus "
+            " is suspended after a restore or recovery: an admin can reactivate it with raftbus "
             "keys resume");
     const bool in_grace = caller.rotations + 1 == who.keys.rotations && who.keys.previous_until &&
                           now < who.keys.previous_until;
     if (caller.rotations != who.keys.rotations && !in_grace)
-        return its_key(" was rotated, and the grace time of the old one is over: use the new one");
+        return its_key(" was rotated, and its grace period has ended: use the new key file");
     if (who.expires && now >= who.expires)
-        return its_key(" expired at " + date_text(who.expires) + ", and the node's clock says " +
-                       date_text(now) + ": an admin renews it with raftbus keys grant --expires");
+        return its_key(" expired at " + date_text(who.expires) + ", and the node's clock reads " +
+                       date_text(now) +
+                       ": an admin can renew it with raftbus keys grant --expires");
     return {};
 }
 

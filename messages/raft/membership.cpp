@@ -51,25 +51,25 @@ void forget(Configuration& configuration, NodeId node) {
 }
 
 std::string why_not_to_add(const Configuration& now, const Member& wanted) {
-    if (!wanted.node) return "a node's id is a number from 1";
+    if (!wanted.node) return "a node ID must be at least 1";
     if (now.was_removed(wanted.node))
         return named(wanted.node) +
-               " was removed from this cluster: an id is never used again, take another one";
+               " was removed from this cluster, and IDs cannot be reused: choose another ID";
     if (const Member* known = among(now.members, wanted.node)) {
         if (known->peer != wanted.peer || known->client != wanted.client)
-            return named(wanted.node) + " is a member already, at " + known->peer;
+            return named(wanted.node) + " is already a member, at " + known->peer;
         return known->voter
-                   ? named(wanted.node) + " is a voter already"
-                   : named(wanted.node) + " is a learner already: PROMOTE makes it a voter";
+                   ? named(wanted.node) + " is already a voter"
+                   : named(wanted.node) + " is already a learner: PROMOTE makes it a voter";
     }
     if (const std::string fault = endpoint_fault(wanted.peer); !fault.empty())
         return "field 'peer': " + fault;
     if (const std::string fault = endpoint_fault(wanted.client); !fault.empty())
         return "field 'client': " + fault;
-    if (wanted.peer == wanted.client) return "peers and clients need an endpoint each";
+    if (wanted.peer == wanted.client) return "the peer and client endpoints must differ";
     if (now.members.size() >= kMembersMax)
         return "this cluster has " + std::to_string(now.members.size()) +
-               " members and learners, as many as it may have: remove one first";
+               " members, including learners, which is the maximum: remove one first";
     for (const Member& member : now.members)
         for (const std::string& endpoint : {wanted.peer, wanted.client})
             if (endpoint == member.peer || endpoint == member.client)
@@ -90,7 +90,7 @@ Result<Configuration> plan_remove(Configuration now, NodeId node) {
     if (!known) return Error{named(node) + " is not a member of this cluster"};
     const bool voter = known->voter;
     if (voter && voters_of(now.members).size() == 1)
-        return Error{named(node) + " is the last voter: a cluster needs one"};
+        return Error{named(node) + " is the last voter, and a cluster needs at least one"};
     if (voter) now.before = now.members;
     std::erase_if(now.members, [&](const Member& member) { return member.node == node; });
     if (!voter) forget(now, node);
@@ -112,7 +112,8 @@ Result<Configuration> plan_demote(Configuration now, const Member& wanted) {
     if (!known) return Error{named(wanted.node) + " is not a member of this cluster"};
     if (known->voter) {
         if (voters_of(now.members).size() == 1)
-            return Error{named(wanted.node) + " is the last voter: a cluster needs one"};
+            return Error{named(wanted.node) +
+                         " is the last voter, and a cluster needs at least one"};
         now.before = now.members;
     }
     for (Member& member : now.members) {
@@ -127,10 +128,11 @@ Result<Configuration> plan_demote(Configuration now, const Member& wanted) {
 std::string why_not_to_update(const Configuration& now, const MemberChange& change) {
     const Member& wanted = change.member;
     if (now.version < 2)
-        return "the cluster speaks version 1, in which members keep their addresses: upgrade all "
-               "nodes";
+        return "changing a member's address requires cluster version 2, but the cluster is at "
+               "version 1: upgrade all nodes";
     if (now.was_removed(wanted.node))
-        return named(wanted.node) + " was removed from this cluster: it no longer has an address";
+        return named(wanted.node) +
+               " was removed from this cluster, so its address cannot be changed";
     if (!among(now.members, wanted.node))
         return named(wanted.node) + " is not a member of this cluster: ADD it first";
     for (const auto& [field, endpoint] :
@@ -157,8 +159,8 @@ Result<Configuration> plan_update(Configuration now, const MemberChange& change)
         if (!change.member.peer.empty()) member.peer = change.member.peer;
         if (!change.member.client.empty()) member.client = change.member.client;
         if (member.peer == member.client)
-            return Error{"peers and clients need an endpoint each, and " + member.peer +
-                         " would be for both"};
+            return Error{"the peer and client endpoints must differ, but " + member.peer +
+                         " would be used for both"};
     }
     return now;
 }
@@ -167,8 +169,10 @@ Result<Configuration> plan_update(Configuration now, const MemberChange& change)
 Result<Configuration> plan_incarnation(Configuration now, const MemberChange& change) {
     if (now.version < 2)
         return Error{
-            "the cluster speaks version 1, which knows no incarnations: upgrade all nodes"};
-    if (change.above.value >= kIndexEnd / 2) return Error{"no revisions are left above that one"};
+            "incarnations require cluster version 2, but the cluster is at version 1: upgrade all "
+            "nodes"};
+    if (change.above.value >= kIndexEnd / 2)
+        return Error{"the revision is too high: no revisions are left above it"};
     now.incarnation =
         next_incarnation(change.incarnation, change.above, Incarnation::Cause::restored);
     return now;
@@ -324,7 +328,7 @@ Result<Configuration> planned(const Configuration& now, const MemberChange& chan
         case ChangeKind::moved:
             return plan_update(now, change);
     }
-    return Error{"this version does not know that change"};
+    return Error{"this release does not support that membership change"};
 }
 
 Configuration promoted(const Configuration& now, NodeId learner) {

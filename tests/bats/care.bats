@@ -80,5 +80,5 @@ teardown_file() { drop_home; }
     run -2 --separate-stderr raftbus repair "$data"
     says "nothing is damaged"
     run -0 raftbus recover "$data"
-    says "what would be done" "only voter" "n2, n3" "Nothing was changed"
+    says "planned changes" "only voter" "n2, n3" "Nothing was changed"
 }

@@ -377,7 +377,7 @@ END
     run -2 raftbus node --id 1 --data "$BATS_TEST_TMPDIR/n" --peers 1=tcp://127.0.0.1:11 --peer-bind tcp://0.0.0.0:11 --client tcp://0.0.0.0:12
     says "insecure-bind"
     run -2 raftbus node --id 1 --data "$BATS_TEST_TMPDIR/n" --peers 1=tcp://0.0.0.0:11
-    says "all addresses of a machine"
+    says "is a wildcard address"
 }
 
 @test "node's options from a file and from the environment" {

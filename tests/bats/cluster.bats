@@ -98,7 +98,7 @@ healthy() {
     [ ! -d "/proc/$pid" ] || grep -q '^State:.*Z' "/proc/$pid/status"
     run -0 raftbus set after-kill yes
     run -0 cluster kill "$victim"
-    says "does not run"
+    says "is not running"
     run -0 cluster start "$victim"
     run -0 raftbus get after-kill -e "127.0.0.1:$((RAFTBUS_PORT + 10 * (victim - 1)))"
     [ "$output" = yes ]
@@ -112,7 +112,7 @@ healthy() {
     says "stopped"
     run -0 raftbus set after-stop yes
     run -0 cluster stop "$victim"
-    says "does not run"
+    says "is not running"
     run -0 cluster start "$victim"
     run -0 cluster start "$victim"
     says "already running"
@@ -167,7 +167,7 @@ healthy() {
     local bystander=$!
     echo "$bystander" >"$RAFTBUS_HOME/n2.pid"
     run -0 cluster kill 2
-    says "does not run"
+    says "is not running"
     run -0 cluster stop 2
     kill -0 "$bystander"
     cluster start 2
@@ -181,7 +181,7 @@ healthy() {
     for rubbish in "" "-1" "1" "x y" "99999999"; do
         echo "$rubbish" >"$RAFTBUS_HOME/n2.pid"
         run -0 cluster kill 2
-        says "does not run"
+        says "is not running"
     done
     cluster start 2
 }
@@ -192,7 +192,7 @@ healthy() {
     cluster pause 1
     run -0 cluster down
     run -0 cluster down
-    says "no node runs"
+    says "no node is running"
     run -3 raftbus get kept -t 1s
     run -0 cluster up
     run -0 raftbus get kept
@@ -240,7 +240,7 @@ s.bind(("127.0.0.1", int(sys.argv[1]))); s.listen(); time.sleep(60)' "$((RAFTBUS
     healthy
     cluster down
     RAFTBUS_NODE_OPTIONS=--no-such-option run -1 cluster up
-    says "no-such-option" "its log ends as above"
+    says "no-such-option" "the lines above are the end of its log"
     run -0 cluster up
 }
 
@@ -298,7 +298,7 @@ s.bind(("127.0.0.1", int(sys.argv[1]))); s.listen(); time.sleep(60)' "$((RAFTBUS
 @test "up --secure encrypts everything and leaves the command line working, until down" {
     cluster down
     run -1 cluster up --secure
-    says "made without keys"
+    says "created without --secure"
     cluster wipe
     run -0 cluster up --secure
     run -0 raftbus set greeting hello

@@ -33,7 +33,7 @@ words() { grep -oE '[[:alnum:]-]+' | sort -u; }
 
 @test "manual pages need a directory" {
     run -2 raftbus help --man "$BATS_TEST_TMPDIR/missing"
-    says "cannot write" "No such file" "a directory that exists"
+    says "cannot write" "No such file" "an existing directory"
 }
 
 @test "the unit names the installed program and configuration, which a node accepts" {

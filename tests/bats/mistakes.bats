@@ -40,19 +40,19 @@ all_of() {
 2;unknown option --tpye|did you mean --type;trace --tpye Propose
 2;--type Propse|did you mean Propose;trace --type Propse
 2;--actor gatway|did you mean gateway;trace --actor gatway
-2;--node two|write 2 or n2;trace --node two
+2;--node two|use an ID such as 2 or n2;trace --node two
 2;--request x|n1-7f3a-42;trace --request x
 2;--consistency fast|linearizable;get k --consistency fast
-2;status takes no arguments|--help;status now
-2;set takes KEY VALUE;set k
+2;status expects no arguments|--help;status now
+2;set expects KEY VALUE;set k
 2;is not a duration|50ms;get k -t soon
 2;-t|more than zero|500ms;get k -t 0
-2;is not a whole number from 0 up;scan '' --limit=-5
-2;is not a whole number from 0 up;log --from=-1
+2;is not a non-negative integer;scan '' --limit=-5
+2;is not a non-negative integer;log --from=-1
 2;--view needs --trace;sim --view diagram --seed 1
 2;--ttl;set k v --ttl=-5s
 2;cannot be used together;set k v --if-absent --if-revision 4
-2;is not a node|write 2 or n2;elect two
+2;is not a node|use an ID such as 2 or n2;elect two
 2;99;elect 99
 2;json;status -o jsn
 END
@@ -63,9 +63,9 @@ END
 3;the host is unknown|--endpoints;get k -e no-such-host.invalid:7238 -t 3s
 3;connection refused|--endpoints;get k -e 127.0.0.1:1 -t 3s
 3;connection refused;set k v -e 127.0.0.1:1 -t 3s
-2;port for peers|clients connect to tcp://127.0.0.1:$RAFTBUS_PORT;get k -e $PEERS -t 3s
-2;port for peers;set k v -e $PEERS -t 3s
-3;port for peers|clients connect to;status -e $PEERS -t 3s
+2;peer port|clients must connect to tcp://127.0.0.1:$RAFTBUS_PORT;get k -e $PEERS -t 3s
+2;peer port;set k v -e $PEERS -t 3s
+3;peer port|clients must connect to;status -e $PEERS -t 3s
 3;perhaps a node's port for traces;get k -e $TRACE -t 3s
 3;perhaps a node's port for traces;status -e $TRACE -t 3s
 2;is not a port;get k -e 127.0.0.1:99999

@@ -61,7 +61,7 @@ hash_of() { awk '$1 == "hash" {print $2}' <<<"$1"; }
     run -2 raftbus sim --faults crsh
     says "--faults crsh" "did you mean crash?"
     run -2 raftbus sim --seeds 9..1
-    says "write 1..9"
+    says "use 1..9"
     run -2 raftbus sim --nodes 0
     says "from 1 to 15"
     run -2 raftbus sim --sede 3

@@ -180,12 +180,13 @@ TEST(ClientGate, ClosesThePortBeforeTheFilesAreUsedUpAndOpensItAgain) {
         silent.push_back(std::make_unique<RawTcp>(*port_of(node.config.client_bind)));
         silent.back()->await_greeting();
     }
-    EXPECT_NE(node.logged("closed the clients' port").find("8 connections are open"),
-              std::string::npos);
+    EXPECT_NE(
+        node.logged("the port for clients temporarily rejects").find("8 connections are open"),
+        std::string::npos);
     early.send({"", "2"});
     EXPECT_EQ(early.receive(), (std::vector<std::string>{"", "2"})) << "open connections stay";
     silent.clear();
-    EXPECT_NE(node.logged("further clients may connect again"), "");
+    EXPECT_NE(node.logged("the port for clients accepts new connections again"), "");
     Wire client(zmq::socket_type::dealer, node.config.client_bind);
     client.send({"", "1"});
     EXPECT_EQ(client.receive(), (std::vector<std::string>{"", "1"}));

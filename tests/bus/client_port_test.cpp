@@ -171,7 +171,7 @@ TEST_F(ClientPortTest, AClientThatReadsNothingHoldsUpNobody) {
     Wire deaf(zmq::socket_type::dealer, node.config.client_bind);
     deaf.socket().set(zmq::sockopt::rcvhwm, 1);
     for (int i = 0; i < 200; ++i) deaf.send({"", "big"});
-    node.logged("dropped a reply: a client does not read");
+    node.logged("dropped a reply: a client is not reading");
     EXPECT_EQ(answer_to(zmq::socket_type::req, {"hello"}), (Message{"small"}));
     EXPECT_GT(node.node().counts().client_unsent, 0u);
 }

@@ -34,11 +34,11 @@ protected:
 TEST_F(Lifecycle, APortThatIsTakenIsNamedWithTheReasonAndWhatToDo) {
     one.start();
     ToyNode late{1, ports};
-    EXPECT_EQ(error_of(late.config),
-              "cannot bind " + loopback(ports[0]) +
-                  " for peers: Address already in use; is another node running? see who holds it: "
-                  "ss -ltnp 'sport = :" +
-                  std::to_string(ports[0]) + "'");
+    EXPECT_EQ(error_of(late.config), "cannot bind " + loopback(ports[0]) +
+                                         " for peers: Address already in use; is another node "
+                                         "running? Find the process that uses the port: "
+                                         "ss -ltnp 'sport = :" +
+                                         std::to_string(ports[0]) + "'");
 }
 
 TEST_F(Lifecycle, WithoutKeysOnlyLoopbackIsBound) {
@@ -88,7 +88,7 @@ TEST_F(Lifecycle, ThreadsStayOnTheirProcessors) {
 TEST_F(Lifecycle, AConfigThatMakesNoSenseIsRefused) {
     NodeConfig config = one.config;
     config.members.erase(config.members.begin());
-    EXPECT_NE(error_of(config).find("node 1 is not among its own peers"), std::string::npos);
+    EXPECT_NE(error_of(config).find("node 1 is missing from --peers"), std::string::npos);
     config = one.config;
     config.members.push_back(config.members[1]);
     EXPECT_NE(error_of(config).find("node 2 appears twice"), std::string::npos);
@@ -106,7 +106,7 @@ TEST_F(Lifecycle, AnEphemeralPortIsWarnedOf) {
     one.logged(
         "warning "
         "n1.bus: " +
-        loopback(range->second) + " uses a port that the kernel");
+        loopback(range->second) + " uses a port in the ephemeral range");
 }
 
 TEST_F(Lifecycle, StopGoesToElectionThenToTheGatewayThenEnds) {

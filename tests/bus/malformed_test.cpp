@@ -77,7 +77,7 @@ TEST_F(Malformed, AClientAtThePeersPortIsToldWhereClientsConnect) {
     const auto answer = client.receive();
     ASSERT_TRUE(answer);
     EXPECT_NE(answer->at(0).find("BAD_REQUEST"), std::string::npos);
-    EXPECT_NE(answer->at(0).find("clients connect to " + node.config.client_bind),
+    EXPECT_NE(answer->at(0).find("clients must connect to " + node.config.client_bind),
               std::string::npos);
     Wire proxy(zmq::socket_type::dealer, node.config.peer_bind);
     proxy.send({"route", "of a proxy", "", "body"});

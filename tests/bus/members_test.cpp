@@ -35,8 +35,8 @@ protected:
 TEST_F(ThreeNodes, AStrangerIsRefused) {
     one.start();
     three.start();
-    EXPECT_NE(one.logged("refused node 3").find("not among the members"), std::string::npos);
-    three.logged("not among the members that it knows");
+    EXPECT_NE(one.logged("refused node 3").find("not a known member"), std::string::npos);
+    three.logged("not a member of its cluster");
 }
 
 TEST_F(ThreeNodes, LinksAreMadeAndEndedAndMadeAgain) {

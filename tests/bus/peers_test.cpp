@@ -133,7 +133,7 @@ TEST_F(TwoNodes, WhatTheReceiverDoesNotTakeIsDropped) {
     two.scripts[B].takes = [](const AnyMessage& m) { return m.is<PeerLost>(); };
     send_when_up(B, Heartbeat{});
     start_both();
-    two.logged("replicator takes no Heartbeat");
+    two.logged("replicator does not accept Heartbeat");
     EXPECT_EQ(two.node().counts().peer_malformed, 1u);
     one.kill();
     two.received<PeerLost>(B);
@@ -146,7 +146,7 @@ TEST_F(TwoNodes, APeerThatIsNotThereIsNamedWithTheReason) {
     one.start();
     one.logged("peer 2 at " + loopback(ports[1]) + " cannot be reached: connection refused");
     two.start();
-    one.logged("peer 2 at " + loopback(ports[1]) + " can be reached again");
+    one.logged("peer 2 at " + loopback(ports[1]) + " is reachable again");
 }
 
 TEST_F(TwoNodes, APeerWhoseNameIsUnknownIsNamedWithTheReason) {
@@ -163,7 +163,7 @@ TEST_F(TwoNodes, ANodeOfAnotherClusterIsRefusedAndBothSaySo) {
     one.start();
     two.start();
     two.logged("refused node 1 of another cluster");
-    one.logged("it belongs to cluster \"others\", this node to \"toys\"");
+    one.logged("it belongs to cluster \"others\", but this node belongs to \"toys\"");
     EXPECT_EQ(two.count<Heartbeat>(B), 0u);
 }
 
@@ -175,7 +175,7 @@ TEST_F(TwoNodes, ANodeThatIsMistakenForAnotherSaysWhoItIs) {
     };
     one.start();
     two.start();
-    two.logged("it takes this node, 2, for node 3");
+    two.logged("it connected to this node, 2, but expected node 3");
     one.logged("peer 3 at " + loopback(ports[1]) + " refuses this node: it is node 2");
 }
 
@@ -184,8 +184,8 @@ TEST_F(TwoNodes, AStrangerIsRefused) {
     send_when_up(B, Heartbeat{});
     one.start();
     two.start();
-    two.logged("refused node 1: it is not among the members that this node knows");
-    one.logged("node 1 is not among the members that it knows");
+    two.logged("refused node 1: it is not a known member");
+    one.logged("node 1 is not a member of its cluster");
 }
 
 TEST_F(TwoNodes, AClientsPortInPlaceOfAPeersIsNamed) {
@@ -202,7 +202,7 @@ TEST_F(TwoNodes, AClientsPortInPlaceOfAPeersIsNamed) {
     send_when_up(B, Heartbeat{});
     one.start();
     two.start();
-    one.logged("does not answer as a raftbus peer; is that its port for clients?");
+    one.logged("does not respond as a raftbus peer; check that --peers lists its peer port");
 }
 
 TEST_F(TwoNodes, AnOlderReleaseIsToldSo) {
@@ -217,7 +217,9 @@ TEST_F(TwoNodes, AnOlderReleaseIsToldSo) {
     ASSERT_TRUE(refusal.ok());
     EXPECT_EQ(refusal->cause, RefusalCause::wrong_version);
     EXPECT_EQ(refusal->version, kVersions.newest);
-    two.logged("refused node 1, which speaks version 10: this node speaks 1..9; upgrade this node");
+    two.logged(
+        "refused node 1, which supports cluster version 10: this node supports 1..9; upgrade this "
+        "node");
 }
 
 TEST_F(TwoNodes, OfTwoProcessesWithOneIdTheLaterOneIsTold) {
@@ -235,8 +237,8 @@ TEST_F(TwoNodes, OfTwoProcessesWithOneIdTheLaterOneIsTold) {
     one.start();
     two.received<Heartbeat>(B);
     twin.start();
-    two.logged("two processes run with node id 1");
-    twin.logged("another process with node id 1 runs in this cluster, and was there first");
+    two.logged("two processes are running with node ID 1");
+    twin.logged("another process with node ID 1 is already running in this cluster");
 }
 
 TEST_F(TwoNodes, ANodeThatMeetsItselfSaysSo) {
@@ -248,7 +250,7 @@ TEST_F(TwoNodes, ANodeThatMeetsItselfSaysSo) {
                                 .life = 5,
                                 .to = NodeId(2)}),
                "?"});
-    two.logged("two processes run with node id 2");
+    two.logged("two processes are running with node ID 2");
 }
 
 }  // namespace peers_test

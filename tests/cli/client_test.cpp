@@ -330,7 +330,7 @@ TEST(WatchFeed, ContinuesWithinARevisionAndKnowsThePlaceOfWhatWasTaken) {
     }
     EXPECT_THAT(seen, ElementsAre("a51", "b52", "c60"));
     EXPECT_EQ(notes.at(0),
-              "continuing at another node: " + first.endpoint().substr(6) + " (it stops)");
+              "resuming on another node: " + first.endpoint().substr(6) + " (it stops)");
 }
 
 TEST(Client, RefusalsHaveTheirExitCodes) {

@@ -38,7 +38,7 @@ TEST(Endpoints, WhatNobodyCouldConnectToIsRefused) {
     for (const char* wrong :
          {"$HOST:7238", "a+b", "-e", "_x", "h:1:2", "10.0.0", "::1", "(", "a'b"})
         EXPECT_THAT(parse_endpoints(wrong).error().message, HasSubstr("not")) << wrong;
-    EXPECT_THAT(parse_endpoints("0.0.0.0:7238").error().message, HasSubstr("all addresses"));
+    EXPECT_THAT(parse_endpoints("0.0.0.0:7238").error().message, HasSubstr("wildcard address"));
     EXPECT_TRUE(parse_endpoints("ipc://" + std::string(107, 'x')).ok());
     EXPECT_THAT(parse_endpoints("ipc://" + std::string(108, 'x')).error().message,
                 HasSubstr("107"));

@@ -78,11 +78,11 @@ TEST(NodeOptions, WhatIsMissingIsNamed) {
 
 TEST(NodeOptions, PeersMustMakeSense) {
     EXPECT_THAT(refusal_of({"--id", "4", "--data", "d", "--peers", kPeers}),
-                AllOf(HasSubstr("--peers"), HasSubstr("node 4 (--id) is not among them")));
+                AllOf(HasSubstr("--peers"), HasSubstr("node 4 (--id) is not in the list")));
     EXPECT_THAT(refusal_of({"--id", "1", "--data", "d", "--peers", "1=tcp://a:1,1=tcp://b:1"}),
-                HasSubstr("node 1 is named twice"));
+                HasSubstr("node 1 is listed twice"));
     EXPECT_THAT(refusal_of({"--id", "1", "--data", "d", "--peers", "1=tcp://a:1,2=tcp://a:1"}),
-                HasSubstr("tcp://a:1 is named twice"));
+                HasSubstr("tcp://a:1 is listed twice"));
     EXPECT_THAT(refusal_of({"--id", "1", "--data", "d", "--peers", "1=a:1"}), HasSubstr("tcp://"));
     EXPECT_THAT(refusal_of({"--id", "1", "--data", "d", "--peers", "127.0.0.1:7239"}),
                 HasSubstr("N=tcp://host:port"));
@@ -124,7 +124,7 @@ TEST(NodeOptions, ANodeMayListenElsewhereThanItIsReached) {
     EXPECT_EQ(settings.client_bind, "tcp://[::]:7238");
     EXPECT_EQ(settings_with({"--peer", "tcp://0.0.0.0:1"}).peer_bind, "tcp://0.0.0.0:1");
     EXPECT_THAT(refusal_with({"--client", "tcp://*:1", "--client-bind", "tcp://10.0.0.1:1"}),
-                HasSubstr("all addresses of a machine"));
+                HasSubstr("is a wildcard address"));
     EXPECT_THAT(refusal_with({"--trace", "tcp://$HOST:1"}), HasSubstr("'$'"));
     EXPECT_THAT(refusal_with({"--peer-bind", "tcp://-:1"}), HasSubstr("begins with '-'"));
 }
@@ -191,7 +191,7 @@ TEST(NodeOptions, ThreadsSpinAndArePinnedAsTheyAreTold) {
               (std::vector<int>{cpu, cpu}));
     EXPECT_THAT(refusal_with({"--cpus", "0-3"}), HasSubstr("is not N,N,…"));
     EXPECT_THAT(refusal_with({"--cpus", "99999999999"}),
-                HasSubstr("this process may not use processor 99999999999"));
+                HasSubstr("this process is not allowed to use CPU 99999999999"));
 }
 
 TEST(NodeOptions, TheLogIsWrittenPastThePageCacheUnlessTold) {
@@ -212,10 +212,11 @@ TEST(NodeOptions, ThreadsAreScheduledAsTheyAreTold) {
 TEST(NodeOptions, EndpointsAreChecked) {
     EXPECT_THAT(refusal_with({"--client", "127.0.0.1:7248"}),
                 HasSubstr("does not begin with tcp://"));
-    EXPECT_THAT(refusal_with({"--trace", "tcp://127.0.0.1"}), HasSubstr("names no port"));
+    EXPECT_THAT(refusal_with({"--trace", "tcp://127.0.0.1"}), HasSubstr("has no port"));
     EXPECT_THAT(refusal_with({"--trace", "tcp://127.0.0.1:7248"}),
-                HasSubstr("also --client's address"));
-    EXPECT_THAT(refusal_with({"--client", "tcp://127.0.0.1:7249"}), HasSubstr("for its peers"));
+                HasSubstr("the same address as --client"));
+    EXPECT_THAT(refusal_with({"--client", "tcp://127.0.0.1:7249"}),
+                HasSubstr("this node's peer address"));
 }
 
 TEST(NodeOptions, LimitsMustFitIntoAMessage) {

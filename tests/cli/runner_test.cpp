@@ -137,7 +137,7 @@ TEST_F(Commands, WrongUsageNamesWhatIsWrongAndWhatWasMeant) {
     EXPECT_THAT(err.str(),
                 AllOf(HasSubstr("--consistancy"), HasSubstr("did you mean --consistency?")));
     EXPECT_EQ(run_bare({"get"}), Exit::refused);
-    EXPECT_THAT(err.str(), HasSubstr("get takes KEY; nothing given"));
+    EXPECT_THAT(err.str(), HasSubstr("get expects KEY; nothing given"));
     EXPECT_EQ(run_bare({"get", "k", "-t", "soon"}), Exit::refused);
     EXPECT_THAT(err.str(), HasSubstr("--timeout soon"));
 }
@@ -189,9 +189,9 @@ TEST_F(MembersCommand, WhatMakesNoSenseIsRefused) {
     EXPECT_EQ(run({"members", "update", "2"}), Exit::refused);
     EXPECT_THAT(err.str(), HasSubstr("--peer tcp://10.0.0.5:7239"));
     EXPECT_EQ(run({"members", "update", "2", "--peer", "tcp://0.0.0.0:1"}), Exit::refused);
-    EXPECT_THAT(err.str(), HasSubstr("all addresses"));
+    EXPECT_THAT(err.str(), HasSubstr("wildcard address"));
     EXPECT_EQ(run({"members", "remove", "2", "--peer", "tcp://h:1"}), Exit::refused);
-    EXPECT_THAT(err.str(), HasSubstr("takes no --peer"));
+    EXPECT_THAT(err.str(), HasSubstr("does not accept --peer"));
     EXPECT_EQ(run({"members", "replace", "2", "7"}), Exit::refused);
     EXPECT_THAT(err.str(), AllOf(HasSubstr("n7 is not a member"), HasSubstr("--join")));
     EXPECT_EQ(run({"members", "replace", "2", "4"}), Exit::unreachable);

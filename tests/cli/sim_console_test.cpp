@@ -81,7 +81,7 @@ TEST_F(Console, NodesJoinAndLeave) {
     EXPECT_THAT(out.str(),
                 AllOf(HasSubstr("n4 joins"), HasSubstr("get k\nv\n"), HasSubstr("passed\n")));
     EXPECT_EQ(type({"add 5"}), Exit::refused);
-    EXPECT_THAT(err.str(), HasSubstr("write add 4"));
+    EXPECT_THAT(err.str(), HasSubstr("use add 4"));
 }
 
 TEST_F(Console, AStepShowsWhatWasTaken) {
@@ -93,10 +93,10 @@ TEST_F(Console, ErrorsNameTheNextStep) {
     EXPECT_EQ(type({"kil 1", "kill", "kill 9", "start 1", "start 1", "cut 1", "run soon", "set k"}),
               Exit::refused);
     EXPECT_THAT(err.str(),
-                AllOf(HasSubstr("did you mean kill?"), HasSubstr("write kill N"),
-                      HasSubstr("there are 1 to 3"), HasSubstr("kill 1 ends it"),
-                      HasSubstr("write 1,2|3"), HasSubstr("write 500ms"),
-                      HasSubstr("write set KEY VALUE"), HasSubstr("line 8 failed (exit 2)")));
+                AllOf(HasSubstr("did you mean kill?"), HasSubstr("usage: kill N"),
+                      HasSubstr("use a node from 1 to 3"), HasSubstr("kill 1 stops it"),
+                      HasSubstr("use 1,2|3"), HasSubstr("use a duration such as 500ms"),
+                      HasSubstr("usage: set KEY VALUE"), HasSubstr("line 8 failed (exit 2)")));
 }
 
 TEST_F(Console, AfterTheEndThereIsOnlyLooking) {

@@ -17,13 +17,14 @@ TEST(Trouble, EachKindHasItsWords) {
                             {"storage_full", true},
                             {"unreachable", Value::List{refused}}};
     EXPECT_EQ(troubles_of(status),
-              (Texts{"removed from the cluster", "diverged at index 9", "its disk does not answer",
-                     "no room on its disk", "cannot reach n2: connection refused"}));
+              (Texts{"removed from the cluster", "diverged at index 9", "disk not responding",
+                     "disk full", "cannot reach n2: connection refused"}));
 }
 
 TEST(Trouble, ANodeThatIsKeptOutWasNotRemoved) {
-    EXPECT_EQ(troubles_of(Value::Map{{"member", false}, {"kept_out", true}}),
-              Texts{"kept out: the cluster knows this node by another data directory"});
+    EXPECT_EQ(
+        troubles_of(Value::Map{{"member", false}, {"kept_out", true}}),
+        Texts{"kept out: the cluster has a different data directory on record for this node"});
 }
 
 TEST(Trouble, AHealthyOrAnOlderNodeHasNone) {

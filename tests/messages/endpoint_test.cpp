@@ -32,7 +32,7 @@ TEST(Endpoint, AllAddressesOfAMachineAreOnlyToBeBound) {
           "tcp://[::ffff:0.0.0.0]:7239", "tcp://[::ffff:0:0]:7239"}) {
         ASSERT_TRUE(parse_endpoint(any)) << any;
         EXPECT_EQ(parse_endpoint(any)->kind, HostKind::any) << any;
-        EXPECT_NE(fault_of(any).find("all addresses of a machine"), std::string::npos) << any;
+        EXPECT_NE(fault_of(any).find("is a wildcard address"), std::string::npos) << any;
     }
 }
 
@@ -54,19 +54,19 @@ TEST(Endpoint, TheCauseIsNamed) {
     says("10.0.0.4:7239", "does not begin with tcp://");
     says("TCP://10.0.0.4:7239", "does not begin with tcp://");
     says("ipc:///tmp/x", "does not begin with tcp://");
-    says("tcp://10.0.0.4", "names no port");
-    says("tcp://[::1]", "names no port");
-    says("tcp://:7239", "names no host");
-    says("tcp://::1:7239", "in brackets");
-    says("tcp://fe80::1:7239", "in brackets");
+    says("tcp://10.0.0.4", "has no port");
+    says("tcp://[::1]", "has no port");
+    says("tcp://:7239", "has no host");
+    says("tcp://::1:7239", "needs brackets");
+    says("tcp://fe80::1:7239", "needs brackets");
     says("tcp://[host]:7239", "not an IPv6 address");
     says("tcp://[]:7239", "'['");
-    says("tcp://[::1:7239", "in brackets");
+    says("tcp://[::1:7239", "needs brackets");
     says("tcp://[::1%]:7239", "interface");
     says("tcp://10.0.0.4:7239:7240", "two ports");
-    says("tcp://10.0.0:7239", "four parts");
-    says("tcp://10.0.0.400:7239", "four parts");
-    says("tcp://a..b:7239", "empty part");
+    says("tcp://10.0.0:7239", "not a valid IPv4 address");
+    says("tcp://10.0.0.400:7239", "not a valid IPv4 address");
+    says("tcp://a..b:7239", "empty label");
     says("tcp://" + std::string(64, 'a') + ":7239", "more than 63");
     says("tcp://" + std::string(300, 'a') + ":7239", "too long");
     for (const char* port : {"0", "65536", "99999", "72x", "-1", "+1", "", " 1", "1 ", "*"})

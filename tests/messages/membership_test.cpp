@@ -187,7 +187,7 @@ TEST(Membership, ARemovedVoterIsRememberedForEver) {
     EXPECT_EQ(to_text(done), "[n1, n3]");
     EXPECT_TRUE(done.was_removed(NodeId(2)));
     EXPECT_TRUE(fulfilled(done, remove(2)));
-    EXPECT_NE(refusal(done, add(voter(2))).find("never used again"), std::string::npos);
+    EXPECT_NE(refusal(done, add(voter(2))).find("cannot be reused"), std::string::npos);
 }
 
 TEST(Membership, ALearnerGoesAtOnce) {
@@ -211,8 +211,8 @@ TEST(Membership, NonsenseIsNamed) {
     EXPECT_NE(refusal(kThree, promote(9)).find("not a member"), std::string::npos);
     Member elsewhere = voter(2);
     elsewhere.peer = "tcp://other:1";
-    EXPECT_NE(refusal(kThree, add(elsewhere)).find("is a member already"), std::string::npos);
-    EXPECT_NE(refusal(kThree, add(learner(2))).find("is a voter already"), std::string::npos);
+    EXPECT_NE(refusal(kThree, add(elsewhere)).find("is already a member"), std::string::npos);
+    EXPECT_NE(refusal(kThree, add(learner(2))).find("is already a voter"), std::string::npos);
     Member squatter = voter(4);
     squatter.client = voter(1).peer;
     EXPECT_NE(refusal(kThree, add(squatter)).find("in use by node 1"), std::string::npos);
@@ -260,9 +260,9 @@ TEST(Membership, AMemberMovesNowhereThatMakesNoSense) {
         EXPECT_NE(refusal(now, update(2, "", nowhere)).find("field 'client'"), std::string::npos);
     }
     EXPECT_NE(refusal(now, update(2, voter(1).client)).find("in use by node 1"), std::string::npos);
-    EXPECT_NE(refusal(now, update(2, "", voter(2).peer)).find("an endpoint each"),
+    EXPECT_NE(refusal(now, update(2, "", voter(2).peer)).find("endpoints must differ"),
               std::string::npos);
-    EXPECT_NE(refusal(kThree, update(2, "tcp://n:1")).find("speaks version 1"), std::string::npos);
+    EXPECT_NE(refusal(kThree, update(2, "tcp://n:1")).find("is at version 1"), std::string::npos);
 }
 
 TEST(Membership, TwoMembersThatSayWhereTheyAreTakeEachOthersPlace) {
@@ -290,8 +290,9 @@ TEST(Membership, EndpointsThatOthersCannotReachAreNamed) {
 TEST(Membership, ACompleteClusterIsSaidToBeSo) {
     Configuration now = kThree;
     for (std::uint32_t node = 4; node <= 64; ++node) now = *planned(now, add(learner(node)));
-    EXPECT_NE(refusal(now, add(learner(65))).find("64 members and learners, as many as it may"),
-              std::string::npos);
+    EXPECT_NE(
+        refusal(now, add(learner(65))).find("64 members, including learners, which is the maximum"),
+        std::string::npos);
     now = *planned(now, remove(64));
     EXPECT_TRUE(planned(now, add(learner(65))));
 }

@@ -347,7 +347,7 @@ TEST_P(Members, M5_ARemovedIdDoesNotComeBack) {
     scene.remove(gone);
     const auto refused = scene.client.ask(NodeId(leader), AskToAdd{NodeId(gone)});
     EXPECT_EQ(refused.error, "BAD_REQUEST");
-    EXPECT_NE(refused.message.find("never used again"), std::string::npos) << refused.message;
+    EXPECT_NE(refused.message.find("cannot be reused"), std::string::npos) << refused.message;
 }
 
 // As in etcd abb533c: its vote is needed, and it takes itself for a learner.

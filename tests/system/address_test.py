@@ -99,7 +99,7 @@ class Addresses(unittest.TestCase):
             eventually(lambda: cluster.status(leader)["cluster_version"] >= 2, "version 2")
             for words, why in (((9, "--peer", "tcp://127.0.0.1:9"), "not a member"),
                                ((moving, "--peer", cluster.node(leader).peer), "is in use by"),
-                               ((moving, "--peer", "tcp://0.0.0.0:1"), "all addresses"),
+                               ((moving, "--peer", "tcp://0.0.0.0:1"), "wildcard address"),
                                ((moving, "--client", "tcp://$HOST:1"), "'$'"),
                                ((moving,), "needs a new address")):
                 refused = raftbus("members", "update", *words, "-e", at)

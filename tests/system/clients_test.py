@@ -103,7 +103,7 @@ class Package:
             self.call(*self.command(first), RAFTBUS_ENDPOINTS=endpoint,
                       XDG_CONFIG_HOME=cluster.directory)
             cluster.cli("keys", "revoke", "app")
-            with self.assertRaisesRegex(AssertionError, "the key of app was revoked"):
+            with self.assertRaisesRegex(AssertionError, "the credential of app was revoked"):
                 self.call(*self.command(first), RAFTBUS_ENDPOINTS=endpoint, RAFTBUS_KEY=usual)
 
     def test_torture(self):

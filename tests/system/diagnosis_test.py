@@ -79,7 +79,7 @@ class Diagnosis(unittest.TestCase):
         self.assertIn("2 of 3", tab.names("quorum-one-away"))
         cluster.node(other).pause()
         tab.names("no-quorum")
-        self.assertIn("takes no writes", tab.frame["diagnosis"]["sentence"])
+        self.assertIn("cannot accept writes", tab.frame["diagnosis"]["sentence"])
         cluster.heal()
         tab.drops("dead-node")
 
@@ -132,7 +132,7 @@ class Diagnosis(unittest.TestCase):
         cluster.node(one).environment = {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0],
                                          "FAKETIME": "-600", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
         cluster.start(one)
-        self.assertIn("s behind the others", tab.names("clock", one))
+        self.assertIn("s behind the other nodes", tab.names("clock", one))
 
     def test_a_full_disk(self):
         if not may_mount():

@@ -183,7 +183,7 @@ class Replay(Scene):
             node = self.cluster.node(2)
             self.cluster.ask(2, "GET", key="colour")
             node.process.send_signal(signal.SIGUSR1)
-            eventually(lambda: "wrote the recent past" in node.log.read_text(), "it dumps")
+            eventually(lambda: "wrote the recording" in node.log.read_text(), "it dumps")
             self.reader.succeed("ln -s n2 data")
 
 

@@ -343,7 +343,7 @@ class AWrongNode(unittest.TestCase):
             cluster.wait_until_ready()
             twin = self.stranger(cluster, 2)
             with Stranger(twin, cluster.peers.replace(cluster.node(2).peer, twin.peer), ours):
-                eventually(lambda: self.said(cluster, twin, "node 2", "another data directory"), "the id that two have is named")
+                eventually(lambda: self.said(cluster, twin, "node 2", "a different data directory"), "the id that two have is named")
             cluster.node(2).kill()  # which of the two was meant, nobody else can know
             cluster.start(2)
             self.still_one_cluster(cluster)

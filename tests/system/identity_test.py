@@ -54,7 +54,7 @@ class EmptiedDisks(unittest.TestCase):
             cluster.node(2).kill()
             shutil.rmtree(cluster.node(2).data)
             cluster.start(2, 3)
-            eventually(lambda: says(cluster, 3, "refused node 2", "emptied or exchanged"), "node 3 names the disk")
+            eventually(lambda: says(cluster, 3, "refused node 2", "emptied or replaced"), "node 3 names the disk")
             eventually(lambda: says(cluster, 2, "refuses this node", "raftbus repair"), "node 2 is told what to do")
             self.assertIsNone(cluster.leader([2, 3]), "an old disk and an empty one elect nobody")
             cluster.start(1)
@@ -147,11 +147,11 @@ class Copies(unittest.TestCase):
             copy.data, copy.log = cluster.directory / "copy", cluster.directory / "copy.log"
             copy.start(cluster.peers, ["--peer-bind", copy.peer])
             try:
-                eventually(lambda: "was there first" in copy.log.read_text(), "the copy is told")
-                self.assertTrue(says(cluster, leader, f"two processes run with node id {original}"))
+                eventually(lambda: "is already running in this cluster" in copy.log.read_text(), "the copy is told")
+                self.assertTrue(says(cluster, leader, f"two processes are running with node ID {original}"))
                 write(cluster, leader, 5, "k")
                 cluster.wait_until_equal()
-                self.assertFalse(says(cluster, original, "was there first"))
+                self.assertFalse(says(cluster, original, "is already running in this cluster"))
             finally:
                 copy.kill()
 

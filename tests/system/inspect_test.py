@@ -64,7 +64,7 @@ class Logs(unittest.TestCase):
         with cluster:
             cluster.wait_until_ready()
             eventually(lambda: cluster.ask(1, "NO-OP", needs_version=6)["ok"], "it has formed")
-            for text, says in (("slow-request = soon", "stays as it was"), ("heartbeat = 40ms", "takes a restart"),
+            for text, says in (("slow-request = soon", "was not reloaded"), ("heartbeat = 40ms", "restart the node to apply it"),
                                ("slow-request = 200ms", "slow-request is now 200ms")):
                 config.write_text(text)
                 node.process.send_signal(signal.SIGHUP)
@@ -87,7 +87,7 @@ class WithKeys(unittest.TestCase):
     def test_a_bundle_has_all_but_values_and_secrets(self):
         file = self.cluster.directory / "a:bundle.tar.gz"
         said = self.cluster.cli("debug", "bundle", file)
-        self.assertRegex(said, "(?s)n3 does not answer.*missing: n3")
+        self.assertRegex(said, "(?s)n3 does not respond.*missing: n3")
         self.assertEqual(run(PROGRAM, "debug", "read", file), (0, said))
         with tarfile.open(file) as archive:
             parts = {part.name.split("/")[1]: archive.extractfile(part).read() for part in archive if part.isfile()}
@@ -96,7 +96,7 @@ class WithKeys(unittest.TestCase):
             self.assertIn(has, parts[name])
         for secret in ("private-", self.cluster.key["secret"]):
             self.assertNotIn(secret.encode(), b"".join(parts.values()))
-        self.assertIn("name a new file", self.cluster.cli("debug", "bundle", file, exits=2))
+        self.assertIn("choose a file that does not exist", self.cluster.cli("debug", "bundle", file, exits=2))
         self.assertIn("as a bundle", self.cluster.cli("debug", "read", __file__, exits=2))
 
     def test_questions_need_the_right_to_trace(self):
@@ -134,7 +134,7 @@ class WithKeys(unittest.TestCase):
         call, _ = self.page("admin")
         self.assertEqual(call(op="GET", key="private-key")["value"], "private-value")
         for op in ("SET", "DELETE", "ELECT", "SNAPSHOT", "REMOVE", "fault"):
-            self.assertRegex(call(op=op, key="private-key", value="", node=2, line="heal")["message"], "read-only|may not")
+            self.assertRegex(call(op=op, key="private-key", value="", node=2, line="heal")["message"], "read-only|not allowed")
 
     def test_the_page_may_only_what_its_key_may(self):
         call, tab = self.page("app", "--write")

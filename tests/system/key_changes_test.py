@@ -16,7 +16,7 @@ SMALL_LOG = ["--segment-bytes", "64KiB", "--log-keep-bytes", "1", "--log-keep-en
 
 def rotate_node(cluster, number, *options):
     cluster.cli("keys", "rotate", f"n{number}", "--node-file", cluster.file(f"n{number}"), *options)
-    cluster.wait_for_line(number, "uses its new key")
+    cluster.wait_for_line(number, "uses its new credential")
 
 
 def wait_for_record(directory, words):
@@ -58,7 +58,7 @@ class Rotation(unittest.TestCase):
             leaver = cluster.add("leaver", "--read", "")
             cluster.done(3, "KEYS")
             cluster.node(3).kill()
-            self.assertIn("node 3 would not hear",
+            self.assertIn("node 3 would not learn",
                           cluster.cli("keys", "rotate", "n1", "--node-file", cluster.file("n1"), exits=2))
             rotate_node(cluster, 1, "--force")
             cluster.cli("keys", "revoke", "leaver")
@@ -119,13 +119,13 @@ class Rotation(unittest.TestCase):
             cluster.join(4, 1, "--keys", cluster.file("n4"), "--key-file", cluster.file("ops"))
             eventually(lambda: 4 in cluster.voters(1), "node 4 votes")
             cluster.done(4, "NO-OP")
-            self.assertIn("is a member", cluster.cli("keys", "revoke", "n4", exits=2))
+            self.assertIn("is a cluster member", cluster.cli("keys", "revoke", "n4", exits=2))
             cluster.cli("members", "remove", 4)
             cluster.cli("keys", "revoke", "n4")
             cluster.done(1, "KEYS")
             removed = {**read_key(cluster.file("n4")), "server": read_key(cluster.file("n1"))["public"]}
             with Client(cluster.node(1).peer, key=removed):
-                cluster.wait_for_line(1, "its key is not a node's")
+                cluster.wait_for_line(1, "its credential does not belong to a known node")
             self.assertRegex(cluster.cli("audit", "--by", "ops"), r"ops +members .*learners=\[n4")
 
 
@@ -231,7 +231,7 @@ class Upgrade(unittest.TestCase):
                 cluster.restart(i)
                 write_at_all(step)
             self.assertEqual(cluster.cli("get", "k1").strip(), step)
-            self.assertEqual("without keys" in cluster.cli("status"), step != "require")
+            self.assertEqual("unauthenticated connections" in cluster.cli("status"), step != "require")
         self.assertEqual((cluster.directory / "1.sock").stat().st_mode & 0o777, 0o660)
         self.assertIn("role admin", cluster.cli("keys", "list", at=plain[1], exits=6))
         cluster.node(3).options = []

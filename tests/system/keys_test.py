@@ -157,16 +157,16 @@ class Keys(unittest.TestCase):
                           (cluster.save("lost", {**cluster.key, "server": stranger["public"]}), "wrong server key"),
                           (cluster.save("stranger", stranger), "unknown to the cluster"),
                           (cluster.file("gone"), "gone was revoked"), (cluster.file("old"), "old was rotated"),
-                          (cluster.file("late"), "the node's clock says")):
+                          (cluster.file("late"), "the node's clock reads")):
             for command in ("get k", "set k v", "status", "watch k"):
                 self.assertIn(says, cluster.cli(*command.split(), key=key, exits=6), command)
             cluster.wait_for_line(1, says)
-        self.assertEqual(cluster.node(1).log.read_text().count("from 127.0.0.1: the key of gone"), 1)
+        self.assertEqual(cluster.node(1).log.read_text().count("from 127.0.0.1: the credential of gone"), 1)
         cluster.cli("keys", "grant", "late", "--expires", "90d")
         cluster.cli("scan", key=cluster.file("late"))
         with Cluster(1) as plain:
             plain.wait_until_ready()
-            self.assertIn("runs without keys", cluster.cli("status", at=plain.node(1).client, exits=6))
+            self.assertIn("runs without --keys", cluster.cli("status", at=plain.node(1).client, exits=6))
 
     def test_every_command_works_with_a_key(self):
         cluster = self.cluster
@@ -180,7 +180,7 @@ class Keys(unittest.TestCase):
         self.assertEqual(list(read_key(cluster.file("shop"))), ["server", "public", "secret"])
         self.assertRegex(cluster.cli("keys", "list"), r"shop +app +active +a\* b\* +c\* +never")
         self.assertIn("did you mean shop", cluster.cli("keys", "show", "shpo", exits=2))
-        self.assertIn("refuses its trace", cluster.cli("trace", key=cluster.file("shop"), exits=6))
+        self.assertIn("access to its trace", cluster.cli("trace", key=cluster.file("shop"), exits=6))
         self.assertIn("no admin", cluster.cli("keys", "revoke", "admin", exits=2))
         self.assertIn("exists", cluster.cli("keys", "rotate", "shop", "--out", cluster.key_file, exits=2))
         self.assertEqual(json.loads(cluster.cli("keys", "show", "shop", "-o", "json"))["write"], ["c"])
@@ -219,8 +219,8 @@ class Keys(unittest.TestCase):
     def test_a_peer_needs_the_key_of_the_node_that_it_claims_to_be(self):
         cluster = self.cluster
         server = {"server": read_key(cluster.file("n1"))["public"]}
-        for own, says in ((cluster.key, "its key is not a node's"),
-                          (read_key(cluster.file("n2")), "does not have the key of node 3")):
+        for own, says in ((cluster.key, "its credential does not belong to a known node"),
+                          (read_key(cluster.file("n2")), "does not have the credential of node 3")):
             with Client(cluster.node(1).peer, key={**own, **server}) as peer:
                 peer.send_frames(msgpack.packb(["raftbus", 6, 0, 3, 1, 1]), b"")
                 cluster.wait_for_line(1, says)
@@ -232,7 +232,7 @@ class Keys(unittest.TestCase):
         cluster.file("open").write_text(cluster.file("n1").read_text())
         cluster.file("open").chmod(0o640)
         for options, says in ((["--keys", cluster.file("open")], "chmod 600"),
-                              (["--keys", cluster.file("n2")], "holds the key of node 2"),
+                              (["--keys", cluster.file("n2")], "is the key file of node 2"),
                               (["--keys", cluster.key_file], "a client's key file"),
                               (["--peer-bind", "tcp://0.0.0.0:1"], "raftbus keys init")):
             done = subprocess.run([PROGRAM, "node", "--id", "1", "--data", cluster.directory / "unsafe",

@@ -123,7 +123,7 @@ class Members(unittest.TestCase):
             self.assert_refused(cluster, 4, "id 4 is taken")
             self.assertTrue(cluster.ask(leader, "REMOVE", node=4)["ok"])
             cluster.join(4, leader)
-            self.assert_refused(cluster, 4, "never used again")
+            self.assert_refused(cluster, 4, "cannot be reused")
             cluster.join(5, leader)
             self.voters_become(cluster, leader, [1, 2, 3, 5])
 

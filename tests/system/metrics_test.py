@@ -137,7 +137,7 @@ class Metrics(unittest.TestCase):
         self.assertEqual(get(at, "/status", Origin="http://example.org")[0], 403)
         self.assertEqual(get(at, "/", "HEAD", Host="localhost:1"), (200, ""))
         self.assertRegex(str(get(at, "/metricz")), "404.*/metrics")
-        for address, says in (("0.0.0.0:7240", "not on loopback"), ("7240", "HOST:PORT"), (at, "cannot bind"),
+        for address, says in (("0.0.0.0:7240", "not a loopback address"), ("7240", "HOST:PORT"), (at, "cannot bind"),
                               ("[::1]:7240", "IPv6")):
             other = Cluster(1, ["--disk-reserve", "0", "--http", address])
             self.addCleanup(other.close)
@@ -172,7 +172,7 @@ class Health(unittest.TestCase):
             eventually(lambda: check("ready")[1].startswith("WARNING: 2 of 3"), "two are ready")
 
             other.kill()
-            eventually(lambda: get(left.http, "/readyz") == (503, "[-]leader failed: it knows no leader\n"),
+            eventually(lambda: get(left.http, "/readyz") == (503, "[-]leader failed: no known leader\n"),
                        "it is not ready")
             eventually(lambda: get(left.http, "/livez") == (200, "ok\n"), "it is still live")
             self.assertEqual((check("live")[0], check("ready")[0]), (1, 2))

@@ -109,7 +109,7 @@ class Addresses(unittest.TestCase):
                                        client=f"tcp://127.0.{node // 200}.{node % 200}:{port + 1}")
                     node += 1
             self.assertEqual(reply["error"], "BAD_REQUEST", reply)
-            self.assertIn("64 members and learners", reply["message"])
+            self.assertIn("64 members, including learners", reply["message"])
             cluster.kill_all()
             cluster.start()
             leader = cluster.wait_until_ready()
@@ -139,7 +139,7 @@ class Files(unittest.TestCase):
             crowd = [Client(address) for _ in range(2 * self.LIMIT)]
             for one in crowd:
                 one.send("GET", key="k")
-            eventually(lambda: "closed the clients' port" in cluster.node(leader).log.read_text(),
+            eventually(lambda: "the port for clients temporarily rejects" in cluster.node(leader).log.read_text(),
                        "the port is closed to further clients")
             at = cluster.others(leader)[0]
             with Writer(cluster, at) as writer:  # segments are made and the state is flushed
@@ -165,9 +165,9 @@ class Files(unittest.TestCase):
                     for _ in range(self.LIMIT):
                         crowd.enter_context(Client(address, kind))
                         self.assertTrue(cluster.ask(1, "SET", key="k", value="v" * 2_000)["ok"])
-                    self.assertIn(f"closed the {whose}' port", node.log.read_text())
+                    self.assertIn(f"the port for {whose} temporarily rejects", node.log.read_text())
                     self.assertTrue(cluster.ask(1, "SNAPSHOT")["ok"])
-                eventually(lambda: f"further {whose} may connect" in node.log.read_text(),
+                eventually(lambda: f"the port for {whose} accepts new connections again" in node.log.read_text(),
                            "the port is open again")
 
     @staticmethod

@@ -90,7 +90,7 @@ async function election() {
   await sees("#notice", /n\d leads/);
   await sees("#ring", "n2 leader");
   await fault("Kill", "kill 2");
-  await sees("#findings", "n2 does not answer");
+  await sees("#findings", "n2 does not respond");
   await sees("#story", /loses its connection to n2.*votes for n[13].*is the leader/);
   await until("the streams of both nodes have arrived", async () => {
     await page.locator("#story button", { hasText: "is the leader" }).last().click();
@@ -127,7 +127,7 @@ async function recording() {
     dispatchEvent(new DragEvent("drop", { dataTransfer }));
   }, [name, [...bytes]]);
   await drop("cut.rbt", readFileSync("live.rbt").subarray(0, -3));
-  await sees("#findings", "breaks off");
+  await sees("#findings", "is truncated");
   await drop("letter.txt", Buffer.from("Dear all"));
   await sees("#notice", "has no messages");
   await press("Now");
@@ -164,10 +164,10 @@ const scenes = {
     if (process.env.RAFTBUS_SCREENSHOTS) await examine("node");
     const controls = await open(otherLink);
     await fault("Pause it", "pause 1", "1", controls);
-    await sees("#sentence", "serves this page does not answer");
+    await sees("#sentence", "server of this web UI does not respond");
     await fault("Resume", "resume 1", "1", controls);
     await fault("Kill", "kill 3", "3", controls);
-    await sees("#findings", "n3 does not answer");
+    await sees("#findings", "n3 does not respond");
     await fault("Heal all", "heal", null, controls);
   },
 

@@ -56,7 +56,7 @@ class Page(unittest.TestCase):
         port = str(free_ports(30))
         demo, link = self.serve(PROGRAM, "demo", "--port", port)
         data = pathlib.Path(re.search(r"(/.*), until", demo.stdout.readline() + demo.stdout.readline())[1])
-        self.assertIn("--port chooses", run(PROGRAM, "demo", "--port", port, input="")[1])
+        self.assertIn("use --port to choose", run(PROGRAM, "demo", "--port", port, input="")[1])
         self.play("demo", link, f":{port}")
         said, _ = demo.communicate("set k typed -t 20s\ncut 1|2|3\nget k -t 1s\nheal\nget k -t 20s\nkill 9\n", timeout=120)
         self.assertEqual(said.count("typed"), 1, said)

@@ -198,7 +198,7 @@ class MajorityLost(unittest.TestCase):
             before = tree(data)
             plan = raftbus("recover", data)
             self.assertEqual(plan.returncode, 0, plan)
-            for words in ("only voter", "n2, n3", "may have been committed", "--yes"):
+            for words in ("only voter", "n2, n3", "may or may not have been committed", "--yes"):
                 self.assertIn(words, plan.stdout)
             self.assertEqual(tree(data), before, "a plan changes nothing")
             done = raftbus("recover", data, "--yes", "-o", "json")
@@ -239,7 +239,7 @@ class MajorityLost(unittest.TestCase):
             before = tree(data)
             refused = raftbus("recover", data, "--yes")
             self.assertEqual(refused.returncode, 2, refused)
-            self.assertIn("another survivor", refused.stderr)
+            self.assertIn("another surviving node", refused.stderr)
             self.assertEqual(tree(data), before)
 
 

@@ -46,9 +46,9 @@ class Replay(unittest.TestCase):
                          ["raft", "storage", "state_machine", "gateway"])
 
     def dump(self, node):
-        before = node.log.read_text().count("wrote the recent past")
+        before = node.log.read_text().count("wrote the recording")
         node.process.send_signal(signal.SIGUSR1)
-        eventually(lambda: node.log.read_text().count("wrote the recent past") > before, "it dumps")
+        eventually(lambda: node.log.read_text().count("wrote the recording") > before, "it dumps")
 
     def test_under_load_and_faults_with_a_ring_that_wraps(self):
         self.start("--recording-bytes", "256KiB", "--record-values", "256MiB" if SECONDS else "8MiB",
@@ -163,7 +163,7 @@ class Replay(unittest.TestCase):
         scratch = self.cluster.directory / "scratch"
         scratch.mkdir()
         replay, more = ["replay", node.data / "dump.rbt", "--actor", "state_machine"], {"TMPDIR": str(scratch)}
-        self.assertRegex(self.cli(*replay, variables=more), rf"after entry {flushed} again; [1-9][\d,]* recorded digests are equal")
+        self.assertRegex(self.cli(*replay, variables=more), rf"reapplied the log after entry {flushed}; [1-9][\d,]* recorded digests match")
         self.assertRegex(self.cli(*replay, "--values", "--break", "Apply *colour*", "--gdb", input="frame\nkill\nquit\n", variables=more),
                          r"\(gdb\) #\d+ .*raftbus::StateMachine::on ?\(")
         self.assertEqual(list(scratch.iterdir()), [], "no copy of the data is left")
@@ -179,9 +179,9 @@ class Replay(unittest.TestCase):
         entry = self.cluster.ask(sound.number, "GET", key="forgotten")["revision"]
         self.cli("trace", "last", "-w", self.file)
         replay = ["replay", self.file, "--actor", "state_machine", "--data", sound.data, "--node"]
-        self.assertIn("digests are equal", self.cli(*replay, sound.number))
+        self.assertIn("digests match", self.cli(*replay, sound.number))
         said = self.cli(*replay, wrong.number, exits=1)
-        self.assertRegex(said, rf"n{wrong.number}.state_machine does something else than was recorded:\n.*Apply .*\n +recorded: Applied index={entry} ")
+        self.assertRegex(said, rf"n{wrong.number}.state_machine behaves differently from the recording:\n.*Apply .*\n +recorded: Applied index={entry} ")
         hint = re.search(r"raftbus (replay .* --gdb)", said)[1].split()
         self.assertRegex(self.cli(*hint, input="frame\nkill\nquit\n"), r"\(gdb\) #\d+ .*raftbus::StateMachine::on ?\(")
 
@@ -234,7 +234,7 @@ class Replay(unittest.TestCase):
         self.start("--record-values", "64KiB", nodes=1)
         node = self.cluster.node(1)
         self.cluster.ask(1, "SET", key="k", value="v" * 40_000)
-        eventually(lambda: "values.rbt ends here: it has the size" in node.log.read_text(), "it says so")
+        eventually(lambda: "values.rbt: it reached the size limit" in node.log.read_text(), "it says so")
         self.assertTrue(self.cluster.ask(1, "SET", key="k", value="v" * 40_000)["ok"])
         self.assertLess((node.data / "values.rbt").stat().st_size, 100_000)
         self.check_values(node)
@@ -271,7 +271,7 @@ class Replay(unittest.TestCase):
 
         head, piece, *_ = msgpack.Unpacker(open(node.data / "crash.rbt", "rb"))
         self.file.write_bytes(msgpack.packb(head) + msgpack.packb({**piece, "steps": piece["steps"][:-1]}))
-        self.assertIn("wrong checksum", self.cli("replay", self.file, exits=2))
+        self.assertIn("checksum mismatch", self.cli("replay", self.file, exits=2))
         self.cli("trace", "check", self.file, exits=3)
 
     def test_a_node_that_records_nothing_says_so(self):

@@ -60,7 +60,7 @@ class Trace(unittest.TestCase):
             else:
                 self.assertEqual(types.count("Mark"), 400)
         self.assertEqual([next(self.listen(100 + i, 0))[TEXT] for i in range(30)],
-                         [""] * 29 + ["it has too many listeners: try again later"])
+                         [""] * 29 + ["it has too many trace subscribers; try again later"])
 
     def test_the_command_says_that_the_rate_was_reached(self):
         eventually(lambda: "reached --rate" in self.trace("--heartbeats", "--rate", 1, "--for", "500ms").stderr,
@@ -164,7 +164,7 @@ class Trace(unittest.TestCase):
         before = next(place for place, event in enumerate(events) if "the end" in event["text"])
         self.assertEqual(len(self.events("read", file)), before)
         self.assertIn("col\\x07ur", self.trace("read", file).stdout)
-        self.assertIn("breaks off", self.trace("read", file).stderr)
+        self.assertIn("is truncated", self.trace("read", file).stderr)
         self.assertIn("is not a trace", self.trace("read", ROOT / "README.md", exits=2).stderr)
 
 
@@ -173,7 +173,7 @@ class Values(unittest.TestCase):
         cluster = self.enterContext(SecureCluster(1))
         cluster.add("reader", "--read", "")
         self.assertIn("lacks the permission", cluster.cli("trace", "--values", "--for", "1s", key=cluster.file("reader"), exits=6))
-        self.assertIn("takes no --values", cluster.cli("trace", "last", "--values", exits=2))
+        self.assertIn("does not accept --values", cluster.cli("trace", "last", "--values", exits=2))
         files = [cluster.directory / name for name in ("with.rbt", "without.rbt")]
         for file, more in zip(files, (["--values"], [])):
             listener = self.enterContext(subprocess.Popen(

@@ -75,7 +75,7 @@ class RollingUpgrade(unittest.TestCase):
             pretend(cluster, 3, "1")
             cluster.start(3)
             self.assertNotEqual(cluster.node(3).process.wait(30), 0)
-            self.assertTrue(says(cluster, 3, f"speaks version {NEWEST}, this release 1", "newer release"))
+            self.assertTrue(says(cluster, 3, f"at version {NEWEST}, but this release supports 1", "newer release"))
             cluster.node(3).hooks = {}
             cluster.start(3)
             cluster.wait_until_equal()
@@ -88,11 +88,11 @@ class NothingInCommon(unittest.TestCase):
             cluster.node(3).kill()
             pretend(cluster, 3, "99")
             cluster.start(3)
-            eventually(lambda: says(cluster, 3, f"refuses this node: it speaks version 1..{NEWEST}, this node 99; upgrade that one"),
+            eventually(lambda: says(cluster, 3, f"refuses this node: it supports cluster version 1..{NEWEST}, but this node supports 99; upgrade the peer"),
                        "the node says why it is refused")
             for i in (1, 2):
-                eventually(lambda i=i: says(cluster, i, "refused node 3, which speaks version 99: this node "
-                                                        f"speaks 1..{NEWEST}; upgrade this node"),
+                eventually(lambda i=i: says(cluster, i, "refused node 3, which supports cluster version 99: this node "
+                                                        f"supports 1..{NEWEST}; upgrade this node"),
                            f"node {i} says why it refuses")
             self.assertTrue(cluster.ask(1, "SET", key=b"k", value=b"v")["ok"], "two of three go on")
             cluster.node(3).kill()

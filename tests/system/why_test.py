@@ -209,13 +209,13 @@ class Why(unittest.TestCase):
         cluster.cli("keys", "revoke", "gone")
         with cluster.client(1, revoked) as client:
             self.assertEqual(client.ask("GET", key="k")["error"], "UNAUTHORIZED")
-        self.why("refused", "key", "UNAUTHORIZED: the key of gone was revoked")
+        self.why("refused", "key", "UNAUTHORIZED: the credential of gone was revoked")
         with cluster.client(1, brief) as client:
             client.done("GET", key="k")
             offset.write_text("+2d")
-            cluster.wait_for_line(1, "the wall clock has jumped forward")
+            cluster.wait_for_line(1, "the wall clock jumped forward")
             self.assertEqual(client.ask("GET", key="k")["error"], "UNAUTHORIZED")
-        self.why("refused", "clock", "expired.* < keys expire by the clock of n1, where the wall clock has jumped forward")
+        self.why("refused", "clock", "expired.* < keys expire by the clock of n1, where the wall clock jumped forward")
 
 
 if __name__ == "__main__":

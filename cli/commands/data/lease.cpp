@@ -30,7 +30,8 @@ Exit keep_lease(Session& session, std::uint64_t lease) {
     using Clock = std::chrono::steady_clock;
     constexpr auto kLookForInterrupt = std::chrono::milliseconds(20);
     std::chrono::milliseconds ttl(renew_lease(session, lease));
-    session.output.note(fmt::format("keeping lease {} alive; Ctrl-C lets it expire", lease));
+    session.output.note(
+        fmt::format("keeping lease {} alive; press Ctrl-C to let it expire", lease));
     for (auto next = Clock::now() + ttl / 3;;
          std::this_thread::sleep_until(std::min(next, Clock::now() + kLookForInterrupt))) {
         throw_if_interrupted();
@@ -42,7 +43,7 @@ Exit keep_lease(Session& session, std::uint64_t lease) {
             if (failure.exit != Exit::unreachable && failure.exit != Exit::not_executed &&
                 failure.exit != Exit::unknown)
                 throw;
-            session.output.note(fmt::format("not renewed, trying again: {}", failure.what()));
+            session.output.note(fmt::format("renewal failed, retrying: {}", failure.what()));
         }
     }
 }
@@ -80,7 +81,7 @@ Exit run_lease(Session& session) {
     if (words.size() == 2 && action == "grant") return grant_lease(session, words[1]);
     if (words.size() != 2 || (action != "renew" && action != "keep-alive" && action != "revoke"))
         throw Failure(Exit::refused,
-                      "lease takes list, grant TTL, renew ID, keep-alive ID or revoke ID",
+                      "lease expects list, grant TTL, renew ID, keep-alive ID or revoke ID",
                       "for example: raftbus lease grant 10s");
     const std::uint64_t lease = positive_from("lease", words[1]);
     if (action == "revoke") return revoke_lease(session, lease);
@@ -94,24 +95,26 @@ Exit run_lease(Session& session) {
 }  // namespace
 
 Verb lease_verb() {
-    return {.name = "lease",
-            .group = "Data",
-            .synopsis = "[ACTION [TTL|ID]]",
-            .summary = "let many keys share one time to live",
-            .details =
-                "The actions are:\n"
-                "  list            all leases (default)\n"
-                "  grant TTL       make one, and print its id\n"
-                "  renew ID        begin its time anew\n"
-                "  keep-alive ID   renew it until Ctrl-C\n"
-                "  revoke ID       end it now, with its keys\n"
-                "raftbus set --lease ID gives it a key. A renewal wakes no watcher.\n"
-                "Exit 1: the lease has expired or was revoked.",
-            .examples = {{{"id=$(raftbus lease grant 10s)", "a lease of ten seconds"},
-                          {"raftbus lease keep-alive $id", "its keys stay while this runs"},
-                          {"raftbus lease revoke $id", "remove them all at once"}}},
-            .words_max = 2,
-            .run = run_lease};
+    return {
+        .name = "lease",
+        .group = "Data",
+        .synopsis = "[ACTION [TTL|ID]]",
+        .summary = "manage leases, which give many keys one time to live (TTL)",
+        .details =
+            "Actions:\n"
+            "  list            list all leases (default)\n"
+            "  grant TTL       create a lease and print its ID\n"
+            "  renew ID        restart the lease's TTL\n"
+            "  keep-alive ID   renew the lease until Ctrl-C\n"
+            "  revoke ID       end the lease now and delete its keys\n"
+            "Attach a key to a lease with raftbus set --lease ID. Renewing a lease produces no "
+            "watch events.\n"
+            "Exit code 1: the lease has expired or was revoked.",
+        .examples = {{{"id=$(raftbus lease grant 10s)", "create a lease with a TTL of 10 seconds"},
+                      {"raftbus lease keep-alive $id", "keep the lease and its keys alive"},
+                      {"raftbus lease revoke $id", "delete the lease and all its keys"}}},
+        .words_max = 2,
+        .run = run_lease};
 }
 
 }  // namespace raftbus::cli

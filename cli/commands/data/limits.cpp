@@ -36,7 +36,8 @@ Exit run_quota(Session& session) {
         return list_quotas(session);
     if (words.size() != 2 || words[0] != (limits ? "set" : "remove"))
         throw Failure(
-            Exit::refused, "quota takes list, set PREFIX with --keys or --bytes, or remove PREFIX",
+            Exit::refused,
+            "quota expects list, set PREFIX with --keys or --bytes, or remove PREFIX",
             "for example: raftbus quota set app/ --bytes 1GiB; the prefix '' means all keys");
     const Value reply = write(
         session,
@@ -71,7 +72,7 @@ Exit list_settings(Session& session) {
     Records records{{"option", "value", "source", "nodes"}, {}};
     for (const NodeView& view : survey(*session.client, session.client->timeout())) {
         if (!view.status) {
-            session.output.note(fmt::format("n{} does not answer: {}", view.node, view.reason));
+            session.output.note(fmt::format("n{} does not respond: {}", view.node, view.reason));
             continue;
         }
         for (const Value& setting : (*view.status)["settings"].list()) {
@@ -128,8 +129,8 @@ Value::Map settings_from(Session& session, const std::string& name,
         std::vector<std::string> names{"history"};
         for (const Tunable& one : kTunables) names.emplace_back(one.name);
         throw Failure(Exit::refused,
-                      in_quotes(name) + " is no option that can be changed while the cluster runs",
-                      fmt::format("these can: {}", fmt::join(names, ", ")));
+                      in_quotes(name) + " is not a setting that can be changed at run time",
+                      fmt::format("available settings: {}", fmt::join(names, ", ")));
     }
     if (!text) return {{name, Value()}};
     Options given;
@@ -146,7 +147,7 @@ Exit run_config(Session& session) {
     if (words.empty() || (words.size() == 1 && words[0] == "list")) return list_settings(session);
     const bool sets = words.size() == 3 && words[0] == "set";
     if (!sets && (words.size() != 2 || words[0] != "unset"))
-        throw Failure(Exit::refused, "config takes list, set OPTION VALUE, or unset OPTION",
+        throw Failure(Exit::refused, "config expects list, set OPTION VALUE, or unset OPTION",
                       "for example: raftbus config set history 1h");
     Value reply;
     for (const auto& [name, value] :
@@ -160,41 +161,43 @@ Exit run_config(Session& session) {
 }  // namespace
 
 Verb quota_verb() {
-    return {.name = "quota",
-            .group = "Maintenance",
-            .synopsis = "[list|set|remove] [PREFIX]",
-            .summary = "limit the keys and bytes under a prefix",
-            .details =
-                "Bytes are those of keys and values. A write that would exceed a quota is refused "
-                "with QUOTA_EXCEEDED; one that frees room always passes. A new quota first counts "
-                "what is there, and other requests wait meanwhile.",
-            .options = {{.name = "keys", .value = "N", .help = "set: maximum number of keys"},
-                        {.name = "bytes",
-                         .value = "SIZE",
-                         .help = "set: maximum size of keys and values"}},
-            .examples = {{{"raftbus quota set app/ --keys 100000 --bytes 1GiB",
-                           "limit one application"},
-                          {"raftbus quota set '' --bytes 20GiB", "limit all keys together"},
-                          {"raftbus quota", "show what is used"}}},
-            .words_max = 2,
-            .run = run_quota};
+    return {
+        .name = "quota",
+        .group = "Maintenance",
+        .synopsis = "[list|set|remove] [PREFIX]",
+        .summary = "limit the number and size of keys under a prefix",
+        .details =
+            "The size counts both keys and values. A write that would exceed a quota fails with "
+            "QUOTA_EXCEEDED; a write that reduces usage is always allowed. Setting a new quota "
+            "counts the existing keys, which blocks other requests until the count is complete.",
+        .options = {{.name = "keys", .value = "N", .help = "set: maximum number of keys"},
+                    {.name = "bytes",
+                     .value = "SIZE",
+                     .help = "set: maximum total size of keys and values"}},
+        .examples = {{{"raftbus quota set app/ --keys 100000 --bytes 1GiB",
+                       "limit one application"},
+                      {"raftbus quota set '' --bytes 20GiB", "limit the whole store"},
+                      {"raftbus quota", "list quotas and their usage"}}},
+        .words_max = 2,
+        .run = run_quota};
 }
 
 Verb config_verb() {
-    return {
-        .name = "config",
-        .group = "Maintenance",
-        .synopsis = "[list|set|unset] [OPTION [VALUE]]",
-        .summary = "show or change options while the cluster runs",
-        .details =
-            "What is set is in the log: it holds for all nodes, also after restarts and for those "
-            "that join, in place of their own options of that name. unset gives them those back. "
-            "list shows which options can be changed, what is in force on each node, and why.",
-        .examples = {{{"raftbus config", "what is in force"},
-                      {"raftbus config set history 1h", "keep the past for an hour"},
-                      {"raftbus config unset value-bytes-max", "back to the nodes' own option"}}},
-        .words_max = 3,
-        .run = run_config};
+    return {.name = "config",
+            .group = "Maintenance",
+            .synopsis = "[list|set|unset] [OPTION [VALUE]]",
+            .summary = "show or change cluster-wide settings at run time",
+            .details =
+                "set overrides a node option on all nodes. The setting is replicated, so it "
+                "survives restarts and applies to nodes that join later. unset reverts each node "
+                "to its local value. list (the default) shows the options that can be changed, "
+                "their effective value on each node, and the source of that value.",
+            .examples = {{{"raftbus config", "show the effective settings"},
+                          {"raftbus config set history 1h", "keep one hour of history"},
+                          {"raftbus config unset value-bytes-max",
+                           "revert each node to its local value"}}},
+            .words_max = 3,
+            .run = run_config};
 }
 
 }  // namespace raftbus::cli

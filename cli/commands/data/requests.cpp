@@ -10,20 +10,19 @@ namespace raftbus::cli {
 const OptionSpec kConsistency{
     .name = "consistency",
     .value = "LEVEL",
-    .help = "consistency of the read: linearizable (default), lease, or local, which may be stale",
+    .help = "read consistency: linearizable (default), lease, or local (may be stale)",
     .choices = "linearizable|lease|local"};
-const OptionSpec kAt{
-    .name = "at", .value = "REVISION", .help = "read as of that revision; needs a history"};
-const OptionSpec kStart{.name = "start", .value = "KEY", .help = "first key of the range"};
-const OptionSpec kEnd{
-    .name = "end", .value = "KEY", .help = "end of the range; this key is not included"};
-const OptionSpec kNoRetry{
-    .name = "no-retry",
-    .value = "",
-    .help = "send the request only once, without a session, even if it gets no answer"};
-const OptionSpec kTrace{.name = "trace",
-                        .value = "",
-                        .help = "show the path of the request through all actors and nodes"};
+const OptionSpec kAt{.name = "at",
+                     .value = "REVISION",
+                     .help = "read at this past revision; requires history to be enabled"};
+const OptionSpec kStart{
+    .name = "start", .value = "KEY", .help = "start of the key range (inclusive)"};
+const OptionSpec kEnd{.name = "end", .value = "KEY", .help = "end of the key range (exclusive)"};
+const OptionSpec kNoRetry{.name = "no-retry",
+                          .value = "",
+                          .help = "send the request once, without a session, and do not retry"};
+const OptionSpec kTrace{
+    .name = "trace", .value = "", .help = "show the request's path through the actors and nodes"};
 
 void add_view(Value::Map& request, const Options& options) {
     if (const Setting* level = options.find("consistency"))
@@ -41,7 +40,9 @@ Value write(Session& session, Value::Map request) {
 
 std::uint64_t ttl_from(const Setting& setting) {
     const auto ttl = duration_from(setting.value, std::chrono::seconds(1));
-    if (!ttl) refuse(setting.where, setting.value, "is not a duration", "write 10s or 500ms");
+    if (!ttl)
+        refuse(setting.where, setting.value, "is not a duration",
+               "use a duration such as 10s or 500ms");
     const auto ms = std::chrono::ceil<std::chrono::milliseconds>(*ttl).count();
     if (ms <= 0) refuse(setting.where, setting.value, "must be at least 1ms");
     return static_cast<std::uint64_t>(ms);
@@ -49,7 +50,7 @@ std::uint64_t ttl_from(const Setting& setting) {
 
 std::uint64_t positive_from(std::string_view what, const std::string& word) {
     const auto number = number_from(word);
-    if (!number || *number == 0) refuse(what, word, "is not a number from 1");
+    if (!number || *number == 0) refuse(what, word, "is not a positive integer");
     return *number;
 }
 

@@ -31,8 +31,8 @@ Value::Map request_from(const std::string& text) {
     Value::Map request{{"op", "TXN"}};
     for (const auto& [name, value] : *fields) {
         if (name != "if" && name != "then" && name != "else" && name != "prev") {
-            throw Failure(Exit::refused, "a transaction has no field " + in_quotes(name),
-                          "it has if, then, else and prev");
+            throw Failure(Exit::refused, "unknown transaction field " + in_quotes(name),
+                          "valid fields are if, then, else and prev");
         }
         request.emplace_back(name, value);
     }
@@ -78,8 +78,8 @@ void print_result(const Output& output, const Value& step, const Value& result) 
 Exit run_txn(Session& session) {
     const auto& words = session.options.words;
     if (words.empty() && session.runner.in_shell())
-        throw Failure(Exit::refused, "the shell itself reads from stdin",
-                      "give the transaction in a file: txn FILE");
+        throw Failure(Exit::refused, "cannot read a transaction from stdin inside the shell",
+                      "put the transaction in a file: txn FILE");
     const Value::Map request = request_from(text_from(words.empty() ? "-" : words[0]));
     const Reply reply = session.client->call(
         request, session.options.on("no-retry") ? Effect::writes : Effect::writes_once);
@@ -105,27 +105,28 @@ Exit run_txn(Session& session) {
 }  // namespace
 
 Verb txn_verb() {
-    return {.name = "txn",
-            .group = "Data",
-            .synopsis = "[FILE]",
-            .summary = "test and change several keys as one write",
-            .details =
-                "Reads JSON from FILE, or from stdin if FILE is missing or -:\n"
-                "  {\"if\":   [{\"key\": \"stock\", \"value\": \"3\"}],\n"
-                "   \"then\": [{\"op\": \"SET\", \"key\": \"stock\", \"value\": \"2\"}],\n"
-                "   \"else\": [{\"op\": \"GET\", \"key\": \"stock\"}]}\n"
-                "A condition has a key and one of value, revision (0: the key does not exist) or "
-                "present (true or false); or a prefix and one of count or unchanged_since (a "
-                "revision); or a lease. The ops are SET, DELETE, GET, SCAN, COUNT, INCREMENT and "
-                "APPEND, with the fields of docs/reference/protocol.md. "
-                "Bytes that are not UTF-8 are written as {\"base64\": \"...\"}.\n"
-                "Exit 1: a condition did not hold, and the ops of else were executed.",
-            .options = {kNoRetry},
-            .examples = {{{"raftbus txn move.json", "execute the transaction in a file"},
-                          {"raftbus txn - < move.json", "the same, from stdin"},
-                          {"raftbus txn move.json -o json", "the results as JSON"}}},
-            .words_max = 1,
-            .run = run_txn};
+    return {
+        .name = "txn",
+        .group = "Data",
+        .synopsis = "[FILE]",
+        .summary = "run a transaction: check conditions, then read and write keys atomically",
+        .details =
+            "Reads JSON from FILE, or from stdin if FILE is omitted or is -:\n"
+            "  {\"if\":   [{\"key\": \"stock\", \"value\": \"3\"}],\n"
+            "   \"then\": [{\"op\": \"SET\", \"key\": \"stock\", \"value\": \"2\"}],\n"
+            "   \"else\": [{\"op\": \"GET\", \"key\": \"stock\"}]}\n"
+            "A condition on a key has one of the fields value, revision (0 means that the key does "
+            "not exist) or present (true or false). A condition on a prefix has count or "
+            "unchanged_since (a revision). A condition can also name a lease. The operations are "
+            "SET, DELETE, GET, SCAN, COUNT, INCREMENT and APPEND; docs/reference/protocol.md lists "
+            "their fields. Write bytes that are not UTF-8 as {\"base64\": \"...\"}.\n"
+            "Exit code 1: a condition failed, and the else branch was executed.",
+        .options = {kNoRetry},
+        .examples = {{{"raftbus txn move.json", "run the transaction in a file"},
+                      {"raftbus txn - < move.json", "read the transaction from stdin"},
+                      {"raftbus txn move.json -o json", "print the results as JSON"}}},
+        .words_max = 1,
+        .run = run_txn};
 }
 
 }  // namespace raftbus::cli

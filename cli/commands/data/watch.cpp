@@ -60,24 +60,25 @@ Exit run_watch(Session& session) {
 Verb watch_verb() {
     return {
         .name = "watch",
-        .group = "Watching",
+        .group = "Inspection",
         .synopsis = "KEY",
-        .summary = "show the changes of a key, or of all keys with a prefix, as they happen",
+        .summary = "stream the changes to a key or prefix",
         .details =
-            "Prints one line per change: revision, event (set, delete or expire), key and, for a "
-            "set, value, with tabs between. If a node fails, the watch continues at another one "
-            "without gaps or repeats. With --from it begins in the past, as far as the node's log "
-            "reaches back. Stops with Ctrl-C, or after -n changes.",
+            "Prints one line per change, with tab-separated fields: revision, event (set, delete "
+            "or expire), key and, for a set, value. If a node fails, the watch resumes on another "
+            "node without gaps or duplicates. --from starts at a past revision, which must still "
+            "be in the node's log. The command runs until Ctrl-C, or until it has printed -n "
+            "changes.",
         .options = {{.name = "prefix",
                      .value = "PREFIX",
                      .help = "watch all keys with this prefix instead of KEY; '' for all keys"},
                     {.name = "from",
                      .value = "REVISION",
-                     .help = "first revision to show (default: from now on)"},
-                    {.name = "prev", .value = "", .help = "also show what each key held before"},
+                     .help = "first revision to show (default: only new changes)"},
+                    {.name = "prev", .value = "", .help = "also show each key's previous value"},
                     {.name = "only",
                      .value = "EVENT",
-                     .help = "show only sets, or only deletes and expiries",
+                     .help = "show only sets, or only deletes and expirations",
                      .choices = "set|delete"},
                     {.name = "count",
                      .value = "N",
@@ -85,8 +86,9 @@ Verb watch_verb() {
                      .letter = 'n'}},
         .examples = {{{"raftbus watch colour", "watch one key"},
                       {"raftbus watch --prefix user/ -o json | jq .key",
-                       "the changed keys, in a script"},
-                      {"raftbus watch --prefix '' --from 1044", "everything since a revision"}}},
+                       "print the keys that change under a prefix"},
+                      {"raftbus watch --prefix '' --from 1044",
+                       "show all changes since a revision"}}},
         .words_max = 1,
         .words = Words::keys,
         .run = run_watch};

@@ -17,11 +17,11 @@ namespace {
 const OptionSpec kIfRevision{
     .name = "if-revision",
     .value = "N",
-    .help = "only if the key is at this revision; 0: only if it does not exist"};
+    .help = "write only if the key is at this revision; 0 means that the key must not exist"};
 const OptionSpec kIfValue{
-    .name = "if-value", .value = "VALUE", .help = "only if the key has this value"};
+    .name = "if-value", .value = "VALUE", .help = "write only if the key has this value"};
 const OptionSpec kPrevious{
-    .name = "prev", .value = "", .help = "also print what the key held before"};
+    .name = "prev", .value = "", .help = "also print the key's previous value"};
 
 // "-" reads stdin, "@file" reads a file, and "@@text" is the value "@text".
 std::string value_from(const std::string& word) {
@@ -29,7 +29,7 @@ std::string value_from(const std::string& word) {
     if (!word.starts_with('@')) return word;
     if (word.starts_with("@@")) return word.substr(1);
     return read_file(word.substr(1), "the value", kMessageBytesMax,
-                     "a value that begins with @ names a file; write @@ for a plain @");
+                     "a value that begins with @ is a file name; use @@ for a literal @");
 }
 
 void add_conditions(Value::Map& request, const Options& options) {
@@ -85,8 +85,7 @@ Exit delete_range(Session& session) {
     const KeyRange range = KeyRange::from(
         options.given("prefix") ? std::optional(options.text("prefix")) : std::nullopt, options);
     if (range.start.empty() && options.text("end").empty() && !options.on("all"))
-        throw Failure(Exit::refused, "that would delete every key",
-                      "if that is what you want, add --all");
+        throw Failure(Exit::refused, "this would delete every key", "add --all to confirm");
     Value::Map request{{"op", "DELETE"}};
     range.add_to(request, *session.client);
     add_conditions(request, options);
@@ -116,7 +115,7 @@ Exit run_delete(Session& session) {
     const bool ranged = options.given("prefix") || options.given("start") || options.given("end") ||
                         options.on("all");
     if (ranged != options.words.empty() || (!ranged && options.given("batch")))
-        throw Failure(Exit::refused, "delete needs either a KEY, or a range of keys",
+        throw Failure(Exit::refused, "delete needs either a KEY or a range of keys",
                       "for example: raftbus delete colour, or raftbus delete --prefix user/");
     if (ranged) return delete_range(session);
     const Value reply = write(session, write_request("DELETE", options));
@@ -132,7 +131,7 @@ Exit run_increment(Session& session) {
     std::int64_t by = 0;
     const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), by);
     if (error != std::errc() || end != word.data() + word.size())
-        refuse("increment by", word, "is not a whole number of 64 bits", "write 5, or -1");
+        refuse("increment by", word, "is not a 64-bit integer", "use a number such as 5 or -1");
     Value::Map request = write_request("INCREMENT", session.options);
     request.emplace_back("by", by);
     const Value reply = write(session, std::move(request));
@@ -163,33 +162,35 @@ Verb set_verb() {
         .name = "set",
         .group = "Data",
         .synopsis = "KEY VALUE",
-        .summary = "write a value",
+        .summary = "set the value of a key",
         .details =
-            "VALUE is taken literally; - reads it from stdin and @FILE from a file (@@ for a "
-            "literal @). A write that gets no answer is sent again until the timeout, in a "
-            "session, so that it is executed only once.\n"
-            "Exit 1: a condition did not hold. Exit 4: not executed, safe to try again. Exit 5: no "
-            "answer in time; the write may or may not have happened.",
+            "VALUE is used literally, except that - reads the value from stdin and @FILE reads it "
+            "from a file (write @@ for a leading @). A write that receives no reply is retried "
+            "until the timeout. Retries use a session, so the write is applied at most once.\n"
+            "Exit codes: 1 a condition failed, 4 not executed (safe to retry), 5 timed out (the "
+            "write may or may not have been applied).",
         .options = {kIfRevision,
-                    {.name = "if-absent", .value = "", .help = "only if the key does not exist"},
+                    {.name = "if-absent",
+                     .value = "",
+                     .help = "write only if the key does not exist"},
                     kIfValue,
                     {.name = "ttl",
                      .value = "TIME",
-                     .help = "time to live, for example 10s or 500ms; then the key expires"},
+                     .help = "delete the key after this time to live, for example 10s or 500ms"},
                     {.name = "lease",
                      .value = "ID",
-                     .help = "the key goes when this lease does (raftbus lease)"},
+                     .help = "attach the key to this lease (see raftbus lease)"},
                     {.name = "sequence",
                      .value = "",
-                     .help = "append the revision to KEY, in 16 digits, and print the key"},
+                     .help = "append the 16-digit revision to KEY, and print the resulting key"},
                     kPrevious,
                     kNoRetry,
                     kTrace},
         .examples = {{{"raftbus set colour red", "write one key"},
                       {"raftbus set lock me --if-absent --ttl 10s",
-                       "take a lock for ten seconds; exit 1 if it is taken"},
+                       "create a key that expires in 10 seconds; exit with 1 if it exists"},
                       {"raftbus set photo @cat.jpg --trace",
-                       "write a file's content and show the request's path"}}},
+                       "store a file's contents and show the request's path"}}},
         .words_min = 2,
         .words_max = 2,
         .words = Words::keys,
@@ -197,53 +198,51 @@ Verb set_verb() {
 }
 
 Verb delete_verb() {
-    return {
-        .name = "delete",
-        .group = "Data",
-        .synopsis = "[KEY]",
-        .summary = "remove a key, or a range of keys",
-        .details =
-            "A range is removed at one revision, and other requests wait meanwhile: a second or "
-            "two "
-            "for a million keys. With --batch they get their turns in between, and progress is "
-            "shown.\n"
-            "Exit 1: there was no such key, or a condition did not hold.",
-        .options = {kIfRevision,
-                    kIfValue,
-                    kPrevious,
-                    {.name = "prefix",
-                     .value = "PREFIX",
-                     .help = "remove all keys with this prefix instead of KEY"},
-                    kStart,
-                    kEnd,
-                    {.name = "all", .value = "", .help = "remove every key"},
-                    {.name = "batch",
-                     .value = "N",
-                     .help = "remove a range N keys at a time, each at a revision of its own"},
-                    kNoRetry,
-                    kTrace},
-        .examples = {{{"raftbus delete colour", "remove a key"},
-                      {"raftbus delete lock --if-value me", "release a lock only if it is mine"},
-                      {"raftbus delete --prefix cache/",
-                       "remove all keys that begin with cache/"}}},
-        .words_max = 1,
-        .words = Words::keys,
-        .run = run_delete};
+    return {.name = "delete",
+            .group = "Data",
+            .synopsis = "[KEY]",
+            .summary = "delete a key or a range of keys",
+            .details =
+                "A range is deleted atomically at one revision, which blocks other requests until "
+                "the deletion is complete. With --batch, the range is deleted in several steps, "
+                "other requests run between the steps, and progress is shown.\n"
+                "Exit code 1: the key was not found, or a condition failed.",
+            .options = {kIfRevision,
+                        kIfValue,
+                        kPrevious,
+                        {.name = "prefix",
+                         .value = "PREFIX",
+                         .help = "delete all keys with this prefix instead of KEY"},
+                        kStart,
+                        kEnd,
+                        {.name = "all", .value = "", .help = "delete every key"},
+                        {.name = "batch",
+                         .value = "N",
+                         .help = "delete a range in batches of N keys, each at its own revision"},
+                        kNoRetry,
+                        kTrace},
+            .examples =
+                {{{"raftbus delete colour", "delete one key"},
+                  {"raftbus delete lock --if-value me", "delete a key only if it has this value"},
+                  {"raftbus delete --prefix cache/", "delete all keys with the prefix cache/"}}},
+            .words_max = 1,
+            .words = Words::keys,
+            .run = run_delete};
 }
 
 Verb increment_verb() {
     return {.name = "increment",
             .group = "Data",
             .synopsis = "KEY [BY]",
-            .summary = "add to a number, and print the sum",
+            .summary = "add to an integer value and print the result",
             .details =
-                "The value is a decimal number of 64 bits; a key that does not exist counts as 0. "
-                "BY is 1 unless it is given, and may be negative. The key keeps its time to live "
-                "or its lease.",
+                "The value must be a decimal 64-bit integer; a missing key counts as 0. BY "
+                "defaults to 1 and may be negative. The key keeps its time to live or lease.",
             .options = {kIfRevision, kIfValue, kNoRetry, kTrace},
-            .examples = {{{"raftbus increment visits", "count one more"},
-                          {"raftbus increment stock -3", "take three off"},
-                          {"raftbus increment ticket -o json", "the sum with its revision"}}},
+            .examples = {{{"raftbus increment visits", "add 1"},
+                          {"raftbus increment stock -3", "subtract 3"},
+                          {"raftbus increment ticket -o json",
+                           "print the new value and its revision as JSON"}}},
             .words_min = 1,
             .words_max = 2,
             .words = Words::keys,
@@ -254,15 +253,15 @@ Verb append_verb() {
     return {.name = "append",
             .group = "Data",
             .synopsis = "KEY VALUE",
-            .summary = "add bytes to the end of a value",
+            .summary = "append bytes to a value",
             .details =
-                "VALUE is read as by set. A key that does not exist counts as empty. The key keeps "
-                "its time to live or its lease.",
+                "VALUE is interpreted as in raftbus set: - reads stdin and @FILE reads a file. A "
+                "missing key counts as empty. The key keeps its time to live or lease.",
             .options = {kIfRevision, kIfValue, kNoRetry, kTrace},
-            .examples = {{{"raftbus append guests ,ada", "add to a list"},
-                          {"date | raftbus append visits -", "add a line from stdin"},
+            .examples = {{{"raftbus append guests ,ada", "append to a list"},
+                          {"date | raftbus append visits -", "append a line from stdin"},
                           {"raftbus append notes @more.txt --if-revision 1043",
-                           "only if the key has not changed since"}}},
+                           "append only if the key is still at this revision"}}},
             .words_min = 2,
             .words_max = 2,
             .words = Words::keys,
@@ -273,13 +272,13 @@ Verb no_op_verb() {
     return {.name = "no-op",
             .group = "Data",
             .synopsis = "",
-            .summary = "commit an entry that changes nothing",
-            .details = "Shows that a majority accepts writes now, and how fast.",
+            .summary = "commit an empty log entry",
+            .details = "Checks that a quorum currently accepts writes, without changing any key.",
             .options = {kNoRetry, kTrace},
             .examples = {{{"raftbus no-op", "check that the cluster accepts writes"},
-                          {"raftbus no-op --trace", "show the path of the cheapest write"},
+                          {"raftbus no-op --trace", "show the path of a minimal write"},
                           {"raftbus no-op -t 500ms",
-                           "exit 0 only if that takes less than half a second"}}},
+                           "exit with 0 only if the write commits within 500 ms"}}},
             .run = run_no_op};
 }
 

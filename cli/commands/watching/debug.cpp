@@ -55,7 +55,7 @@ private:
         std::ofstream file(top_ / name);
         if (!(file << content << std::flush))
             throw Failure(Exit::refused, with_reason("cannot write to " + scratch_.path),
-                          "set TMPDIR to a directory with room");
+                          "set TMPDIR to a directory with free space");
     }
 
     void add_recorders() try {
@@ -76,7 +76,7 @@ private:
             record.emplace_back(field, node[field]);
         if (!node.status) {
             missing_.emplace_back(
-                fmt::format("{}: {}; add its log by hand", node.name(), node.reason));
+                fmt::format("{}: {}; attach its server log manually", node.name(), node.reason));
             return record;
         }
         add(node.name() + "-status.json", to_json(*node.status));
@@ -115,12 +115,14 @@ private:
 
 Value make_bundle(Session& session, const std::string& path) {
     if (!posix::Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)))
-        throw Failure(Exit::refused, with_reason("cannot write " + path), "name a new file");
+        throw Failure(Exit::refused, with_reason("cannot write " + path),
+                      "choose a file that does not exist yet");
     try {
         const Bundle bundle(session);
         bundle.save_as(path);
-        session.output.note("wrote " + path +
-                            ": it has no values and no secrets, but addresses, paths and names");
+        session.output.note(
+            "wrote " + path +
+            ": it contains no values or secrets, but does contain addresses, paths and names");
         return bundle.summary;
     } catch (...) {
         std::remove(path.c_str());
@@ -137,7 +139,7 @@ Value read_bundle(const std::string& path) try {
 } catch (const Failure& failure) {
     throw Failure(Exit::refused,
                   fmt::format("cannot read {} as a bundle: {}", path, failure.what()),
-                  "raftbus debug bundle FILE makes one");
+                  "create a bundle with raftbus debug bundle FILE");
 }
 
 void print_bundle(const Output& output, const Value& summary) {
@@ -160,7 +162,7 @@ void print_bundle(const Output& output, const Value& summary) {
 Exit run_debug(Session& session) {
     const std::vector<std::string>& words = session.options.words;
     if (words[0] != "bundle" && words[0] != "read")
-        refuse("debug", words[0], "is not a subcommand", "write bundle or read");
+        refuse("debug", words[0], "is not a subcommand", "use bundle or read");
     print_bundle(session.output,
                  words[0] == "read" ? read_bundle(words[1]) : make_bundle(session, words[1]));
     return Exit::done;
@@ -171,17 +173,19 @@ Exit run_debug(Session& session) {
 Verb debug_verb() {
     return {
         .name = "debug",
-        .group = "Watching",
+        .group = "Inspection",
         .synopsis = "bundle|read FILE",
-        .summary = "gather what a bug report needs in one file, or summarise it",
+        .summary = "create or read a debug bundle for a bug report",
         .details =
-            "bundle writes a .tar.gz with each node's status, options, metrics, last thousand log "
-            "lines, recorder, and facts about its machine. All but the status come through its "
-            "--trace. The file names what is missing.",
+            "bundle writes a .tar.gz file with each node's status, options, metrics, last 1000 "
+            "server log lines, recorded events and system information. Everything except the "
+            "status requires the node to run with --trace. The bundle lists anything that could "
+            "not be collected. read prints a summary of a bundle.",
         .options = {},
-        .examples = {{{"raftbus debug bundle report.tar.gz", "right after something went wrong"},
-                      {"raftbus debug read report.tar.gz", "what was wrong, and the last warnings"},
-                      {"raftbus debug read report.tar.gz -o json", "the same for a script"}}},
+        .examples =
+            {{{"raftbus debug bundle report.tar.gz", "collect a bundle right after a problem"},
+              {"raftbus debug read report.tar.gz", "show the diagnosis and the latest warnings"},
+              {"raftbus debug read report.tar.gz -o json", "print the summary as JSON"}}},
         .words_min = 2,
         .words_max = 2,
         .offline = [](const Options& options) { return options.words[0] != "bundle"; },

@@ -39,7 +39,7 @@ public:
         if (action == "start" && !running_.contains(node)) start(node);
         if (action != "pause" && action != "resume") return;
         if (!running_.contains(node))
-            throw Failure(Exit::refused, fmt::format("n{} does not run", node),
+            throw Failure(Exit::refused, fmt::format("n{} is not running", node),
                           fmt::format("start {}", node));
         running_.at(node).signal(action == "pause" ? SIGSTOP : SIGCONT);
     }
@@ -71,10 +71,11 @@ private:
             const auto reply = client.ask_each(client.endpoints(), {{"op", "STATUS"}}, 1s)[0].reply;
             if (reply && reply->body["cluster_name"].text() == name) return;
         }
-        throw Failure(
-            Exit::refused,
-            fmt::format("n{} does not start:\n{}", node, read_file(log, "its log", 1 << 20)),
-            "--port chooses other ports");
+        throw Failure(Exit::refused,
+                      fmt::format("n{} failed to start:\n"
+                                  "{}",
+                                  node, read_file(log, "its log", 1 << 20)),
+                      "use --port to choose other ports");
     }
 
     const std::uint64_t port_;
@@ -119,9 +120,9 @@ Exit run_demo_line(Session& session, const std::string& line, page::Faults& faul
         session.output.out << page.link() << '\n';
     else if (words->front() == "help" && (words->size() == 1 || page::Faults::knows(words->back())))
         session.output.out << page::kFaultCommands
-                           << "page                 print a new link\n"
-                              "set k v, status, …   the commands of raftbus shell\n"
-                              "quit                 stop the nodes, and delete their data\n";
+                           << "page                 print a new link to the web UI\n"
+                              "set k v, status, …   run any command of raftbus shell\n"
+                              "quit                 stop the nodes and delete their data\n";
     else
         return session.runner.run(*words);
     return Exit::done;
@@ -154,9 +155,10 @@ Exit run_demo(Session& session) {
     const std::string word = session.options.words.empty() ? "3" : session.options.words[0];
     const std::uint64_t size = number_from(word).value_or(0),
                         port = session.options.number("port").value_or(7338);
-    if (size < 1 || size > 9) refuse("demo", word, "is not a number of nodes", "write 1 to 9");
+    if (size < 1 || size > 9)
+        refuse("demo", word, "is not a number of nodes", "use a number from 1 to 9");
     if (port < 1024 || port > 32'000)
-        refuse("--port", std::to_string(port), "is not from 1024 to 32000");
+        refuse("--port", std::to_string(port), "must be from 1024 to 32000");
     watch_signals_to_forward();  // also a terminal that closes leaves no data behind
     DemoNodes nodes(size, port);
     Client client(nodes.endpoints, 20s);
@@ -169,7 +171,7 @@ Exit run_demo(Session& session) {
     if (!session.options.on("idle")) writer = std::jthread(write_now_and_then, nodes.endpoints);
 
     session.output.out << fmt::format(
-        "The page:          {}\n"
+        "Web UI:            {}\n"
         "From other shells: raftbus -e :{} set colour red\n"
         "Data and logs:     {}, until you quit\n"
         "Try kill 2, cut 1|2,3, slow-disk 3, heal; help lists all commands.\n",
@@ -188,20 +190,24 @@ Verb demo_verb() {
     return {.name = "demo",
             .group = "Running",
             .synopsis = "[NODES]",
-            .summary = "start a cluster to throw away, watch it in a browser, and break it",
+            .summary = "start a temporary cluster with a web UI and fault injection",
             .details =
-                "Starts three real nodes in a temporary directory, opens the page, and writes a "
-                "key twice a second. At the prompt: kill 2, start 2, pause 2, resume 2, cut 1|2,3, "
-                "slow-disk 3, heal, and the commands of raftbus shell. quit or Ctrl-D removes "
-                "everything.",
+                "Starts NODES nodes (default 3) in a temporary directory, opens the web UI, and "
+                "writes a key "
+                "twice per second. The prompt accepts kill 2, start 2, pause 2, resume 2, cut "
+                "1|2,3, slow-disk 3, heal, and all commands of raftbus shell. quit or Ctrl-D stops "
+                "the nodes and deletes their data.",
             .options = {{.name = "port",
                          .value = "N",
-                         .help = "the first port; each node takes ten (default 7338)"},
-                        {.name = "idle", .value = "", .help = "write nothing"},
-                        {.name = "no-browser", .value = "", .help = "only print the link"}},
-            .examples = {{{"raftbus demo", "three nodes"},
-                          {"raftbus demo 5 --idle", "five, and only your own writes"},
-                          {"raftbus demo --port 7438 --no-browser", "beside another one"}}},
+                         .help = "first port; each node uses a block of 10 ports (default 7338)"},
+                        {.name = "idle", .value = "", .help = "do not generate writes"},
+                        {.name = "no-browser",
+                         .value = "",
+                         .help = "print the link without opening a browser"}},
+            .examples = {{{"raftbus demo", "start three nodes"},
+                          {"raftbus demo 5 --idle", "start five nodes without generated writes"},
+                          {"raftbus demo --port 7438 --no-browser",
+                           "run a second demo on other ports"}}},
             .words_max = 1,
             .speaks_to_cluster = false,
             .in_shell = false,

@@ -11,7 +11,7 @@ Exit run_log_level(Session& session) {
     Value::Map question{{"ask", "log-level"}, {"actor", options.text("actor")}};
     for (const std::string& level : options.words) {
         if (std::ranges::count(split("debug info warning error", ' '), level) == 0)
-            refuse("log-level", level, "is not a level", "write debug, info, warning or error");
+            refuse("log-level", level, "is not a log level", "use debug, info, warning or error");
         question.emplace_back("level", level);
     }
     std::vector<NodeView> nodes = survey(*session.client, session.client->timeout());
@@ -30,24 +30,25 @@ Exit run_log_level(Session& session) {
 }  // namespace
 
 Verb log_level_verb() {
-    return {
-        .name = "log-level",
-        .group = "Watching",
-        .synopsis = "[LEVEL]",
-        .summary = "show or change what running nodes log",
-        .details =
-            "LEVEL is debug, info, warning or error. It holds until the node restarts or gets "
-            "SIGHUP. Nodes are asked at their --trace. Exit 3 if one of them does not answer.",
-        .options = {{.name = "actor",
-                     .value = "ACTOR",
-                     .help = "change only this actor's level",
-                     .choices = "election|replicator|storage|state_machine|gateway|bus"},
-                    {.name = "node", .value = "N,…", .help = "only these nodes"}},
-        .examples = {{{"raftbus log-level", "the levels of all nodes"},
-                      {"raftbus log-level debug --actor election --node 2", "more of one actor"},
-                      {"raftbus log-level info", "back to the default"}}},
-        .words_max = 1,
-        .run = run_log_level};
+    return {.name = "log-level",
+            .group = "Inspection",
+            .synopsis = "[LEVEL]",
+            .summary = "show or change the log level of running nodes",
+            .details =
+                "LEVEL is debug, info, warning or error. The change lasts until the node restarts "
+                "or receives SIGHUP. Nodes must run with --trace.\n"
+                "Exit code 3: a node did not respond.",
+            .options = {{.name = "actor",
+                         .value = "ACTOR",
+                         .help = "change only this actor's level",
+                         .choices = "election|replicator|storage|state_machine|gateway|bus"},
+                        {.name = "node", .value = "N,…", .help = "apply only to these nodes"}},
+            .examples = {{{"raftbus log-level", "show the levels of all nodes"},
+                          {"raftbus log-level debug --actor election --node 2",
+                           "enable debug logging for one actor on one node"},
+                          {"raftbus log-level info", "restore the default level"}}},
+            .words_max = 1,
+            .run = run_log_level};
 }
 
 }  // namespace raftbus::cli

@@ -22,7 +22,7 @@ Exit run_page(Session& session) {
     const page::ClientPage page(*session.client, at, options.on("write"),
                                 faults ? &*faults : nullptr);
     session.output.note(
-        "each link works once, and is then followed by the next; Ctrl-C ends the page");
+        "each link works once, and a new link is printed after each use; press Ctrl-C to stop");
     for (std::string printed; interrupt_pending() == 0;
          std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
         if (printed == page.link()) continue;
@@ -38,28 +38,30 @@ Exit run_page(Session& session) {
 Verb page_verb() {
     return {
         .name = "page",
-        .group = "Watching",
+        .group = "Inspection",
         .synopsis = "",
-        .summary = "show the cluster, its messages and its keys in a browser",
+        .summary = "serve the web UI, which shows the cluster, its messages and its keys",
         .details =
-            "Serves the page on this machine, and prints a link that works once. The page reaches "
-            "the cluster through this command, with its key, so it sees and does only what that "
-            "key may. Nodes need no --http for it, but --trace for messages and charts "
+            "Serves the web UI on this machine, and prints a single-use link. The web UI accesses "
+            "the cluster through this command, and has the permissions of the command's "
+            "credential. Nodes do not need --http, but messages and charts require --trace "
             "(docs/operations/web-ui.md).",
-        .options = {{.name = "write",
-                     .value = "",
-                     .help = "let the page set and delete keys, elect, and take snapshots"},
-                    {.name = "http",
-                     .value = "HOST:PORT",
-                     .help = "loopback address to serve at (default: a free port)"},
-                    {.name = "control",
-                     .value = "PROGRAM",
-                     .help =
-                         "let the page cause faults; runs PROGRAM kill|start|pause|resume NODE"}},
-        .examples = {{{"raftbus page", "look, and change nothing"},
-                      {"raftbus page --write -e db1 --key-file admin.key",
-                       "a cluster on other machines"},
-                      {"raftbus page --http 127.0.0.1:7237", "at a fixed port, for ssh -L"}}},
+        .options =
+            {{.name = "write",
+              .value = "",
+              .help =
+                  "allow the web UI to set and delete keys, start elections and take snapshots"},
+             {.name = "http",
+              .value = "HOST:PORT",
+              .help = "loopback address to listen on (default: a free port)"},
+             {.name = "control",
+              .value = "PROGRAM",
+              .help = "allow the web UI to inject faults by running PROGRAM "
+                      "kill|start|pause|resume NODE; requires --write"}},
+        .examples =
+            {{{"raftbus page", "serve a read-only web UI"},
+              {"raftbus page --write -e db1 --key-file admin.key", "manage a remote cluster"},
+              {"raftbus page --http 127.0.0.1:7237", "use a fixed port, for example for ssh -L"}}},
         .in_shell = false,
         .run = run_page};
 }

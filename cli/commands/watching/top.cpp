@@ -156,7 +156,7 @@ Exit print_reported(const Session& session, std::string_view actor, std::string_
     for (const NodeLook& node : looker.look().back().nodes) {
         if (!is_among(node, only)) continue;
         if (node.figures.empty()) {
-            session.output.note(fmt::format("{}: no figures: {}", node.name(), node.vitals.error));
+            session.output.note(fmt::format("{}: no metrics: {}", node.name(), node.vitals.error));
             continue;
         }
         Value::Map state;
@@ -171,7 +171,7 @@ Exit print_reported(const Session& session, std::string_view actor, std::string_
 // A node's recording ends with the present, so its replay has the actors' members.
 Exit print_states(const Session& session, const std::vector<NodeView>& only) {
     const std::string actor = session.options.text("actor");
-    if (actor == "bus") refuse("--actor", actor, "has no state to show", "leave out --state");
+    if (actor == "bus") refuse("--actor", actor, "has no state to show", "omit --state");
     for (const auto& [name, reported] : kReported)
         if (name == actor) return print_reported(session, actor, reported, only);
     Value::Map states;
@@ -191,7 +191,7 @@ Exit run_top(Session& session) {
     const Options& options = session.options;
     const Duration every = options.duration("every", 1s).value_or(2s);
     if (every < 100ms)
-        refuse("--every", options.text("every"), "is too short", "write at least 100ms");
+        refuse("--every", options.text("every"), "is too short", "use at least 100ms");
     std::uint64_t left =
         options.number("count").value_or(session.output.out_terminal ? UINT64_MAX : 1);
     std::vector<NodeView> only = survey(*session.client, 1s);
@@ -210,44 +210,47 @@ Exit run_top(Session& session) {
 }  // namespace
 
 Verb top_verb() {
-    return {
-        .name = "top",
-        .group = "Watching",
-        .synopsis = "",
-        .summary = "say how the cluster is, and show the load of its nodes and actors",
-        .details =
-            "Begins with what is wrong, and which command helps. requests and messages are per "
-            "second; cpu and busy are per cent of the time; lag is in entries. p50_us and p99_us "
-            "are of requests, or of an actor's turns; sync_us and wait_us are the p99 of the log's "
-            "syncs and of the time in a mailbox; disk_ms is how long the disk has kept storage "
-            "waiting by now. Below are what the leader may still send each "
-            "peer, the connections with most requests in flight, and the slowest requests of the "
-            "last minute, for raftbus trace why slow. The figures come through each node's "
-            "--trace.",
-        .options = {{.name = "every",
-                     .value = "TIME",
-                     .help = "time between two reports (default 2s)"},
-                    {.name = "count",
-                     .value = "N",
-                     .help = "stop after N reports (default 1; on a terminal, never)",
-                     .letter = 'n'},
-                    {.name = "node", .value = "N,…", .help = "only these nodes"},
-                    {.name = "actor",
-                     .value = "ACTOR",
-                     .help = "only this actor",
-                     .choices = "election|replicator|storage|state_machine|gateway|bus"},
-                    {.name = "state",
-                     .value = "",
-                     .help = "instead, print once, as JSON: all members of election and "
-                             "replicator, or what another --actor reports"},
-                    {.name = "sort",
-                     .value = "COLUMN",
-                     .help = "the actors with the highest figure first",
-                     .choices = "messages|busy|p50_us|p99_us|queued|wait_us"}},
-        .examples = {{{"raftbus top", "until Ctrl-C"},
-                      {"raftbus top --sort busy", "which actor works most"},
-                      {"raftbus top -n 1 -o json", "one report, for a script"}}},
-        .run = run_top};
+    return {.name = "top",
+            .group = "Inspection",
+            .synopsis = "",
+            .summary = "show the cluster's health and the load on its nodes and actors",
+            .details =
+                "The report starts with any problems and their remedies. Nodes must run with "
+                "--trace. The columns are:\n"
+                "  requests, messages   rate per second\n"
+                "  cpu, busy            percentage of time\n"
+                "  lag                  number of log entries\n"
+                "  p50_us, p99_us       latency of requests, or of an actor's turns\n"
+                "  sync_us              p99 latency of log syncs\n"
+                "  wait_us              p99 time that a message waits in a mailbox\n"
+                "  disk_ms              duration so far of the current disk operation\n"
+                "Below the tables are the leader's remaining send window for each peer, the "
+                "connections with the most requests in flight, and the slowest requests of the "
+                "last minute, which raftbus trace why slow can explain.",
+            .options = {{.name = "every",
+                         .value = "TIME",
+                         .help = "interval between reports (default 2s)"},
+                        {.name = "count",
+                         .value = "N",
+                         .help = "stop after N reports (default 1; unlimited on a terminal)",
+                         .letter = 'n'},
+                        {.name = "node", .value = "N,…", .help = "show only these nodes"},
+                        {.name = "actor",
+                         .value = "ACTOR",
+                         .help = "show only this actor",
+                         .choices = "election|replicator|storage|state_machine|gateway|bus"},
+                        {.name = "state",
+                         .value = "",
+                         .help = "print the internal state of election and replicator, or of "
+                                 "another --actor, once as JSON"},
+                        {.name = "sort",
+                         .value = "COLUMN",
+                         .help = "sort actors by this column, highest first",
+                         .choices = "messages|busy|p50_us|p99_us|queued|wait_us"}},
+            .examples = {{{"raftbus top", "refresh until Ctrl-C"},
+                          {"raftbus top --sort busy", "find the busiest actor"},
+                          {"raftbus top -n 1 -o json", "print one report as JSON"}}},
+            .run = run_top};
 }
 
 }  // namespace raftbus::cli

@@ -57,7 +57,7 @@ class KeyBrowser {
 
   async search(prefix, locks = false) {
     const { items, more } = await this.#call({ op: "SCAN", prefix, limit: 100, keys_only: !locks });
-    show("found", more ? `The first ${items.length}; a longer prefix finds others.` : `${items.length} found.`);
+    show("found", more ? `Showing the first ${items.length}; use a longer prefix to find others.` : `${items.length} found.`);
     $("keys").replaceChildren(...items.map(([key, value]) => listRow({ onclick: guarded(() => this.#open(key)) },
       labelOf(key), locks ? ` is held by ${labelOf(value).slice(0, 200)}` : "")));
   }

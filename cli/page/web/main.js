@@ -157,7 +157,7 @@ class Player {
 // ---- the server
 
 const player = new Player();
-const GONE = "The program that serves this page does not answer. If it is a node, open the page of another one.";
+const GONE = "The server of this web UI does not respond. If the server is a node, open the web UI of another node.";
 
 async function ask(path, body, secret = sessionStorage.token ?? "") {
   const response = await fetch(`${path}?${secret}`, body && { method: "POST", body: JSON.stringify(body) }).catch(() => null);
@@ -168,7 +168,7 @@ async function ask(path, body, secret = sessionStorage.token ?? "") {
 async function call(request) {
   const reply = await ask("call", request);
   if (reply.error === "CONDITION_FAILED") throw new Error("Nothing was changed: somebody else has written this key. Open it again.");
-  if (!reply.ok) throw new Error(reply.message + (reply.executed === "unknown" ? " (it may have happened all the same)" : ""));
+  if (!reply.ok) throw new Error(reply.message + (reply.executed === "unknown" ? " (the request may still have been applied)" : ""));
   return reply;
 }
 
@@ -208,7 +208,7 @@ async function start() {
   const offer = await ask("offer");
   player.simulated = offer.mode === "sim";
   show("mode", player.simulated ? "simulated" : offer.writes ? "may write" : "read-only");
-  if (offer.mode === "locked") throw new Error("This cluster has keys, and this port has none. `raftbus page` shows the cluster with your key.");
+  if (offer.mode === "locked") throw new Error("This cluster requires authentication, which this port does not support. Run `raftbus page` to use your credential.");
   listen();
   if (offer.writes) offerActions(offer);
   $("no-keys").hidden = offer.mode !== "node";

@@ -33,7 +33,7 @@ function messageRow(message, chosen, choose, depth = 0) {
 
 function drawCauses(tree, chosen, choose) {
   show("cause-hint", !chosen ? "Choose a message." : "Each message caused the one below it; effects are indented. " +
-    (tree[0].message.cause ? "The cause of the first one is not shown." : "A timer, a client or a connection began it."));
+    (tree[0].message.cause ? "The cause of the first one is not shown." : "A timer, a client or a connection triggered the first message."));
   show("causes", ...tree.map(({ message, depth }) => messageRow(message, chosen, choose, depth)));
   const row = $("causes").querySelector("[aria-current=true]");
   if (row) $("causes").scrollTop = row.offsetTop - $("causes").offsetTop - 200;

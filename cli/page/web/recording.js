@@ -40,13 +40,13 @@ function readRecording(buffer) {
       else events.push([+at, kind, address([node, actor]), address(other), name(id), name(cause), String(text)]);
     }
   } catch {
-    gaps.unshift("The file breaks off: the rest cannot be read.");
+    gaps.unshift("The file is truncated; the rest cannot be read.");
   }
   return { events, gaps };
 }
 
 async function timelineOfFile(file) {
-  if (file.size > 64 << 20) throw new Error(`${file.name} has more than 64 MiB: raftbus trace read FILE -n 500000 -w PART makes a smaller one.`);
+  if (file.size > 64 << 20) throw new Error(`${file.name} is larger than 64 MiB. Create a smaller file with raftbus trace read FILE -n 500000 -w PART.`);
   const { events, gaps } = readRecording(await file.arrayBuffer()), timeline = new Timeline();
   timeline.addEvents(events);
   const { messages } = timeline;
@@ -55,7 +55,7 @@ async function timelineOfFile(file) {
   const nodes = [...ids].sort((a, b) => a - b).slice(0, 64).map(node => ({ node, role: "unknown" }));
   const diagnosis = {
     state: "recorded", sentence: `${file.name}: ${figure(messages.length)} messages of ${nodes.length} nodes.`, findings: [],
-    unknown: ["A node's state is known only as far as its messages tell it.", ...gaps.slice(0, 5), ...gaps.length > 5 ? [`${gaps.length - 5} more gaps.`] : []],
+    unknown: ["Each node's state is inferred from its messages, and may be incomplete.", ...gaps.slice(0, 5), ...gaps.length > 5 ? [`${gaps.length - 5} more gaps.`] : []],
   };
   const frame = at => timeline.frames.push({ at, nodes: structuredClone(nodes), diagnosis });
   frame(messages[0].at - 1);

@@ -64,13 +64,13 @@ function sentenceOf(message) {
   switch (message.type) {
     case "PeerLost": return `${from} loses its connection to ${peer()}.`;
     case "PeerUp": return `${from} connects to ${peer()}.`;
-    case "QuorumLost": return `${from} no longer hears a majority, so it stops leading.`;
-    case "TimeoutNow": return `${from} hands the lead over to ${to}.`;
-    case "PreVote": return `${from} has waited its turn, and hears no leader. So as not to disturb one, it first asks whether the others would elect it for term ${term()}.`;
+    case "QuorumLost": return `${from} has lost contact with a quorum, and steps down.`;
+    case "TimeoutNow": return `${from} transfers leadership to ${to}.`;
+    case "PreVote": return `${from} has no contact with a leader. To avoid disrupting one, it first asks whether the other nodes would elect it for term ${term()}.`;
     case "RequestVote": return `${from} starts the election for term ${term()}, and votes for itself.`;
     case "RequestVoteReply":
       return `${from} ${{ yes: "votes for", no: "does not vote for" }[fieldOf(message, "granted")] ?? "answers"} ${to} in term ${term()}.`;
-    case "Lead": return `${from} has a majority of the votes, and is the leader of term ${term()}. It has every write that was confirmed, and takes new ones.`;
+    case "Lead": return `${from} has a majority of the votes, and is the leader of term ${term()}. It has every acknowledged write, and accepts new ones.`;
   }
 }
 
