@@ -41,7 +41,7 @@ class Host:
         return self.top / self.name / os.path.join("/root", path).lstrip("/")
 
     def with_paths(self, text: str) -> str:
-        return re.sub(r"(?<![\w./-])/(?=(etc|var|run|root)/)", f"{self.top / self.name}/", text)
+        return re.sub(r"(?:(?<![\w./-])|(?<=ipc://))/(?=(etc|var|run|root)/)", f"{self.top / self.name}/", text)
 
     def with_addresses(self, text: str) -> str:
         def loopback(address: re.Match[str]) -> str:
@@ -118,7 +118,7 @@ def start(host: Host) -> None:
     """Starts the node as its unit describes, and waits for its readiness notification."""
     unit = assignments(UNIT, *host.path("/etc/systemd/system/raftbus.service.d").glob("*.conf"))
     writable = [f"/var/lib/{name}" for name in " ".join(unit["StateDirectory"]).split()]
-    for directory in writable:
+    for directory in *writable, f"/run/{unit['RuntimeDirectory'][0]}":
         host.path(directory).mkdir(exist_ok=True)
     words = unit["ExecStart"][0].split()[1:]
     config = host.path(words[words.index("--config") + 1])

@@ -161,11 +161,13 @@ class Runbooks(unittest.TestCase):
         self.follow("Repair a node")
         self.assert_serves(1, 2, 3)
 
-    @covers("Recover from quorum loss", "Add a node")
+    @covers("Back up without a quorum", "Recover from quorum loss", "Add a node")
     def test_quorum_loss(self) -> None:
         self.assert_serves(1, 2, 3)
         self.lose("db2")
         self.lose("db3")
+        self.follow("Back up without a quorum")
+        self.assertIn("shop/greeting", self.output("raftbus export --backup last.rbb"))
         self.follow("Recover from quorum loss")
         self.follow("Replace a node", slice(3))
         self.follow("Add a node")
@@ -174,6 +176,7 @@ class Runbooks(unittest.TestCase):
 
     @covers("Back up", "Restore")
     def test_restore(self) -> None:
+        self.output("raftbus quota set shop/ --keys 50 && lease=$(raftbus lease grant 1h --key-file shop.key)")
         self.follow("Back up")
         last = self.write("shop/late")
         self.output("cp -p shop.key old.key")
@@ -182,6 +185,8 @@ class Runbooks(unittest.TestCase):
         self.follow("Restore")
         self.assertEqual(self.output("raftbus scan shop/ --keys-only"), "shop/greeting")
         self.assertGreater(self.write("shop/new"), last)
+        self.assertIn("shop/", self.output("raftbus quota"))
+        self.output("raftbus lease renew $lease --key-file shop.key")
         self.assert_refused("raftbus status --key-file old.key")
         self.assert_serves(1, 2, 3)
 
