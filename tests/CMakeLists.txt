@@ -1,5 +1,5 @@
 include(GoogleTest)
-add_compile_options($<$<CONFIG:Debug>:-O0>)  # their time is spent in what they test
+add_compile_options(-O0)  # their time is spent in what they test
 # raftbus_test(name libraries... ) with the sources in <name>/*_test.cpp listed one by one.
 function(raftbus_test name)
     cmake_parse_arguments(T "" "" "SOURCES;LIBRARIES" ${ARGN})
