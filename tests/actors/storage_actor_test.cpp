@@ -128,7 +128,9 @@ TEST_F(StorageActorTest, warns_when_half_of_the_last_segment_is_used_and_says_wh
     append(3, {make_batch(3, 1)});
     context.run(storage, 1s);
     EXPECT_EQ(requests_of<Appended>(), (Requests{1, 2, 3}));
-    EXPECT_EQ(context.take<LogRoom>().size(), 1U) << "only for the last entry";
+    EXPECT_TRUE(context.take<LogRoom>().back().nearly_full);
+    context.run(storage, 1s);
+    EXPECT_TRUE(context.take<LogRoom>().empty()) << "nothing has changed";
     scene.disk.set_room(1 << 20);
     context.run(storage, 100ms);
     EXPECT_FALSE(context.take<LogRoom>().at(0).nearly_full);
