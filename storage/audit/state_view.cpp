@@ -55,25 +55,35 @@ Status StateView::go_back_to(LogIndex revision) {
     return Done{};
 }
 
-// The history has the clock only for revisions that changed a key. For the others this estimate
-// errs on the early side: while anything can expire, the log gets an entry twice a second.
+// The history has the clock only for revisions that changed a key. For the others, this errs on the
+// early side, so that no time to live gets shorter. Since kKnowsBounds the log gets an entry every
+// second while anything can expire, which gives a closer bound than the last change.
 WallTime StateView::clock_at(LogIndex revision) const {
-    constexpr std::int64_t kEntryEveryUs = 500'000;
+    constexpr std::int64_t kEntryEveryUs = 1'000'000;
     constexpr std::uint64_t kEntriesMax = 1'000'000'000;
     const Past& past = parts_.past;
     WallTime earlier, later = parts_.progress.clock;
     LogIndex later_revision = parts_.progress.applied.index;
     for (const std::string_view key : past.keys()) {
         const std::size_t up_to = past.changes_after(key, {}) - past.changes_after(key, revision);
-        if (up_to > 0) earlier = std::max(earlier, past.after(key, {}, up_to - 1)->clock);
+        if (const auto last = up_to > 0 ? past.after(key, {}, up_to - 1) : std::nullopt) {
+            if (last->revision == revision.value) return last->clock;
+            earlier = std::max(earlier, last->clock);
+        }
         const auto next = past.after(key, revision);
         if (!next || next->revision > later_revision.value) continue;
         later_revision = LogIndex(next->revision);
         later = next->clock;
     }
+    if (earlier && may_be_old(revision)) return earlier;
     const auto entries =
         static_cast<std::int64_t>(std::min(later_revision.distance_from(revision), kEntriesMax));
     return std::max(earlier, WallTime(later.value - entries * kEntryEveryUs));
+}
+
+// True unless the cluster had reached kKnowsBounds at that revision for certain.
+bool StateView::may_be_old(LogIndex revision) const {
+    return parts_.version < kKnowsBounds || revision < parts_.progress.configuration.index;
 }
 
 // The id of a lease follows from the revision that granted it. A lease that is missed here has no
@@ -91,10 +101,7 @@ void StateView::undo(const Past::Undo& undo) {
     const KvFound& before = *undo.before;
     const Past::Leased& leased = undo.leased;
     amended = {std::string(before.value), before.revision, before.expires_at, 0, leased.id};
-    // The version was raised by the last configuration, or by an earlier one.
-    const bool old =
-        parts_.version < kKnowsBounds || undo.revision < parts_.progress.configuration.index.value;
-    lost_leases_ |= old && before.expires_at && !leased.id;
+    lost_leases_ |= may_be_old(LogIndex(undo.revision)) && before.expires_at && !leased.id;
     if (!leased.id) return;
     const Held then{leased.ttl_ms, before.expires_at, name_of(leased.owner), leased.session};
     Held& lease = leases_.try_emplace(leased.id, then).first->second;

@@ -72,6 +72,7 @@ private:
     void take_parts();
     Status go_back_to(LogIndex revision);
     WallTime clock_at(LogIndex revision) const;
+    bool may_be_old(LogIndex revision) const;
     void drop_leases_granted_after(LogIndex revision);
     void undo(const Past::Undo& undo);
     std::string name_of(std::uint64_t owner) const;

@@ -66,13 +66,13 @@ class Restores(WithClusters):
         old, new = self.cluster("--history", "1h"), self.cluster()
         lease = self.done(old, "LEASE", ttl_ms=HOUR_MS)["lease"]
         self.done(old, "SET", key="leased", value="v", lease=lease)
-        at = self.done(old, "SET", key="brief", value="v", ttl_ms=300)["revision"]
+        at = self.done(old, "SET", key="brief", value="v", ttl_ms=1200)["revision"]
         self.done(old, "REVOKE", lease=lease)
         self.done(old, "LEASE", ttl_ms=HOUR_MS)
         eventually(lambda: not self.contents(old), "the key expires")
         self.cli(old, "backup", self.file, "--at", at)
         lines = map(json.loads, self.cli(old, "export", "--backup", self.file).stdout.splitlines())
-        self.assertEqual(next(lines)["ttl_ms"], 300)
+        self.assertEqual(next(lines)["ttl_ms"], 1200)
         self.assertIn("quotas and settings are those of", self.cli(new, "restore", self.file).stderr)
         self.assertEqual(self.leases(new), {lease: (HOUR_MS, 1)})
 
