@@ -11,6 +11,7 @@
 #include "client/display.hpp"
 #include "client/interrupt.hpp"
 #include "messages/raft/versions.hpp"
+#include "storage/parts/command_limits.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -135,11 +136,11 @@ private:
             ++quotas;
             check_quota(prefix, quota);
         }
-        if (quotas > kQuotasMax)
+        if (quotas > CommandLimits().quotas_max)
             refuse_restore(
                 fmt::format("the backup and the cluster have {} quotas together, but the "
                             "limit is {}",
-                            quotas, kQuotasMax),
+                            quotas, CommandLimits().quotas_max),
                 "remove some with raftbus quota remove, or use --without quotas");
     }
 
