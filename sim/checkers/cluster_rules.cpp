@@ -52,9 +52,11 @@ Broken ClusterRules::on_start(NodeId id, const Found& found, Moment done) {
     node.before.reset();
     take_up(node, found.directory);
     if (Broken broken = begin_after(id, node, found.before_first)) return broken;
+    // If the old log did not reach the new one's beginning, a snapshot has replaced it.
+    if (found.before_first.term && !node.disk.holds(found.before_first, now_))
+        node.disk.restarted(ends_of(node.log));
     for (const Batch& batch : found.log)
         if (Broken broken = add(id, node, batch)) return broken;
-    node.disk.found_after(found.before_first);
     if (const auto lost = node.disk.found(found.hard_state, ends_of(node.log), done))
         return named(id, "restarts: " + *lost);
     if (found.newest_time > (node.log.empty() ? WallTime() : node.log.back().time))

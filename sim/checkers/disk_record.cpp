@@ -75,11 +75,6 @@ void DiskRecord::ended(Moment at) {
     for (Pending& pending : pending_) pending.done = Moment::max();
 }
 
-void DiskRecord::found_after(EntryId entry) {
-    const EntryId* end = batch_with(entry.index);
-    if (entry.term && (!end || end->term != entry.term)) ends_.clear();
-}
-
 std::optional<std::string> DiskRecord::found(const HardState& hard_state,
                                              const std::vector<EntryId>& ends, Moment done) {
     bool known = hard_state == hard_state_;

@@ -32,9 +32,6 @@ public:
 
     // The process ended at `at`. What would have been acknowledged later may be there or not.
     void ended(Moment at);
-    // A restart found a log that begins after this committed entry. If the old log did not have it,
-    // a snapshot has replaced that log, and nothing of it is owed.
-    void found_after(EntryId entry);
     // A restart found this, and will have made it durable by `done`. Returns the promise that was
     // broken, if any.
     std::optional<std::string> found(const HardState& hard_state, const std::vector<EntryId>& ends,
