@@ -121,7 +121,7 @@ TEST_F(NearlyFull, ALeaderElectedByAFullNodeWaitsForItsPeersBeforeItTakesWrites)
 TEST_F(NearlyFull, AFullLeaderHandsOverOnlyToANodeThatHasStoredMoreAndBacksOff) {
     give(Lead{kTerm}, election(1));
     pass(5s, LogIndex(0));
-    EXPECT_FALSE(actor.leading()->hands_over());
+    EXPECT_FALSE(std::as_const(actor).leading()->hands_over());
     EXPECT_TRUE(node.take<TimeoutNow>().empty());
     pass(10s, LogIndex(1));
     EXPECT_EQ(node.take<TimeoutNow>().size(), 4U) << "after 0, 1, 3 and 7 seconds";

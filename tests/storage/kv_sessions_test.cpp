@@ -21,6 +21,11 @@ using testing::set;
 using testing::Subject;
 using testing::ttl;
 using Ids = std::vector<std::uint64_t>;
+Ids ids_of(const Sessions::Ended& ended) {
+    Ids ids;
+    for (const Sessions::Last& session : ended) ids.push_back(session.id);
+    return ids;
+}
 
 class KvSessionsTest : public ::testing::TestWithParam<Kind> {
 protected:
@@ -182,10 +187,10 @@ protected:
     }
 
     Ids expire(WallTime clock, std::size_t most = SIZE_MAX) {
-        Ids gone;
+        Sessions::Ended gone;
         Work unlimited;
         EXPECT_TRUE(sessions.expire(clock, most, unlimited, gone));
-        return gone;
+        return ids_of(gone);
     }
 
     bool noted = false;  // restart() finds what was frozen before
@@ -200,18 +205,18 @@ TEST_F(SessionsTest, TheNameWithMostSessionsMakesRoom) {
     constexpr std::uint32_t kModest = 1, kGreedy = 2;
     for (const std::uint64_t id : {1, 2, 3})
         sessions.open(id, id, 1s, WallTime(1), id == 1 ? kModest : kGreedy);
-    EXPECT_EQ(sessions.open(4, 4, 1s, WallTime(1), kGreedy), Ids{2});
+    EXPECT_EQ(ids_of(sessions.open(4, 4, 1s, WallTime(1), kGreedy)), Ids{2});
     restart();
-    EXPECT_EQ(sessions.open(5, 5, 1s, WallTime(1), kModest), Ids{3});
+    EXPECT_EQ(ids_of(sessions.open(5, 5, 1s, WallTime(1), kModest)), Ids{3});
 }
 
 TEST_F(SessionsTest, TheLeastRecentlyUsedIsDroppedForANewOne) {
     for (const std::uint64_t id : {1, 2, 3})
-        EXPECT_EQ(sessions.open(id, id, 1s, WallTime(1)), Ids());
+        EXPECT_EQ(ids_of(sessions.open(id, id, 1s, WallTime(1))), Ids());
     EXPECT_TRUE(executes(1, 1));
     restart();
-    EXPECT_EQ(sessions.open(4, 4, 1s, WallTime(1)), Ids{2});
-    EXPECT_EQ(sessions.open(5, 5, 1s, WallTime(1)), Ids{3});
+    EXPECT_EQ(ids_of(sessions.open(4, 4, 1s, WallTime(1))), Ids{2});
+    EXPECT_EQ(ids_of(sessions.open(5, 5, 1s, WallTime(1))), Ids{3});
     EXPECT_TRUE(known(1));
     EXPECT_FALSE(known(2));
     EXPECT_EQ(sessions.size(), 3U);
@@ -246,7 +251,7 @@ TEST_F(SessionsTest, TheSameOnesExpireInAPortionOnANodeThatWasRestarted) {
 
 TEST_F(SessionsTest, ExpireInAsManyTurnsAsTheWorkTakes) {
     for (const std::uint64_t id : {1, 2, 3}) sessions.open(id, id, 10us, WallTime(1));
-    Ids gone;
+    Sessions::Ended gone;
     for (std::size_t turns = 1; turns <= 3; ++turns) {
         Work one(1);
         EXPECT_EQ(sessions.expire(WallTime(30), SIZE_MAX, one, gone), turns == 3);
@@ -262,7 +267,7 @@ TEST_F(SessionsTest, AreNotedAsTheyWereWhenTheyWereFrozen) {
     EXPECT_FALSE(sessions.note_some(table, one));
     EXPECT_TRUE(executes(1, 2));
     EXPECT_TRUE(executes(3, 7));
-    EXPECT_EQ(sessions.open(4, 4, 1s, WallTime(1)), Ids{2});
+    EXPECT_EQ(ids_of(sessions.open(4, 4, 1s, WallTime(1))), Ids{2});
     noted = true;
     restart();
     EXPECT_FALSE(executes(1, 1));
@@ -420,7 +425,7 @@ TEST_F(SessionsTest, AreNotBoundedBeforeAllMembersAgree) {
     limits = {.bytes_max = 1'000};
     sessions = Sessions(limits);
     for (std::uint64_t id = 1; id <= 100; ++id)
-        EXPECT_EQ(sessions.open(id, ++index, 1s, WallTime(1)), Ids());
+        EXPECT_EQ(ids_of(sessions.open(id, ++index, 1s, WallTime(1))), Ids());
 }
 
 }  // namespace kv_sessions_test

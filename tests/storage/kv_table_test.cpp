@@ -34,16 +34,13 @@ TEST(KvTable, HoldsWhatAMapHolds) {
     std::map<std::string, std::optional<Value>> truth;
     for (std::uint64_t revision = 1; revision <= 20'000; ++revision) {
         const std::string key = key_of(random());
-        const auto before = truth.find(key);
-        const WallTime was =
-            before != truth.end() && before->second ? before->second->expires_at : WallTime();
         if (random() % 4 == 0) {
             table.erase(key);
             truth[key] = std::nullopt;
         } else {
             const WallTime expires_at(random() % 3 == 0 ? 1 + std::int64_t(random()) : 0);
             const std::string value(random() % 200, static_cast<char>('a' + random() % 26));
-            EXPECT_EQ(table.set(key, value, revision, expires_at), was);
+            table.set(key, value, revision, expires_at);
             truth[key] = Value{value, revision, expires_at};
         }
     }

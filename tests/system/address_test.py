@@ -16,11 +16,20 @@ def addresses(cluster, at):
     status = cluster.status(at) or {"members": []}
     return {m["node"]: (m["peer"], m["client"]) for m in status["members"]}
 
+SLOTS = 4  # the nodes and spares of a cluster here, each with ten ports
+
 
 class Addresses(unittest.TestCase):
     def move(self, cluster, *numbers):
         """New ports for nodes that do not run."""
-        port = free_ports(3 * len(numbers))
+        count = 3 * len(numbers)
+        # The ports of nodes that do not run look free, but those nodes need them later.
+        reserved = {int(address.rsplit(":", 1)[1]) for node in cluster.nodes.values()
+                    for address in (node.peer, node.client, node.trace)}
+        reserved.update(range(cluster._first_port, cluster._first_port + 10 * SLOTS))
+        port = free_ports(count)
+        while reserved.intersection(range(port, port + count)):
+            port = free_ports(count)
         for place, i in enumerate(numbers):
             node = cluster.node(i)
             node.peer, node.client, node.trace = (
