@@ -127,6 +127,8 @@ void Gateway::on(const OutcomesReady& ready, const Envelope&) {
 void Gateway::on(const ReadIndexReply& reply, const Envelope& envelope) {
     reads_.on_confirmed(reply, envelope);
     if (catch_up_.on_answer(reply)) caught_up();
+    // A state that was flushed at the end of the log applies nothing, so it has to be asked.
+    if (!catch_up_.done() && !applied_) context_.tell(ActorName::state_machine, AskReport{});
     if (access_) access_->keys.on(reply);
     take_released();
 }
@@ -145,6 +147,7 @@ void Gateway::on(const ElectionReport& report, const Envelope&) {
     status_.on_report(report);
 }
 void Gateway::on(const StateReport& report, const Envelope&) {
+    if (!applied_ && catch_up_.on_applied(report.applied)) caught_up();
     status_.on_report(report);
 }
 void Gateway::on(const ReplicatorReport& report, const Envelope&) {
@@ -287,6 +290,8 @@ void Gateway::expire(const std::vector<RequestKey>& keys) {
         const Failure failure = expired(key, *request);
         replies_.give(key, failure);
     }
+    if (early_keys_.size() < early_.size())  // their bodies no longer count against any limit
+        std::erase_if(early_, [&](const auto& early) { return !in_flight_.has(early.first); });
     elections_.prune();
 }
 

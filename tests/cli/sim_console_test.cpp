@@ -40,7 +40,7 @@ protected:
 
 TEST_F(Console, ClientsAreAnswered) {
     EXPECT_EQ(type({"set colour red", "get colour", "delete colour"}), Exit::done);
-    EXPECT_THAT(out.str(), AllOf(HasSubstr("OK revision 2\n"), HasSubstr("get colour\nred\n"),
+    EXPECT_THAT(out.str(), AllOf(HasSubstr("OK revision 3\n"), HasSubstr("get colour\nred\n"),
                                  HasSubstr("OK revision 4\n")));
     EXPECT_EQ(type({"get nothing"}), Exit::answered_no);
     EXPECT_THAT(out.str(), HasSubstr("not found\n"));

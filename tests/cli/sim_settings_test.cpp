@@ -71,7 +71,7 @@ TEST(SimSettings, FaultsByName) {
 
 TEST(SimSettings, Ranges) {
     EXPECT_EQ(settings({"--seeds", "3..9"}).seeds.value(), (SeedRange{3, 9}));
-    EXPECT_THAT(refusal({"--seeds", "9..3"}), HasSubstr("write 3..9"));
+    EXPECT_THAT(refusal({"--seeds", "9..3"}), HasSubstr("use 3..9"));
     EXPECT_THAT(refusal({"--seeds", "3"}), HasSubstr("1..1000"));
     EXPECT_THAT(refusal({"--seeds", "1..2", "--seed", "1"}), HasSubstr("cannot be used together"));
     EXPECT_THAT(refusal({"--seeds", "1..2", "--interactive"}),

@@ -179,7 +179,7 @@ mutate(emptied_disk_counts actors/replicator/replicator_identity.cpp
 # ---- watches
 
 mutate(present_too_early actors/state_machine/watch_registry.cpp
-    REPLACE [[state.next <= applied};]] BY [[state.next < applied};]])
+    AFTER [[state.next.previous(),]] REPLACE [[state.next <= applied]] BY [[state.next < applied]])
 mutate(past_skipped actors/state_machine/watch_registry.cpp
     REPLACE [[state.next = reached.revision;]]
     BY [[state.next = reached.revision > applied ? reached.revision : reached.revision.next();]])

@@ -95,6 +95,7 @@ ClusterOptions Scene::options(std::size_t nodes, std::uint64_t seed) {
     ClusterOptions options;
     options.nodes = nodes;
     options.seed = seed;
+    options.node.gateway.catches_up = false;  // scenes write to leaders that never reach a quorum
     return options;
 }
 

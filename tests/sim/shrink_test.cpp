@@ -25,6 +25,8 @@ TEST(Shrink, OneStrikeIsLeftOfMany) {
     options.seed = 2;
     options.duration = 20s;
     options.faults = all_faults();
+    options.faults->reset(
+        static_cast<std::size_t>(Fault::full_disk));  // it restarts without a strike
     options.tamper = &bug;
     const RunResult failed = simulate(options);
     ASSERT_EQ(failed.ending, Ending::wrong);

@@ -16,6 +16,7 @@ def addresses(cluster, at):
     status = cluster.status(at) or {"members": []}
     return {m["node"]: (m["peer"], m["client"]) for m in status["members"]}
 
+
 SLOTS = 4  # the nodes and spares of a cluster here, each with ten ports
 
 

@@ -100,7 +100,7 @@ class AcrossFaults(unittest.TestCase):
 
     def test_nothing_new_reaches_the_log_while_a_member_is_of_an_older_release(self):
         cluster = Cluster()
-        pretend(cluster, 3, f"1..{NEWEST - 1}")
+        pretend(cluster, 3, "1..7")  # the last version without leases
         with cluster:
             cluster.wait_until_ready()
             for name, fields in [("LEASE", dict(ttl_ms=5)), ("DELETE", dict(prefix="k")),

@@ -120,7 +120,7 @@ class Members(unittest.TestCase):
             cluster.node(4).kill()
             shutil.rmtree(cluster.node(4).data)
             cluster.start(4)
-            self.assert_refused(cluster, 4, "id 4 is taken")
+            self.assert_refused(cluster, 4, "ID 4 is taken")
             self.assertTrue(cluster.ask(leader, "REMOVE", node=4)["ok"])
             cluster.join(4, leader)
             self.assert_refused(cluster, 4, "cannot be reused")
