@@ -12,7 +12,6 @@ add_library(raftbus_sim STATIC
     sim_node.cpp
     sim_node_directory.cpp
     simulation.cpp
-    checkers/clock_rule.cpp
     checkers/cluster_rules.cpp
     checkers/disk_record.cpp
     checkers/history.cpp
@@ -40,7 +39,6 @@ add_library(raftbus_sim STATIC
     faults/bit_rot.cpp
     faults/faults.cpp
     faults/forger.cpp
-    faults/full_disks.cpp
     faults/nemesis.cpp
     faults/nemesis_directories.cpp
     faults/nemesis_disks.cpp
@@ -51,5 +49,7 @@ add_library(raftbus_sim STATIC
     faults/nemesis_survivor.cpp
     faults/plan.cpp
     faults/shrink.cpp
+    progress/clock_rule.cpp
+    progress/full_disks.cpp
 )
 target_link_libraries(raftbus_sim PUBLIC raftbus_recording absl::btree)

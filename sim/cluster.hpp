@@ -17,12 +17,12 @@
 #include <string>
 #include <vector>
 
-#include "sim/checkers/clock_rule.hpp"
 #include "sim/checkers/cluster_rules.hpp"
 #include "sim/checkers/memory_rule.hpp"
 #include "sim/checkers/reply_rules.hpp"
 #include "sim/network/network.hpp"
 #include "sim/network/peering.hpp"
+#include "sim/progress/clock_rule.hpp"
 #include "sim/sim_node.hpp"
 
 namespace raftbus::sim {

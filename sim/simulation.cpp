@@ -6,7 +6,7 @@
 #include "sim/checkers/linearizability.hpp"
 #include "sim/checkers/revision_order.hpp"
 #include "sim/checkers/value_rules.hpp"
-#include "sim/faults/full_disks.hpp"
+#include "sim/progress/full_disks.hpp"
 #include "storage/commands/command.hpp"
 #include "storage/commands/transaction.hpp"
 

@@ -23,7 +23,6 @@ public:
         CHECK(now >= since_, "moments never go back");
         return WallTime(begin_.value + (now - since_).count());
     }
-    Moment since() const { return since_; }
 
 private:
     WallTime begin_;

@@ -10,13 +10,6 @@
 namespace raftbus {
 namespace {
 
-// Ticks are at least this far apart, however many keys expire one after the other.
-constexpr Duration kTickEvery = 500ms;
-// While something can expire, the log's newest time is at most this old. Nodes that restart know no
-// other time, so leases last that much longer.
-constexpr Duration kLoggedTimeAgeMax = 900ms;
-// A peer whose log has had no room for this long is offered a snapshot.
-constexpr Duration kStuckWithoutRoomAfter = 3s;
 // For how many election timeouts a removed peer is still sent entries, if it does not say that it
 // knows: one that is up needs far less.
 constexpr int kDepartingTimeouts = 10;
@@ -84,7 +77,7 @@ void Leader::on_heartbeat_timer() {
     }
     for (auto& [node, peer] : peers_) {
         peer.probe_again();
-        relieve_if_stuck(node, peer);
+        snapshots_.relieve_if_stuck(node, peer, log_.commit());
     }
     snapshots_.resend_unanswered(log_.commit());
     // Before `last_at_heartbeat_` moves on: a peer that is as far as the log was then keeps up.
@@ -122,33 +115,17 @@ void Leader::append(BatchHeader header, SharedBytes body, RequestId request) {
     log_.append(std::move(batch), request);
 }
 
-// Expiry must not wait until somebody writes: an entry that carries the time is enough,
-// applied or not.
+// Ticks that only keep the log's time fresh never end, so they must not use up the room that is
+// kept for elections.
 void Leader::append_tick_if_due() {
     const Moment now = context_.now();
-    const bool soon = tick_appended_at_ && now - *tick_appended_at_ < kTickEvery && !log_.overdue();
-    const bool due = (log_.awaits(time_.at(now)) && !soon) || clock_needs_tick(time_.at(now));
+    const WallTime time = time_.at(now);
+    const bool due = ticks_.expiry_needs_one(log_, time, now) ||
+                     (TickSchedule::clock_needs_one(log_, time, options_.heartbeat) &&
+                      room_for(outstanding_bytes() + Batch().bytes(), true) == Room::enough);
     if (!due || transfer_.under_way() || log_.out_of_space()) return;
-    tick_appended_at_ = now;
+    ticks_.appended(now);
     append({.kind = BatchKind::tick, .count = 1, .origin = self_});
-}
-
-// True if the log's time would be too old at the next heartbeat. Such ticks never end, so they must
-// not use up the room that is kept for elections.
-bool Leader::clock_needs_tick(WallTime time) const {
-    const Duration age(time.value - log_.newest_time().value);
-    return log_.something_expires() && age + options_.heartbeat >= kLoggedTimeAgeMax &&
-           room_for(outstanding_bytes() + Batch().bytes(), /*essential=*/true) == Room::enough;
-}
-
-// A peer that has no room for its next entry never gets to the deletions after it. The state as it
-// is after those deletions may fit.
-void Leader::relieve_if_stuck(NodeId node, const PeerProgress& peer) {
-    if (peer.room.room != 0U || peer.match() >= log_.commit()) return snapshots_.end_relief(node);
-    const Moment progressed = peer.advanced.value_or(time_.since());
-    const bool tried = peer.snapshot_at == peer.match();
-    if (peer.connected && !tried && context_.now() - progressed >= kStuckWithoutRoomAfter)
-        snapshots_.begin_relief(node, log_.commit());
 }
 
 // Raft §5.3, §5.4.2: only entries of this term are committed by counting, and all earlier ones with
@@ -304,14 +281,6 @@ void Leader::acknowledged(NodeId node, PeerProgress& peer, LogIndex index) {
     if (index > peer.match()) peer.advanced = context_.now();
     if (index <= log_.last().index) return peer.matched(index);
     context_.log(LogLevel::error, to_text(node) + " acknowledges more than this log holds");
-}
-
-void Leader::on(const PeerUp& up) {
-    connection_changed(up.peer, true);
-}
-
-void Leader::on(const PeerLost& lost) {
-    connection_changed(lost.peer, false);
 }
 
 void Leader::connection_changed(NodeId node, bool connected) {

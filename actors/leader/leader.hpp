@@ -27,6 +27,7 @@
 #include "actors/leader/reconfiguration.hpp"
 #include "actors/leader/slow_followers.hpp"
 #include "actors/leader/snapshot_sender.hpp"
+#include "actors/leader/tick_schedule.hpp"
 #include "actors/leader/write_throttle.hpp"
 #include "actors/options.hpp"
 #include "actors/replicator/raft_log.hpp"
@@ -61,8 +62,8 @@ public:
     // The same, but no other node could win the election: leads until one that is fit has as long a
     // log.
     void lead_until_replaced() { transfer_.prefer_anybody(); }
-    void on(const PeerUp& up);
-    void on(const PeerLost& lost);
+    void on(const PeerUp& up) { connection_changed(up.peer, true); }
+    void on(const PeerLost& lost) { connection_changed(lost.peer, false); }
 
     // Once every heartbeat interval.
     void on_heartbeat_timer();
@@ -157,8 +158,6 @@ private:
     }
     DigestCheck::View digests_view() const { return {voter_sets_, peers_, log_.state()}; }
 
-    bool clock_needs_tick(WallTime time) const;
-    void relieve_if_stuck(NodeId node, const PeerProgress& peer);
     void advance_commit();
     // An entry of this term is committed, so this leader knows what is (Raft §8).
     bool committed_in_term() const { return log_.commit() >= no_op_; }
@@ -188,7 +187,7 @@ private:
     RaftLog& log_;
     std::vector<std::vector<NodeId>> voter_sets_;  // of the configuration in force
     ClusterClock time_;
-    std::optional<Moment> tick_appended_at_;
+    TickSchedule ticks_;
     std::map<NodeId, PeerProgress> peers_;
     std::map<NodeId, Departing> departing_;
     Reconfiguration changes_;
@@ -209,10 +208,9 @@ private:
     WriteThrottle throttle_;
     std::optional<Ahead> ahead_;
     LogIndex last_huge_;  // of the entries that this leader has appended
-    RAFTBUS_STATE(voter_sets_, time_, tick_appended_at_, peers_, departing_, changes_, no_op_,
-                  forming_, last_at_heartbeat_, rounds_, transfer_, digests_, snapshots_, slow_,
-                  throttled_, huge_, waiting_bytes_, throttle_, ahead_, last_huge_,
-                  voter_nearly_full_);
+    RAFTBUS_STATE(voter_sets_, time_, ticks_, peers_, departing_, changes_, no_op_, forming_,
+                  last_at_heartbeat_, rounds_, transfer_, digests_, snapshots_, slow_, throttled_,
+                  huge_, waiting_bytes_, throttle_, ahead_, last_huge_, voter_nearly_full_);
 };
 
 template <class T, class Of>

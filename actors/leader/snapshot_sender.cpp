@@ -14,11 +14,17 @@ constexpr Duration kHoldLogFor = 10s;
 // How much log is kept for it at most: this many times the snapshot, or that many bytes.
 constexpr std::uint64_t kHoldLogTimes = 4;
 constexpr std::uint64_t kHoldLogBytes = 1 << 30;
+// A peer whose log has had no room for this long is offered a snapshot.
+constexpr Duration kStuckWithoutRoomAfter = 3s;
 
 }  // namespace
 
 SnapshotSender::SnapshotSender(Context& context, const RaftOptions& options, Term term)
-    : context_(context), options_(options), term_(term), earned_at_(context.now()) {}
+    : context_(context),
+      options_(options),
+      term_(term),
+      earned_at_(context.now()),
+      leads_since_(context.now()) {}
 
 void SnapshotSender::begin(NodeId peer, LogIndex at_least) {
     if (sending_to(peer)) return;
@@ -35,11 +41,14 @@ void SnapshotSender::begin_repair(NodeId peer, LogIndex at_least) {
                  "the state of " + to_text(peer) + " is damaged: it gets a snapshot");
 }
 
-void SnapshotSender::begin_relief(NodeId peer, LogIndex at_least) {
-    if (feeds_.contains(peer)) return;
-    add(peer, at_least, Purpose::relief);
+void SnapshotSender::relieve_if_stuck(NodeId node, const PeerProgress& peer, LogIndex commit) {
+    if (peer.room.room != 0U || peer.match() >= commit) return end_relief(node);
+    const bool tried = peer.snapshot_at == peer.match();
+    const Duration stuck = context_.now() - peer.advanced.value_or(leads_since_);
+    if (!peer.connected || tried || stuck < kStuckWithoutRoomAfter || feeds_.contains(node)) return;
+    add(node, commit, Purpose::relief);
     context_.log(LogLevel::warning,
-                 "the log of " + to_text(peer) + " has no room for entries: it gets a snapshot");
+                 "the log of " + to_text(node) + " has no room for entries: it gets a snapshot");
 }
 
 void SnapshotSender::end_relief(NodeId peer) {

@@ -16,6 +16,7 @@
 
 #include "actors/context.hpp"
 #include "actors/leader/backoff.hpp"
+#include "actors/leader/peer_progress.hpp"
 #include "actors/options.hpp"
 
 namespace raftbus {
@@ -29,9 +30,10 @@ public:
     // The same for a peer whose log is sound and whose state is damaged. It gets entries all the
     // while.
     void begin_repair(NodeId peer, LogIndex at_least);
-    // The same for a peer whose log is out of space, until end_relief() or its installation.
-    void begin_relief(NodeId peer, LogIndex at_least);
-    void end_relief(NodeId peer);
+    // Once every heartbeat interval. A peer that has no room for its next entry never gets to the
+    // deletions after it, but the state after those deletions may fit. It gets entries all the
+    // while.
+    void relieve_if_stuck(NodeId node, const PeerProgress& peer, LogIndex commit);
     // The peer gets no entries until it has installed a snapshot.
     bool sending_to(NodeId peer) const {
         const auto feed = feeds_.find(peer);
@@ -80,6 +82,7 @@ private:
     };
     void add(NodeId peer, LogIndex at_least, Purpose purpose);
     void on_declined(NodeId peer, Feed& feed);
+    void end_relief(NodeId peer);
     void close_if_unused();
     static void rewind(Feed& feed);
     bool may_read(const Feed& feed) const;
@@ -93,8 +96,9 @@ private:
     std::map<NodeId, Feed> feeds_;
     std::int64_t budget_bytes_ = 0;  // below 0: the last piece was larger than the budget
     Moment earned_at_;
+    Moment leads_since_;
     std::uint64_t log_bytes_ = 0;  // that this leader has appended
-    RAFTBUS_STATE(feeds_, budget_bytes_, earned_at_, log_bytes_);
+    RAFTBUS_STATE(feeds_, budget_bytes_, earned_at_, leads_since_, log_bytes_);
 };
 
 }  // namespace raftbus

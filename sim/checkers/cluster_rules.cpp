@@ -38,8 +38,6 @@ std::vector<EntryId> ends_of(const Marks& log) {
 
 }  // namespace
 
-ClusterRules::ClusterRules(std::size_t nodes) : nodes_(nodes) {}
-
 LogIndex ClusterRules::commit() const {
     return committed_.empty() ? LogIndex() : committed_.back().batch.header.last();
 }
@@ -52,9 +50,8 @@ Broken ClusterRules::on_start(NodeId id, const Found& found, Moment done) {
     node.before.reset();
     take_up(node, found.directory);
     if (Broken broken = begin_after(id, node, found.before_first)) return broken;
-    // If the old log did not reach the new one's beginning, a snapshot has replaced it.
     if (found.before_first.term && !node.disk.holds(found.before_first, now_))
-        node.disk.restarted(ends_of(node.log));
+        node.disk.restarted(ends_of(node.log));  // a snapshot has replaced the old log
     for (const Batch& batch : found.log)
         if (Broken broken = add(id, node, batch)) return broken;
     if (const auto lost = node.disk.found(found.hard_state, ends_of(node.log), done))

@@ -33,7 +33,7 @@ struct Committed {
 class ClusterRules {
 public:
     // Nodes 1 to `nodes`.
-    explicit ClusterRules(std::size_t nodes);
+    explicit ClusterRules(std::size_t nodes) : nodes_(nodes) {}
 
     // What a node finds when it starts.
     struct Found {

@@ -134,7 +134,7 @@ public:
     // Removes some of them; for when the log has been idle.
     virtual void trim() = 0;
     // Forgets everything in the log, which continues after `entry`, the last one of a snapshot.
-    // Atomic, and durable when it returns. False, with nothing changed, if the disk is full.
+    // Atomic, and durable when it returns. False, with nothing changed, if nothing fits.
     // Nothing is staged (CHECKed). Afterwards recovered() says what a restart would find.
     virtual bool restart_after(EntryId entry) = 0;
 

@@ -87,14 +87,14 @@ floors=(messages process storage client load actors bus recording sim cli)
 @test "what the simulator runs has no clock, no randomness, no thread and no socket" {
     grep -rnE '_clock::now|clock_gettime|random_device|sleep_for|thread_local|std::(mutex|thread|async|atomic)|#include <zmq' \
         messages storage actors recording sim --include='*.?pp' |
-        grep -vE '^storage/(disk/(posix_disk.cpp|gentle_pace.hpp):|(values/files.hpp|rocksdb/room_merge.cpp):.*std::(atomic|mutex))' | none
+        grep -vE '^storage/(disk/(posix_disk.cpp|posix_reserve.hpp|gentle_pace.hpp):|(values/files.hpp|rocksdb/room_merge.cpp):.*std::(atomic|mutex))' | none
 }
 
 @test "only these places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${floors[@]}" |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} process/resolver.cpp \
             storage/values/files.hpp bus/vitals/{journal,vitals}.hpp cli/http/{metrics,server}.cpp \
-            storage/disk/posix_disk.cpp cli/sim/seeds.cpp cli/node/{black_box.hpp,inspector.?pp,process.cpp,value_recording.?pp} \
+            storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp cli/node/{black_box.hpp,inspector.?pp,process.cpp,value_recording.?pp} \
             cli/page/{client_page,faults,feed,gatherer,site}.hpp cli/commands/watching/demo.cpp
 }
 

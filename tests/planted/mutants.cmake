@@ -126,7 +126,7 @@ mutate(expiry_by_local_time actors/leader/leader.cpp
 mutate(no_ticks actors/leader/leader.cpp
     REPLACE [[append({.kind = BatchKind::tick, .count = 1, .origin = self_});]])
 mutate(idle_time_not_logged actors/leader/leader.cpp
-    REPLACE [[log_.something_expires()]] BY false)
+    REPLACE [[TickSchedule::clock_needs_one(log_, time, options_.heartbeat)]] BY false)
 mutate(old_time_kept storage/commands/execute.cpp
     AFTER [[value_crc_, {]] REPLACE [[keys_.expiry_after(command.ttl_ms)]]
     BY [[!command.ttl_ms && target_.find(command.key) ? target_.find(command.key)->expires_at

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "sim/faults/full_disks.hpp"
+#include "sim/progress/full_disks.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "sim/checkers/clock_rule.hpp"
+#include "sim/progress/clock_rule.hpp"
 
 #include <algorithm>
 
