@@ -23,14 +23,14 @@ inline void keep_leased_sessions(const Sessions::Ended& ended, KvParts& parts) {
             parts.leases.set_evicted(session.id, session.newest);
 }
 
-// Returns the live lease that stands in for the session, or null.
+// Returns the live lease of an evicted session, or null.
 inline const Leases::Lease* lease_of_evicted(std::uint64_t session, const KvParts& parts) {
     const Leases::Lease* lease = parts.leases.alive(session, parts.progress.clock);
     return lease && lease->evicted_at_seq ? lease : nullptr;
 }
 
 // Opens an evicted session again for the command at `index`. Returns the sessions that were dropped
-// for it, or nullopt if no lease stands in for the session.
+// for it, or nullopt if the session has no live lease.
 inline std::optional<Sessions::Ended> reopen_session(std::uint64_t session, std::uint64_t index,
                                                      KvParts& parts) {
     const Leases::Lease* lease = lease_of_evicted(session, parts);

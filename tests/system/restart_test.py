@@ -19,7 +19,7 @@ class LocalReads(unittest.TestCase):
             with cluster.client(1) as client:
                 client.done("SET", key=b"k", value=b"v")
             with cluster.client(follower) as client:
-                eventually(lambda: local(client)["found"], "the follower has applied it")
+                eventually(lambda: local(client)["found"], "the follower applies it")
             for others in ("run", "are down"):
                 with self.subTest(others=others):
                     if others == "are down":
@@ -35,6 +35,8 @@ class LocalReads(unittest.TestCase):
             cluster.start()
             with cluster.client(1) as client:
                 eventually(lambda: client.ask("SET", key=b"k", value=b"w")["ok"], "a leader is back")
+            with cluster.client(follower) as client:
+                eventually(lambda: local(client).get("value") == b"w", "the follower applies it")
             cluster.kill_all()
             cluster.start(follower)
             with cluster.client(follower) as client:
