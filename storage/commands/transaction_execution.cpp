@@ -14,7 +14,8 @@ namespace {
 // Of the cluster, from which on all that scans read counts against bytes_max, even values that they
 // do not return; and the bytes that GETs would return are added up only until they are too many.
 constexpr std::uint32_t kCountsVersion = 2;
-constexpr std::size_t kExpectedTogether = 16;  // keys of a range that is deleted
+constexpr std::size_t kExpectedTogether = 16;             // keys of a range that is deleted
+constexpr std::uint64_t kWholeValuesBytesMax = 32 << 20;  // in the notes on one transaction
 
 bool holds_for(const TransactionCondition& condition, const std::optional<KvFound>& found) {
     if (condition.value) return found && found->value == *condition.value;
@@ -205,8 +206,19 @@ private:
         }
         keys_.set(step.key, value, crc32c(value),
                   {found ? found->expires_at : WallTime(), keys_.parts.leases.of(step.key)});
-        keys_.parts.outcome_notes.add_computed(revision_, static_cast<std::uint32_t>(at_), step.key,
-                                               value);
+        note_computed(step.key, value);
+    }
+
+    // Older releases cannot read a note that refers to a run. As long as a node may be downgraded,
+    // notes hold whole values, unless one transaction would take too much memory that way.
+    void note_computed(std::string_view key, std::string_view value) {
+        OutcomeNotes& notes = keys_.parts.outcome_notes;
+        const auto step = static_cast<std::uint32_t>(at_);
+        computed_bytes_ += value.size();
+        if (keys_.parts.version >= kKnowsBounds || computed_bytes_ > kWholeValuesBytesMax)
+            return notes.add_computed(revision_, step, key, value);
+        notes.add(
+            {.index = revision_, .kind = OutcomeNote::Kind::detail, .key = value, .step = step});
     }
 
     // ---- steps on ranges
@@ -333,8 +345,9 @@ private:
     std::optional<TransactionPlan> plan_;            // once the branch is chosen
     std::optional<client::TxnReplyWriter> reply_;    // once the plan has found nothing in the way
     OutcomeNote note_;
-    WalkBudget budget_;         // of the conditions
-    std::uint32_t erases_ = 0;  // steps that delete one key, so far
+    WalkBudget budget_;                 // of the conditions
+    std::uint32_t erases_ = 0;          // steps that delete one key, so far
+    std::uint64_t computed_bytes_ = 0;  // of the results of INCREMENTs and APPENDs so far
     std::uint64_t bytes_left_ = 0, items_left_ = 0;
 
     // Of the condition or step under way.

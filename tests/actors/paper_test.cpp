@@ -381,7 +381,12 @@ TEST_F(Figure2, Leader_AFullDiskRefusesUntilThereIsRoom) {  // P5
     EXPECT_EQ(replicator_->log().durable(), LogIndex(0));
     context_.run(*replicator_, options_.heartbeat);
     give(proposal(Term(1), ProposalNumber(2), "x"), gateway(1));
-    EXPECT_EQ(only<ProposeRefused>().why, Refusal::transferring) << "a peer may have room";
+    EXPECT_EQ(only<ProposeRefused>().why, Refusal::no_space)
+        << "no peer has shown that it has room";
+    give(AppendEntriesReply{Term(1), Matched{LogIndex(1)}}, replicator(2));
+    context_.run(*replicator_, options_.heartbeat);
+    give(proposal(Term(1), ProposalNumber(3), "x"), gateway(1));
+    EXPECT_EQ(only<ProposeRefused>().why, Refusal::transferring) << "a peer has stored the entry";
     sync();
     EXPECT_EQ(replicator_->log().durable(), LogIndex(1));
     EXPECT_FALSE(replicator_->log().out_of_space());

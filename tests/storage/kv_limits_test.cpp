@@ -57,15 +57,25 @@ TEST(StoredOutcomes, Version8KeepsItsTextAndLaterVersionsStoreNumbers) {
 // ---- transactions
 
 TEST(Appends, TakeMemoryForTheValueAndNotForEachStep) {
-    for (const std::uint32_t version : {kKnowsLeases, kKnowsBounds}) {
-        Replica replica({}, version);
-        const std::string value(100'000, 'j');
-        replica.run(set("journal", value));
-        replica.run(steps(std::vector(200, append("journal"))));
-        for (int i = 0; i < 50; ++i) replica.run(steps({append("journal")}));
-        EXPECT_EQ(replica->get("journal")->value.size(), value.size() + 250);
-        EXPECT_LT(replica->unflushed_bytes() + replica->outcome_notes().bytes(), 6 * value.size());
-    }
+    Replica replica;
+    const std::string value(100'000, 'j');
+    replica.run(set("journal", value));
+    replica.run(steps(std::vector(200, append("journal"))));
+    for (int i = 0; i < 50; ++i) replica.run(steps({append("journal")}));
+    EXPECT_EQ(replica->get("journal")->value.size(), value.size() + 250);
+    EXPECT_LT(replica->unflushed_bytes() + replica->outcome_notes().bytes(), 6 * value.size());
+}
+
+TEST(Appends, AreNotedAsOlderReleasesReadThemUntilOneTransactionIsTooLarge) {
+    Replica replica({}, kKnowsLeases);
+    replica.run(set("journal", std::string(900'000, 'j')));
+    replica.run(steps({append("journal"), append("journal")}));
+    std::vector<std::size_t> sizes;
+    for (const OutcomeNote& note : replica->outcome_notes().between(LogIndex(1), LogIndex(100)))
+        if (note.kind == OutcomeNote::Kind::detail) sizes.push_back(note.key.size());
+    EXPECT_EQ(sizes, (std::vector<std::size_t>{900'001, 900'002}));
+    replica.run(steps(std::vector(100, append("journal"))));
+    EXPECT_LT(replica->outcome_notes().bytes(), 40u << 20);
 }
 
 TEST(Appends, AreRefusedBeyondTheBytesThatOneCommandMayWrite) {
