@@ -165,9 +165,8 @@ class Watches(unittest.TestCase):
     def test_4_the_end_of_a_node(self):
         at_the_end = self.cluster.client(3)
         self.addCleanup(at_the_end.close)
-        at_the_end.send("WATCH", prefix=b"")
-        first = at_the_end.receive()
-        self.assertTrue(first["watching"])
+        eventually(lambda: at_the_end.ask("WATCH", prefix=b"").get("watching"),
+                   "the watches of earlier tests have left a place")
         endpoints = ",".join(self.cluster.node(i).client for i in (3, 1, 2))
         follower = subprocess.Popen([PROGRAM, "watch", "r", "-n", "1", "-e", endpoints],
                                     stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
