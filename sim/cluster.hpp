@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "sim/checkers/cluster_rules.hpp"
-#include "sim/checkers/memory_rule.hpp"
 #include "sim/checkers/reply_rules.hpp"
+#include "sim/memory_rule.hpp"
 #include "sim/network/network.hpp"
 #include "sim/network/peering.hpp"
 #include "sim/progress/clock_rule.hpp"

@@ -156,10 +156,10 @@ private:
             "Check the network and firewalls between the peer addresses in `raftbus members`.";
         if (node["member"] == Value(false)) return;
         if (cut_off(node))
-            return add(
-                "cut-link", node,
-                fmt::format(" is running, but is cut off from the leader, {}.", leader_->name()),
-                kAdvice);
+            return add("cut-link", node,
+                       fmt::format(" is cut off from the leader, {}, although it is running.",
+                                   leader_->name()),
+                       kAdvice);
         for (const Value& peer : node["unreachable"].list())
             if (const std::uint64_t id = peer["node"].number();
                 lasts(node, [&](const Look& look, const NodeLook&) { return look.find(id); }))
