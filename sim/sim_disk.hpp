@@ -102,8 +102,8 @@ public:
         taken_ = true;
         reserve_bytes_ = 0;
     }
-    // The same, but the disk is full of the node's own state, so a reserve of that size stays the
-    // node's: every flush fits, and the log may borrow segments.
+    // Fills the disk with the node's own state. Unlike with fill_up(), the node keeps a reserve of
+    // that size: every flush fits, and the log may borrow segments.
     void fill_with_state(std::uint64_t reserve_bytes) {
         fill_up();
         reserve_bytes_ = reserve_bytes;

@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 
 constexpr std::string_view kPlaceNote = "place";
 constexpr std::size_t kMirrorBytes = 4 << 20;  // no more changes are gathered beyond this
-// Of the keys and values in one transaction. A single change always fits into a request.
+// This limits the keys and values in one transaction. A single change always fits into a request.
 constexpr std::size_t kMirrorBytesMax = kMessageBytesMax - (1 << 20);
 constexpr std::size_t kWideStepsMax = 1'022;  // where a transaction may have 1,024 parts
 constexpr std::uint64_t kMirrorProgressMs = 100;

@@ -94,7 +94,7 @@ struct KeyVersion {
     KeyEvent event = KeyEvent::set;
     SharedBytes value;  // of a set
     std::uint64_t revision = 0;
-    // Of the value that was overwritten or deleted: its remaining time, and its lease; 0: none.
+    // The overwritten or deleted value had this remaining time and this lease. Zero means none.
     std::uint64_t prev_ttl_ms = 0, prev_lease = 0;
     RAFTBUS_FIELDS(KeyVersion, event, value, revision, prev_ttl_ms, prev_lease);
 };

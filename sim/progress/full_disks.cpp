@@ -47,7 +47,7 @@ public:
 private:
     static constexpr int kRounds = 8;
     static constexpr Duration kPatience = 30s, kAskAgainAfter = 500ms;
-    // Of proposals and reads; above those of gateways and of the nemesis.
+    // Proposals and reads are numbered above those of gateways and of the nemesis.
     static constexpr std::uint64_t kFirstNumber = std::uint64_t{3} << 62;
 
     // Most disks are full. Those with room must not let the leader run ahead of the others.

@@ -311,7 +311,7 @@ private:
         return false;
     }
 
-    // The same, without taking room from the reserve.
+    // Creates a file as fill_new_file() does, but fails if that would take room from the reserve.
     bool make_zeroed(const std::string& name, std::uint64_t bytes, Blocks blocks,
                      GentlePace* pace) {
         if (!fill_new_file(name, bytes, blocks, pace)) return false;
