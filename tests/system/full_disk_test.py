@@ -197,9 +197,10 @@ class ADiskIsFull(unittest.TestCase):
             cluster = disk.cluster
             cluster.wait_until_ready()
             lease = cluster.ask(1, "LEASE", ttl_ms=600_000)["lease"]
-            write_values(cluster, 0)
+            written = 0
             with cluster.client(1) as client:
                 for _ in range(30):  # 3 MB
+                    written = write_values(cluster, written)  # takes whatever has become free
                     eventually(lambda: all(reply["ok"] for reply in client.ask_all([("DELETE", dict(key="-" * 4000))] * 25)),
                                "deletions are taken")
                     eventually(lambda: client.ask("RENEW", lease=lease)["ok"], "renewals are taken")
