@@ -34,6 +34,18 @@ protected:
         replicator_->start();
         lead(1);
     }
+    // Starts as one of three nodes. After `delay`, node 2 sends an entry with the time kNewest.
+    void follow_first_leader(Duration delay = {}) {
+        options_ = stage_options(3);
+        replicator_.emplace(context_, options_, RecoveredLog{}, LogIndex(0), WallTime());
+        give(Fence{Term(1)}, election(1));
+        give(TermSaved{Term(1)}, election(1));
+        Batch theirs = batch(1, 1, 1);
+        theirs.header.time = kNewest;
+        context_.pass(delay);
+        give(AppendEntries{Term(1), entry(0, 0), {}, {theirs}}, replicator(2));
+        context_.take<Append>();
+    }
     void lead(std::uint64_t term) {
         give(Fence{Term(term)}, election(1));
         give(TermSaved{Term(term)}, election(1));
@@ -123,29 +135,14 @@ TEST_F(TimeInTheLog, DoesNotPassWithoutALeader) {
 }
 
 TEST_F(TimeInTheLog, ContinuesFromTheTimeOfThePreviousLeader) {
-    options_ = stage_options(3);
-    replicator_.emplace(context_, options_, RecoveredLog{}, LogIndex(0), WallTime());
-    give(Fence{Term(1)}, election(1));
-    give(TermSaved{Term(1)}, election(1));
-    Batch theirs = batch(1, 1, 1);
-    theirs.header.time = kNewest;
-    give(AppendEntries{Term(1), entry(0, 0), {}, {theirs}}, replicator(2));
-    context_.take<Append>();
+    follow_first_leader();
     context_.wall = WallTime(9);
     lead(2);
     EXPECT_EQ(context_.take<Append>().at(0).batches.at(0).header.time, kNewest);
 }
 
 TEST_F(TimeInTheLog, IncludesTheIdleTimeOfThePreviousLeaderButNoTimeWithoutOne) {
-    options_ = stage_options(3);
-    replicator_.emplace(context_, options_, RecoveredLog{}, LogIndex(0), WallTime());
-    give(Fence{Term(1)}, election(1));
-    give(TermSaved{Term(1)}, election(1));
-    Batch theirs = batch(1, 1, 1);
-    theirs.header.time = kNewest;
-    context_.pass(1min);
-    give(AppendEntries{Term(1), entry(0, 0), {}, {theirs}}, replicator(2));
-    context_.take<Append>();
+    follow_first_leader(1min);
     context_.pass(7s);
     give(Heartbeat{Term(1), LogIndex(1), Round(1)}, replicator(2));
     context_.pass(1h);
