@@ -43,6 +43,8 @@ bin=${RAFTBUS_BIN:-$top/build/raftbus}
 self=${BASH_SOURCE[0]}
 # shellcheck source=launch/keys.sh
 source "$top/launch/keys.sh"
+# shellcheck source=launch/processes.sh
+source "$top/launch/processes.sh"
 readonly nodes_max=9       # each has ten ports; more are of no use on one machine
 readonly leader_seconds=30 # to wait for a leader, and for a node to answer
 readonly stop_seconds=15   # to wait for an orderly stop
@@ -108,48 +110,7 @@ endpoints() {
     (IFS=, && echo "${list[*]}")
 }
 
-# ---- processes
-
-# The pid of node I, but only if that process is still this node: the pid may have been reused.
-running_pid() {
-    local pid
-    [[ -f $home/n$1.pid ]] || return 1
-    read -r pid <"$home/n$1.pid" || return 1
-    [[ $pid =~ ^[0-9]+$ && -r /proc/$pid/cmdline ]] || return 1
-    tr '\0' '\n' <"/proc/$pid/cmdline" 2>/dev/null | grep -qxF -- "$home/n$1" || return 1
-    echo "$pid"
-}
-
-runs() { running_pid "$1" >/dev/null; }
-
-is_paused() {
-    local pid
-    pid=$(running_pid "$1") && grep -q '^State:[[:space:]]*T' "/proc/$pid/status" 2>/dev/null
-}
-
-any_runs() {
-    local i
-    for ((i = 1; i <= size; i++)); do
-        runs "$i" && return 0
-    done
-    return 1
-}
-
-# signal_node I SIGNAL: succeeds even if the node has ended meanwhile.
-signal_node() {
-    local pid
-    pid=$(running_pid "$1") || return 0
-    kill "-$2" "$pid" 2>/dev/null || true
-}
-
-# wait_gone I SECONDS: true once the process has ended.
-wait_gone() {
-    local deadline=$((SECONDS + $2))
-    while runs "$1"; do
-        ((SECONDS < deadline)) || return 1
-        sleep 0.05
-    done
-}
+# ---- starting nodes
 
 # Starts node I if it does not run. The node outlives this script, so it gets its own session, and
 # inherits no open files, in particular not the lock (9).
@@ -199,6 +160,17 @@ wait_answering() {
         sleep 0.1
     done
     touch "$home/n$1.ran" # from now on an empty directory is a loss, not a first start
+}
+
+# Waits until each node answers, is paused or has exited. The next command would otherwise take a
+# node that is about to fail for a running one.
+wait_for_starts() {
+    local deadline=$((SECONDS + leader_seconds)) i
+    for ((i = 1; i <= size; i++)); do
+        while process_exists "$i" && ! is_paused "$i" && ! answers "$i" && ((SECONDS < deadline)); do
+            sleep 0.1
+        done
+    done
 }
 
 # For a process that was started a moment ago, and may not have executed the program yet.
@@ -272,7 +244,9 @@ cmd_up() {
     done
     if ! lead=$(wait_leader); then
         for ((i = 1; i <= size; i++)); do
-            process_exists "$i" || fail_with_log "$i" "node $i exited immediately after starting"
+            process_exists "$i" && continue
+            wait_for_starts
+            fail_with_log "$i" "node $i exited immediately after starting"
         done
         is_paused_any &&
             fail "no leader within $leader_seconds s, and some nodes are paused" "$self status"
