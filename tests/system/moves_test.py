@@ -76,7 +76,8 @@ class Moves(WithClusters):
         source, target = (self.cluster("--value-bytes-max", "15MiB") for _ in range(2))
         self.done(source, "SET", key="b", value=bytes(14 << 20))
         self.once(source, target)
-        self.done(source, "TXN", then=[dict(op="SET", key="a", value=bytes(3 << 20)), dict(op="APPEND", key="b", value="x")])
+        self.done(source, "TXN", then=[dict(op="SET", key="a", value=bytes(3 << 20)),
+                                       dict(op="APPEND", key="b", value="x")])
         self.once(source, target)
         self.assertTrue(self.contents(target) == self.contents(source))
 

@@ -44,7 +44,8 @@ class Restores(WithClusters):
         self.done(old, "QUOTA", prefix="a/", keys_max=1)
         self.cli(old, "backup", self.file)
         self.cli(new, "restore", self.file, "--without", "leases,quotas")
-        self.assertEqual((set(self.ttls(new)), self.leases(new), self.limits(new)), ({"ephemeral", "leased"}, {}, ([], {})))
+        self.assertEqual((set(self.ttls(new)), self.leases(new), self.limits(new)),
+                         ({"ephemeral", "leased"}, {}, ([], {})))
         self.cli(new, "restore", self.file, "--force")
         self.assertEqual(set(self.leases(new)), set(self.leases(old)) - {session})
 

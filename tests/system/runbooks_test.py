@@ -67,7 +67,8 @@ class Runbooks(unittest.TestCase):
         """Every command of these steps must succeed."""
         for block in PROCEDURES[heading][steps]:
             code, printed = self.shell.enter(
-                f'failed=() SECONDS=0\n{block.text}((${{#failed[@]}} == 0)) || ! printf "failed: %s\\n" "${{failed[@]}}"')
+                f'failed=() SECONDS=0\n{block.text}'
+                '((${#failed[@]} == 0)) || ! printf "failed: %s\\n" "${failed[@]}"')
             if code != 0:
                 self.fail("\n".join([f"{block}:", *printed, self.log_tails()]))
 
