@@ -17,7 +17,7 @@ usage: tests/run.sh [SUITE...]
   sim      400 simulated minutes under all faults; planted bugs that must be found
   bats     launch/cluster.sh and the commands, as typed
   system   real clusters: the protocol, failures, random faults, garbage
-  lint     clang-tidy over the sources that have changed
+  lint     clang-tidy on changed C++ sources; linters and type checkers on new scripts
   all      all five (default)
 
 Ends with the line "N passed, N failed", and with exit code 1 if anything failed. Asks no questions,
@@ -43,6 +43,17 @@ count() { echo "$2 $3 $4 $1" >>"$scratch/counts"; }
 
 # broken SUITE: it did not finish, so at least one test has failed.
 broken() { count "$1" 0 1 0; }
+
+# count_closing_line SUITE LOG: adds the counts of a runner's closing line. Without one, the suite
+# has failed.
+count_closing_line() {
+    local pattern='^([0-9]+) passed, ([0-9]+) failed, ([0-9]+) skipped$'
+    if [[ $(grep -E "$pattern" "$2" | tail -n 1) =~ $pattern ]]; then
+        count "$1" "${BASH_REMATCH[@]:1:3}"
+    else
+        broken "$1"
+    fi
+}
 
 title() { printf '\n==== %s (after %d s)\n' "$1" "$SECONDS"; }
 
@@ -167,6 +178,9 @@ suite_sim() {
 suite_lint() {
     title clang-tidy
     if run "$scratch/lint.log" tests/clang_tidy.sh; then count lint 1 0 0; else broken lint; fi
+    title "linters and type checkers"
+    run "$scratch/lint.log" tests/lint/run.py || true
+    count_closing_line lint "$scratch/lint.log"
 }
 
 suite_bats() {
@@ -193,7 +207,7 @@ suite_system_alone() { run_system --alone; }
 
 # run_system OPTIONS...: passes the options to tests/system/run.py.
 run_system() {
-    local log=$scratch/system.log python last
+    local log=$scratch/system.log python
     title "system"
     python=$(python_with_zmq) || {
         echo "no python3 that imports zmq and msgpack: install python3-zmq and python3-msgpack"
@@ -201,12 +215,7 @@ run_system() {
         return 0
     }
     run "$log" "$python" -u tests/system/run.py "$@" || true
-    last=$(grep -E '^[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped$' "$log" | tail -n 1)
-    if [[ $last =~ ^([0-9]+)\ passed,\ ([0-9]+)\ failed,\ ([0-9]+)\ skipped$ ]]; then
-        count system "${BASH_REMATCH[@]:1:3}"
-    else
-        broken system
-    fi
+    count_closing_line system "$log"
 }
 
 # The first python3 in PATH may not be Debian's, which has the packages.

@@ -1,0 +1,64 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MPL-2.0
+# Each check of tests/lint/run.py finds a fault in a new file, and ignores exempt files.
+
+bats_require_minimum_version 1.5.0
+
+# Creates a repository whose only commit has faulty, exempt files.
+setup() {
+    cd "$BATS_TEST_TMPDIR" || return
+    git init --quiet repository
+    cd repository || return
+    write old.py 'import os' 'def untyped(x): return x + y'
+    write old.sh 'cd nowhere'
+    write cli/page/web/old.js 'var shared = 1;' 'shared.missing();'
+    git add .
+    git -c user.name=test -c user.email=test@localhost commit --quiet --no-gpg-sign -m old
+    mkdir tests
+    cp -r "$BATS_TEST_DIRNAME/../lint" tests/
+    write tests/lint/exempt.txt "commit $(git rev-parse HEAD)" "$(git ls-files)"
+}
+
+# write FILE LINE...
+write() {
+    mkdir -p "$(dirname "$1")"
+    printf '%s\n' "${@:2}" >"$1"
+}
+
+# reported PLACE...: the output has reports for exactly these places, each of the form FILE:LINE.
+reported() {
+    diff <(printf '%s\n' "$@" | sort) <(grep -oE '^[^ :(]+[:(][0-9]+' <<<"$output" | tr '(' : | sort -u)
+}
+
+@test "the linters report new files, including tests and scripts without a suffix" {
+    write tool '#!/bin/sh' 'cd nowhere'
+    write tests/new_test.py 'import os'
+    write tests/new_test.mjs 'console.log(AbortController?.name);' 'missing();'
+    write new.ts 'interface Removed {' '  field: number;' '}' 'export const same = (a: Removed) => a.field == 1;'
+    run -1 tests/lint/run.py exemptions shellcheck flake8 eslint
+    reported tool:2 tests/new_test.py:1 tests/new_test.mjs:2 new.ts:4
+    [ "${lines[-1]}" = "1 passed, 3 failed, 0 skipped" ]
+}
+
+@test "the type checkers report new source, which may use exempt files, and ignore tests" {
+    write new.py 'import old' 'old.untyped(1)' 'number: int = "text"'
+    write cli/page/web/new.js 'shared.toFixed();' 'shared.toUpperCase();'
+    write tests/new_test.py 'number: int = "text"'
+    write tests/new_test.mjs '"text".toFixed();'
+    run -1 tests/lint/run.py mypy tsc-web
+    reported new.py:3 cli/page/web/new.js:2
+    [ "${lines[-1]}" = "0 passed, 2 failed, 0 skipped" ]
+}
+
+@test "an exemption can follow a moved file, but cannot name a deleted or new one" {
+    git mv old.py moved.py
+    run -1 tests/lint/run.py exemptions
+    [[ $output == *"old.py does not exist"* ]]
+    sed -i s/old.py/moved.py/ tests/lint/exempt.txt
+    run -0 tests/lint/run.py exemptions
+
+    write new.py 'import sys'
+    echo new.py >>tests/lint/exempt.txt
+    run -1 tests/lint/run.py exemptions
+    [[ $output == *"new.py is new"* ]]
+}
