@@ -30,6 +30,9 @@ inline std::size_t long_bytes(const client::TxnReply& reply) {
 inline std::size_t long_bytes(const client::GetReply& reply) {
     return reply.answer.item ? reply.answer.item->value.size() : 0;
 }
+inline std::size_t long_bytes(const client::TtlReply& reply) {
+    return long_bytes(reply.get);
+}
 inline std::size_t long_bytes(const client::ScanReply& reply) {
     constexpr std::size_t item_bytes = 32;  // besides its key and value
     return reply.answer.bytes_read + reply.answer.items.size() * item_bytes;

@@ -33,6 +33,7 @@ public:
     static bool takes(const Query& query) {
         if (const auto* leases = std::get_if<LeaseQuery>(&query)) return leases->leases.size() != 1;
         return !std::holds_alternative<GetQuery>(query) &&
+               !std::holds_alternative<TtlQuery>(query) &&
                !std::holds_alternative<QuotaQuery>(query);
     }
 

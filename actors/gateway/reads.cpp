@@ -368,6 +368,8 @@ void GatewayReads::give(RequestKey key, const StateRead& state, const Answer& an
         replies_.give(key, client::GetReply{*get, applied, at(get->as_of)});
     else if (const auto* scan = std::get_if<ScanAnswer>(&answer))
         replies_.give(key, client::ScanReply{*scan, applied, at(scan->as_of)});
+    else if (const auto* timed = std::get_if<TtlAnswer>(&answer))
+        replies_.give(key, client::TtlReply{{timed->get, applied, state.applied}, timed->ttl});
     else if (const auto* count = std::get_if<CountAnswer>(&answer))
         replies_.give(key, client::CountReply{*count, applied});
     else if (const auto* history = std::get_if<HistoryAnswer>(&answer))

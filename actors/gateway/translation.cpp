@@ -110,13 +110,14 @@ private:
                 .ttl_ms = set.ttl_ms.value_or(0),
                 .lease = set.lease,
                 .previous = set.previous,
-                .sequence = set.sequence};
+                .sequence = set.sequence,
+                .keep_ttl = set.keep_ttl};
     }
     TransactionStep step_of(const client::Delete& erase) {
         return {.kind = StepKind::erase, .key = erase.key, .previous = erase.previous};
     }
     TransactionStep step_of(const client::Get& get) {
-        return {.kind = StepKind::get, .key = get.key};
+        return {.kind = StepKind::get, .key = get.key, .with_ttl = get.with_ttl};
     }
     TransactionStep step_of(const client::Increment& add) {
         return {.kind = StepKind::increment, .key = add.key, .by = add.by};
@@ -186,8 +187,10 @@ std::uint64_t expensive_steps(const Command& command) {
 
 Query query_of(const client::Operation& operation, const GatewayOptions& options,
                std::uint32_t lease_user, ShortCopies& keys) {
-    if (const auto* get = std::get_if<client::Get>(&operation))
+    if (const auto* get = std::get_if<client::Get>(&operation)) {
+        if (get->with_ttl) return TtlQuery{SharedBytes::copy(get->key)};
         return GetQuery{keys.copy(get->key), get->as_of};
+    }
     if (const auto* scan = std::get_if<client::Scan>(&operation)) {
         RangeQuery query = range_query_of(*scan, options);
         if (scan->as_of || scan->filters()) return query;

@@ -2,6 +2,7 @@
 #include "actors/state_machine/queries.hpp"
 
 #include "storage/kv/past_reads.hpp"
+#include "storage/parts/key_ttl.hpp"
 #include "storage/parts/parts.hpp"
 
 namespace raftbus {
@@ -26,6 +27,7 @@ std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& 
     if (const auto* keys = std::get_if<RangeQuery>(&query)) return range(*keys, rest, work);
     if (const auto* key = std::get_if<HistoryQuery>(&query)) return history_of(state_, *key, work);
     if (const auto* wanted = std::get_if<LeaseQuery>(&query)) return leases(*wanted, work);
+    if (const auto* key = std::get_if<TtlQuery>(&query)) return with_ttl(key->key.view(), work);
     CHECK(std::holds_alternative<QuotaQuery>(query), "there are no other queries");
     return QuotaAnswer{state_.parts().quotas.all()};
 }
@@ -46,16 +48,27 @@ std::optional<Answer> Queries::range(RangeQuery query, std::optional<Query>& res
     return answer;
 }
 
-// The state's clock does not advance between entries: the time that is left is told by this node's.
+// The state's clock does not advance between entries, so this node's clock measures the time since.
+WallTime Queries::now() const {
+    const Duration passed = clock_ == state_.clock() ? context_.now() - clock_since_ : Duration();
+    return WallTime(state_.clock().value + passed.count());
+}
+
+TtlAnswer Queries::with_ttl(std::string_view key, Work& work) {
+    const KeyTtl ttl = key_ttl(key, state_.expiry_of(key, work), state_.parts().leases, now());
+    GetAnswer answer{state_.get_some(key, work)};
+    work.spend_find(answer.item ? answer.item->value.size() : 0);
+    return {std::move(answer), ttl};
+}
+
 LeaseAnswer Queries::leases(const LeaseQuery& query, Work& work) const {
     const Leases& leases = state_.parts().leases;
-    const std::int64_t passed_us =
-        clock_ == state_.clock() ? (context_.now() - clock_since_).count() : 0;
+    const WallTime time = now();
     LeaseAnswer answer{query.form};
     const auto add = [&](std::uint64_t id, const Leases::Lease* lease) {
         work.spend(Work::kItem);
         if (lease && lease->usable_by(query.owner) && lease->expires_at > state_.clock()) {
-            const std::int64_t left_us = lease->expires_at.value - state_.clock().value - passed_us;
+            const std::int64_t left_us = lease->expires_at.value - time.value;
             const auto left_ms =
                 static_cast<std::uint64_t>(std::max<std::int64_t>(left_us, 0) / 1'000);
             answer.leases.push_back({id, lease->ttl_ms, std::min(left_ms, lease->ttl_ms),

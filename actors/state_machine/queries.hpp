@@ -37,6 +37,8 @@ public:
 private:
     std::optional<Answer> scan(const ScanQuery& query, Work& work);
     std::optional<Answer> range(RangeQuery query, std::optional<Query>& rest, Work& work);
+    WallTime now() const;
+    TtlAnswer with_ttl(std::string_view key, Work& work);
     LeaseAnswer leases(const LeaseQuery& query, Work& work) const;
     void pin(const KeyInterval& keys, LogIndex as_of);
 

@@ -26,6 +26,8 @@ std::uint64_t bytes_of(const Item& item) {
 std::uint64_t bytes_of(const Answer& answer) {
     if (const auto* get = std::get_if<GetAnswer>(&answer))
         return get->item ? bytes_of(*get->item) : 0;
+    if (const auto* timed = std::get_if<TtlAnswer>(&answer))
+        return timed->get.item ? bytes_of(*timed->get.item) : 0;
     constexpr std::uint64_t kLeaseBytes = 48;
     if (const auto* leases = std::get_if<LeaseAnswer>(&answer))
         return leases->leases.size() * kLeaseBytes;
@@ -67,6 +69,8 @@ bool StateMachine::waits_for_reader(const Query& query) const {
     if (!reader_.full()) return false;
     if (const auto* get = std::get_if<GetQuery>(&query))
         return values_.on_disk_only(get->key.view());
+    if (const auto* key = std::get_if<TtlQuery>(&query))
+        return values_.on_disk_only(key->key.view());
     if (const auto* key = std::get_if<HistoryQuery>(&query))
         return values_.on_disk_only(key->key.view());
     const auto* range = std::get_if<RangeQuery>(&query);

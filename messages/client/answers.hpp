@@ -22,6 +22,10 @@ struct GetReply {
     std::optional<LogIndex> applied;  // local reads only
     LogIndex at = {};                 // the revision that was read
 };
+struct TtlReply {
+    GetReply get;
+    KeyTtl ttl;
+};
 struct ScanReply {
     const ScanAnswer& answer;
     std::optional<LogIndex> applied;  // local reads only

@@ -241,7 +241,11 @@ std::uint64_t version_for(const Operation& operation) {
         return incarnate->skip_only ? kKnowsBounds : 0;
     if (is_plain(operation)) return 0;
     const auto* grant = std::get_if<GrantLease>(&operation);
-    return grant && grant->lease ? kKnowsBounds : kKnowsLeases;
+    const auto* set = std::get_if<Set>(&operation);
+    const auto* txn = std::get_if<Txn>(&operation);
+    return (grant && grant->lease) || (set && set->keep_ttl) || (txn && txn->uses_ttl_fields)
+               ? kKnowsBounds
+               : kKnowsLeases;
 }
 
 }  // namespace

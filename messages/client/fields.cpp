@@ -12,7 +12,8 @@ constexpr std::string_view kNames[] = {
     "incarnation", "keepalive_ms", "above", "disk", "action", "name", "public_key", "role", "read",
     "write", "expires_ms", "grace_ms", "rate", "bytes_per_second", "by", "traceparent", "at",
     "prev", "lease", "leases", "sequence", "ephemeral", "reverse", "min_revision", "max_revision",
-    "only", "after", "keys_max", "bytes_max", "no_end", "left_ms", "owner", "skip_only"};
+    "only", "after", "keys_max", "bytes_max", "no_end", "left_ms", "owner", "skip_only",
+    "with_ttl", "keep_ttl"};
 // clang-format on
 static_assert(std::size(kNames) == kFieldCount);
 

@@ -78,8 +78,10 @@ enum class Field : std::uint8_t {
     left_ms,
     owner,
     skip_only,
+    with_ttl,
+    keep_ttl,
 };
-inline constexpr std::size_t kFieldCount = 60;
+inline constexpr std::size_t kFieldCount = 62;
 std::string_view to_string(Field field);
 
 class Fields {

@@ -54,13 +54,15 @@ struct Set {
     std::uint64_t lease = 0;              // the key goes with it; 0: none
     bool previous = false;                // the reply tells what the key held
     bool sequence = false;                // the revision is appended to the key
-    bool plain() const { return !lease && !previous && !sequence; }
+    bool keep_ttl = false;                // the key keeps its expiry time or its lease
+    bool plain() const { return !lease && !previous && !sequence && !keep_ttl; }
 };
 inline constexpr std::size_t kSequenceDigits = 16;
 struct Get {
     std::string_view key;
     Consistency consistency = Consistency::linearizable;
-    LogIndex as_of = {};  // 0: the newest revision
+    LogIndex as_of = {};    // 0: the newest revision
+    bool with_ttl = false;  // the reply also has the key's remaining time and its lease
 };
 struct Delete {
     std::string_view key;
@@ -195,7 +197,8 @@ struct TxnParts {
 struct Txn {
     std::string_view map;  // the request
     std::uint32_t conditions = 0, then = 0, otherwise = 0;
-    bool plain = true;  // a cluster before kKnowsLeases can carry it out
+    bool plain = true;             // a cluster before kKnowsLeases can carry it out
+    bool uses_ttl_fields = false;  // a step has keep_ttl or with_ttl, which need kKnowsBounds
 };
 // Conditions and steps of one transaction; and of a plain one.
 inline constexpr std::size_t kTxnPartsMax = 1'024;

@@ -40,7 +40,9 @@ public:
     void erased(std::uint64_t revision, bool found, const Previous& previous = {});
     // `more`: keys are left; nullopt: all were to go.
     void erased_many(std::uint64_t revision, std::uint64_t keys, std::optional<bool> more = {});
-    void got(std::optional<std::string_view> value, std::uint64_t revision);  // nullopt: not found
+    // `value` is nullopt if the key was not found, and `ttl` if the client did not ask for it.
+    void got(std::optional<std::string_view> value, std::uint64_t revision,
+             const std::optional<KeyTtl>& ttl = {});
     void scanned(const ScanAnswer& answer);
     void counted(std::uint64_t keys);
     void incremented(std::uint64_t revision, std::string_view value);
@@ -65,6 +67,7 @@ void append_reply(std::string& out, const ReplyHead& head, const WriteReply& rep
 void append_reply(std::string& out, const ReplyHead& head, const SessionReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const TxnReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const GetReply& reply);
+void append_reply(std::string& out, const ReplyHead& head, const TtlReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const ScanReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const CountReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const HistoryReply& reply);

@@ -9,9 +9,15 @@
 namespace raftbus::client {
 namespace {
 
+bool uses_ttl_field(const TxnStep& step) {
+    const auto* set = std::get_if<Set>(&step);
+    const auto* get = std::get_if<Get>(&step);
+    return (set && set->keep_ttl) || (get && get->with_ttl);
+}
+
 bool is_plain_step(const TxnStep& step) {
     if (const auto* scan = std::get_if<Scan>(&step)) return !scan->reverse;
-    return !std::holds_alternative<Count>(step) &&
+    return !std::holds_alternative<Count>(step) && !uses_ttl_field(step) &&
            std::visit([](const auto& one) { return is_plain(one); }, step);
 }
 
@@ -48,7 +54,7 @@ std::optional<Operation> StoreOps::read(std::string_view op) {
 // The ops that a transaction may hold, too.
 std::optional<Operation> StoreOps::read_step(std::string_view op) {
     if (op == "SET") return set();
-    if (op == "GET") return get(op);
+    if (op == "GET") return flag(Field::with_ttl) ? get_with_ttl() : get(op);
     if (op == "DELETE") return erase();
     if (op == "SCAN") return scan(op);
     if (op == "COUNT") return Count{scan(op)};
@@ -66,6 +72,10 @@ Set StoreOps::set() {
     set.lease = lease_of_set();
     set.previous = previous();
     set.sequence = flag(Field::sequence);
+    set.keep_ttl = flag(Field::keep_ttl);
+    if (set.keep_ttl && (set.ttl_ms || set.lease || set.sequence))
+        bad("'keep_ttl' keeps the TTL or lease of an existing key, and cannot be combined with "
+            "'ttl_ms', 'lease', 'ephemeral' or 'sequence'");
     if (set.lease && set.ttl_ms)
         bad("SET takes either 'ttl_ms' or a lease, not both: a key goes when its lease does");
     if (set.sequence && set.condition != Condition())
@@ -107,6 +117,15 @@ Get StoreOps::get(std::string_view op) {
     return {key(op), consistency(), LogIndex(positive(Field::at).value_or(0))};
 }
 
+Get StoreOps::get_with_ttl() {
+    Get read = get("GET");
+    read.with_ttl = true;
+    if (read.as_of)
+        bad("'with_ttl' reports the current TTL, and cannot be combined with 'at': HISTORY reports "
+            "the TTL that an earlier value had");
+    return read;
+}
+
 Scan StoreOps::scan(std::string_view op) {
     Scan scan{.keys = span(op)};
     scan.limit = limit(scan.limit);
@@ -124,13 +143,16 @@ Scan StoreOps::scan(std::string_view op) {
 Txn StoreOps::txn() {
     const TxnParts parts = txn_parts();
     const std::size_t size = parts.conditions.size() + parts.then.size() + parts.otherwise.size();
-    return {body_, static_cast<std::uint32_t>(parts.conditions.size()),
+    return {body_,
+            static_cast<std::uint32_t>(parts.conditions.size()),
             static_cast<std::uint32_t>(parts.then.size()),
             static_cast<std::uint32_t>(parts.otherwise.size()),
             size <= kPlainTxnPartsMax &&
                 std::ranges::all_of(parts.conditions, &TxnCondition::on_key) &&
                 std::ranges::all_of(parts.then, is_plain_step) &&
-                std::ranges::all_of(parts.otherwise, is_plain_step)};
+                std::ranges::all_of(parts.otherwise, is_plain_step),
+            std::ranges::any_of(parts.then, uses_ttl_field) ||
+                std::ranges::any_of(parts.otherwise, uses_ttl_field)};
 }
 
 TxnParts StoreOps::txn_parts() {

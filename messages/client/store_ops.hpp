@@ -38,6 +38,7 @@ private:
     Set set();
     Operation erase();
     Get get(std::string_view op);
+    Get get_with_ttl();
     Scan scan(std::string_view op);
     Txn txn();
     GrantLease grant();

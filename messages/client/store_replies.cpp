@@ -6,6 +6,32 @@ namespace raftbus::client {
 
 using maps::Binary, maps::MapWriter, maps::Nil;
 
+namespace {
+
+constexpr std::uint32_t kTtlFields = 2;
+
+void add_ttl(MapWriter& map, const KeyTtl& ttl) {
+    ttl.ttl_ms ? map.field("ttl_ms", ttl.ttl_ms) : map.field("ttl_ms", Nil{});
+    ttl.lease ? map.field("lease", ttl.lease) : map.field("lease", Nil{});
+}
+
+std::uint32_t fields_in(const GetReply& reply) {
+    return reply.applied ? 5 : 4;
+}
+
+[[gnu::always_inline]] inline void add_item(MapWriter& map, const GetReply& reply) {
+    const std::optional<Item>& item = reply.answer.item;
+    map.field("found", item.has_value());
+    if (item)
+        map.field("value", Binary{item->value.view()}).field("revision", item->revision);
+    else
+        map.field("value", Nil{}).field("revision", std::uint64_t{0});
+    map.field("at", reply.at);
+    if (reply.applied) map.field("applied", *reply.applied);
+}
+
+}  // namespace
+
 // ---- writes
 
 void append_reply(std::string& out, const ReplyHead& head, const TxnReply& reply) {
@@ -45,11 +71,11 @@ void TxnReplyWriter::erased_many(std::uint64_t revision, std::uint64_t keys,
     if (more) map.field("more", *more);
 }
 
-void TxnReplyWriter::got(std::optional<std::string_view> value, std::uint64_t revision) {
-    MapWriter(bytes_, 3)
-        .field("found", value.has_value())
-        .field("value", value)
-        .field("revision", revision);
+void TxnReplyWriter::got(std::optional<std::string_view> value, std::uint64_t revision,
+                         const std::optional<KeyTtl>& ttl) {
+    MapWriter map(bytes_, 3 + (ttl ? kTtlFields : 0));
+    map.field("found", value.has_value()).field("value", value).field("revision", revision);
+    if (ttl) add_ttl(map, *ttl);
 }
 
 void TxnReplyWriter::scanned(const ScanAnswer& answer) {
@@ -84,15 +110,14 @@ void TxnReplyWriter::limited(std::uint64_t revision, const Quota& quota) {
 // ---- reads
 
 void append_reply(std::string& out, const ReplyHead& head, const GetReply& reply) {
-    const std::optional<Item>& item = reply.answer.item;
-    MapWriter map(out, head, true, reply.applied ? 5 : 4);
-    map.field("found", item.has_value());
-    if (item)
-        map.field("value", Binary{item->value.view()}).field("revision", item->revision);
-    else
-        map.field("value", Nil{}).field("revision", std::uint64_t{0});
-    map.field("at", reply.at);
-    if (reply.applied) map.field("applied", *reply.applied);
+    MapWriter map(out, head, true, fields_in(reply));
+    add_item(map, reply);
+}
+
+void append_reply(std::string& out, const ReplyHead& head, const TtlReply& reply) {
+    MapWriter map(out, head, true, fields_in(reply.get) + kTtlFields);
+    add_item(map, reply.get);
+    add_ttl(map, reply.ttl);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const ScanReply& reply) {

@@ -61,7 +61,13 @@ struct LeaseQuery {
 struct QuotaQuery {
     RAFTBUS_FIELDS(QuotaQuery);
 };
-using Query = std::variant<GetQuery, ScanQuery, RangeQuery, HistoryQuery, LeaseQuery, QuotaQuery>;
+// Reads a key together with its TTL. It is separate from GetQuery to keep plain reads small.
+struct TtlQuery {
+    SharedBytes key;
+    RAFTBUS_FIELDS(TtlQuery, key);
+};
+using Query =
+    std::variant<GetQuery, ScanQuery, RangeQuery, HistoryQuery, LeaseQuery, QuotaQuery, TtlQuery>;
 
 struct Item {
     SharedBytes key;
@@ -73,6 +79,16 @@ struct GetAnswer {
     std::optional<Item> item;  // its key is left empty; nullopt: not found
     LogIndex as_of = {};       // 0: what is applied
     RAFTBUS_FIELDS(GetAnswer, item, as_of);
+};
+struct KeyTtl {
+    std::uint64_t ttl_ms = 0;  // until the key or its lease expires; 0: the key does not expire
+    std::uint64_t lease = 0;   // 0: none
+    RAFTBUS_FIELDS(KeyTtl, ttl_ms, lease);
+};
+struct TtlAnswer {
+    GetAnswer get;
+    KeyTtl ttl;
+    RAFTBUS_FIELDS(TtlAnswer, get, ttl);
 };
 struct ScanAnswer {
     std::vector<Item> items;
@@ -162,7 +178,7 @@ struct Unfinished {
 };
 using Answer =
     std::variant<GetAnswer, ScanAnswer, NoAnswer, LaterAnswer, AskAgain, CountAnswer, HistoryAnswer,
-                 OutOfReach, LeaseAnswer, QuotaAnswer, RevisionTooLarge, Unfinished>;
+                 OutOfReach, LeaseAnswer, QuotaAnswer, RevisionTooLarge, Unfinished, TtlAnswer>;
 
 // gateway -> state machine: answer these queries once `at` is applied.
 struct ReadState {

@@ -44,7 +44,7 @@ inline constexpr std::uint32_t kKnowsTraceContext = 7;
 // ranges, count and append.
 inline constexpr std::uint32_t kKnowsLeases = 8;
 // From this version on, the state machine bounds what a command causes and stores refusals as
-// codes.
+// codes, and transactions can read and keep the TTL of a key.
 inline constexpr std::uint32_t kKnowsBounds = 9;
 
 // "1", or "1..2".

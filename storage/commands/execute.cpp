@@ -57,6 +57,14 @@ bool holds(const Command& command, const std::optional<KvFound>& found) {
     return true;
 }
 
+// The oldest cluster version that executes the command. In an older one the command has no effect.
+std::uint32_t version_for(const Command& command) {
+    if (command.kind == CommandKind::transaction)
+        return read_transaction(command.value).value().uses_ttl_fields() ? kKnowsBounds : 0;
+    if (restores_lease(command)) return kKnowsBounds;
+    return command.kind >= CommandKind::lease ? kKnowsLeases : 0;
+}
+
 // This many commands are read before the first of them is carried out: their keys are anywhere in
 // memory, and one wait for all of it is much shorter than one for each.
 constexpr std::uint64_t kReadAhead = 16;
@@ -218,9 +226,7 @@ private:
                 return pass_over(*std::move(denied), index, work);
         }
         if (!running_ && command.if_value && !fetch_for(command)) return std::nullopt;
-        if (command.kind >= CommandKind::lease && parts_.version < kKnowsLeases)
-            return pass_over(ConditionFailed{}, index, work);
-        if (restores_lease(command) && parts_.version < kKnowsBounds)
+        if (!running_ && parts_.version < kKnowsBounds && parts_.version < version_for(command))
             return pass_over(ConditionFailed{}, index, work);
         if (command.kind <= CommandKind::erase && !keys_.ready(command.key, work))
             return std::nullopt;

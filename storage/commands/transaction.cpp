@@ -13,14 +13,22 @@ namespace {
 // ---- bytes: [items_max, bytes_max, [condition, ...], [step, ...], [step, ...]], where a condition
 // is [key, value or nil, revision or nil, present or nil], and a step [kind, key, value, ttl_ms,
 // end or nil, limit, keys_only]. Only where they are used, there follow: `alone`; unchanged_since,
-// count and lease, each or nil; lease, by, previous, sequence and reverse.
+// count and lease, each or nil; lease, by, previous, sequence and reverse; after those,
+// keep_ttl and with_ttl.
 constexpr std::uint64_t kTransactionFields = 5, kConditionFields = 4, kStepFields = 7;
-constexpr std::uint64_t kLongConditionFields = 7, kLongStepFields = 12;
+constexpr std::uint64_t kLongConditionFields = 7, kLongStepFields = 12, kTtlStepFields = 14;
 
 bool tests_one_thing(const TransactionCondition& c) {
     return c.value.has_value() + c.revision.has_value() + c.present.has_value() +
                c.unchanged_since.has_value() + c.count.has_value() + c.lease.has_value() ==
            1;
+}
+
+// True if the step has exactly one of the two fields, and its kind and other fields allow that one.
+bool has_valid_ttl_field(const TransactionStep& step) {
+    if (step.with_ttl) return step.kind == StepKind::get && !step.keep_ttl;
+    return step.keep_ttl && step.kind == StepKind::set && !step.ttl_ms && !step.lease &&
+           !step.sequence;
 }
 
 class Writer {
@@ -54,8 +62,9 @@ public:
         put(condition.lease);
     }
     void put(const TransactionStep& step) {
-        const bool more = step.lease || step.by || step.previous || step.sequence || step.reverse;
-        array(more ? kLongStepFields : kStepFields);
+        const bool more = step.lease || step.by || step.previous || step.sequence || step.reverse ||
+                          step.uses_ttl_field();
+        array(step.uses_ttl_field() ? kTtlStepFields : more ? kLongStepFields : kStepFields);
         put(static_cast<std::uint64_t>(step.kind));
         put(step.key);
         put(step.value);
@@ -69,6 +78,9 @@ public:
         put(step.previous);
         put(step.sequence);
         put(step.reverse);
+        if (!step.uses_ttl_field()) return;
+        put(step.keep_ttl);
+        put(step.with_ttl);
     }
     template <class T>
     void put(const std::vector<T>& all) {
@@ -133,11 +145,14 @@ public:
             !get(step.end) || !get(step.limit) || !get(step.keys_only))
             return false;
         if (size == kStepFields) return true;
-        if (size != kLongStepFields || !get(step.lease) || !get(by)) return false;
+        if (size != kLongStepFields && size != kTtlStepFields) return false;
+        if (!get(step.lease) || !get(by)) return false;
         step.by = static_cast<std::int64_t>(by);
         return get(step.previous) && get(step.sequence) && get(step.reverse) &&
                !(step.lease && step.ttl_ms) &&
-               (step.kind == StepKind::set || (!step.lease && !step.sequence));
+               (step.kind == StepKind::set || (!step.lease && !step.sequence)) &&
+               (size == kLongStepFields ||
+                (get(step.keep_ttl) && get(step.with_ttl) && has_valid_ttl_field(step)));
     }
     template <class T>
     bool get(std::vector<T>& all) {
@@ -160,6 +175,11 @@ std::string sequence_key(std::string_view key, std::uint64_t revision) {
     static_assert(kIndexEnd <= 10'000'000'000'000'000, "every revision fits into the digits");
     const std::string digits = std::to_string(revision);
     return std::string(key).append(client::kSequenceDigits - digits.size(), '0') + digits;
+}
+
+bool Transaction::uses_ttl_fields() const {
+    return std::ranges::any_of(then, &TransactionStep::uses_ttl_field) ||
+           std::ranges::any_of(otherwise, &TransactionStep::uses_ttl_field);
 }
 
 void append_transaction(std::string& out, const Transaction& transaction) {

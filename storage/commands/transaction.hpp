@@ -47,8 +47,12 @@ struct TransactionStep {
     bool previous = false;    // set, erase: the result tells what the key held
     bool sequence = false;    // set: see sequence_key()
     bool reverse = false;     // scan
+    // Since kKnowsBounds:
+    bool keep_ttl = false;  // set: the key keeps its expiry time or its lease
+    bool with_ttl = false;  // get: the result has the key's remaining time and its lease
     bool operator==(const TransactionStep&) const = default;
 
+    bool uses_ttl_field() const { return keep_ttl || with_ttl; }
     bool on_range() const {
         return kind == StepKind::scan || kind == StepKind::erase_range || kind == StepKind::count;
     }
@@ -72,6 +76,9 @@ struct Transaction {
     // with ConditionFailed.
     bool alone = false;
     bool operator==(const Transaction&) const = default;
+
+    // True if a step of either branch needs kKnowsBounds.
+    bool uses_ttl_fields() const;
 };
 
 void append_transaction(std::string& out, const Transaction& transaction);

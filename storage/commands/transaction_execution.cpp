@@ -7,6 +7,7 @@
 
 #include "messages/crc32c.hpp"
 #include "storage/commands/transaction_plan.hpp"
+#include "storage/parts/key_ttl.hpp"
 
 namespace raftbus {
 namespace {
@@ -154,7 +155,7 @@ private:
             step.previous || step.kind == StepKind::get || step.kind >= StepKind::increment;
         if ((needs_value && !fetch_for(step)) || (!step.reads() && !keys_.ready(step.key, work)))
             return false;
-        const bool looks = needs_value || step.kind == StepKind::erase;
+        const bool looks = needs_value || step.kind == StepKind::erase || step.keep_ttl;
         const std::optional<KvFound> found = looks ? target_.find(step.key) : std::nullopt;
         CHECK(!needs_value || !found || !found->unread, "it was fetched");
         if (needs_value && found) work.spend(found->value.size() / Work::kBytes);
@@ -162,11 +163,13 @@ private:
         const client::Previous previous{step.previous, found ? found->value : "",
                                         found ? found->revision : 0};
         if (step.kind == StepKind::get) {
-            reply_->got(found ? std::optional(found->value) : std::nullopt, previous.revision);
+            reply_->got(found ? std::optional(found->value) : std::nullopt, previous.revision,
+                        step.with_ttl ? std::optional(ttl_of(step.key, found)) : std::nullopt);
         } else if (step.kind == StepKind::set) {
             reply_->set(revision_, previous, step.sequence ? step.key : "");
             keys_.set(step.key, step.value, crc32c(step.value),
-                      {keys_.expiry_after(step.ttl_ms), step.lease});
+                      step.keep_ttl ? lifetime_of(step.key, found)
+                                    : Lifetime{keys_.expiry_after(step.ttl_ms), step.lease});
         } else if (step.kind == StepKind::erase) {
             reply_->erased(revision_, found.has_value(), previous);
             erase(step, found);
@@ -174,6 +177,14 @@ private:
             modify(step, found);
         }
         return true;
+    }
+
+    Lifetime lifetime_of(std::string_view key, const std::optional<KvFound>& found) const {
+        return {found ? found->expires_at : WallTime(), keys_.parts.leases.of(key)};
+    }
+    KeyTtl ttl_of(std::string_view key, const std::optional<KvFound>& found) const {
+        return key_ttl(key, found ? found->expires_at : WallTime(), keys_.parts.leases,
+                       keys_.parts.progress.clock);
     }
 
     bool fetch_for(const TransactionStep& step) {
@@ -204,8 +215,7 @@ private:
             value.append(old.value_or("")).append(step.value);
             reply_->appended(revision_, value.size());
         }
-        keys_.set(step.key, value, crc32c(value),
-                  {found ? found->expires_at : WallTime(), keys_.parts.leases.of(step.key)});
+        keys_.set(step.key, value, crc32c(value), lifetime_of(step.key, found));
         note_computed(step.key, value);
     }
 

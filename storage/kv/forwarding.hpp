@@ -33,6 +33,9 @@ public:
     const KvParts& parts() const override { return state_->parts(); }
     Past& past() override { return state_->past(); }
     std::optional<Item> get(std::string_view key) override { return state_->get(key); }
+    WallTime expiry_of(std::string_view key, Work& work) override {
+        return state_->expiry_of(key, work);
+    }
     ScanAnswer scan(const ScanQuery& query) override { return state_->scan(query); }
     void expect(std::span<const std::string_view> keys) override { state_->expect(keys); }
     LargeValues& values() override { return state_->values(); }

@@ -133,6 +133,11 @@ std::optional<Item> KvLayers::get_some(std::string_view key, Work& work) {
     return Item{{}, answers_.copy(found->value), found->revision};
 }
 
+WallTime KvLayers::expiry_of(std::string_view key, Work& work) {
+    if (const ValueRef* large = values_.index().find(key)) return large->expires_at;
+    return find_small(key, work).value_or(KvFound()).expires_at;
+}
+
 ScanAnswer KvLayers::scan(const ScanQuery& query) {
     for (;;) {
         Work unlimited;

@@ -108,6 +108,7 @@ public:
     Past& past() override { return parts_.past; }
     std::optional<Item> get(std::string_view key) override;
     std::optional<Item> get_some(std::string_view key, Work& work) override;
+    WallTime expiry_of(std::string_view key, Work& work) override;
     ScanAnswer scan(const ScanQuery& query) override;
     std::optional<ScanAnswer> scan_some(const ScanQuery& query, Work& work) override {
         return step(query, /*in_parts=*/false, work);

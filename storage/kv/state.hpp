@@ -81,6 +81,8 @@ public:
     virtual std::optional<Item> get(std::string_view key) = 0;
     // The same, without waiting for the disk for a large value: see values().
     virtual std::optional<Item> get_some(std::string_view key, Work&) { return get(key); }
+    // When the key's own TTL ends; 0 if the key is absent, permanent, or attached to a lease.
+    virtual WallTime expiry_of(std::string_view key, Work& work) = 0;
     virtual ScanAnswer scan(const ScanQuery& query) = 0;
     // The same, as far as the work reaches: it may end early, with at least one item, and say
     // `more`. Nullopt: not done yet; ask again, which takes less work.

@@ -74,7 +74,11 @@ std::string reply_of(const nlohmann::json& vector) {
         if (reply.at("found"))
             answer.item =
                 Item{{}, SharedBytes::own(from_hex(reply.at("value_hex"))), reply.at("revision")};
-        append_reply(bytes, head, GetReply{answer, std::nullopt, LogIndex(reply.at("at"))});
+        const GetReply get{answer, std::nullopt, LogIndex(reply.at("at"))};
+        if (reply.contains("ttl_ms"))
+            append_reply(bytes, head, TtlReply{get, {reply.at("ttl_ms"), reply.at("lease")}});
+        else
+            append_reply(bytes, head, get);
     } else if (kind == "scan") {
         ScanAnswer answer{{}, reply.at("more")};
         for (const auto& item : reply.at("items_hex"))

@@ -56,6 +56,27 @@ TEST(StoredOutcomes, Version8KeepsItsTextAndLaterVersionsStoreNumbers) {
 
 // ---- transactions
 
+TEST(KeepTtl, KeepsTheExpiryTimeAndHasNoEffectInVersion8) {
+    const Transaction edit =
+        steps({{.kind = StepKind::set, .key = "k", .value = "new", .keep_ttl = true},
+               {.kind = StepKind::get, .key = "k", .with_ttl = true}});
+    Replica replica({}, kKnowsLeases);
+    replica.tick(1'000);
+    replica.run(testing::ttl(5'000, set("k", "old")));
+    EXPECT_TRUE(replica.run(edit) == CommandOutcome(ConditionFailed{}));
+    EXPECT_EQ(replica->get("k")->value.view(), "old");
+
+    replica.configure(kKnowsBounds);
+    replica.restart();
+    replica.tick(3'000);
+    const Value reply = unpack(std::get<Transacted>(replica.run(edit)).reply.view()).value();
+    EXPECT_EQ(reply["results"][1]["ttl_ms"].number(), 3'000u);
+    replica.tick(5'999);
+    EXPECT_EQ(replica->get("k")->value.view(), "new");
+    replica.tick(6'000);
+    EXPECT_FALSE(replica->get("k"));
+}
+
 TEST(Appends, TakeMemoryForTheValueAndNotForEachStep) {
     Replica replica;
     const std::string value(100'000, 'j');

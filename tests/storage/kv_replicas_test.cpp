@@ -103,6 +103,8 @@ private:
         if (step.on_range() && random_.below(2) == 0) step.end = some_key();
         if (step.kind == StepKind::set || step.kind == StepKind::append) step.value = some_value();
         if (step.kind == StepKind::set && random_.below(2) == 0) step.lease = some_id();
+        if (step.kind == StepKind::set && !step.lease) step.keep_ttl = random_.below(2) == 0;
+        if (step.kind == StepKind::get) step.with_ttl = random_.below(2) == 0;
         if (step.kind == StepKind::scan || step.kind == StepKind::append)
             step.limit = 1 + random_.below(100);
         if (step.kind == StepKind::scan) step.reverse = random_.below(2) == 0;
