@@ -76,6 +76,7 @@ Verb mirror_verb();
 Verb node_verb();
 Verb set_verb();
 Verb get_verb();
+Verb ttl_verb();
 Verb delete_verb();
 Verb no_op_verb();
 Verb txn_verb();

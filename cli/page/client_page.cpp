@@ -2,6 +2,7 @@
 #include "cli/page/client_page.hpp"
 
 #include "client/watch_feed.hpp"
+#include "messages/client/needed_version.hpp"
 
 namespace raftbus::cli::page {
 namespace {
@@ -41,9 +42,10 @@ Value ClientPage::call(const Value& request) {
     if (!reads && !writes_)
         throw Failure(Exit::refused, "the web UI is read-only", "run raftbus page --write");
     Value::Map fields;
-    for (const char* name :
-         {"op", "key", "value", "if_revision", "prefix", "limit", "keys_only", "node"})
+    for (const char* name : {"op", "key", "value", "if_revision", "prefix", "limit", "keys_only",
+                             "node", "with_ttl", "keep_ttl"})
         if (!request[name].empty()) fields.emplace_back(name, request[name]);
+    if (!reads) client::add_needed_version(fields);  // the editor copes with a GET without a TTL
     return client_
         .call(fields, reads           ? Effect::reads
                       : changes_a_key ? Effect::writes_once

@@ -48,12 +48,15 @@ class Archives(WithClusters):
         self.done(old, "SET", key="timed", value="v", ttl_ms=HOUR_MS)
         quotas = self.done(old, "QUOTAS")["quotas"]
         time.sleep(0.02)  # this much of the key's time to live is used up
+        for key in "leased", "timed":
+            self.done(old, "SET", key=key, value="edited", keep_ttl=True)
         self.done(old, "SET", key="last", value="v")
         before_stop = moment()
         self.stop(old)
         self.assertIn("\tlast\n", next((self.home / "audit").glob("*.tsv")).read_text())
         self.assertIn("the archive ends with revision", self.restore(new, "--until", before_stop))
         self.assertEqual(set(self.contents(new)), {b"first", b"leased", b"timed", b"last"})
+        self.assertEqual(self.contents(new)[b"timed"], b"edited")
         self.assertEqual(self.leases(new), {kept: (HOUR_MS, 1)})
         self.assertLessEqual(self.ttls(new)["timed"], HOUR_MS - 20)
         self.assertEqual(self.done(new, "QUOTAS")["quotas"], quotas)

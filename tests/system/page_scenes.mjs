@@ -68,13 +68,13 @@ async function keys() {
     await sees("#after", "ff 00");
     await press("Confirm");
   };
-  raftbus("set", markup, "theirs");
+  raftbus("set", markup, "theirs", "--ttl", "1h");
   await setBytes();
   await sees("#notice", "somebody else");
   await press("Open");
   await sees("#revision", ", 6 bytes");
   await setBytes();
-  await sees("#revision", ", 2 bytes");
+  await sees("#revision", ", 2 bytes, expires in");
   assert.equal(raftbus("get", markup), "\xff\0");
   await press("History");
   await sees("#changes", /ff 00.*theirs.*890}.*<b id/);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// get, scan, count: the reads.
+// get, ttl, scan, count: the reads.
 #include <fmt/format.h>
 
 #include "cli/commands/data/requests.hpp"
@@ -7,17 +7,34 @@
 #include "cli/trace/traced_request.hpp"
 #include "cli/verb.hpp"
 #include "client/display.hpp"
+#include "messages/client/needed_version.hpp"
 
 namespace raftbus::cli {
 namespace {
 
 constexpr std::uint64_t kScanLimit = 1000;
 
-const OptionSpec kMinRevision{
-    .name = "min-revision", .value = "N", .help = "only keys that were last written at or after N"};
+const OptionSpec kMinRevision{.name = "min-revision",
+                              .value = "N",
+                              .help = "select keys last written at or after revision N"};
 const OptionSpec kMaxRevision{.name = "max-revision",
                               .value = "N",
-                              .help = "only keys that were last written at or before N"};
+                              .help = "select keys last written at or before revision N"};
+
+// Copies the reply's TTL fields. A node of an older release sends none, and the record then has
+// none either, because null would mean that the key does not expire.
+Value::Map with_ttl_of(const Reply& reply, Value::Map record) {
+    for (const auto& field : std::get<Value::Map>(reply.body.data))
+        if (field.first == "ttl_ms" || field.first == "lease") record.push_back(field);
+    return record;
+}
+
+Exit not_found(const Session& session, const std::string& key) {
+    if (session.output.format == Format::json)
+        print_record(session.output, {{"key", Blob{key}}, {"found", false}}, "");
+    session.output.note(fmt::format("key {} not found", in_quotes(key)));
+    return Exit::answered_no;
+}
 
 // In the shell a newline ends every answer, even on a pipe.
 void print_value(const Session& session, const std::string& key, const Reply& reply) {
@@ -33,10 +50,10 @@ void print_value(const Session& session, const std::string& key, const Reply& re
             return;
         default:
             print_record(output,
-                         {{"key", Blob{key}},
-                          {"found", true},
-                          {"value", value},
-                          {"revision", reply.body["revision"]}},
+                         with_ttl_of(reply, {{"key", Blob{key}},
+                                             {"found", true},
+                                             {"value", value},
+                                             {"revision", reply.body["revision"]}}),
                          "");
     }
 }
@@ -45,18 +62,34 @@ Exit run_get(Session& session) {
     const std::string& key = session.options.words[0];
     Value::Map request{{"op", "GET"}, {"key", Blob{key}}};
     add_view(request, session.options);
+    if (session.output.format == Format::json && !session.options.given("at"))
+        request.emplace_back("with_ttl", true);
     const Reply reply = session.options.on("trace")
                             ? traced_request(session, std::move(request), Effect::reads)
                             : session.client->call(std::move(request), Effect::reads);
     succeeded(reply);
-    if (!reply.body["found"].is_true()) {
-        if (session.output.format == Format::json) {
-            print_record(session.output, {{"key", Blob{key}}, {"found", false}}, "");
-        }
-        session.output.note(fmt::format("key {} not found", in_quotes(key)));
-        return Exit::answered_no;
-    }
+    if (!reply.body["found"].is_true()) return not_found(session, key);
     if (!session.options.on("trace")) print_value(session, key, reply);
+    return Exit::done;
+}
+
+// "59.874s", which --ttl accepts, followed by the lease if there is one.
+std::string ttl_text(const Value& reply) {
+    const std::uint64_t ms = reply["ttl_ms"].number(), lease = reply["lease"].number();
+    if (ms == 0) return "no expiry";
+    return fmt::format("{}.{:03}s{}", ms / 1000, ms % 1000,
+                       lease ? fmt::format(" lease {}", lease) : "");
+}
+
+Exit run_ttl(Session& session) {
+    const std::string& key = session.options.words[0];
+    Value::Map request{{"op", "GET"}, {"key", Blob{key}}, {"with_ttl", true}};
+    add_view(request, session.options);
+    client::add_needed_version(request);
+    const Reply reply = succeeded(session.client->call(std::move(request), Effect::reads));
+    if (!reply.body["found"].is_true()) return not_found(session, key);
+    print_record(session.output, with_ttl_of(reply, {{"key", Blob{key}}, {"found", true}}),
+                 ttl_text(reply.body));
     return Exit::done;
 }
 
@@ -129,24 +162,44 @@ Verb get_verb() {
     return {.name = "get",
             .group = "Data",
             .synopsis = "KEY",
-            .summary = "read a value",
+            .summary = "print the value of a key",
             .details =
-                "Prints the value's bytes unchanged, with a newline only on a terminal. -o text "
-                "escapes what is not printable.\n"
-                "Exit 1: the key does not exist.",
-            .options = {kConsistency,
-                        kAt,
-                        {.name = "trace",
-                         .value = "",
-                         .help = "show the path of the read through all actors and nodes"}},
+                "Prints the bytes of the value unchanged, and adds a newline only on a terminal. "
+                "With -o text, unprintable bytes are escaped. With -o json, the output also has "
+                "the revision and, unless --at is given, the remaining time to live and the "
+                "lease.\n"
+                "Exit code 1: the key does not exist.",
+            .options = {kConsistency, kAt, kTrace},
             .examples = {{{"raftbus get colour", "print the value"},
-                          {"raftbus get colour -o json", "the value with its revision"},
+                          {"raftbus get colour -o json",
+                           "print the value with its revision, time to live and lease"},
                           {"raftbus get colour --consistency local -e :7248",
-                           "read from one node, without asking the others"}}},
+                           "read from one node, which may return a stale value"}}},
             .words_min = 1,
             .words_max = 1,
             .words = Words::keys,
             .run = run_get};
+}
+
+Verb ttl_verb() {
+    return {.name = "ttl",
+            .group = "Data",
+            .synopsis = "KEY",
+            .summary = "print the remaining time to live (TTL) and the lease of a key",
+            .details =
+                "Prints the remaining time in seconds, or \"no expiry\". For a key that is "
+                "attached to a lease, prints the lease's remaining time and its ID. With -o json, "
+                "the fields ttl_ms and lease are null if they do not apply.\n"
+                "Exit code 1: the key does not exist.",
+            .options = {kConsistency},
+            .examples = {{{"raftbus ttl lock", "print the time until the key expires"},
+                          {"raftbus ttl lock -o json", "print the time in milliseconds, as JSON"},
+                          {"raftbus ttl lock --consistency local",
+                           "read from one node, which may miss a recent renewal"}}},
+            .words_min = 1,
+            .words_max = 1,
+            .words = Words::keys,
+            .run = run_ttl};
 }
 
 Verb scan_verb() {
@@ -155,23 +208,23 @@ Verb scan_verb() {
             .synopsis = "[PREFIX]",
             .summary = "list keys in order",
             .details =
-                "Without PREFIX or a range, lists all keys. Text output has one line per key: key, "
-                "tab, value. All keys are read as of one revision, however many there are.",
-            .options = {kStart,
-                        kEnd,
-                        {.name = "limit",
-                         .value = "N",
-                         .help = "maximum number of keys (default 1000)"},
-                        {.name = "keys-only", .value = "", .help = "leave out the values"},
-                        {.name = "reverse", .value = "", .help = "begin with the last key"},
-                        kMinRevision,
-                        kMaxRevision,
-                        kAt,
-                        kConsistency},
-            .examples = {{{"raftbus scan user/", "all keys that begin with user/"},
+                "Without PREFIX or a range, lists all keys. Text output has one line per key, with "
+                "a tab between the key and the value. All keys are read at the same revision, "
+                "even if the scan needs several requests.",
+            .options =
+                {kStart,
+                 kEnd,
+                 {.name = "limit", .value = "N", .help = "maximum number of keys (default 1000)"},
+                 {.name = "keys-only", .value = "", .help = "print the keys without their values"},
+                 {.name = "reverse", .value = "", .help = "list the keys in descending order"},
+                 kMinRevision,
+                 kMaxRevision,
+                 kAt,
+                 kConsistency},
+            .examples = {{{"raftbus scan user/", "list all keys with the prefix user/"},
                           {"raftbus scan --start a --end n --limit 10",
-                           "the first ten keys of a range"},
-                          {"raftbus scan -o json | jq '.[].key'", "the keys, in a script"}}},
+                           "list the first ten keys of a range"},
+                          {"raftbus scan -o json | jq '.[].key'", "extract the keys in a script"}}},
             .words_max = 1,
             .words = Words::keys,
             .run = run_scan};
@@ -183,13 +236,13 @@ Verb count_verb() {
             .synopsis = "[PREFIX]",
             .summary = "count keys",
             .details =
-                "Without PREFIX or a range, counts all keys. The count is exact as of one "
-                "revision, and does not block writes.",
+                "Without PREFIX or a range, counts all keys. The count is exact at one revision, "
+                "and counting does not block writes.",
             .options = {kStart, kEnd, kMinRevision, kMaxRevision, kAt, kConsistency},
-            .examples = {{{"raftbus count user/", "count the keys that begin with user/"},
+            .examples = {{{"raftbus count user/", "count the keys with the prefix user/"},
                           {"raftbus count --min-revision 1044",
                            "count the keys written since revision 1044"},
-                          {"raftbus count jobs/ --at 1043", "count the keys as of revision 1043"}}},
+                          {"raftbus count jobs/ --at 1043", "count the keys at revision 1043"}}},
             .words_max = 1,
             .words = Words::keys,
             .run = run_count};

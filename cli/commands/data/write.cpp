@@ -10,6 +10,7 @@
 #include "cli/progress.hpp"
 #include "cli/verb.hpp"
 #include "client/display.hpp"
+#include "messages/client/needed_version.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -68,11 +69,17 @@ Value::Map write_request(const char* op, const Options& options) {
 
 Exit run_set(Session& session) {
     const Options& options = session.options;
+    if (options.on("keep-ttl") &&
+        (options.given("ttl") || options.given("lease") || options.on("sequence")))
+        throw Failure(Exit::refused, "--keep-ttl cannot be used with --ttl, --lease or --sequence",
+                      "--keep-ttl keeps the time to live or lease that an existing key has");
     Value::Map request = write_request("SET", options);
     request.emplace_back("value", Blob{value_from(options.words[1])});
     if (const Setting* ttl = options.find("ttl")) request.emplace_back("ttl_ms", ttl_from(*ttl));
     if (const auto lease = options.number("lease")) request.emplace_back("lease", *lease);
     if (options.on("sequence")) request.emplace_back("sequence", true);
+    if (options.on("keep-ttl")) request.emplace_back("keep_ttl", true);
+    client::add_needed_version(request);
     const Value reply = write(session, std::move(request));
     print_written(session, reply,
                   options.on("sequence") ? " key " + escaped(reply["key"].text()) : "");
@@ -180,6 +187,9 @@ Verb set_verb() {
                     {.name = "lease",
                      .value = "ID",
                      .help = "attach the key to this lease (see raftbus lease)"},
+                    {.name = "keep-ttl",
+                     .value = "",
+                     .help = "keep the key's time to live or lease, which set otherwise removes"},
                     {.name = "sequence",
                      .value = "",
                      .help = "append the 16-digit revision to KEY, and print the resulting key"},

@@ -33,10 +33,20 @@ function dataOf(text, form) {
   return decoded.includes("\ufffd") ? data : decoded;
 }
 
+// `ttl_ms` is null for a permanent key, and undefined if the node is too old to report it.
+function expiryOf({ ttl_ms, lease }) {
+  return ttl_ms ? `, expires in ${figure(Math.ceil(ttl_ms / 1000))} s${lease ? ` with lease ${lease}` : ""}` : "";
+}
+
+function effectOnExpiry({ found, ttl_ms, lease }) {
+  if (found && ttl_ms === undefined) return "If the key has a time to live or a lease, this edit removes it. Upgrade the cluster to keep it.";
+  return lease ? `The key stays attached to lease ${lease}.` : ttl_ms ? "The key keeps its time to live." : "";
+}
+
 class KeyBrowser {
   #call;
   #asked;   // the newest GET
-  #opened;  // {key, value, revision}
+  #opened;  // the key, and the reply to its GET
   #draft;   // the value before the last typing; showing it in another form does not change it
   #form = "text";
 
@@ -63,13 +73,13 @@ class KeyBrowser {
   }
 
   async #open(key) {
-    const asked = this.#asked = this.#call({ op: "GET", key }), { found, value, revision } = await asked;
+    const asked = this.#asked = this.#call({ op: "GET", key, with_ttl: true }), reply = await asked;
     if (asked !== this.#asked) return;
-    this.#opened = { key, value, revision };
+    const { found, value, revision } = this.#opened = { ...reply, key };
     $("key").value = labelOf(key);
     $("editor").hidden = false;
     $("delete").disabled = !found;
-    show("revision", found ? `revision ${revision}, ${figure(bytesOf(value).length)} bytes` : "there is no such key");
+    show("revision", found ? `revision ${revision}, ${figure(bytesOf(value).length)} bytes${expiryOf(reply)}` : "there is no such key");
     show("changes");
     this.#showAs(isText(value ?? "") ? "text" : "hex", value ?? "");
   }
@@ -87,13 +97,15 @@ class KeyBrowser {
   }
 
   #propose(op, value) {
-    const { key, value: before, revision } = this.#opened;
+    const { key, value: before, revision, ttl_ms } = this.#opened;
+    const keep_ttl = op === "SET" && ttl_ms ? true : undefined;
     show("question", `${op === "SET" ? "Set" : "Delete"} ${labelOf(key).slice(0, 80)}?`);
+    show("expiry", op === "SET" ? effectOnExpiry(this.#opened) : "");
     show("before", labelOf(before ?? "(no such key)"));
     show("after", labelOf(value ?? "(no such key)"));
     $("confirm").onclick = guarded(async () => {
       $("compare").close();
-      notice(`Done, at revision ${(await this.#call({ op, key, value, if_revision: revision })).revision}.`);
+      notice(`Done, at revision ${(await this.#call({ op, key, value, if_revision: revision, keep_ttl })).revision}.`);
       await Promise.allSettled([this.#open(key), this.search($("prefix").value)]);  // it may not read all
     });
     $("compare").showModal();
