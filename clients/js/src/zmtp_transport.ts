@@ -17,6 +17,8 @@ const GREETING_BYTES = 64;
 const MECHANISM_OFFSET = 12, MECHANISM_END = 32;
 const LONG = 2; // the flag of a frame whose size has 8 bytes
 const FRAME_BYTES_MAX = 1 << 30;
+const HANDSHAKE_BYTES_MAX = 4096; // of one frame, while the peer is not yet authenticated
+const PING_CONTEXT_BYTES_MAX = 16;
 const EMPTY = Buffer.alloc(0);
 const PING = { flags: COMMAND, data: command("PING", Buffer.alloc(2)) };
 
@@ -93,7 +95,7 @@ export class ZmtpTransport implements Transport {
   }
 
   #onData(chunk: Buffer): void {
-    this.#silentMs = 0;
+    if (this.#up) this.#silentMs = 0; // before that, only a completed step counts
     this.#chunks.push(chunk);
     this.#buffered += chunk.length;
     if (this.#buffered < this.#needed) return;
@@ -120,26 +122,28 @@ export class ZmtpTransport implements Transport {
     }
     const handshake = this.#security.handshake();
     for (let step = handshake.next(); !step.done;) {
+      this.#silentMs = 0;
       this.#write({ flags: COMMAND, data: step.value });
-      step = handshake.next((yield* this.#readFrame()).data);
+      step = handshake.next((yield* this.#readFrame(HANDSHAKE_BYTES_MAX)).data);
     }
+    this.#silentMs = 0;
     this.#up = true;
     this.events.up();
     for (;;) {
-      const { flags, data } = this.#security.open(yield* this.#readFrame());
+      const { flags, data } = this.#security.open(yield* this.#readFrame(FRAME_BYTES_MAX));
       if (!(flags & (COMMAND | MORE))) {
         this.events.body(Buffer.from(data)); // a copy, or a kept value would retain its whole chunk
       } else if (flags & COMMAND && isCommand(data, "PING")) {
-        const context = data.subarray(PING.data.length);
+        const context = data.subarray(PING.data.length).subarray(0, PING_CONTEXT_BYTES_MAX);
         this.#write(this.#security.seal({ flags: COMMAND, data: command("PONG", context) }));
       }
     }
   }
 
-  *#readFrame(): Reader<Frame> {
+  *#readFrame(bytesMax: number): Reader<Frame> {
     const [flags] = yield 1;
     const size = flags & LONG ? Number((yield 8).readBigUInt64BE()) : (yield 1)[0];
-    if (size > FRAME_BYTES_MAX) throw new Error("this is not a raftbus node");
+    if (size > bytesMax) throw new Error("this is not a raftbus node");
     return { flags, data: yield size };
   }
 }

@@ -6,6 +6,7 @@ import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
+import { createServer } from "node:net";
 import os from "node:os";
 import nodeTest from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -14,6 +15,7 @@ import { curveKeyPair } from "zeromq";
 import { Client, Op, Txn, When } from "raftbus";
 import { REPEATABLE, SETTLING } from "./node_modules/raftbus/dist/calls.js";
 import { PASSING } from "./node_modules/raftbus/dist/nodes.js";
+import { ZmtpTransport } from "./node_modules/raftbus/dist/zmtp_transport.js";
 
 const SOURCE = new URL("../source/src/", import.meta.url);
 const read = (file) => readFileSync(new URL(file, SOURCE), "utf8");
@@ -164,6 +166,27 @@ test("a worker names a missing key", async () => {
     report(message);
     client.close();`);
   match(`${await once(worker, "message")}`, /^UNREACHABLE.*the key may be missing or wrong/);
+});
+
+test("a worker's transport bounds the size and duration of a handshake", async (_, t) => {
+  const greeting = Buffer.alloc(64);
+  greeting.write("\xff\0\0\0\0\0\0\0\0\x7f\x03\x01NULL", "latin1");
+  // The server announces a command of this size, and then sends it very slowly.
+  for (const [size, reason] of [[1 << 29, /not a raftbus node/], [4000, /does not answer/]]) {
+    const head = Buffer.of(6, 0, 0, 0, 0, 0, 0, 0, 0);
+    head.writeUInt32BE(size, 5);
+    const server = createServer((socket) => {
+      const trickle = setInterval(() => socket.write("x"), 100);
+      socket.on("error", () => {}).on("close", () => clearInterval(trickle)).resume();
+      socket.write(Buffer.concat([greeting, head]));
+    }).listen(`${process.cwd()}/slow-${size}`);
+    t.after(() => server.close());
+    await once(server, "listening");
+    match(await new Promise((down) => {
+      const transport = new ZmtpTransport(`ipc://${server.address()}`, undefined, { down });
+      t.after(() => transport.close());
+    }), reason);
+  }
 });
 
 test("no module imports itself through others", () => {
