@@ -82,10 +82,18 @@ void raftbus_close(raftbus_client* client);
 raftbus_code raftbus_set(raftbus_client* client, const void* key, size_t key_size,
                          const void* value, size_t value_size, uint64_t* revision,
                          raftbus_error* error);
+/* As raftbus_set, but the key keeps its TTL or lease. */
+raftbus_code raftbus_set_keep_ttl(raftbus_client* client, const void* key, size_t key_size,
+                                  const void* value, size_t value_size, uint64_t* revision,
+                                  raftbus_error* error);
 /* Reads a key into `buffer`, and adds no zero. `*size` is the value's whole size: if it is above
  * `capacity`, only that many bytes were copied. `*revision` is 0 if the key is absent. */
 raftbus_code raftbus_get(raftbus_client* client, const void* key, size_t key_size, void* buffer,
                          size_t capacity, size_t* size, uint64_t* revision, raftbus_error* error);
+/* Reads how long a key still lives. `*found` is 0 if the key is absent. `*ttl_ms` is 0 if the key
+ * does not expire, and `*lease` is 0 if it has no lease. `lease` may be NULL. */
+raftbus_code raftbus_ttl(raftbus_client* client, const void* key, size_t key_size, int* found,
+                         uint64_t* ttl_ms, uint64_t* lease, raftbus_error* error);
 /* Deletes a key. It succeeds if the key is absent, too. `revision` may be NULL. */
 raftbus_code raftbus_delete(raftbus_client* client, const void* key, size_t key_size,
                             uint64_t* revision, raftbus_error* error);

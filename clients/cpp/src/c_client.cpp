@@ -248,6 +248,18 @@ raftbus_code raftbus_set(raftbus_client* client, const void* key, size_t key_siz
     });
 }
 
+raftbus_code raftbus_set_keep_ttl(raftbus_client* client, const void* key, size_t key_size,
+                                  const void* value, size_t value_size, uint64_t* revision,
+                                  raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        auto call = cluster.set_keep_ttl(c::view(key, key_size, "key"),
+                                         c::view(value, value_size, "value"));
+        const raftbus::Revision written = std::move(call).wait().value();
+        if (revision != nullptr) *revision = written;
+    });
+}
+
 raftbus_code raftbus_get(raftbus_client* client, const void* key, size_t key_size, void* buffer,
                          size_t capacity, size_t* size, uint64_t* revision, raftbus_error* error) {
     return c::guarded(error, [&] {
@@ -259,6 +271,19 @@ raftbus_code raftbus_get(raftbus_client* client, const void* key, size_t key_siz
         item->value.copy(static_cast<char*>(buffer), capacity);
         *size = item->value.size();
         *revision = item->revision;
+    });
+}
+
+raftbus_code raftbus_ttl(raftbus_client* client, const void* key, size_t key_size, int* found,
+                         uint64_t* ttl_ms, uint64_t* lease, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(found, "found") = 0;
+        c::given(ttl_ms, "ttl_ms") = 0;
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        const auto lifetime = cluster.ttl(c::view(key, key_size, "key")).wait().value();
+        *found = lifetime.has_value();
+        if (lifetime && lifetime->ttl) *ttl_ms = static_cast<uint64_t>(lifetime->ttl->count());
+        if (lease != nullptr) *lease = lifetime ? lifetime->lease : 0;
     });
 }
 

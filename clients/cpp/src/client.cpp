@@ -6,6 +6,7 @@
 #include "client/endpoints.hpp"
 #include "client/user_files.hpp"
 #include "clients/cpp/src/activities.hpp"
+#include "messages/client/needed_version.hpp"
 
 namespace raftbus::v1 {
 namespace detail {
@@ -62,6 +63,12 @@ Request read_request(const Engine& engine, Body&& body, const ReadOptions& optio
         body.add_value("consistency", to_value(options.consistency));
     if (options.at != 0) body.add("at", options.at);
     return {Request::Kind::read, std::move(body), engine.time_for(options.timeout)};
+}
+
+Request with_ttl_field(Request request, std::string_view name) {
+    request.body.add_value(name, true);
+    request.body.add("needs_version", client::kTtlFieldsVersion);
+    return request;
 }
 
 // A step of a transaction has the fields of the same op as a request.
@@ -130,6 +137,12 @@ Call<std::optional<KeyValue>> Client::get(std::string_view key, const ReadOption
                         });
 }
 
+Call<std::optional<Lifetime>> Client::ttl(std::string_view key, const ReadOptions& options) const {
+    detail::Request get = detail::read_request(*engine_, detail::body_of("GET", key), options);
+    return detail::call(engine_, detail::with_ttl_field(std::move(get), "with_ttl"),
+                        detail::read_lifetime);
+}
+
 Call<History> Client::history(std::string_view key, std::uint64_t limit, Timeout timeout) const {
     Value::Map fields{{"op", "HISTORY"}, {"key", detail::blob(key)}, {"limit", limit}};
     return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
@@ -139,6 +152,13 @@ Call<History> Client::history(std::string_view key, std::uint64_t limit, Timeout
 Call<Revision> Client::set(std::string_view key, std::string_view value,
                            const WriteOptions& options) const {
     return detail::set(engine_, key, value, options);
+}
+
+Call<Revision> Client::set_keep_ttl(std::string_view key, std::string_view value,
+                                    const WriteOptions& options) const {
+    detail::Request request = detail::set_request(*engine_, key, value, options);
+    return detail::call(engine_, detail::with_ttl_field(std::move(request), "keep_ttl"),
+                        detail::read_revision);
 }
 
 Call<Written> Client::swap(std::string_view key, std::string_view value,
@@ -186,6 +206,7 @@ Call<Revision> Client::noop(Timeout timeout) const {
 Call<TxnResult> Client::txn(const Txn& txn, Timeout timeout) const {
     Value::Map fields{
         {"op", "TXN"}, {"if", txn.conditions}, {"then", txn.if_so}, {"else", txn.if_not}};
+    client::add_needed_version(fields);
     return detail::call(
         engine_, {std::move(fields), engine_->time_for(timeout)},
         [txn = txn](const detail::Reply& reply) { return detail::read_txn(txn, reply); });
@@ -285,6 +306,7 @@ Call<Value> Client::request(Value::Map fields, const RequestOptions& options) co
     for (const auto& [name, value] : fields)
         if (name == "op" && value.text() == "WATCH")
             return detail::refused(engine_, "WATCH has many replies: use a watch");
+    client::add_needed_version(fields);
     std::string at;
     if (!options.at.empty()) {
         const auto endpoints = cli::parse_endpoints(options.at);

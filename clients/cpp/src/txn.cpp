@@ -48,6 +48,10 @@ Op Op::set(std::string_view key, std::string_view value, std::optional<Milliseco
     return {std::move(fields)};
 }
 
+Op Op::set_keep_ttl(std::string_view key, std::string_view value) {
+    return with_flag(set(key, value), "keep_ttl");
+}
+
 Op Op::swap(std::string_view key, std::string_view value, std::optional<Milliseconds> ttl,
             LeaseId lease) {
     return with_flag(set(key, value, ttl, lease), "prev");

@@ -88,6 +88,13 @@ std::optional<KeyValue> read_item(std::string_view key, const Reply& reply) {
     return KeyValue{std::string(key), std::string(reply["value"].bytes), read_revision(reply)};
 }
 
+std::optional<Lifetime> read_lifetime(const Reply& reply) {
+    if (!reply["found"].boolean) return std::nullopt;
+    Lifetime lifetime{.lease = reply["lease"].number};
+    if (const std::uint64_t ms = reply["ttl_ms"].number) lifetime.ttl = Milliseconds(ms);
+    return lifetime;
+}
+
 Page read_page(const Reply& reply) {
     Page page{.more = reply["more"].boolean, .at = reply["at"].number};
     for_each_item(reply["items"], [&](const MsgpackValue& item) {

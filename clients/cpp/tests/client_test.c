@@ -62,6 +62,19 @@ static void a_failed_condition_names_the_revision(void) {
     raftbus_free(set);
 }
 
+static void a_new_value_keeps_the_ttl(void) {
+    raftbus_value* set = set_request("timed");
+    int found;
+    uint64_t ttl_ms, lease;
+    assert(!raftbus_ttl(client, "timed", 5, &found, &ttl_ms, NULL, &error) && !found);
+    raftbus_put_number(set, "ttl_ms", 3600000);
+    assert(!raftbus_call(client, set, NULL, 0, NULL, &error));
+    assert(!raftbus_set_keep_ttl(client, "timed", 5, "new", 3, NULL, &error));
+    assert(!raftbus_ttl(client, "timed", 5, &found, &ttl_ms, &lease, &error));
+    assert(found && ttl_ms > 0 && ttl_ms <= 3600000 && lease == 0);
+    raftbus_free(set);
+}
+
 static void wrong_arguments_are_named(void) {
     raftbus_client* other;
     assert(raftbus_open("host:0", NULL, 0, 0, &other, &error) == RAFTBUS_BAD_CALL && !other);
@@ -185,6 +198,7 @@ int main(void) {
     assert(!raftbus_open(NULL, NULL, 30000, 0, &client, &error));
     a_value_never_exceeds_its_buffer();
     a_failed_condition_names_the_revision();
+    a_new_value_keeps_the_ttl();
     wrong_arguments_are_named();
     a_write_without_a_reply_is_unknown();
     callbacks_wait_behind_the_descriptor();

@@ -74,6 +74,22 @@ TEST_F(Library, KeysAndConditions) {
     EXPECT_THROW(got(client.get("")), Failed);
 }
 
+TEST_F(Library, AValueChangesWhileItsKeyKeepsItsLifetime) {
+    const LeaseId lease = got(client.grant_lease(1h));
+    got(client.set("kept", "1", {.lease = lease}));
+    got(client.set_keep_ttl("kept", "2", {.if_value = "1"}));
+    got(client.txn(Txn().then(Op::set_keep_ttl("kept", "3"))));
+    EXPECT_EQ(got(client.get("kept")).value().value, "3");
+    const Lifetime lifetime = got(client.ttl("kept")).value();
+    EXPECT_EQ(lifetime.lease, lease);
+    EXPECT_LE(lifetime.ttl.value(), 1h);
+    EXPECT_TRUE(fails(client.set_keep_ttl("kept", "", {.ttl = 1s}).wait(), Code::bad_request));
+    got(client.set("kept", "4"));
+    EXPECT_EQ(got(client.ttl("kept")), Lifetime());
+    EXPECT_EQ(got(client.ttl("never set")), std::nullopt);
+    got(client.revoke_lease(lease));
+}
+
 TEST_F(Library, EachStepOfATransactionHasItsResult) {
     Txn txn;
     txn.when(When::present("x")).when(When::revision("x", 0)).then(Op::erase("x"));

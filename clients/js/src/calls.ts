@@ -21,6 +21,7 @@ export const REPEATABLE = new Set([...QUICK, "SNAPSHOT", "ADD", "REMOVE", "PROMO
 export const SETTLING = new Set(["CONDITION_FAILED", "LEASE_EXPIRED", "QUOTA_EXCEEDED"]);
 
 const REQUEST_BYTES_MAX = (16 << 20) - 100; // leaves room for id, timeout_ms, session and seq
+const TTL_FIELDS_VERSION = 9; // nodes of older cluster versions ignore keep_ttl and with_ttl
 const SLACK_MS = 250; // for the reply that a node sends at the deadline
 const FIRST_PAUSE_MS = 2;
 const LONGEST_PAUSE_MS = 200;
@@ -38,6 +39,11 @@ interface Call {
   signal?: AbortSignal;
   inSession?: boolean;
   doubtful?: boolean; // an attempt may have been executed
+}
+
+function usesTtlField(request?: Fields): boolean {
+  if (request?.keep_ttl || request?.with_ttl) return true;
+  return request?.op === "TXN" && [request.then, request.else].flat().some(usesTtlField);
 }
 
 /** The failure of a whole call, given the refusal of its last attempt. */
@@ -68,6 +74,9 @@ export class Calls {
   async call(
     request: Fields, ms: number, at?: string, signal?: AbortSignal, favourite: Favourite = {},
   ): Promise<Fields> {
+    if (usesTtlField(request)) {
+      request.needs_version = Math.max(request.needs_version ?? 0, TTL_FIELDS_VERSION);
+    }
     const call: Call = { request, deadline: now() + ms, patience: 1000, at, favourite, signal };
     const size = pack(request).length;
     if (size > REQUEST_BYTES_MAX) {

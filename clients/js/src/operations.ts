@@ -16,11 +16,12 @@ import { readEndpoint, readEndpoints, readKey } from "./settings.js";
 import { readTxn, type Txn, type TxnResult } from "./txn.js";
 import {
   is, readAppended, readCounted, readDeleted, readDeletedKeys, readHistory, readIncremented,
-  readItem, readLeases, readPage, readQuotas, readWritten,
+  readItem, readLeases, readLifetime, readPage, readQuotas, readWritten,
 } from "./values.js";
 import type {
   Appended, CallOptions, Change, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, History,
-  Incremented, Item, LeaseInfo, LeaseLike, Member, NodeLike, Page, Quota, Range, Value, Written,
+  Incremented, Item, LeaseInfo, LeaseLike, Lifetime, Member, NodeLike, Page, Quota, Range,
+  SetExpiry, Value, Written,
 } from "./values.js";
 import { watch } from "./watch.js";
 
@@ -30,7 +31,7 @@ const READ = [...CALL, "at", "consistency"];
 const SCAN = [...READ, "pageSize", "keysOnly", "reverse", "oneRevision"];
 const WATCH = [...CALL, "after", "incarnation", "prev", "only"];
 const DELETE = [...CALL, "ifRevision", "ifValue"];
-const SET = [...DELETE, "ttlMs", "lease"];
+const SET = [...DELETE, "ttlMs", "lease", "keepTtl"];
 const KEY_CHANGE = ["action", "name", "publicKey", "role", "read", "write", "rate",
   "bytesPerSecond", "expiresMs", "graceMs"];
 
@@ -75,10 +76,10 @@ export class Operations {
     return this.#calls.call(request, timeoutMs, undefined, signal, favourite);
   }
 
-  #write(op: string, fields: Fields, options: WriteOptions & Expiry): Promise<Fields> {
-    const { ifRevision, ifValue, ttlMs, lease } = options;
-    return this.#send(
-      op, { ...fields, if_revision: ifRevision, if_value: ifValue, ttl_ms: ttlMs, lease }, options);
+  #write(op: string, fields: Fields, options: WriteOptions & SetExpiry): Promise<Fields> {
+    const { ifRevision, ifValue, ttlMs, lease, keepTtl } = options;
+    return this.#send(op, { ...fields, if_revision: ifRevision, if_value: ifValue, ttl_ms: ttlMs,
+      lease, keep_ttl: keepTtl }, options);
   }
 
   /** Sends an op whose method takes only the options of every call. */
@@ -93,6 +94,12 @@ export class Operations {
     return readItem(key, await this.#read("GET", { key }, checked("get", options, READ)));
   }
 
+  /** Reads the remaining time and the lease of a key; null if the key is absent. */
+  async ttl(key: Data, options?: Omit<ReadOptions, "at">): Promise<Lifetime | null> {
+    const given = checked("ttl", options, [...CALL, "consistency"]);
+    return readLifetime(await this.#read("GET", { key, with_ttl: true }, given));
+  }
+
   /** The changes of a key that the cluster still knows. */
   async history(key: Data, options?: ReadOptions & { limit?: number }): Promise<History> {
     const given = checked("history", options, [...READ, "limit"]);
@@ -100,13 +107,13 @@ export class Operations {
   }
 
   /** Writes a key if the conditions hold, and returns the revision. */
-  async set(key: Data, value: Value, options?: WriteOptions & Expiry): Promise<number> {
+  async set(key: Data, value: Value, options?: WriteOptions & SetExpiry): Promise<number> {
     const fields = { key, value: toValue(value) };
     return (await this.#write("SET", fields, checked("set", options, SET))).revision;
   }
 
   /** As set(), and tells what the key held. */
-  async swap(key: Data, value: Value, options?: WriteOptions & Expiry): Promise<Written> {
+  async swap(key: Data, value: Value, options?: WriteOptions & SetExpiry): Promise<Written> {
     const fields = { key, value: toValue(value), prev: true };
     return readWritten(key, await this.#write("SET", fields, checked("swap", options, SET)));
   }

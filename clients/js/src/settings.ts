@@ -7,6 +7,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 
 const ADDRESS = /^(\[.+\]|[\w.-]+)(?::(\d+))?$/;
+const HTTP_URL = /^http:\/\/([^/]*)\/?$/; // as etcd writes endpoints
 const KEY_LINE = /^(\w+) +([0-9a-zA-Z.:+=^!/*?&<>()[\]{}@%$#-]{40})\s*$/gm;
 
 /** The nodes' public CURVE key and this client's pair, as options of a socket. */
@@ -20,7 +21,7 @@ export function readEndpoints(given: string | string[] = ""): string[] {
   const list = String(given) || process.env.RAFTBUS_ENDPOINTS || "127.0.0.1:7238,7248,7258";
   let host = "127.0.0.1";
   return list.split(",").map((text) => {
-    const item = text.trim().replace(/^tcp:\/\//, "");
+    const item = text.trim().replace(/^tcp:\/\//, "").replace(HTTP_URL, "$1");
     if (item.startsWith("ipc://")) return item;
     const address = !item.startsWith("[object ") && ADDRESS.exec(/^\d+$/.test(item) ? `${host}:${item}` : item);
     if (!address) throw new TypeError(`'${item}' is not host:port`);

@@ -4,12 +4,12 @@
 
 import { checked, checkedRange, leaseId, toNumber, toValue } from "./arguments.js";
 import {
-  readAppended, readCounted, readDeleted, readDeletedKeys, readIncremented, readItem, readPage,
-  readWritten,
+  readAppended, readCounted, readDeleted, readDeletedKeys, readIncremented, readItem,
+  readLifetime, readPage, readWritten,
 } from "./values.js";
 import type {
   Appended, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, Incremented, Item, LeaseLike,
-  Page, Range, Value, Written,
+  Lifetime, Page, Range, SetExpiry, Value, Written,
 } from "./values.js";
 
 /** A condition of a transaction. */
@@ -37,12 +37,12 @@ export type Op =
   { op: "SET" | "INCREMENT" | "APPEND" | "DELETE" | "GET" | "SCAN" | "COUNT" } & Fields;
 export const Op = {
   /** Writes a key. Its result is the revision. */
-  set: (key: Data, value: Value, expiry?: Expiry): Op => {
-    const { ttlMs, lease } = checked("Op.set", expiry, ["ttlMs", "lease"]);
-    return { op: "SET", key, value: toValue(value), ttl_ms: ttlMs, lease };
+  set: (key: Data, value: Value, expiry?: SetExpiry): Op => {
+    const { ttlMs, lease, keepTtl } = checked("Op.set", expiry, ["ttlMs", "lease", "keepTtl"]);
+    return { op: "SET", key, value: toValue(value), ttl_ms: ttlMs, lease, keep_ttl: keepTtl };
   },
   /** As set. Its result is a Written, with what the key held. */
-  swap: (key: Data, value: Value, expiry?: Expiry): Op =>
+  swap: (key: Data, value: Value, expiry?: SetExpiry): Op =>
     ({ ...Op.set(key, value, expiry), prev: true }),
   /** Writes the key of `prefix` and the revision in 16 digits. Its result is a Written. */
   setSequential: (prefix: Data, value: Value, expiry?: Expiry): Op =>
@@ -62,6 +62,9 @@ export const Op = {
     plain({ op: "DELETE", ...checkedRange("Op.deleteRange", range) }, rest),
   /** Reads a key. Its result is an Item, or null. */
   get: (key: Data, ...rest: unknown[]): Op => plain({ op: "GET", key }, rest),
+  /** Reads the remaining time and the lease of a key. Its result is a Lifetime, or null. */
+  ttl: (key: Data, ...rest: unknown[]): Op =>
+    ({ ...plain({ op: "GET", key }, rest), with_ttl: true }),
   /** Reads a range. Its result is a Page. */
   scan: (range: Range, options?: { limit?: number; keysOnly?: boolean; reverse?: boolean }): Op => {
     const { limit, keysOnly, reverse } =
@@ -84,7 +87,8 @@ function plain(step: Op, [options]: unknown[]): Op {
 
 /** What a step has returned. */
 export type OpResult =
-  number | Written | Incremented | Appended | Deleted | DeletedKeys | Item | Page | Counted | null;
+  number | Written | Incremented | Appended | Deleted | DeletedKeys | Item | Page | Counted
+  | Lifetime | null;
 
 /** Whether the conditions held, and the result of each step that was carried out. */
 export interface TxnResult { succeeded: boolean; revision: number; results: OpResult[] }
@@ -119,14 +123,14 @@ export class Txn {
 export function readTxn({ fields }: Txn, { succeeded, revision, results }: Fields): TxnResult {
   const ops = succeeded ? fields.then : fields.else;
   const read = (result: Fields, place: number): OpResult => {
-    const { op, key, prev, sequence } = ops[place];
+    const { op, key, prev, sequence, with_ttl: withTtl } = ops[place];
     if (prev || sequence) return readWritten(key, result);
     switch (op) {
       case "SET": return result.revision;
       case "INCREMENT": return readIncremented(result);
       case "APPEND": return readAppended(result);
       case "DELETE": return key === undefined ? readDeletedKeys(result) : readDeleted(result);
-      case "GET": return readItem(key, result);
+      case "GET": return withTtl ? readLifetime(result) : readItem(key, result);
       case "SCAN": return readPage(result);
       case "COUNT": return readCounted(result);
     }

@@ -26,6 +26,12 @@ export interface CallOptions { timeoutMs?: number; signal?: AbortSignal }
 /** A key expires after `ttlMs`, or with the `lease`. */
 export interface Expiry { ttlMs?: number; lease?: LeaseLike }
 
+/** With `keepTtl`, a key keeps the TTL or lease that it has. */
+export interface SetExpiry extends Expiry { keepTtl?: boolean }
+
+/** The time until a key or its lease expires (null: never), and the lease's id or null. */
+export interface Lifetime { ttlMs: number | null; lease: number | null }
+
 /** A key, its value, and the revision of its last write. */
 export interface Item { key: Buffer; value: Buffer; revision: number }
 
@@ -108,6 +114,10 @@ export const ABORTED = failure("ABORTED", "the call was aborted");
 
 export function readItem(key: Data, { found, value, revision }: Fields): Item | null {
   return found ? { key: Buffer.from(key), value, revision } : null;
+}
+
+export function readLifetime({ found, ttl_ms: ttlMs, lease }: Fields): Lifetime | null {
+  return found ? { ttlMs, lease } : null;
 }
 
 export function readDeleted({ revision, found }: Fields): Deleted {

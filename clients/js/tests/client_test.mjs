@@ -46,6 +46,29 @@ test("keys and conditions", async ({ client }) => {
   await fails(client.set(key, Buffer.alloc(17 << 20)), "TOO_LARGE");
 });
 
+test("a value changes while its key keeps its lifetime", async ({ client }) => {
+  const lease = await client.grantLease(600_000), keepTtl = true;
+  await client.set("kept", "1", { lease });
+  await client.set("kept", "2", { keepTtl });
+  equal(`${(await client.swap("kept", "3", { keepTtl })).previous.value}`, "2");
+  const { results } = await client.txn(new Txn().andThen(
+    Op.set("kept", "4", { keepTtl }), Op.ttl("kept"), Op.set("kept", "5", { ttlMs: 90_000 }),
+    Op.swap("kept", "6", { keepTtl }), Op.ttl("kept"), Op.ttl("never set")));
+  equal(results[1].lease, lease);
+  deepEqual(results.slice(4), [{ ttlMs: 90_000, lease: null }, null]);
+  const { ttlMs } = await client.ttl("kept");
+  ok(ttlMs > 0 && ttlMs <= 90_000);
+  await client.set("kept", "7");
+  deepEqual(await client.ttl("kept"), { ttlMs: null, lease: null });
+  equal(await client.ttl("never set"), null);
+  await client.revokeLease(lease);
+});
+
+test("an HTTP URL is an endpoint", async ({ open }) => {
+  ok(await open({ endpoints: `${NODES[0].replace("tcp://", "http://")}/` }).noop());
+  for (const url of ["https://host:1", "http://host:1/v3"]) throws(() => new Client(url), TypeError);
+});
+
 test("each step of a transaction has its result", async ({ client }) => {
   const { revision, results } = await client.txn(new Txn(When.present("x"), When.revision("x", 0))
     .otherwise(Op.set("x", "1"), Op.get("x"), Op.scan({ prefix: "x" }), Op.delete("x")));

@@ -24,6 +24,7 @@ REPEATABLE = QUICK | {"SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"
 # A node reports these only after it has consulted the session, so they are the outcome of every
 # attempt of a write. Any other refusal, such as TOO_LARGE, applies to one attempt only.
 SETTLING = {"CONDITION_FAILED", "LEASE_EXPIRED", "QUOTA_EXCEEDED"}
+TTL_FIELDS_VERSION = 9  # nodes of older cluster versions ignore keep_ttl and with_ttl
 
 REQUEST_BYTES_MAX = (16 << 20) - 100  # leaves room for id, timeout_ms, session and seq
 SLACK = 0.25  # seconds for the reply that a node sends at the deadline
@@ -45,6 +46,15 @@ class _Call:
     in_session: bool = False
     doubtful: bool = False  # an attempt may have been executed
     patience: float = 1.0  # seconds for one attempt
+
+
+def _uses_ttl_field(request: Fields) -> bool:
+    if request.get("keep_ttl") or request.get("with_ttl"):
+        return True
+    return request.get("op") == "TXN" and any(
+        isinstance(step, dict) and _uses_ttl_field(step)
+        for steps in (request.get("then"), request.get("else")) if isinstance(steps, (list, tuple))
+        for step in steps)
 
 
 def _verdict(call: _Call, refusal: Fields) -> Fields:
@@ -69,6 +79,8 @@ class Calls:
     async def call(self, request: Fields, timeout: float, at: str | None,
                    favourite: Favourite | None = None) -> Fields:
         """The reply if it is `ok`; raises Error otherwise."""
+        if _uses_ttl_field(request):
+            request["needs_version"] = max(request.get("needs_version") or 0, TTL_FIELDS_VERSION)
         call = _Call(request, monotonic() + timeout, at, favourite or Favourite())
         op, size = request["op"], len(pack(request))
         if size > REQUEST_BYTES_MAX:

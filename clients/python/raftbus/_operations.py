@@ -16,9 +16,9 @@ from ._nodes import Nodes
 from ._settings import Endpoints, KeyPath, read_endpoint, read_endpoints, read_key
 from ._txn import Txn, TxnResult, read_txn
 from ._values import (Appended, Change, Consistency, Counted, Data, Deleted, DeletedKeys, Error,
-                      Fields, History, Incremented, Item, LeaseInfo, Member, Page, Quota, Written,
-                      read_deleted_keys, read_history, read_item, read_leases, read_members,
-                      read_page, read_quotas, read_written, to_bytes)
+                      Fields, History, Incremented, Item, LeaseInfo, Lifetime, Member, Page, Quota,
+                      Written, read_deleted_keys, read_history, read_item, read_leases,
+                      read_lifetime, read_members, read_page, read_quotas, read_written, to_bytes)
 from ._watch import watch
 
 Seconds = Duration | None
@@ -90,6 +90,12 @@ class Operations:
         return read_item(key, await self._read("GET", timeout, key=key, at=at,
                                                consistency=consistency))
 
+    async def ttl(self, key: Data, *, consistency: Consistency | None = None,
+                  timeout: Seconds = None) -> Lifetime | None:
+        """Reads the remaining time and the lease of a key; None if the key is absent."""
+        return read_lifetime(await self._read("GET", timeout, key=key, with_ttl=True,
+                                              consistency=consistency))
+
     async def history(self, key: Data, *, limit: int | None = None,
                       timeout: Seconds = None) -> History:
         """The changes of a key that the cluster still knows."""
@@ -97,21 +103,25 @@ class Operations:
 
     async def set(self, key: Data, value: Value, *, if_revision: int | None = None,
                   if_value: Value | None = None, ttl: Seconds = None,
-                  lease: LeaseLike | None = None, timeout: Seconds = None) -> int:
+                  lease: LeaseLike | None = None, keep_ttl: bool | None = None,
+                  timeout: Seconds = None) -> int:
         """Writes a key if the conditions hold, and returns the revision. It expires after `ttl`,
-        or with the `lease`."""
+        or with the `lease`. With `keep_ttl`, the key keeps the TTL or lease that it has."""
         reply = await self.request(
             "SET", timeout, key=key, value=to_value(value), if_revision=if_revision,
-            if_value=to_value(if_value), ttl_ms=to_ms(ttl), lease=lease_id(lease))
+            if_value=to_value(if_value), ttl_ms=to_ms(ttl), lease=lease_id(lease),
+            keep_ttl=keep_ttl)
         return int(reply["revision"])
 
     async def swap(self, key: Data, value: Value, *, if_revision: int | None = None,
                    if_value: Value | None = None, ttl: Seconds = None,
-                   lease: LeaseLike | None = None, timeout: Seconds = None) -> Written:
+                   lease: LeaseLike | None = None, keep_ttl: bool | None = None,
+                   timeout: Seconds = None) -> Written:
         """As set(), and tells what the key held."""
         return read_written(key, await self.request(
             "SET", timeout, key=key, value=to_value(value), if_revision=if_revision,
-            if_value=to_value(if_value), ttl_ms=to_ms(ttl), lease=lease_id(lease), prev=True))
+            if_value=to_value(if_value), ttl_ms=to_ms(ttl), lease=lease_id(lease), prev=True,
+            keep_ttl=keep_ttl))
 
     async def set_sequential(self, prefix: Data, value: Value, *, ttl: Seconds = None,
                              lease: LeaseLike | None = None, timeout: Seconds = None) -> Written:

@@ -14,6 +14,7 @@ Endpoints = str | Sequence[str] | None
 KeyPath = str | os.PathLike[str] | None
 
 _ADDRESS = re.compile(r"(\[.+\]|[\w.-]+)(?::(\d+))?")
+_URL = re.compile(r"^http://([^/]*)/?$")  # as etcd writes endpoints
 _KEY_LINE = re.compile(rb"^(\w+) +([0-9a-zA-Z.:+=^!/*?&<>()\[\]{}@%$#-]{40})\s*$", re.MULTILINE)
 
 
@@ -35,7 +36,7 @@ def read_endpoints(given: Endpoints) -> list[str]:
     given = given or os.environ.get("RAFTBUS_ENDPOINTS") or "127.0.0.1:7238,7248,7258"
     endpoints, host = [], "127.0.0.1"
     for item in given.split(","):
-        item = item.strip().removeprefix("tcp://")
+        item = _URL.sub(r"\1", item.strip().removeprefix("tcp://"))
         if item.startswith("ipc://"):
             endpoints.append(item)
         elif address := _ADDRESS.fullmatch(f"{host}:{item}" if item.isdigit() else item):

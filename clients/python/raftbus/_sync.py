@@ -65,6 +65,7 @@ class SyncClient:
 
     request = _blocking(Client.request)
     get = _blocking(Client.get)
+    ttl = _blocking(Client.ttl)
     history = _blocking(Client.history)
     set = _blocking(Client.set)
     swap = _blocking(Client.swap)

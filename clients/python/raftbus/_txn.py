@@ -8,10 +8,11 @@ from dataclasses import dataclass
 
 from ._arguments import Duration, LeaseLike, Value, lease_id, to_ms, to_value
 from ._values import (Appended, Counted, Data, Deleted, DeletedKeys, Fields, Incremented, Item,
-                      Page, Written, read_deleted_keys, read_item, read_page, read_written)
+                      Lifetime, Page, Written, read_deleted_keys, read_item, read_lifetime,
+                      read_page, read_written)
 
 OpResult = (int | Deleted | DeletedKeys | Written | Incremented | Appended | Item | Page | Counted
-            | None)
+            | Lifetime | None)
 
 
 @dataclass(frozen=True)
@@ -57,16 +58,17 @@ class Op:
 
     @staticmethod
     def set(key: Data, value: Value, *, ttl: Duration | None = None,
-            lease: LeaseLike | None = None) -> "Op":
+            lease: LeaseLike | None = None, keep_ttl: bool | None = None) -> "Op":
         """Writes a key. Its result is the revision."""
         return Op({"op": "SET", "key": key, "value": to_value(value), "ttl_ms": to_ms(ttl),
-                   "lease": lease_id(lease)})
+                   "lease": lease_id(lease), "keep_ttl": keep_ttl})
 
     @staticmethod
     def swap(key: Data, value: Value, *, ttl: Duration | None = None,
-             lease: LeaseLike | None = None) -> "Op":
+             lease: LeaseLike | None = None, keep_ttl: bool | None = None) -> "Op":
         """As set. Its result is a Written, with what the key held."""
-        return Op({**Op.set(key, value, ttl=ttl, lease=lease).fields, "prev": True})
+        step = Op.set(key, value, ttl=ttl, lease=lease, keep_ttl=keep_ttl)
+        return Op({**step.fields, "prev": True})
 
     @staticmethod
     def set_sequential(prefix: Data, value: Value, *, ttl: Duration | None = None,
@@ -110,6 +112,11 @@ class Op:
     def get(key: Data) -> "Op":
         """Reads a key. Its result is an Item, or None."""
         return Op({"op": "GET", "key": key})
+
+    @staticmethod
+    def ttl(key: Data) -> "Op":
+        """Reads the remaining time and the lease of a key. Its result is a Lifetime, or None."""
+        return Op({"op": "GET", "key": key, "with_ttl": True})
 
     @staticmethod
     def scan(prefix: Data | None = None, *, start: Data | None = None, end: Data | None = None,
@@ -167,6 +174,8 @@ def _read(op: Fields, result: Fields) -> OpResult:
     match op["op"]:
         case _ if op.get("prev") or op.get("sequence"):
             return read_written(op["key"], result)
+        case "GET" if op.get("with_ttl"):
+            return read_lifetime(result)
         case "GET":
             return read_item(op["key"], result)
         case "SCAN":

@@ -35,6 +35,13 @@ class Item:
 
 
 @dataclass(frozen=True, slots=True)
+class Lifetime:
+    """The seconds until a key or its lease expires (None: never), and the lease's id or None."""
+    ttl: float | None
+    lease: int | None
+
+
+@dataclass(frozen=True, slots=True)
 class Deleted:
     """The revision of a delete, and whether the key existed."""
     revision: int
@@ -146,6 +153,11 @@ def to_bytes(data: Data) -> bytes:
 
 def read_item(key: Data, reply: Fields) -> Item | None:
     return Item(to_bytes(key), reply["value"], reply["revision"]) if reply["found"] else None
+
+
+def read_lifetime(reply: Fields) -> Lifetime | None:
+    ttl_ms = reply["ttl_ms"]
+    return Lifetime(ttl_ms and ttl_ms / 1000, reply["lease"]) if reply["found"] else None
 
 
 def read_previous(key: Data, reply: Fields) -> Item | None:

@@ -10,8 +10,8 @@ import os
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from raftbus import (Appended, Client, Counted, Deleted, DeletedKeys, Error, Incremented, Item, Op,
-                     Page, SyncClient, Txn, When, Written)
+from raftbus import (Appended, Client, Counted, Deleted, DeletedKeys, Error, Incremented, Item,
+                     Lifetime, Op, Page, SyncClient, Txn, When, Written)
 from raftbus._link import UNREAD_BYTES_MAX
 
 NODES = os.environ["RAFTBUS_ENDPOINTS"].split(",")
@@ -48,6 +48,28 @@ class Clients(unittest.IsolatedAsyncioTestCase):
         self.assertIsNone(await self.client.get(b"k\xff"))
         with self.fails("TOO_LARGE"):
             await self.client.set("k", bytes(17 << 20))
+
+    async def test_a_value_changes_while_its_key_keeps_its_lifetime(self):
+        lease = await self.client.grant_lease(600)
+        await self.client.set("kept", "1", lease=lease)
+        await self.client.set("kept", "2", keep_ttl=True)
+        self.assertEqual((await self.client.swap("kept", "3", keep_ttl=True)).previous.value, b"2")
+        done = await self.client.txn(Txn().then(
+            Op.set("kept", "4", keep_ttl=True), Op.ttl("kept"), Op.set("kept", "5", ttl=90),
+            Op.swap("kept", "6", keep_ttl=True), Op.ttl("kept"), Op.ttl("never set")))
+        self.assertEqual(done.results[1].lease, lease)
+        self.assertEqual(done.results[4:], [Lifetime(90, None), None])
+        self.assertTrue(0 < (await self.client.ttl("kept")).ttl <= 90)
+        await self.client.set("kept", "7")
+        self.assertEqual(await self.client.ttl("kept"), Lifetime(None, None))
+        self.assertIsNone(await self.client.ttl("never set"))
+        await self.client.revoke_lease(lease)
+
+    async def test_an_http_url_is_an_endpoint(self):
+        async with Client(NODES[0].replace("tcp://", "http://") + "/", timeout=30) as client:
+            self.assertGreater(await client.noop(), 0)
+        for url in "https://host:1", "http://host:1/v3":
+            self.assertRaisesRegex(ValueError, url, Client, url)
 
     async def test_each_step_of_a_transaction_has_its_result(self):
         done = await self.client.txn(Txn(When.present("x"), When.revision("x", 0)).otherwise(

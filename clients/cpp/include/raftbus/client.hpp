@@ -103,12 +103,17 @@ public:
 
     // Reads a key; nullopt if it is absent.
     Call<std::optional<KeyValue>> get(std::string_view key, const ReadOptions& options = {}) const;
+    // Reads the remaining time and the lease of a key; nullopt if the key is absent.
+    Call<std::optional<Lifetime>> ttl(std::string_view key, const ReadOptions& options = {}) const;
     // The changes of a key that the cluster still knows.
     Call<History> history(std::string_view key, std::uint64_t limit = 1000,
                           Timeout timeout = {}) const;
     // Writes a key, and gives the revision.
     Call<Revision> set(std::string_view key, std::string_view value,
                        const WriteOptions& options = {}) const;
+    // As set(), but the key keeps its TTL or lease. The options must have neither.
+    Call<Revision> set_keep_ttl(std::string_view key, std::string_view value,
+                                const WriteOptions& options = {}) const;
     // As set(), and tells what the key held.
     Call<Written> swap(std::string_view key, std::string_view value,
                        const WriteOptions& options = {}) const;

@@ -25,6 +25,13 @@ struct KeyValue {
     bool operator==(const KeyValue&) const = default;
 };
 
+// How long a key still lives.
+struct Lifetime {
+    std::optional<Milliseconds> ttl = {};  // until the key or its lease expires; nullopt: never
+    LeaseId lease = 0;
+    bool operator==(const Lifetime&) const = default;
+};
+
 struct Deleted {
     Revision revision = 0;  // of the delete
     bool found = false;     // the key existed

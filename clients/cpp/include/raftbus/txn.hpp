@@ -37,6 +37,8 @@ struct Op {
     // Writes a key, which expires after `ttl`, or with the `lease`. Its result is the Revision.
     RAFTBUS_EXPORT static Op set(std::string_view key, std::string_view value,
                                  std::optional<Milliseconds> ttl = {}, LeaseId lease = 0);
+    // Writes a key, which keeps its TTL or lease. Its result is the Revision.
+    RAFTBUS_EXPORT static Op set_keep_ttl(std::string_view key, std::string_view value);
     // As set(). Its result is a Written, with what the key held.
     RAFTBUS_EXPORT static Op swap(std::string_view key, std::string_view value,
                                   std::optional<Milliseconds> ttl = {}, LeaseId lease = 0);
