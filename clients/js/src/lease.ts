@@ -2,7 +2,7 @@
 // lease: a lease that is kept alive.
 // Owns: the requests that grant, renew and revoke it. Must not know: when they are sent.
 
-import { checked } from "./arguments.js";
+import { CALL, checked } from "./arguments.js";
 import type { Operations } from "./operations.js";
 import { Claim } from "./renewal.js";
 import { When } from "./txn.js";
@@ -11,6 +11,8 @@ import { When } from "./txn.js";
 export interface LeaseOptions {
   /** How long it outlasts a dead program. Default: 10,000. */
   ttlMs?: number;
+  /** Limits the request that grants the lease. Default: that of the client. */
+  timeoutMs?: number;
   /** Ends the waiting for it. */
   signal?: AbortSignal;
 }
@@ -24,12 +26,12 @@ export class Lease {
 
   /** @internal */
   constructor(client: Operations, options?: LeaseOptions) {
-    const { ttlMs = 10_000, signal } = checked("lease", options, ["ttlMs", "signal"]);
+    const { ttlMs = 10_000, timeoutMs, signal } = checked("lease", options, ["ttlMs", ...CALL]);
     this.#claim = new Claim(ttlMs, {
       name: () => this.id ? `lease ${this.id}` : "the lease",
       take: async () => {
         this.id = await this.#claim.attempt(
-          () => client.grantLease(ttlMs), (id) => id && client.revokeLease(id), signal);
+          () => client.grantLease(ttlMs, { timeoutMs }), (id) => id && client.revokeLease(id), signal);
       },
       renew: (signal) => client.renewLease(this.id, { signal }),
       giveBack: () => client.revokeLease(this.id),

@@ -4,11 +4,11 @@
 
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
-import { checked, lockKey } from "./arguments.js";
+import { CALL, checked, lockKey } from "./arguments.js";
 import type { Operations } from "./operations.js";
 import { Claim } from "./renewal.js";
 import { When } from "./txn.js";
-import { failure, is, RaftbusError, type Data } from "./values.js";
+import { failure, is, RaftbusError, type CallOptions, type Data } from "./values.js";
 import { now, sleep, Waiter } from "./waiter.js";
 
 const RETRY_AFTER_MS = 100;
@@ -17,8 +17,10 @@ const RETRY_AFTER_MS = 100;
 export interface LockOptions {
   /** How long it outlasts a dead holder. Default: 10,000. */
   ttlMs?: number;
-  /** LOCK_HELD is thrown if another holder keeps it for this long. Default: no limit. */
+  /** LOCK_HELD is thrown if another holder keeps it for this long. Default: `timeoutMs`, if set. */
   waitMs?: number;
+  /** Limits each request that takes the lock. Default: that of the client. */
+  timeoutMs?: number;
   /** Ends the waiting for it. */
   signal?: AbortSignal;
 }
@@ -38,13 +40,13 @@ export class Lock {
 
   /** @internal */
   constructor(client: Operations, name: Data, options?: LockOptions) {
-    const { ttlMs = 10_000, waitMs = Infinity, signal } =
-      checked("lock", options, ["ttlMs", "waitMs", "signal"]);
+    const { ttlMs = 10_000, timeoutMs, waitMs = timeoutMs ?? Infinity, signal } =
+      checked("lock", options, ["ttlMs", "waitMs", ...CALL]);
     const key = this.#key = lockKey(name);
     this.#client = client;
     this.#claim = new Claim(ttlMs, {
       name: () => `${key}`,
-      take: () => this.#take(ttlMs, now() + waitMs, signal),
+      take: () => this.#take(ttlMs, now() + waitMs, { timeoutMs, signal }),
       renew: (signal) => client.set(key, this.#holder, { ifValue: this.#holder, ttlMs, signal }),
       giveBack: () => client.delete(key, { ifValue: this.#holder }),
       gone: "CONDITION_FAILED",
@@ -80,12 +82,12 @@ export class Lock {
     return this.#claim.during(() => work(this));
   }
 
-  async #take(ttlMs: number, deadline: number, signal?: AbortSignal): Promise<void> {
+  async #take(ttlMs: number, deadline: number, { timeoutMs, signal }: CallOptions): Promise<void> {
     const client = this.#client, key = this.#key, holder = this.#holder;
     while (!this.token) {
       try {
         this.token = await this.#claim.attempt(
-          () => client.set(key, holder, { ifRevision: 0, ttlMs }),
+          () => client.set(key, holder, { ifRevision: 0, ttlMs, timeoutMs }),
           () => client.delete(key, { ifValue: holder }), signal);
       } catch (error) {
         if (!is(error, "CONDITION_FAILED")) {

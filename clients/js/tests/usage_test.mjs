@@ -85,6 +85,14 @@ test("acquire and release, with a name in bytes", async (client) => {
   equal(await client.get("lock/job"), null);
 });
 
+test("locks and leases take the timeout of any call", async (client) => {
+  const options = { timeoutMs: 30_000 };
+  await client.lease(() => client.lock("timed", async () => {
+    await rejects(client.lock("timed", () => {}, { timeoutMs: 100 }), ({ code }) =>
+      code === "LOCK_HELD" || code === "TIMEOUT");
+  }, options), options);
+});
+
 test("quotas, settings and credentials have methods", async (client) => {
   const prefix = Buffer.from("q/");
   await client.setQuota(prefix, { keysMax: 1 });
