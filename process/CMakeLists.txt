@@ -5,6 +5,7 @@ add_library(raftbus_process STATIC
     monitor.cpp
     resolver.cpp
     scheduling.cpp
+    text_file.cpp
     wakeup.cpp
 )
 target_link_libraries(raftbus_process PUBLIC raftbus_messages cppzmq Threads::Threads)

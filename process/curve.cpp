@@ -7,10 +7,9 @@
 #include <unistd.h>
 
 #include <array>
-#include <cstring>
-#include <fstream>
 
 #include "messages/endpoint.hpp"
+#include "process/text_file.hpp"
 
 namespace raftbus {
 namespace {
@@ -20,15 +19,13 @@ using Z85Key = std::array<char, 41>;
 template <class Keys>
 Result<Keys> read_keys(const std::string& path, Result<Keys> (*parse)(std::string_view),
                        const std::string& next) {
-    constexpr std::size_t kBytesMax = 1 << 20;
     const auto wrong = [&](const std::string& why) {
         return Error{"cannot use the key file " + path + ": " + why + "; " + next};
     };
-    std::ifstream file(path);
-    std::string text(kBytesMax, '\0');
-    if (!file || file.read(text.data(), kBytesMax).bad()) return wrong(std::strerror(errno));
-    text.resize(static_cast<std::size_t>(file.gcount()));
-    Result<Keys> keys = parse(text);
+    const Result<std::string> text = read_text_file(path);
+    if (!text) return wrong(text.error().message);
+    if (text->find_first_not_of(" \t\n") == std::string::npos) return wrong("it is empty");
+    Result<Keys> keys = parse(*text);
     if (!keys) return wrong(keys.error().message);
     if (public_key_of(keys->own.secret) != keys->own.public_key)
         return wrong("its public key and its secret key do not belong together");

@@ -28,7 +28,7 @@ set(borrowed
     client/endpoints client/user_files
     messages/access/key_files messages/check messages/client/parcel messages/client/value_codec
     messages/endpoint messages/msgpack/reader
-    process/curve process/monitor process/resolver process/wakeup)
+    process/curve process/monitor process/resolver process/text_file process/wakeup)
 list(TRANSFORM borrowed REPLACE ".+" "${top}/\\0.cpp")
 
 add_library(raftbus_library OBJECT ${own} ${borrowed})
