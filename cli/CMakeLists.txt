@@ -73,12 +73,17 @@ add_library(raftbus_cli STATIC
     moving/restore_plan.cpp
     moving/restore_writer.cpp
     moving/revision_floor.cpp
+    node/config/history.cpp
+    node/config/parsers.cpp
+    node/config/preflight.cpp
+    node/config/printing.cpp
+    node/config/row.cpp
+    node/config/sources.cpp
     node/inspector.cpp
     node/join.cpp
     node/logger.cpp
     node/offline.cpp
     node/options.cpp
-    node/options_table.cpp
     node/owner.cpp
     node/process.cpp
     node/sd_notify.cpp

@@ -8,8 +8,6 @@
 
 #include <cerrno>
 #include <cstdlib>
-#include <fstream>
-#include <iterator>
 #include <string_view>
 
 #include "cli/files.hpp"
@@ -19,6 +17,7 @@
 #include "client/endpoints.hpp"
 #include "client/interrupt.hpp"
 #include "client/suggest.hpp"
+#include "process/text_file.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -205,10 +204,18 @@ void Runner::resolve_common(Options& options) const {
     }
     add_environment(options, common_options(), environment_);
     const std::string path = config_path(environment_, "config");
-    std::ifstream file(path);
-    if (!path.empty() && file.is_open()) {
-        add_file(options, common_options(), path, {std::istreambuf_iterator<char>(file), {}});
+    if (::access(path.c_str(), F_OK) != 0) return;
+    if (::access(path.c_str(), R_OK) != 0) {
+        err_ << with_reason("raftbus: warning: ignoring " + path) << '\n';
+        return;
     }
+    const Result<std::string> text = read_text_file(path);
+    if (!text)
+        throw Failure(Exit::refused, fmt::format("cannot read {}: {}", path, text.error().message),
+                      "correct or remove the file");
+    add_file(options, common_options(), path, *text);
+    for (const Ambiguity& ambiguity : options.ambiguities)
+        err_ << "raftbus: warning: " << ambiguity.warning() << '\n';
 }
 
 Output Runner::output_for(const Options& options) const {

@@ -8,6 +8,8 @@ add_library(raftbus_client STATIC
     held_lock.cpp
     interrupt.cpp
     options.cpp
+    parsing/config_file.cpp
+    parsing/values.cpp
     suggest.cpp
     survey.cpp
     user_files.cpp

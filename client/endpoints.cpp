@@ -41,6 +41,8 @@ Result<std::vector<std::string>> parse_endpoints(std::string_view text) {
         if (item.empty()) continue;
         item.erase(0, item.find_first_not_of(' '));
         item.erase(item.find_last_not_of(' ') + 1);
+        if (!is_ipc(item) && item.find_first_of("; \t\n") != std::string::npos)
+            return Error{'"' + item + "\" is not host:port: separate endpoints with commas"};
         if (is_ipc(item)) {
             if (item.size() > kIpcBytesMax)
                 return Error{"a socket path may have at most 107 bytes"};

@@ -5,14 +5,13 @@
 
 #include <algorithm>
 #include <boost/program_options.hpp>
-#include <charconv>
 #include <climits>
 #include <cstdlib>
-#include <sstream>
 
-#include "client/display.hpp"
 #include "client/failure.hpp"
+#include "client/parsing/config_file.hpp"
 #include "client/suggest.hpp"
+#include "process/text_file.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -57,13 +56,10 @@ std::vector<std::string> names_of(const std::vector<OptionSpec>& specs, std::str
 }
 
 [[noreturn]] void refuse_unknown(const std::string& name, const std::vector<std::string>& known,
-                                 const std::string& where) {
+                                 const std::string& where, const std::string& advice) {
     const std::string meant = nearest(name, known);
-    throw Failure(
-        Exit::refused, fmt::format("unknown option {}{}", name, where),
-        meant.empty()
-            ? "use --help to list the options; put -- before an argument that begins with a dash"
-            : fmt::format("did you mean {}?", meant));
+    throw Failure(Exit::refused, fmt::format("unknown option {}{}", excerpt_of(name), where),
+                  meant.empty() ? advice : fmt::format("did you mean {}?", meant));
 }
 
 const OptionSpec& spec_of(const std::vector<OptionSpec>& specs, std::string_view name) {
@@ -71,26 +67,79 @@ const OptionSpec& spec_of(const std::vector<OptionSpec>& specs, std::string_view
                          [&](const OptionSpec& spec) { return spec.name == name; });
 }
 
-// "true" and "false" for whatever a switch's value may be written as.
-std::string switch_value(const std::string& value, const std::string& where) {
-    for (const char* yes : {"", "true", "yes", "on", "1"}) {
-        if (value == yes) return "true";
-    }
-    for (const char* no : {"false", "no", "off", "0"}) {
-        if (value == no) return "false";
-    }
-    refuse(where, value, "must be true or false");
+// Returns the choice that the setting selects, in the spelling of the option's declaration.
+std::string choice_of(const OptionSpec& spec, const Setting& setting) {
+    const std::vector<std::string> choices = split(spec.choices, '|');
+    const std::string word = to_lower_case(setting.value);
+    for (const std::string& choice : choices)
+        if (to_lower_case(choice) == word) return choice;
+    if (const auto on = switch_from(word); on && spec.choices == "on|off")
+        return *on ? "on" : "off";
+    const std::string meant = nearest(word, choices);
+    refuse(setting.where, setting.value, fmt::format("is not one of {}", fmt::join(choices, ", ")),
+           meant.empty() ? std::string{} : fmt::format("did you mean {}?", meant));
 }
 
-Setting checked(const OptionSpec& spec, std::string value, std::string where) {
-    if (spec.value.empty()) value = switch_value(value, where);
-    const std::vector<std::string> choices = split(spec.choices, '|');
-    if (!choices.empty() && std::find(choices.begin(), choices.end(), value) == choices.end()) {
-        const std::string meant = nearest(value, choices);
-        refuse(where, value, fmt::format("is not one of {}", fmt::join(choices, ", ")),
-               meant.empty() ? std::string{} : fmt::format("did you mean {}?", meant));
+// Checks the value of a switch or a choice, and converts it to its canonical spelling.
+Setting checked(const OptionSpec& spec, Setting setting) {
+    if (spec.value.empty()) {
+        const auto on = switch_from(setting.value);
+        if (!on) refuse(setting.where, setting.value, "must be true or false");
+        setting.value = *on ? "true" : "false";
+    } else if (!spec.choices.empty()) {
+        setting.value = choice_of(spec, setting);
     }
-    return {std::move(value), std::move(where)};
+    return setting;
+}
+
+void add_config_line(Options& options, const OptionSpec& spec, const ConfigLine& line,
+                     const std::string& path) {
+    Setting setting{line.value, fmt::format("{} in {}", line.name, path), line.verbatim};
+    if (spec.value.empty() && line.verbatim.empty()) {
+        options.ambiguities.push_back({setting.where + " has no value", "treating it as true",
+                                       fmt::format("write {0} = true or {0} = false", line.name)});
+        setting.value = "true";
+    }
+    if (spec.free_text && line.hash_touches_value)
+        options.ambiguities.push_back(
+            {setting.where + " contains a # that may or may not begin a comment",
+             "using " + excerpt_of(line.value),
+             "put quotes around the value, or a space before the comment"});
+    options.add(line.name, checked(spec, std::move(setting)));
+}
+
+void report_repeated_name(Options& options, const ConfigLine& first, const ConfigLine& again,
+                          const std::string& path) {
+    const std::string problem = fmt::format("{} is set twice in {}, on lines {} and {}", first.name,
+                                            path, first.number, again.number);
+    if (again.in_section)
+        throw Failure(Exit::refused, problem,
+                      "section headers are ignored; use a separate file for each node or cluster");
+    options.ambiguities.push_back(
+        {problem, fmt::format("using line {}", first.number), "remove one of the lines"});
+}
+
+void add_config_lines(Options& options, const std::vector<OptionSpec>& specs,
+                      const std::vector<ConfigLine>& lines, const std::string& path) {
+    const Options stronger = options;
+    std::map<std::string, const ConfigLine*> first_lines;
+    for (const ConfigLine& line : lines) {
+        const auto spec = std::ranges::find(specs, line.name, &OptionSpec::name);
+        if (spec == specs.end())
+            refuse_unknown(line.name, names_of(specs, ""),
+                           fmt::format(" in {}, line {}", path, line.number),
+                           "use --help to list the options");
+        const auto [first, is_first] = first_lines.emplace(line.name, &line);
+        if (line.name == "config" && is_first)
+            options.ambiguities.push_back(
+                {fmt::format("config in {} cannot include another file", path), "ignoring the line",
+                 "copy the other file's settings into this file"});
+        if (stronger.given(line.name)) continue;
+        if (is_first)
+            add_config_line(options, *spec, line, path);
+        else if (line.value != first->second->value)
+            report_repeated_name(options, *first->second, line, path);
+    }
 }
 
 }  // namespace
@@ -121,34 +170,28 @@ std::string Options::text(std::string_view name, std::string_view fallback) cons
 std::optional<std::uint64_t> Options::number(std::string_view name) const {
     const Setting* setting = find(name);
     if (setting == nullptr) return std::nullopt;
-    const auto number = number_from(setting->value);
-    if (!number) refuse(setting->where, setting->value, "is not a non-negative integer");
-    return number;
+    return count_of(*setting);
 }
 
 std::optional<std::chrono::microseconds> Options::duration(std::string_view name,
                                                            std::chrono::microseconds unit) const {
     const Setting* setting = find(name);
     if (setting == nullptr) return std::nullopt;
-    const auto duration = duration_from(setting->value, unit);
-    if (!duration)
-        refuse(setting->where, setting->value, "is not a duration",
-               "use a duration such as 50ms or 5s");
-    return duration;
+    return duration_of(*setting, unit);
 }
 
 std::optional<std::uint64_t> Options::bytes(std::string_view name) const {
     const Setting* setting = find(name);
     if (setting == nullptr) return std::nullopt;
-    const auto bytes = bytes_from(setting->value);
-    if (!bytes)
-        refuse(setting->where, setting->value, "is not a size",
-               "use a size such as 4096, 64KiB or 32MiB");
-    return bytes;
+    return bytes_of(*setting);
 }
 
 void Options::add(std::string_view name, Setting setting) {
     settings_.emplace(std::string(name), std::move(setting));
+}
+
+void Options::replace(std::string_view name, Setting setting) {
+    settings_.insert_or_assign(std::string(name), std::move(setting));
 }
 
 Options parse_arguments(const std::vector<OptionSpec>& specs,
@@ -177,13 +220,15 @@ Options parse_arguments(const std::vector<OptionSpec>& specs,
             if (options.given(option.string_key)) {
                 throw Failure(Exit::refused, where + " is given twice", "give it only once");
             }
-            options.add(option.string_key,
-                        checked(spec_of(specs, option.string_key),
-                                option.value.empty() ? "" : option.value.front(), where));
+            const OptionSpec& spec = spec_of(specs, option.string_key);
+            const std::string value = spec.value.empty() ? "true" : option.value.at(0);
+            options.add(spec.name, checked(spec, {value, where, value}));
         }
     } catch (const po::unknown_option& unknown) {
         const std::string name = unknown.get_option_name();
-        refuse_unknown(name.substr(0, name.find('=')), names_of(specs, "--"), "");
+        refuse_unknown(
+            name.substr(0, name.find('=')), names_of(specs, "--"), "",
+            "use --help to list the options; put -- before an argument that begins with a dash");
     } catch (const po::error& wrong) {
         throw Failure(Exit::refused, wrong.what());
     }
@@ -196,7 +241,10 @@ void add_environment(Options& options, const std::vector<OptionSpec>& specs,
         if (!spec.from_surroundings || options.given(spec.name)) continue;
         const std::string name = variable_name(spec.name);
         const std::optional<std::string> value = environment(name);
-        if (value && !value->empty()) options.add(spec.name, checked(spec, *value, name));
+        if (!value) continue;
+        // Some readers of environment files, such as Docker's, keep quotes and carriage returns.
+        const std::string bare(without_quotes(*value));
+        if (!bare.empty()) options.add(spec.name, checked(spec, {bare, name, *value}));
     }
 }
 
@@ -205,23 +253,11 @@ void add_file(Options& options, const std::vector<OptionSpec>& specs, const std:
     std::vector<OptionSpec> taken;
     std::copy_if(specs.begin(), specs.end(), std::back_inserter(taken),
                  [](const OptionSpec& spec) { return spec.from_surroundings; });
-    std::istringstream stream(content);
-    try {
-        const po::options_description description = described(taken);
-        const po::parsed_options parsed = po::parse_config_file(stream, description);
-        for (const po::option& option : parsed.options) {
-            if (options.given(option.string_key)) continue;
-            options.add(option.string_key,
-                        checked(spec_of(taken, option.string_key),
-                                option.value.empty() ? "" : option.value.front(),
-                                fmt::format("{} in {}", option.string_key, path)));
-        }
-    } catch (const po::unknown_option& unknown) {
-        refuse_unknown(unknown.get_option_name(), names_of(taken, ""), " in " + path);
-    } catch (const po::error& wrong) {
-        throw Failure(Exit::refused, fmt::format("{}: {}", path, wrong.what()),
-                      "each line must have the form name = value");
-    }
+    const Result<std::string> text = decode_text(content);
+    if (!text)
+        throw Failure(Exit::refused, fmt::format("cannot read {}: {}", path, text.error().message),
+                      "save the configuration as UTF-8 text");
+    add_config_lines(options, taken, parse_config_lines(*text, path), path);
 }
 
 std::string variable_name(std::string_view option) {
@@ -234,63 +270,31 @@ std::string variable_name(std::string_view option) {
 
 void refuse(std::string_view where, std::string_view value, const std::string& reason,
             std::string next) {
-    throw Failure(Exit::refused, fmt::format("{} {}: {}", where, escaped(value), reason),
+    throw Failure(Exit::refused, fmt::format("{} {}: {}", where, excerpt_of(value), reason),
                   std::move(next));
 }
 
-std::optional<std::uint64_t> number_from(std::string_view text) {
-    std::uint64_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    return number;
+std::uint64_t count_of(const Setting& setting) {
+    const auto count = count_from(setting.value);
+    if (!count) refuse(setting.where, setting.value, "is not a non-negative integer");
+    return *count;
 }
 
-std::optional<std::chrono::microseconds> duration_from(std::string_view text,
-                                                       std::chrono::microseconds unit) {
-    const std::size_t digits = std::min(text.find_first_not_of("0123456789."), text.size());
-    const std::string_view suffix = text.substr(digits);
-    double count = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + digits, count);
-    if (error != std::errc{} || end != text.data() + digits) return std::nullopt;
-    double us = static_cast<double>(unit.count());
-    if (suffix == "us" || suffix == "µs")
-        us = 1;
-    else if (suffix == "ms")
-        us = 1e3;
-    else if (suffix == "s")
-        us = 1e6;
-    else if (suffix == "m" || suffix == "min")
-        us = 60e6;
-    else if (suffix == "h")
-        us = 3600e6;
-    else if (suffix == "d")
-        us = 24 * 3600e6;
-    else if (!suffix.empty())
-        return std::nullopt;
-    if (count * us > 1e15) return std::nullopt;
-    return std::chrono::microseconds(static_cast<std::int64_t>(count * us));
+std::uint64_t bytes_of(const Setting& setting) {
+    const auto bytes = bytes_from(setting.value);
+    if (!bytes)
+        refuse(setting.where, setting.value, "is not a size",
+               "use a size such as 4096, 64KiB, 500MB or 1.5GiB, below 2^63 bytes");
+    return *bytes;
 }
 
-std::optional<std::uint64_t> bytes_from(std::string_view text) {
-    const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
-    const std::string_view suffix = text.substr(digits);
-    const auto count = number_from(text.substr(0, digits));
-    if (!count || *count >= std::uint64_t(1) << 33) return std::nullopt;
-    if (suffix.empty() || suffix == "B") return count;
-    if (suffix == "K" || suffix == "KiB") return *count << 10;
-    if (suffix == "M" || suffix == "MiB") return *count << 20;
-    if (suffix == "G" || suffix == "GiB") return *count << 30;
-    return std::nullopt;
-}
-
-std::vector<std::string> split(std::string_view text, char separator) {
-    std::vector<std::string> parts;
-    while (!text.empty()) {
-        const std::size_t end = std::min(text.find(separator), text.size());
-        if (end > 0) parts.emplace_back(text.substr(0, end));
-        text.remove_prefix(std::min(end + 1, text.size()));
-    }
-    return parts;
+std::chrono::microseconds duration_of(const Setting& setting, std::chrono::microseconds unit) {
+    const auto duration = duration_from(setting.value, unit);
+    if (!duration)
+        refuse(setting.where, setting.value, "is not a duration",
+               "use a duration such as 50ms, 1.5s or 1m30s, up to 31 years; the units are us, ms, "
+               "s, m, h, d and w");
+    return *duration;
 }
 
 }  // namespace raftbus::cli

@@ -17,6 +17,8 @@
 #include <string_view>
 #include <vector>
 
+#include "client/parsing/values.hpp"
+
 namespace raftbus::cli {
 
 struct OptionSpec {
@@ -26,13 +28,27 @@ struct OptionSpec {
     char letter = 0;                 // 'e'; 0: none
     std::string_view choices{};      // "text|json": the values it takes; empty: any
     bool from_surroundings = false;  // can also be set by RAFTBUS_… and in a file
-    bool repeats = false;  // takes several values, and may be repeated: see Options::lists
+    bool repeats = false;    // takes several values, and may be repeated: see Options::lists
+    bool free_text = false;  // The value is a path or a name, so it may contain any character.
 };
 
 // A setting, and where it came from.
 struct Setting {
     std::string value;  // "true" or "false" for a switch
     std::string where;  // "--id", "RAFTBUS_ID", "id in /etc/raftbus/raftbus.conf"
+    // The value with its quotes, `;` comment and `~`; empty for a default. Older releases used this
+    // text as a path or name, so a node may have created a directory under it.
+    std::string verbatim{};
+};
+
+// A setting that older releases accepted, but that probably does not mean what its author intended.
+// The caller either refuses it, or continues with a warning so that a working setup keeps working.
+struct Ambiguity {
+    std::string problem;   // names the setting and its source
+    std::string fallback;  // the interpretation that applies if the caller continues
+    std::string next;      // how to remove the ambiguity
+
+    std::string warning() const { return problem + "; " + fallback + "; " + next; }
 };
 
 // The value of an environment variable; nullopt if it is not set.
@@ -43,6 +59,7 @@ class Options {
 public:
     std::vector<std::string> words;  // the arguments that are not options, in order
     std::map<std::string, std::vector<std::string>> lists;  // of the options that repeat
+    std::vector<Ambiguity> ambiguities;                     // found in the environment and in files
 
     const Setting* find(std::string_view name) const;
     bool given(std::string_view name) const { return find(name) != nullptr; }
@@ -57,6 +74,8 @@ public:
 
     // Does not replace an earlier setting: call it for the strongest source first.
     void add(std::string_view name, Setting setting);
+    // Adds the setting, whether or not there is an earlier one.
+    void replace(std::string_view name, Setting setting);
 
 private:
     std::map<std::string, Setting, std::less<>> settings_;
@@ -71,7 +90,7 @@ Options parse_arguments(const std::vector<OptionSpec>& specs,
 void add_environment(Options& options, const std::vector<OptionSpec>& specs,
                      const Environment& environment);
 
-// Adds settings from an INI file of `name = value` lines. `path` is for messages.
+// Adds settings from the bytes of a configuration file. `path` is for messages.
 void add_file(Options& options, const std::vector<OptionSpec>& specs, const std::string& path,
               const std::string& content);
 
@@ -82,13 +101,9 @@ std::string variable_name(std::string_view option);
 [[noreturn]] void refuse(std::string_view where, std::string_view value, const std::string& reason,
                          std::string next = {});
 
-// nullopt if the text is not such a value.
-std::optional<std::uint64_t> number_from(std::string_view text);
-std::optional<std::chrono::microseconds> duration_from(std::string_view text,
-                                                       std::chrono::microseconds unit);
-std::optional<std::uint64_t> bytes_from(std::string_view text);
-
-// "a|b|c" and "a,b,c" to their parts; empty parts are left out.
-std::vector<std::string> split(std::string_view text, char separator);
+// These functions parse a setting's value, or refuse the setting.
+std::uint64_t count_of(const Setting& setting);
+std::uint64_t bytes_of(const Setting& setting);
+std::chrono::microseconds duration_of(const Setting& setting, std::chrono::microseconds unit);
 
 }  // namespace raftbus::cli

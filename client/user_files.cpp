@@ -14,6 +14,11 @@ std::string config_path(const Environment& environment, const std::string& name)
     return {};
 }
 
+std::string expand_home(const std::string& path, const Environment& environment) {
+    const auto home = environment("HOME");
+    return home && (path == "~" || path.starts_with("~/")) ? *home + path.substr(1) : path;
+}
+
 Result<auth::ClientKey> client_key_for(const std::string& given, const Environment& environment,
                                        const std::string& endpoint) {
     std::string path = given.empty() ? environment("RAFTBUS_KEY").value_or("") : given;
@@ -26,7 +31,8 @@ Result<auth::ClientKey> client_key_for(const std::string& given, const Environme
         if (path.empty() && ::access(config_path(environment, name).c_str(), F_OK) == 0)
             path = config_path(environment, name);
     if (path.empty() || path == "none") return auth::ClientKey{};
-    return read_client_key(path);
+    return read_client_key(::access(path.c_str(), F_OK) == 0 ? path
+                                                             : expand_home(path, environment));
 }
 
 }  // namespace raftbus::cli

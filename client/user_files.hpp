@@ -12,6 +12,10 @@ namespace raftbus::cli {
 // ~/.config/raftbus/NAME; empty if there is no home.
 std::string config_path(const Environment& environment, const std::string& name);
 
+// Replaces a leading `~` by the home directory. Returns any other path unchanged, and every path if
+// HOME is not set.
+std::string expand_home(const std::string& path, const Environment& environment);
+
 // The first of: `given`, RAFTBUS_KEY, ~/.config/raftbus/keys/HOST:PORT of the endpoint, and
 // ~/.config/raftbus/key. The path `none`, or no file, means no key.
 Result<auth::ClientKey> client_key_for(const std::string& given, const Environment& environment,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // node: runs one node of a cluster.
-#include <fmt/format.h>
-
-#include "cli/files.hpp"
+#include "cli/node/config/preflight.hpp"
+#include "cli/node/config/printing.hpp"
+#include "cli/node/config/sources.hpp"
 #include "cli/node/options.hpp"
 #include "cli/node/process.hpp"
 #include "cli/runner.hpp"
@@ -13,36 +13,30 @@
 namespace raftbus::cli {
 namespace {
 
-std::string read_config(const Setting& config) {
-    constexpr std::size_t kConfigBytesMax = 1 << 20;
-    return read_file(config.value, "the configuration", kConfigBytesMax,
-                     config.where + " must be a file with lines of the form name = value");
-}
-
-Options read_node_options(const Session& session) {
-    Options options = session.options;
-    add_environment(options, node_option_specs(), session.runner.environment());
-    if (const Setting* config = options.find("config")) {
-        const Setting file = *config;
-        add_file(options, node_option_specs(), file.value, read_config(file));
-    }
-    return options;
-}
-
 Exit run_node(Session& session) {
-    const Options options = read_node_options(session);
+    if (session.options.on("print-example")) {
+        session.output.out << example_config();
+        return Exit::done;
+    }
+    const auto read_options = [&] {
+        return read_node_options(session.options, session.runner.environment());
+    };
+    const Options options = read_options();
     if (options.on("print-config")) {
+        for (const std::string& warning : check_node_options(options))
+            session.output.note("raftbus: warning: " + warning);
         session.output.out << printed_config(options);
         return Exit::done;
     }
-    const std::string data = node_settings(options).data;
+    const NodeSettings settings = node_settings(options);
+    refuse_on_first_start(settings.ambiguities, settings.data);
     try {
-        return run_node_process(options, [&] { return read_node_options(session); });
+        return run_node_process(options, read_options);
     } catch (const posix::NotAllowed& refused) {
         throw Failure(Exit::refused, refused.what(),
                       "another user, perhaps root, created it; make the node's user the owner of "
                       "the whole data directory: chown -R USER " +
-                          data);
+                          settings.data);
     } catch (const DiskFailed& failed) {
         throw Failure(Exit::fatal, failed.what(), "check the disk before you restart the node");
     }

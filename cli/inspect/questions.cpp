@@ -65,7 +65,7 @@ std::uint64_t node_from(std::string_view name) {
 std::vector<NodeView> nodes_named(const std::vector<NodeView>& nodes, std::string_view list,
                                   std::string_view where) {
     std::vector<NodeView> named;
-    for (const std::string& name : split(list, ',')) {
+    for (const std::string& name : split_list(list)) {
         const auto found = std::ranges::find(nodes, node_from(name), &NodeView::node);
         if (found == nodes.end())
             refuse(where, name, "is not a member", "use a node ID from raftbus status");

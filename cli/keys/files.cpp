@@ -2,6 +2,7 @@
 #include "cli/keys/files.hpp"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -35,6 +36,16 @@ auth::NodeKeyFile node_keys_in(const std::string& path) {
     const auto file = read_node_keys(path);
     if (!file) throw Failure(Exit::refused, file.error().message);
     return *file;
+}
+
+auth::NodeKeyFile keys_of_node(const std::string& path, NodeId node) {
+    auth::NodeKeyFile file = node_keys_in(path);
+    if (file.node != node)
+        throw Failure(Exit::refused,
+                      fmt::format("{} is the key file of node {}, but --id is {}", path,
+                                  file.node.value, node.value),
+                      "give each node its own key file");
+    return file;
 }
 
 SecretFile::SecretFile(std::string path, std::string_view text, Existing existing)

@@ -13,6 +13,8 @@ auth::ClientKey find_client_key(const std::string& given, const Environment& env
                                 const std::string& endpoint);
 
 auth::NodeKeyFile node_keys_in(const std::string& path);
+// Also refuses the key file of another node.
+auth::NodeKeyFile keys_of_node(const std::string& path, NodeId node);
 
 // A file that only its owner can read. It is durable as PATH.new before the cluster hears of its
 // key, so that no crash loses a key that is in force.

@@ -11,6 +11,7 @@
 #include "cli/keys/files.hpp"
 #include "messages/raft/membership.hpp"
 #include "process/curve.hpp"
+#include "process/text_file.hpp"
 
 namespace raftbus::cli::keys {
 namespace {
@@ -20,7 +21,7 @@ std::map<NodeId, auth::KeyPair> pairs_for_nodes(const std::string& text) {
     constexpr std::uint64_t kCountMax = 100;
     const bool counts = text.find(',') == std::string::npos;
     std::map<NodeId, auth::KeyPair> pairs;
-    for (const std::string& item : split(text, ',')) {
+    for (const std::string& item : split_list(text)) {
         const std::uint64_t last = number_from(item).value_or(0);
         if (last == 0 || last > (counts ? kCountMax : UINT32_MAX)) return {};
         for (std::uint64_t id = counts ? 1 : last; id <= last; ++id)
@@ -106,8 +107,10 @@ void recover(Session& session) {
 void refresh_from_file(Session& session) {
     const std::string path = session.options.text("node-file"), from = session.options.text("from");
     auth::NodeKeyFile file = node_keys_in(path);
-    const auto nodes =
-        auth::parse_peer_keys(read_file(from, "the nodes' public keys", auth::Keyring::kBytesMax));
+    const Result<std::string> text = read_text_file(from);
+    if (!text)
+        refuse("--from", from, "cannot read the nodes' public keys: " + text.error().message);
+    const auto nodes = auth::parse_peer_keys(*text);
     if (!nodes) refuse("--from", from, nodes.error().message);
     const PublicKeys* own = nodes->of(file.node);
     if (nodes->serial < file.founding.nodes.serial || !own || own->current != file.own.public_key)

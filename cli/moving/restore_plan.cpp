@@ -44,7 +44,7 @@ private:
         plan_.leases = view_.leases();
         plan_.quotas = view_.quotas();
         plan_.settings = view_.settings();
-        for (const std::string& part : split(session_.options.text("without"), ',')) {
+        for (const std::string& part : split_list(session_.options.text("without"))) {
             if (part == "leases")
                 plan_.with_leases = false;
             else if (part == "quotas")

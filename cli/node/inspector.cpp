@@ -9,6 +9,7 @@
 #include "cli/files.hpp"
 #include "cli/ids.hpp"
 #include "cli/json.hpp"
+#include "cli/node/config/printing.hpp"
 #include "cli/trace/file.hpp"
 #include "client/display.hpp"
 #include "messages/client/value_codec.hpp"
@@ -23,7 +24,6 @@ constexpr std::size_t kQuestionsMax = 64;
 // The port's queues are bounded in events, so an event has to be small.
 constexpr std::size_t kAnswerPieceBytes = 1'024;
 constexpr Duration kSyncDelayMax = std::chrono::seconds(10);
-constexpr std::string_view kReloadable[] = {"log-level", "slow-request"};
 
 void publish_answer(TraceOutlet& outlet, NodeId node, std::uint64_t query, std::string_view json) {
     TraceEvent piece{.node = node, .sequence = 1, .type = std::string(kTraceAnswer)};
@@ -285,9 +285,11 @@ void Inspector::reload() try {
     const NodeSettings settings = node_settings(fresh);
     log_.set_level(settings.log_level);
     slow_from_ = settings.slow_request;
+    for (const Ambiguity& ambiguity : settings.ambiguities)
+        log_.logger()->warn("{}", ambiguity.warning());
     Options in_force;
     for (const OptionSpec& spec : node_option_specs()) {
-        const bool reloadable = std::ranges::count(kReloadable, spec.name) > 0;
+        const bool reloadable = is_reloadable(spec.name);
         if (const Setting* setting = (reloadable ? fresh : options_).find(spec.name))
             in_force.add(spec.name, *setting);
         if (fresh.text(spec.name) == options_.text(spec.name)) continue;

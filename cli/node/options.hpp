@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 // options: the settings of `raftbus node`, and whether they make sense.
 //
-// Owns: the options' names and the errors about them. Defaults and limits are where the options are
-// defined. Must not know: files, sockets, how a node is put together.
+// Owns: the rules that involve several options. config/table.hpp declares each option, and the
+// initial values of NodeSettings are the defaults. Must not know: files, sockets, how a node is put
+// together.
 #pragma once
 
 #include <optional>
@@ -62,10 +63,14 @@ struct NodeSettings {
     std::uint64_t recording_bytes = 48 << 20;  // of all rings; 0: there are none
     std::uint64_t record_values = 0;           // bytes of values.rbt; 0: there is no such file
     bool allow_faults = false;
+    std::vector<Ambiguity> ambiguities;  // of all sources and values
 };
 
 // Their help texts name the defaults.
 const std::vector<OptionSpec>& node_option_specs();
+
+// True if SIGHUP applies a new value of this option.
+bool is_reloadable(std::string_view name);
 
 // Where node `id` of a cluster on one machine listens, with ports from 7238 and 7239 up; empty if
 // there is no such port.
@@ -76,6 +81,13 @@ std::string default_peer(NodeId id);
 // Throws Failure{refused} with the option, its value, the reason and the next step.
 NodeSettings node_settings(const Options& options);
 
+// Like node_settings(), but substitutes a missing --id or --data. A file that several nodes share
+// may leave those two to the command line.
+NodeSettings partial_node_settings(const Options& options);
+
+// Returns the address to listen on for peers; empty if only the data directory has it.
+std::string configured_peer_bind(const NodeSettings& settings);
+
 // What --http says, if it is given. Throws Failure{refused}.
 std::optional<Endpoint> http_endpoint(const Options& options);
 
@@ -84,8 +96,5 @@ std::vector<Member> parse_peers(const std::string& where, const std::string& tex
 
 // The cluster's name if none is given: 16 hex digits of a hash of the members' ids and addresses.
 std::string derived_cluster(const std::vector<Member>& members);
-
-// Every option with its value and where that came from, as an INI file.
-std::string printed_config(const Options& options);
 
 }  // namespace raftbus::cli

@@ -256,12 +256,7 @@ void give_id(Disk& disk, Identity& identity, const std::string& data) {
 
 std::optional<KeyOptions> keys_for(const NodeSettings& settings) {
     if (settings.keys.empty()) return std::nullopt;
-    const auth::NodeKeyFile file = node_keys_in(settings.keys);
-    if (file.node != settings.id)
-        throw Failure(Exit::refused,
-                      fmt::format("{} is the key file of node {}, but --id is {}", settings.keys,
-                                  file.node.value, settings.id.value),
-                      "give each node its own key file");
+    const auth::NodeKeyFile file = keys_of_node(settings.keys, settings.id);
     return KeyOptions{settings.keys, file, auth::provisional_keyring(file.founding),
                       settings.peer_encryption};
 }
@@ -465,6 +460,7 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
     if (!settings.log_file.empty()) log_to_file(settings.log_file);
     NodeLogger logger(settings.log_level, settings.log_format);
     const std::shared_ptr<spdlog::logger>& log = logger.logger();
+    for (const Ambiguity& ambiguity : settings.ambiguities) log->warn("{}", ambiguity.warning());
     Inspector inspector(options, reread, logger);
     raise_open_files();
     if (!ThreadScheduling(settings.threads.scheduling).begin())

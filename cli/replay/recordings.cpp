@@ -31,7 +31,7 @@ Recordings recordings_in(const Session& session, const std::string& path) {
                       "create a file with recordings: raftbus trace last -w FILE");
     if (!session.options.given("node")) return all;
     Recordings named{{}, all.whole};
-    for (const std::string& name : split(session.options.text("node"), ',')) {
+    for (const std::string& name : split_list(session.options.text("node"))) {
         const auto is_named = [&](const auto& one) {
             return one.first.node.value == node_from(name);
         };

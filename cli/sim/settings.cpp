@@ -54,7 +54,7 @@ SeedRange seeds_from(const Setting& setting) {
 std::vector<std::size_t> strikes_from(const Setting& setting) {
     std::vector<std::size_t> strikes;
     if (setting.value == "none") return strikes;
-    for (const std::string& part : split(setting.value, ',')) {
+    for (const std::string& part : split_list(setting.value)) {
         const auto number = number_from(part);
         if (!number)
             refuse(setting.where, part, "is not the number of a strike",
@@ -203,7 +203,7 @@ std::vector<OptionSpec> make_option_specs() {
 sim::Faults faults_from(std::string_view list, std::string_view where) {
     sim::Faults faults;
     if (list == "none") return faults;
-    for (const std::string& name : split(list, ',')) {
+    for (const std::string& name : split_list(list)) {
         const auto fault = sim::fault_from_text(name);
         if (!fault) {
             const std::string meant = nearest(name, fault_names());

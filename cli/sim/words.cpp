@@ -17,7 +17,7 @@ using Group = std::vector<std::uint32_t>;
 
 Group group_from(std::string_view text, std::size_t nodes) {
     Group group;
-    for (const std::string& word : split(text, ',')) group.push_back(sim_node_from(word, nodes));
+    for (const std::string& word : split_list(text)) group.push_back(sim_node_from(word, nodes));
     return group;
 }
 

@@ -105,11 +105,11 @@ const std::vector<OptionSpec>& trace_filter_specs() {
 
 TraceFilter TraceFilter::from(const Options& options) {
     TraceFilter filter;
-    for (const std::string& node : split(options.text("node"), ','))
+    for (const std::string& node : split_list(options.text("node")))
         filter.nodes_.insert(traced_node(node));
-    filter.actors_ = split(options.text("actor"), ',');
+    filter.actors_ = split_list(options.text("actor"));
     for (const std::string& actor : filter.actors_) check_actor(actor);
-    filter.types_ = split(options.text("type"), ',');
+    filter.types_ = split_list(options.text("type"));
     for (const std::string& type : filter.types_) check_type(type);
     filter.term_ = Term(options.number("term").value_or(0));
     filter.key_ = client::printable(options.text("key"));

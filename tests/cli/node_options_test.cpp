@@ -3,11 +3,8 @@
 #include <gtest/gtest.h>
 #include <sched.h>
 
-#include <algorithm>
-#include <fstream>
-#include <regex>
-#include <set>
-
+#include "cli/node/config/printing.hpp"
+#include "cli/node/config/table.hpp"
 #include "cli/node/logger.hpp"
 #include "cli/node/options.hpp"
 #include "client/failure.hpp"
@@ -250,35 +247,35 @@ TEST(NodeOptions, ActorsDoNotRunWithWhatIsNotSafe) {
     EXPECT_THROW(check_usable(raft), CheckFailed);
 }
 
-// "48MiB" of "size of … (default 48MiB)"; a switch is off.
-std::string default_of(const OptionSpec& spec) {
-    if (spec.value.empty()) return "false";
-    std::smatch found;
-    const std::string help(spec.help);
-    return std::regex_search(help, found, std::regex("\\(default ([^,;)]+)")) ? found[1].str()
-                                                                              : "none";
+TEST(NodeOptions, EveryValueOfTheExampleFileIsValidForItsRow) {
+    for (const node_config::Row& row : node_config::kRows) {
+        const std::string value(row.example.empty() ? default_text(row) : row.example);
+        EXPECT_NE(value, "") << row.name << " needs a default or an example";
+        if (row.name == "cpus") continue;  // The valid values depend on the machine.
+        NodeSettings settings;
+        EXPECT_NO_THROW(read_row(row, {value, std::string(row.name)}, settings)) << row.name;
+        EXPECT_TRUE(settings.ambiguities.empty()) << row.name;
+    }
 }
 
-TEST(NodeOptions, TheExampleFileShowsTheDefaults) {
-    // These depend on other options or on the machine: the file shows what a value looks like.
-    const std::set<std::string> without = {
-        "cluster",    "peer-bind",  "client-bind", "trace-bind",  "lease-duration", "cpus",
-        "log-format", "log-file",   "http",        "keys",        "key-file",       "plain-client",
-        "audit",      "audit-keep", "archive",     "archive-keep"};
-    std::ifstream file(RAFTBUS_SOURCE_DIR "/launch/raftbus.conf.example");
-    const std::regex commented_out("# ([a-z-]+) = (.*)");
-    std::size_t compared = 0;
-    std::smatch found;
-    for (std::string line; std::getline(file, line);) {
-        if (!std::regex_match(line, found, commented_out) || without.contains(found[1].str()))
-            continue;
-        const auto& specs = node_option_specs();
-        const auto spec = std::ranges::find(specs, found[1].str(), &OptionSpec::name);
-        ASSERT_NE(spec, specs.end()) << line;
-        EXPECT_EQ(found[2].str(), default_of(*spec)) << line;
-        ++compared;
+TEST(NodeOptions, HistoryLimitsAreUnderstoodOrAmbiguous) {
+    const HistoryLimits all{.time_ms = 5'400'000, .revisions = 100'000, .bytes = 512 << 20};
+    for (const char* text : {"1h30m,100000,512M", "100,000, 1.5 h, 0.5GiB", "90m,100,000,512MiB"}) {
+        const NodeSettings settings = settings_with({"--history", text});
+        EXPECT_EQ(settings.state.history, all) << text;
+        EXPECT_TRUE(settings.ambiguities.empty()) << text;
     }
-    EXPECT_GT(compared, 25U);
+    for (const char* text : {"1h,2h", "1,5h", "1,500MiB", "16,000MiB", "100.000", "100K", ","})
+        EXPECT_EQ(settings_with({"--history", text}).ambiguities.size(), 1U) << text;
+}
+
+TEST(NodeOptions, ARetentionWithoutAUnitDeletesNothingUnlessItCanOnlyBeSeconds) {
+    const NodeSettings bare = settings_with({"--audit-keep", "90", "--archive-keep", "30"});
+    EXPECT_EQ(bare.audit.keep, 0s);
+    EXPECT_EQ(bare.archive.keep, 0s);
+    EXPECT_EQ(bare.ambiguities.size(), 2U);
+    EXPECT_EQ(settings_with({"--audit-keep", "90s"}).audit.keep, 90s);
+    EXPECT_EQ(settings_with({"--audit-keep", "604800"}).audit.keep, 7 * 24h);
 }
 
 TEST(NodeOptions, PrintedConfigSaysWhereValuesCameFrom) {

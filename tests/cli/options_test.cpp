@@ -7,7 +7,9 @@
 #include <map>
 
 #include "client/failure.hpp"
+#include "client/parsing/config_file.hpp"
 #include "client/suggest.hpp"
+#include "process/text_file.hpp"
 
 namespace raftbus::cli {
 namespace options_test {
@@ -87,7 +89,7 @@ TEST(Options, ATypoIsNamedWithASuggestion) {
                     Options options;
                     add_file(options, kSpecs, "conf", "hartbeat = 50\n");
                 }),
-                HasSubstr("unknown option hartbeat in conf | did you mean heartbeat?"));
+                HasSubstr("unknown option hartbeat in conf, line 1 | did you mean heartbeat?"));
 }
 
 TEST(Options, TheRefusalOfAValueNamesItsSource) {
@@ -114,6 +116,58 @@ TEST(Options, DurationsAndSizesKnowUnits) {
     EXPECT_EQ(bytes_from("32MiB"), 32U << 20);
     EXPECT_EQ(bytes_from("1K"), 1024U);
     EXPECT_EQ(bytes_from("-1"), std::nullopt);
+}
+
+TEST(Options, DurationsAreReadAsPeopleWriteThem) {
+    EXPECT_EQ(duration_from("10 s", 1ms), 10s);
+    EXPECT_EQ(duration_from("1m30s", 1ms), 90s);
+    EXPECT_EQ(duration_from(" 1h 30 min ", 1ms), 90min);
+    EXPECT_EQ(duration_from("90 Days", 1ms), 90 * 24h);
+    EXPECT_EQ(duration_from("2w", 1ms), 14 * 24h);
+    for (const char* wrong : {"1m30", "30s1m", "1s1s", "1 2", "1,5s", "6M", "1.2.3s", "s", "-1s",
+                              "1e3s", "1y", "99999d"})
+        EXPECT_EQ(duration_from(wrong, 1ms), std::nullopt) << wrong;
+}
+
+TEST(Options, SizesAreReadAsPeopleWriteThem) {
+    for (const char* gibibyte : {"1G", "1g", "1Gi", "1 GiB", "1024mib", "1,073,741,824"})
+        EXPECT_EQ(bytes_from(gibibyte), 1U << 30) << gibibyte;
+    EXPECT_EQ(bytes_from("1GB"), 1'000'000'000U);
+    EXPECT_EQ(bytes_from("1.5GiB"), 3U << 29);
+    EXPECT_EQ(bytes_from("10000000000"), 10'000'000'000U);
+    for (const char* wrong : {"", "GiB", "1.5", "1.000", "1.5B", "1,5GiB", "1,500MiB", "1G1M",
+                              "1 2", "16777216TiB", "16777216.5TiB", "18446744073709551615"})
+        EXPECT_EQ(bytes_from(wrong), std::nullopt) << wrong;
+}
+
+TEST(Options, CountsMayHaveGroupsOfThreeDigits) {
+    EXPECT_EQ(count_from("100,000"), 100'000U);
+    EXPECT_EQ(count_from("1_000_000"), 1'000'000U);
+    for (const char* wrong : {"1,5", "1,00,000", "1000,000", "0,100", ",100", "1,000_000", "1.000"})
+        EXPECT_EQ(count_from(wrong), std::nullopt) << wrong;
+}
+
+TEST(Options, VariablesMayKeepTheQuotesAndLineEndsOfTheirFile) {
+    Options options;
+    add_environment(
+        options, kSpecs,
+        environment({{"RAFTBUS_ENDPOINTS", "\"db1\"\r"}, {"RAFTBUS_INSECURE_BIND", "''"}}));
+    EXPECT_EQ(options.text("endpoints"), "db1");
+    EXPECT_FALSE(options.on("insecure-bind"));
+}
+
+TEST(ConfigFile, PrintedValuesAreReadBackUnchanged) {
+    for (const char* value : {"a b", "disk#1", "a ; b", " a", "\"a\"", "it's #1", "a=b"})
+        EXPECT_EQ(parse_config_lines("data = " + as_config_value(value) + " # c", "f").at(0).value,
+                  value);
+}
+
+TEST(TextFile, Utf16IsConvertedAndBrokenUtf16IsRefused) {
+    using namespace std::string_view_literals;
+    EXPECT_EQ(*decode_text("\xff\xfe\xe9\x00\xac\x20\x3d\xd8\x00\xde\r\0\n\0"sv), "é€😀\n");
+    EXPECT_EQ(*decode_text("\0i\0d"sv), "id");
+    for (const auto broken : {"\xff\xfei"sv, "\xff\xfe\x3d\xd8"sv, "\xff\xfe\x00\xde"sv, "id\0"sv})
+        EXPECT_FALSE(decode_text(broken).ok());
 }
 
 TEST(Suggest, FindsWhatWasMeant) {

@@ -12,6 +12,7 @@ from help_pages import regenerated
 
 CLI = ROOT / "docs/reference/cli.md"
 CONFIGURATION = ROOT / "docs/reference/configuration.md"
+EXAMPLE = ROOT / "launch/raftbus.conf.example"
 
 
 def output_of(*arguments: str) -> str:
@@ -28,6 +29,13 @@ class HelpPages(unittest.TestCase):
                 path.write_text(current, "utf-8")
             self.assertEqual(path.read_text("utf-8"), current,
                              "run RAFTBUS_REWRITE=1 python3 tests/system/run.py help_pages_test")
+
+    def test_the_example_configuration_is_current(self) -> None:
+        current = output_of("node", "--print-example")
+        if os.environ.get("RAFTBUS_REWRITE"):
+            EXAMPLE.write_text(current, "utf-8")
+        self.assertEqual(EXAMPLE.read_text("utf-8"), current,
+                         "run RAFTBUS_REWRITE=1 python3 tests/system/run.py help_pages_test")
 
     def test_each_command_that_has_a_manual_page_is_listed_with_its_options(self) -> None:
         """The manual pages are a second source, so a change of the help's layout cannot drop rows."""

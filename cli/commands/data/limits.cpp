@@ -6,7 +6,7 @@
 #include <set>
 
 #include "cli/commands/data/requests.hpp"
-#include "cli/node/history_option.hpp"
+#include "cli/node/config/history.hpp"
 #include "cli/progress.hpp"
 #include "client/display.hpp"
 #include "client/survey.hpp"
@@ -111,7 +111,10 @@ std::set<std::string> nonzero_settings(Session& session) {
 Value::Map settings_from(Session& session, const std::string& name,
                          const std::optional<std::string>& text) {
     if (name == "history") {
-        const HistoryLimits limits = history_from({text.value_or("off"), name});
+        std::vector<Ambiguity> ambiguities;
+        const HistoryLimits limits = history_from({text.value_or("off"), name}, ambiguities);
+        if (!ambiguities.empty())
+            throw Failure(Exit::refused, ambiguities.front().problem, ambiguities.front().next);
         const auto set_to = [&](std::uint64_t value) { return text ? Value(value) : Value(); };
         Value::Map all{{"history-time", set_to(limits.time_ms)},
                        {"history-revisions", set_to(limits.revisions)},
@@ -133,13 +136,15 @@ Value::Map settings_from(Session& session, const std::string& name,
                       fmt::format("available settings: {}", fmt::join(names, ", ")));
     }
     if (!text) return {{name, Value()}};
-    Options given;
-    given.add(name, {*text, name});
-    if (tunable->unit == SettingUnit::milliseconds)
-        return {{name, static_cast<std::uint64_t>(
-                           given.duration(name, std::chrono::seconds(1))->count() / 1000)}};
-    return {
-        {name, *(tunable->unit == SettingUnit::bytes ? given.bytes(name) : given.number(name))}};
+    const Setting given{*text, name};
+    if (tunable->least == 0 && switch_from(*text) == false) return {{name, std::uint64_t(0)}};
+    if (tunable->unit == SettingUnit::count) return {{name, count_of(given)}};
+    if (tunable->unit == SettingUnit::bytes) return {{name, bytes_of(given)}};
+    const auto time =
+        std::chrono::ceil<std::chrono::milliseconds>(duration_of(given, std::chrono::seconds(1)));
+    if (number_from(*text))
+        session.output.note(fmt::format("{} {} has no unit, so it counts as seconds", name, *text));
+    return {{name, static_cast<std::uint64_t>(time.count())}};
 }
 
 Exit run_config(Session& session) {
