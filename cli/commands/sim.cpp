@@ -13,6 +13,7 @@
 #include "cli/sim/seeds.hpp"
 #include "cli/sim/settings.hpp"
 #include "client/interrupt.hpp"
+#include "process/text_file.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -32,16 +33,47 @@ std::vector<std::string> complete(const std::string& before, std::size_t& start)
     return names;
 }
 
+// Reads the lines of a script from a pipe or a file. A line may end with LF, CRLF or CR.
+class ScriptLines {
+public:
+    explicit ScriptLines(std::streambuf& input) : input_(input) {}
+
+    std::optional<std::string> operator()(const std::string& /*prompt*/) {
+        ++line_number_;
+        std::string line;
+        int c = input_.sbumpc();
+        if (after_carriage_return_ && c == '\n') c = input_.sbumpc();
+        for (; c != EOF && c != '\n' && c != '\r'; c = input_.sbumpc()) {
+            if (c == '\0') fail("contains a NUL byte, as UTF-16 does", "save the script as UTF-8");
+            if (line.size() == kLineBytesMax)
+                fail("is longer than the limit of 8 MiB", "write one command on each line");
+            line += static_cast<char>(c);
+        }
+        throw_if_interrupted();
+        after_carriage_return_ = c == '\r';
+        if (c == EOF && line.empty()) return std::nullopt;
+        if (line.starts_with(kByteOrderMark)) line.erase(0, kByteOrderMark.size());
+        return line;
+    }
+
+private:
+    // The largest value fits, even if each of its bytes is written as \xNN.
+    static constexpr std::size_t kLineBytesMax = 8 << 20;
+
+    [[noreturn]] void fail(std::string_view problem, std::string next) const {
+        throw Failure(Exit::refused, fmt::format("line {} of the script {}", line_number_, problem),
+                      std::move(next));
+    }
+
+    std::streambuf& input_;
+    std::size_t line_number_ = 0;
+    bool after_carriage_return_ = false;  // The next byte may be the LF of a CRLF.
+};
+
 Exit run_console(Session& session, const SimSettings& settings) {
     watch_interrupts();
-    if (!session.runner.terminal().in) {
-        const LineSource lines = [](const std::string&) -> std::optional<std::string> {
-            std::string line;
-            if (!std::getline(std::cin, line)) return std::nullopt;
-            return line;
-        };
-        return SimConsole(session, settings, lines, false).run();
-    }
+    if (!session.runner.terminal().in)
+        return SimConsole(session, settings, ScriptLines(*std::cin.rdbuf()), false).run();
     session.output.note(
         "virtual time advances only while a command runs, such as run 2s or set k v; type help for "
         "all commands");

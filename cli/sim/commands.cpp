@@ -24,6 +24,7 @@ using namespace std::chrono_literals;
 
 constexpr Duration kEffectPatience = 10s;  // virtual, for an answer or an effect
 constexpr std::size_t kEntriesShown = 20;
+constexpr std::size_t kAnyNumber = SIZE_MAX;  // of words, for an argument that may contain blanks
 
 std::string text_of(const Command& command) {
     switch (command.kind) {
@@ -80,6 +81,15 @@ struct AnswerText {
     }
 };
 
+// The simulator treats a refused request as a broken rule, so a script must not send one.
+void check_size(std::string_view what, const std::string& bytes, std::uint64_t most) {
+    if (bytes.size() > most)
+        throw Failure(
+            Exit::refused,
+            fmt::format("the {} has {} bytes, but the limit is {} bytes", what, bytes.size(), most),
+            fmt::format("use a shorter {}", what));
+}
+
 Duration time_from(const std::string& word) {
     const auto time = duration_from(word, 1s);
     if (!time || *time <= 0s)
@@ -92,7 +102,8 @@ Duration time_from(const std::string& word) {
 
 const std::vector<SimConsole::Command>& SimConsole::commands() {
     static const std::vector<Command> all = {
-        {"run", "TIME", "advance virtual time, for example run 2s", 1, 1, &SimConsole::run_for},
+        {"run", "TIME", "advance virtual time, for example run 2s", 1, kAnyNumber,
+         &SimConsole::run_for},
         {"step", "[N]", "run until the actors have handled N messages (default 1)", 0, 1,
          &SimConsole::step},
         {"set", "KEY VALUE", "write a key, and run until the reply arrives", 2, 2,
@@ -109,7 +120,7 @@ const std::vector<SimConsole::Command>& SimConsole::commands() {
         {"elect", "N", "make node N start an election", 1, 1, &SimConsole::elect},
         {"add", "N", "add the next node, initially as a learner", 1, 1, &SimConsole::add},
         {"remove", "N", "remove node N from the cluster", 1, 1, &SimConsole::remove},
-        {"cut", "1,2|3", "partition the network into groups; 1>3 cuts one direction", 1, 1,
+        {"cut", "1,2|3", "partition the network into groups; 1>3 cuts one direction", 1, kAnyNumber,
          &SimConsole::cut},
         {"heal", "", "restore all links", 0, 0, &SimConsole::heal},
         {"disconnect", "A B", "break the connections between two nodes", 2, 2,
@@ -130,14 +141,14 @@ const std::vector<SimConsole::Command>& SimConsole::commands() {
 // ---- time
 
 Exit SimConsole::run_for(const Words& words) {
-    const Duration time = time_from(words.front());
+    const Duration time = time_from(fmt::to_string(fmt::join(words, " ")));
     act([] {});
     run_until([] { return false; }, time);
     return Exit::done;
 }
 
 Exit SimConsole::step(const Words& words) {
-    const auto count = words.empty() ? std::optional<std::uint64_t>(1) : number_from(words.front());
+    const auto count = words.empty() ? std::optional<std::uint64_t>(1) : count_from(words.front());
     if (!count || *count == 0)
         throw Failure(Exit::refused, fmt::format("{} is not a number of messages", words.front()),
                       "use step or step 10");
@@ -147,9 +158,11 @@ Exit SimConsole::step(const Words& words) {
             if (event.kind == TraceKind::handled) print_message(event);
         };
     sim::Cluster& cluster = simulation_.cluster();
-    const std::uint64_t goal = cluster.messages() + *count;
+    const std::uint64_t goal =
+        cluster.messages() + std::min(*count, UINT64_MAX - cluster.messages());
     act([&] {
-        while (cluster.messages() < goal && cluster.events().due(Moment::max()))
+        while (cluster.messages() < goal && cluster.events().due(Moment::max()) &&
+               interrupt_pending() == 0)
             cluster.events().step();
     });
     if (!traced) listener_.messages = nullptr;
@@ -166,6 +179,7 @@ Exit SimConsole::finish(const Words&) {
 // ---- clients
 
 Exit SimConsole::set(const Words& words) {
+    check_size("value", words[1], GatewayOptions().value_bytes_max);
     return ask(sim::Set{words[1], {}}, words[0]);
 }
 Exit SimConsole::get(const Words& words) {
@@ -176,6 +190,8 @@ Exit SimConsole::erase(const Words& words) {
 }
 
 Exit SimConsole::ask(sim::Ask ask, const std::string& key) {
+    if (key.empty()) throw Failure(Exit::refused, "the key is empty", "use at least one byte");
+    check_size("key", key, GatewayOptions().key_bytes_max);
     std::uint32_t client = 0;
     act([&] { client = simulation_.workload().add(std::move(ask), key); });
     std::optional<sim::Operation> answer;
@@ -264,7 +280,7 @@ Exit SimConsole::elect(const Words& words) {
 // ---- links and disks
 
 Exit SimConsole::cut(const Words& words) {
-    const SimCuts cuts = sim_cuts_from(words.front(), nodes());
+    const SimCuts cuts = sim_cuts_from(fmt::to_string(fmt::join(words, " ")), nodes());
     act([&] {
         for (const auto& [from, to] : cuts) simulation_.cluster().cut_one_way(from, to);
     });

@@ -9,9 +9,9 @@
 #include "cli/sim/summary.hpp"
 #include "cli/sim/words.hpp"
 #include "cli/trace/draw.hpp"
-#include "client/display.hpp"
 #include "client/failure.hpp"
 #include "client/interrupt.hpp"
+#include "client/parsing/config_file.hpp"
 #include "client/suggest.hpp"
 
 namespace raftbus::cli {
@@ -64,8 +64,11 @@ std::string SimConsole::prompt() const {
 }
 
 bool SimConsole::take(const std::string& line) {
-    const auto words = split_words(line);
-    if (words && (words->empty() || words->front().starts_with('#'))) return true;
+    const std::string_view content = trim_blanks(line);
+    if (content.empty() || content.starts_with('#') || content.starts_with(';')) return true;
+    auto words = split_words(content);
+    if (words && words->empty()) return true;
+    if (words) words->front() = to_lower_case(words->front());
     if (words && (words->front() == "quit" || words->front() == "exit")) return false;
     Exit exit = Exit::refused;
     if (words)
@@ -106,16 +109,19 @@ Exit SimConsole::perform(const Words& words) {
     if (command == all.end()) {
         const std::string meant = nearest(words.front(), command_names());
         throw Failure(
-            Exit::refused, fmt::format("unknown command {}", in_quotes(words.front())),
+            Exit::refused, fmt::format("unknown command \"{}\"", excerpt_of(words.front())),
             meant.empty() ? "help lists the commands" : fmt::format("did you mean {}?", meant));
     }
-    const std::size_t given = words.size() - 1;
+    // A required argument may begin with '#'. Any later word that does so begins a comment.
+    std::size_t given = std::min(words.size() - 1, command->words_min);
+    while (given + 1 < words.size() && !words[given + 1].starts_with('#')) ++given;
     if (given < command->words_min || given > command->words_max)
         throw Failure(Exit::refused,
                       fmt::format("{} expects {}", command->name,
                                   command->usage.empty() ? "no arguments" : command->usage),
                       fmt::format("usage: {} {}", command->name, command->usage));
-    return (this->*command->run)({words.begin() + 1, words.end()});
+    return (this->*command->run)(
+        {words.begin() + 1, words.begin() + 1 + static_cast<std::ptrdiff_t>(given)});
 }
 
 std::vector<std::string> SimConsole::command_names() {
