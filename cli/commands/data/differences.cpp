@@ -6,7 +6,7 @@
 namespace raftbus::cli {
 
 const OptionSpec kOnlyPrefix{
-    .name = "prefix", .value = "PREFIX", .help = "only keys with this prefix"};
+    .name = "prefix", .value = "PREFIX", .help = "include only keys with this prefix"};
 
 std::vector<KeyDifference> differences(Session& session, std::uint64_t from,
                                        std::optional<std::uint64_t> to) {

@@ -45,28 +45,26 @@ Exit run_diff(Session& session) {
 }  // namespace
 
 Verb history_verb() {
-    return {
-        .name = "history",
-        .group = "Data",
-        .synopsis = "KEY",
-        .summary = "list the changes of a key, the newest first",
-        .details =
-            "The list reaches as far back as the nodes keep a history: see raftbus config set "
-            "history, or the node option --history. Without a history, it shows only the current "
-            "value.\nExit 1: no change of the key is known.",
-        .options = {{.name = "limit",
-                     .value = "N",
-                     .help = "maximum number of changes (default 100)"},
-                    {.name = "at", .value = "REVISION", .help = "leave out later changes"},
-                    kConsistency},
-        .examples = {{{"raftbus history colour", "list the values that the key has held"},
-                      {"raftbus history colour --limit 2", "list the last two changes"},
-                      {"raftbus history colour -o json | jq '.[].revision'",
-                       "the revisions, in a script"}}},
-        .words_min = 1,
-        .words_max = 1,
-        .words = Words::keys,
-        .run = run_history};
+    return {.name = "history",
+            .group = "Data",
+            .synopsis = "KEY",
+            .summary = "list the changes to a key, newest first",
+            .details =
+                "The list covers the history that the nodes retain (see raftbus config set "
+                "history, or the node option --history). If history is disabled, the list contains "
+                "only the current value.\nExit code 1: no change to the key was found.",
+            .options =
+                {{.name = "limit", .value = "N", .help = "maximum number of changes (default 100)"},
+                 {.name = "at", .value = "REVISION", .help = "omit changes after this revision"},
+                 kConsistency},
+            .examples = {{{"raftbus history colour", "list the values that the key has held"},
+                          {"raftbus history colour --limit 2", "list the last two changes"},
+                          {"raftbus history colour -o json | jq '.[].revision'",
+                           "print only the revisions"}}},
+            .words_min = 1,
+            .words_max = 1,
+            .words = Words::keys,
+            .run = run_history};
 }
 
 Verb diff_verb() {
@@ -75,13 +73,13 @@ Verb diff_verb() {
             .synopsis = "REVISION [REVISION]",
             .summary = "list the keys that differ between two revisions",
             .details =
-                "The second revision defaults to the newest one. The command needs a history. It "
-                "reads all keys twice, so --prefix makes it faster.",
+                "The second revision defaults to the current revision. History must be enabled. "
+                "The command reads all keys at both revisions; use --prefix to read fewer keys.",
             .options = {kOnlyPrefix},
             .examples = {{{"raftbus diff 1043", "list the changes since revision 1043"},
                           {"raftbus diff 1043 1050 --prefix config/",
                            "compare two revisions under a prefix"},
-                          {"raftbus diff 1043 -o json | jq '.[].key'", "the keys, in a script"}}},
+                          {"raftbus diff 1043 -o json | jq '.[].key'", "print only the keys"}}},
             .words_min = 1,
             .words_max = 2,
             .run = run_diff};
