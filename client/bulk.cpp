@@ -91,7 +91,7 @@ void BulkWriter::send(std::uint64_t seq) {
 
 void BulkWriter::pump(bool wait) {
     turn(core_->loop, wait && ended_.empty() ? Duration::max() : Duration(),
-         "interrupted: some of the keys are written");
+         "interrupted: only some of the keys were written");
     turned_at_ = Clock::now();
     while (!ended_.empty()) {
         const Ended ended = std::move(ended_.front());
@@ -100,8 +100,8 @@ void BulkWriter::pump(bool wait) {
     }
     if (turned_at_ - progressed_at_ > std::max<Duration>(kPatience, client_.timeout()))
         throw Failure(Exit::unknown,
-                      fmt::format("no write has been acknowledged in time: {}",
-                                  obstacle_.empty() ? "no node answers" : obstacle_),
+                      fmt::format("no write was acknowledged before the timeout: {}",
+                                  obstacle_.empty() ? "no node responds" : obstacle_),
                       "see `raftbus status`; the command can be repeated");
 }
 

@@ -38,11 +38,11 @@ core::Body body_for(Value::Map request, Effect effect) {
 }
 
 [[noreturn]] void throw_too_large(std::size_t bytes) {
-    throw Failure(Exit::refused,
-                  fmt::format("the request is {:.1f} MiB long; nodes accept {} MiB at most",
-                              static_cast<double>(bytes) / (1 << 20), kMessageBytesMax >> 20),
-                  "nothing was sent; a value may be 1 MiB long, unless the nodes have another "
-                  "--value-bytes-max");
+    throw Failure(
+        Exit::refused,
+        fmt::format("the request is {:.1f} MiB long; nodes accept {} MiB at most",
+                    static_cast<double>(bytes) / (1 << 20), kMessageBytesMax >> 20),
+        "nothing was sent; the limit for a value is the nodes' --value-bytes-max (default 1 MiB)");
 }
 
 // One request to one node, on a connection of its own.
@@ -118,7 +118,7 @@ Reply Client::call(Value::Map request, Effect effect) {
     if (fate.last.for_session && reply.error() == "TIMEOUT")
         throw Failure(Exit::not_executed,
                       "TIMEOUT: no session could be opened, and the write was not sent",
-                      "try again; `raftbus status` shows the nodes");
+                      "try again, or check the nodes with `raftbus status`");
     if (fate.last.for_session &&
         (reply.error() == "UNSUPPORTED" || reply.error() == "BAD_REQUEST")) {
         knows_sessions_ = false;
@@ -126,8 +126,8 @@ Reply Client::call(Value::Map request, Effect effect) {
     }
     if (fate.doubtful && fate.last.refused)
         throw Failure(Exit::unknown,
-                      fmt::format("{}: {} ({}), and an earlier attempt was not answered; whether "
-                                  "it was executed is unknown",
+                      fmt::format("{}: {} ({}), and an earlier attempt received no reply; whether "
+                                  "the request was executed is unknown",
                                   short_form(reply.endpoint), reply.error(),
                                   escaped(reply.body["message"].text())),
                       kReadFirst);
@@ -153,7 +153,7 @@ Client::Fate Client::fate_of(Value::Map fields, Effect effect) {
         while (!ended)
             turn(core_->loop, timeout_,
                  core_->calls.in_doubt()
-                     ? "interrupted before the answer came: a write may still happen"
+                     ? "interrupted before the reply arrived: a write may still be executed"
                      : "interrupted");
     } catch (...) {
         core_->calls.close();
@@ -177,8 +177,9 @@ void Client::throw_unanswered(const Fate& fate, Effect effect) const {
         throw Failure(Exit::unknown, late, kReadFirst);
     throw Failure(
         Exit::unknown,
-        fmt::format("{}: {}; whether it was executed is unknown", short_form(fate.last.endpoint),
-                    fate.last.broke ? "the connection broke before the answer came" : late),
+        fmt::format("{}: {}; whether the request was executed is unknown",
+                    short_form(fate.last.endpoint),
+                    fate.last.broke ? "the connection broke before the reply arrived" : late),
         kReadFirst);
 }
 
@@ -204,8 +205,7 @@ std::vector<Answer> Client::ask_each(const std::vector<std::string>& endpoints, 
 
 void throw_no_node(const std::string& tried, bool about_keys) {
     if (about_keys)
-        throw Failure(Exit::unauthorized, "no node lets this client in: " + tried,
-                      kAdviceAboutKeys);
+        throw Failure(Exit::unauthorized, "authentication failed: " + tried, kAdviceAboutKeys);
     throw Failure(Exit::unreachable, "no node is reachable: " + tried, advice_when_unreachable());
 }
 
@@ -225,32 +225,33 @@ namespace {
 
 std::string advice_when_unauthorized(const Value& reply) {
     if (reply["time_ms"].empty())
-        return "an admin changes what a name may do with raftbus keys grant";
+        return "an admin can change a user's permissions with raftbus keys grant";
     const WallTime now = wall_now();
     const Duration apart =
         std::chrono::milliseconds(reply["time_ms"].number()) - Duration(now.value);
     if (std::chrono::abs(apart) < 1min) return {};
-    return "this machine's clock says " + auth::date_text(now) +
-           ", far from the node's: set the one that is wrong";
+    return "this machine's clock shows " + auth::date_text(now) +
+           ", which differs from the node's clock; correct the wrong clock";
 }
 
 std::string advice_for(const Value& reply) {
     const std::string_view error = reply["error"].text();
     if (error != "TIMEOUT" && reply["executed"].text() == "unknown")
-        return "it may have been executed: read the key before writing again";
+        return "the request may have been executed: read the key before writing again";
     if (error == "CONDITION_FAILED") {
         return reply["found"].is_true()
                    ? fmt::format("the key is at revision {}", reply["revision"].number())
                    : "the key does not exist";
     }
     if (error == "NO_LEADER")
-        return "nothing was executed, try again; `raftbus status` shows the nodes";
-    if (error == "BUSY") return "nothing was executed, try again in a moment";
+        return "nothing was executed; try again, or check the nodes with `raftbus status`";
+    if (error == "BUSY") return "nothing was executed; try again in a moment";
     if (error == "DAMAGED")
-        return "nothing was executed; `raftbus status` shows the nodes, try another one";
+        return "nothing was executed; choose another node from `raftbus status`";
     if (error == "NO_SPACE") return "nothing was executed; delete keys, or free space on the disks";
-    if (error == "TIMEOUT") return "it may still happen: read the key before writing again";
-    if (error == "SESSION_EXPIRED") return "nothing was executed, try again";
+    if (error == "TIMEOUT")
+        return "the request may still be executed: read the key before writing again";
+    if (error == "SESSION_EXPIRED") return "nothing was executed; try again";
     if (error == "UNAUTHORIZED") return advice_when_unauthorized(reply);
     return {};
 }

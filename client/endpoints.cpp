@@ -2,6 +2,7 @@
 #include "client/endpoints.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <charconv>
 #include <filesystem>
 #include <sstream>
@@ -31,6 +32,24 @@ std::size_t host_end(std::string_view text) {
     return colon == std::string_view::npos || inside ? text.size() : colon;
 }
 
+// Users of etcd write http://host:port. The protocol is ZeroMQ's with either scheme.
+Result<std::string> without_scheme(const std::string& item) {
+    const std::size_t end = item.find("://");
+    if (end == std::string::npos) return item;
+    std::string scheme = item.substr(0, end), address = item.substr(end + 3);
+    for (char& c : scheme) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    if (scheme == "https")
+        return Error{'"' + item +
+                     "\" asks for TLS, which raftbus does not use; write host:port, and pass a key "
+                     "file to encrypt the connection"};
+    if (scheme != "tcp" && scheme != "http")
+        return Error{'"' + item + "\" is not host:port, tcp://host:port or ipc://PATH"};
+    if (address.ends_with('/')) address.pop_back();
+    if (address.empty() || address.find('/') != std::string::npos)
+        return Error{'"' + item + "\" is not host:port: an endpoint has a host and no path"};
+    return address;
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> parse_endpoints(std::string_view text) {
@@ -49,8 +68,9 @@ Result<std::vector<std::string>> parse_endpoints(std::string_view text) {
             endpoints.push_back(item);
             continue;
         }
-        std::string_view rest = item;
-        if (rest.starts_with(kScheme)) rest.remove_prefix(kScheme.size());
+        const auto address = without_scheme(item);
+        if (!address) return address.error();
+        const std::string_view rest = *address;
         std::uint16_t port = kClientPort;
         const bool port_alone = all_digits(rest);
         const std::size_t end = port_alone ? 0 : host_end(rest);

@@ -16,9 +16,9 @@ namespace raftbus::cli {
 inline constexpr std::uint16_t kClientPort = 7238;
 inline constexpr std::string_view kDefaultEndpoints = "127.0.0.1:7238,7248,7258";
 
-// A list of host[:port], :port and tcp://host:port, with commas between. A port alone belongs to
-// the host before it. Returns "tcp://host:port" for each, without duplicates. The error names the
-// item and the cause.
+// A comma-separated list of host[:port] and :port, optionally after tcp:// or http://. A port alone
+// belongs to the host before it. Returns "tcp://host:port" for each, without duplicates. The error
+// names the item and the cause.
 Result<std::vector<std::string>> parse_endpoints(std::string_view text);
 
 // "tcp://10.0.0.7:7238" from "tcp://0.0.0.0:7238" and any endpoint at 10.0.0.7: replaces the

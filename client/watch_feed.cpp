@@ -96,7 +96,7 @@ private:
     void on_left(core::Link& link, const v1::Failure& why, bool was_watching) override {
         left_ = fmt::format("{} ({})", short_form(link.endpoint()),
                             !why.reply.empty() ? why.message
-                            : link.up()        ? "it does not respond"
+                            : link.up()        ? "the node does not respond"
                                                : link.trouble().reason);
         if (was_watching) note_("resuming on another node: " + left_);
     }

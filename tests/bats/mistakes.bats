@@ -60,16 +60,18 @@ END
 
 @test "addresses and ports" {
     refused_alike <<END
-3;the host is unknown|--endpoints;get k -e no-such-host.invalid:7238 -t 3s
+3;cannot be resolved|--endpoints;get k -e no-such-host.invalid:7238 -t 3s
 3;connection refused|--endpoints;get k -e 127.0.0.1:1 -t 3s
 3;connection refused;set k v -e 127.0.0.1:1 -t 3s
 2;peer port|clients must connect to tcp://127.0.0.1:$RAFTBUS_PORT;get k -e $PEERS -t 3s
 2;peer port;set k v -e $PEERS -t 3s
 3;peer port|clients must connect to;status -e $PEERS -t 3s
-3;perhaps a node's port for traces;get k -e $TRACE -t 3s
-3;perhaps a node's port for traces;status -e $TRACE -t 3s
+3;may be a node's trace port;get k -e $TRACE -t 3s
+3;may be a node's trace port;status -e $TRACE -t 3s
 2;is not a port;get k -e 127.0.0.1:99999
-2;is not;get k -e http://127.0.0.1:7238
+2;TLS|key file;get k -e https://127.0.0.1:1
+2;is not host:port;get k -e redis://127.0.0.1:1
+2;no path;get k -e http://127.0.0.1:1/v3
 2;is not;get k -e "no port:x"
 2;empty;get k -e ,
 END

@@ -61,7 +61,7 @@ TEST(Client, AWriteWhoseOutcomeIsUnknownIsNotRepeated) {
     Client client({breaks.endpoint(), other.endpoint()}, 5s);
     const Failure failure = failure_of(client, kSet, Effect::writes);
     EXPECT_EQ(failure.exit, Exit::unknown);
-    EXPECT_THAT(failure.what(), HasSubstr("whether it was executed is unknown"));
+    EXPECT_THAT(failure.what(), HasSubstr("whether the request was executed is unknown"));
     EXPECT_THAT(breaks.ops(), ElementsAre("SET"));
     EXPECT_THAT(other.ops(), IsEmpty());
 }
@@ -239,7 +239,7 @@ TEST(ClientSession, AnInterruptedWriteIsNotRepeatedDuringTheNextCall) {
     const Failure failure = failure_of(client, kSet, Effect::writes_once);
     clear_interrupt();
     EXPECT_EQ(failure.exit, Exit::interrupted);
-    EXPECT_THAT(failure.what(), HasSubstr("a write may still happen"));
+    EXPECT_THAT(failure.what(), HasSubstr("a write may still be executed"));
     EXPECT_TRUE(client.call(kSet, Effect::writes_once).ok());
     EXPECT_THAT(node.ops(), ElementsAre("SESSION", "SET", "SET"));
 }
@@ -258,7 +258,7 @@ TEST(ClientSession, AReplyThatNamesNoneIsNotTakenForSilence) {
     TestServer stranger(fine);
     Client client({stranger.endpoint()}, 5s);
     EXPECT_THAT(failure_of(client, kSet, Effect::writes_once).what(),
-                HasSubstr("names no session"));
+                HasSubstr("contains no session ID"));
 }
 
 TEST(ClientSession, AClusterWithoutSessionsGetsTheWriteAsItIs) {

@@ -23,6 +23,14 @@ TEST(Endpoints, HostsGetTheDefaultPort) {
         ElementsAre("tcp://db1:7238", "tcp://db2:9000", "tcp://[::1]:7238", "tcp://[::2]:7"));
 }
 
+TEST(Endpoints, HttpMeansTcpAndOtherSchemesAreExplained) {
+    EXPECT_THAT(*parse_endpoints("http://db1:9000/,HTTP://[::1]"),
+                ElementsAre("tcp://db1:9000", "tcp://[::1]:7238"));
+    EXPECT_THAT(parse_endpoints("https://db1:9000").error().message, HasSubstr("TLS"));
+    for (const char* wrong : {"http://", "http://db1:9000/v3", "redis://db1"})
+        EXPECT_THAT(parse_endpoints(wrong).error().message, HasSubstr("not host:port")) << wrong;
+}
+
 TEST(Endpoints, RepetitionsAreAskedOnce) {
     EXPECT_THAT(*parse_endpoints("127.0.0.1,7238"), ElementsAre("tcp://127.0.0.1:7238"));
 }

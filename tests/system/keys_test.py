@@ -166,7 +166,7 @@ class Keys(unittest.TestCase):
         cluster.cli("scan", key=cluster.file("late"))
         with Cluster(1) as plain:
             plain.wait_until_ready()
-            self.assertIn("runs without keys", cluster.cli("status", at=plain.node(1).client, exits=6))
+            self.assertIn("runs without authentication", cluster.cli("status", at=plain.node(1).client, exits=6))
 
     def test_every_command_works_with_a_key(self):
         cluster = self.cluster

@@ -150,7 +150,8 @@ void Calls::await_link(Pending& call) {
 
 void Calls::await_session(Pending& call) {
     const Duration left = call.deadline - steady_now();
-    if (left <= 0s) return give_up(call, {Code::timeout, "no session was opened in time"});
+    if (left <= 0s)
+        return give_up(call, {Code::timeout, "no session could be opened before the timeout"});
     call.timer.await_news(left, [this, &call] {
         if (steady_now() < call.deadline) return attempt(call);
         await_session(call);
@@ -180,7 +181,7 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
     if (reply) {
         session_ = reply.value()["session"].number;
         if (session_ != 0) return attempt(call);
-        return finish(call, Failure{Code::other, "the reply to SESSION names no session"});
+        return finish(call, Failure{Code::other, "the reply to SESSION contains no session ID"});
     }
     const Failure& failure = reply.failure();
     if (is_passing(failure)) {

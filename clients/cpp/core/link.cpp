@@ -29,7 +29,8 @@ constexpr int kEvents = ZMQ_EVENT_CONNECT_DELAYED | ZMQ_EVENT_CONNECTED | ZMQ_EV
                         ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
 
 constexpr const char* kBroke = "the connection broke";
-constexpr const char* kHangsUp = "it closes the connection: perhaps a node's port for traces";
+constexpr const char* kHangsUp =
+    "the server closed the connection; the address may be a node's trace port or HTTP port";
 
 // A signal interrupts libzmq even where it does not wait.
 template <class Function>
@@ -117,11 +118,12 @@ const Trouble& Link::trouble() {
     if (!std::exchange(keys_suspected_, false)) return trouble_;
     const std::string mechanism = mechanism_at(address_);
     if (mechanism == "NULL" && rules_.key)
-        trouble_ = {"it runs without keys, and this client has one", true};
+        trouble_ = {"the node runs without authentication, but this client has a key file", true};
     if (mechanism == "CURVE")
-        trouble_ = {rules_.key ? "wrong server key: the key file is another cluster's, or this is "
-                                 "not a port for clients"
-                               : "it is encrypted, and this client has no key",
+        trouble_ = {rules_.key
+                        ? "wrong server key: the key file belongs to another cluster, or the "
+                          "address is not a client port"
+                        : "the node requires authentication, but this client has no key file",
                     true};
     return trouble_;
 }
@@ -199,7 +201,7 @@ void Link::connect() try {
 
 void Link::on_resolved(Resolved resolved) {
     addresses_ = std::move(resolved.addresses);
-    if (addresses_.empty()) return fail("the host is unknown");
+    if (addresses_.empty()) return fail("the host name cannot be resolved");
     connect();
 }
 
@@ -269,8 +271,9 @@ void Link::fail_to_connect() {
     if (tcp_ == Tcp::connected) return fail(kHangsUp);
     if (rules_.standing && steady_now() - *opened_ >= kConnectPatience) return fail("no answer");
     // If it fails at once, there may also be no route to another machine.
-    fail(tcp_ == Tcp::asked || on_this_machine(address_) ? "connection refused"
-                                                         : "connection refused, or no route to it",
+    fail(tcp_ == Tcp::asked || on_this_machine(address_)
+             ? "connection refused"
+             : "connection refused, or no route to the host",
          /*refused=*/true);
 }
 
@@ -305,17 +308,17 @@ void Link::on_event(std::uint16_t event, std::uint32_t value) {
             if (rules_.standing) ask_status();
             return loop_.tell_news();
         case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
-            return fail("it refuses this client's key");
+            return fail("the node rejected this client's credential");
         case ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL:
             return fail_handshake(
                 value == ZMQ_PROTOCOL_ERROR_ZMTP_INVALID_METADATA
-                    ? "a ZeroMQ socket of another kind: perhaps a node's port for traces"
-                    : "it does not speak ZeroMQ as a raftbus node does");
+                    ? "the ZeroMQ socket type is wrong; the address may be a node's trace port"
+                    : "the server does not use the raftbus protocol");
         case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL:
             // `value` is the system's error number. A node's trace port may close the connection
             // before this end has read what kind of socket it is.
             if (value == EPIPE || value == ECONNRESET) return fail_handshake(kHangsUp);
-            return fail("no ZeroMQ handshake: it hangs, or is not a raftbus node");
+            return fail("no ZeroMQ handshake: the server is stalled or is not a raftbus node");
         default:
             return fail_to_connect();
     }
@@ -345,7 +348,7 @@ void Link::on_reply(const Reply& reply) {
     const MsgpackValue id = reply["id"];
     // A node's port for peers refuses without an id.
     if (id.kind == MsgpackKind::nil && exchanges_.size() > 1)
-        return fail("this is not a node's port for clients");
+        return fail("the address is not a node's client port");
     auto found = exchanges_.begin();  // most replies come in the order of their requests
     if (id.kind != MsgpackKind::nil && found != exchanges_.end() && found->first != id.number)
         found = exchanges_.find(id.number);
@@ -365,7 +368,7 @@ void Link::ask_status() {
 }
 
 void Link::on_status(const Outcome<Reply>& reply) {
-    if (!reply && reply.failure().reply.empty()) return fail("it does not answer");
+    if (!reply && reply.failure().reply.empty()) return fail("the node does not respond");
     if (!reply && reply.failure().code == Code::bad_request) return fail(reply.failure().message);
     next_.start(kStatusEvery, [this] { ask_status(); });
     if (!reply) return;

@@ -48,8 +48,9 @@ Trouble Nodes::trouble(std::string_view at) {
     };
     for (Link& link : links_)
         if ((at.empty() || at == link.endpoint()) && (link.opened() || cluster_.rules.standing))
-            add(link.endpoint(), link.up() ? Trouble{"another cluster"} : link.trouble());
-    if (all.reason.empty()) add(at, {"no member is known by this address"});
+            add(link.endpoint(),
+                link.up() ? Trouble{"the node belongs to another cluster"} : link.trouble());
+    if (all.reason.empty()) add(at, {"no known member has this address"});
     return all;
 }
 
