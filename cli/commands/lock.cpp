@@ -4,6 +4,7 @@
 #include <signal.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "cli/guarded_command.hpp"
 #include "cli/verb.hpp"
@@ -84,6 +85,7 @@ private:
     // False once the time to wait is over.
     bool wait_until_free(std::uint64_t held) {
         if (Deadline::clock::now() >= deadline_) return false;
+        if (session_.output.err_terminal) announce_wait();
         WatchFeed feed(*session_.client, {lock_.key(), false, held + 1},
                        [&](std::string_view text) { session_.output.note(text); });
         try {
@@ -97,12 +99,27 @@ private:
         return false;
     }
 
-    Exit refuse() {
+    // Returns " by HOLDER", or an empty text if the lock has just been released.
+    std::string holder() {
+        constexpr std::size_t kHolderColumns = 200;
         const Reply held =
             session_.client->call({{"op", "GET"}, {"key", Blob{lock_.key()}}}, Effect::reads);
-        session_.output.note(fmt::format(
-            "the lock {} is held{}; the command was not run", in_quotes(session_.options.words[0]),
-            held.body["found"].is_true() ? " by " + escaped(held.body["value"].text()) : ""));
+        if (!held.body["found"].is_true()) return {};
+        return " by " + shortened(escaped(held.body["value"].text()), kHolderColumns);
+    }
+
+    void announce_wait() try {
+        const std::string by = holder();
+        if (by.empty() || by == std::exchange(announced_holder_, by)) return;
+        session_.output.note(fmt::format("waiting for the lock {}, which is held{}",
+                                         in_quotes(session_.options.words[0]), by));
+    } catch (const Failure&) {  // the wait outlasts an outage, with or without the note
+        throw_if_interrupted();
+    }
+
+    Exit refuse() {
+        session_.output.note(fmt::format("the lock {} is held{}; the command was not run",
+                                         in_quotes(session_.options.words[0]), holder()));
         return Exit::not_executed;
     }
 
@@ -165,6 +182,7 @@ private:
     Client renewing_;  // gives up early enough for another attempt
     Client releasing_;
     HeldLock lock_;
+    std::string announced_holder_;  // the last result of holder() that the user was shown
 };
 
 Exit run_lock(Session& session) {
@@ -183,7 +201,8 @@ Verb lock_verb() {
             .synopsis = "NAME -- COMMAND [ARGUMENT...]",
             .summary = "run a command while holding an exclusive lock",
             .details =
-                "Waits for the lock, runs the command, and releases the lock. The lock is the key "
+                "Waits for the lock, runs the command, and releases the lock. On a terminal, "
+                "raftbus reports the holder while it waits. The lock is the key "
                 "lock/NAME, whose value identifies the holder, and is renewed while the command "
                 "runs. If the raftbus process dies, the command is killed and the lock expires "
                 "after --ttl. For leader election, take the same lock on several machines; "
