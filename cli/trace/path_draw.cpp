@@ -14,6 +14,7 @@ namespace raftbus::cli {
 namespace {
 
 constexpr std::size_t kTypeColumns = 20;
+constexpr std::size_t kLeadingColumns = 39 + kTypeColumns;  // before the details
 constexpr std::size_t kDetailColumns = 42;
 
 std::string ms(std::int64_t us) {
@@ -34,16 +35,38 @@ std::string note_of(const Hop& hop, bool completes_quorum, bool unicode) {
     return fmt::format("{}", fmt::join(notes, ", "));
 }
 
+// The end of a line. A narrow terminal loses the details first, then the first parts of the note.
+std::string details_and_note(const Output& output, std::string_view details,
+                             std::string_view note) {
+    const std::size_t room = output.columns == 0
+                                 ? SIZE_MAX
+                                 : std::max(output.columns, kLeadingColumns + 1) - kLeadingColumns;
+    while (width(note) > room && note.find(", ") != std::string_view::npos)
+        note.remove_prefix(note.find(", ") + 2);
+    const std::size_t for_note = note.empty() ? 0 : width(note) + 1;
+    if (room <= for_note + 1) return shortened(note.empty() ? details : note, room);
+    const std::size_t columns = std::min(kDetailColumns, room - for_note);
+    return fmt::format("{} {}", padded(shortened(details, columns), columns), note);
+}
+
+std::string without_trailing_blanks(std::string line) {
+    line.erase(line.find_last_not_of(' ') + 1);
+    return line + "\n";
+}
+
+std::string heading_of_path(const Output& output) {
+    return without_trailing_blanks(
+        padded("time(ms)  step(ms)  node and actor    message", kLeadingColumns) +
+        details_and_note(output, "details", "delays(ms)"));
+}
+
 std::string line_of(const Output& output, const Hop& hop, bool first, const std::string& note) {
     const std::string step = first ? "" : "+" + ms(hop.step_us);
     const std::string_view crossing = !hop.crosses() ? " " : output.unicode ? "↪" : ">";
-    std::string line = fmt::format(
-        "{:>8}  {:<7}{}  n{} {} {} {} {}", ms(hop.at_us), step, crossing, hop.node.value,
-        output.painted(padded(to_string(hop.actor), 14), colour_of(hop.actor)),
-        padded(hop.type, kTypeColumns),
-        padded(shortened(hop.details, kDetailColumns), kDetailColumns), note);
-    line.erase(line.find_last_not_of(' ') + 1);
-    return line + "\n";
+    return without_trailing_blanks(
+        fmt::format("{:>8}  {:<7}{}  n{} {} {} {}", ms(hop.at_us), step, crossing, hop.node.value,
+                    output.painted(padded(to_string(hop.actor), 14), colour_of(hop.actor)),
+                    padded(hop.type, kTypeColumns), details_and_note(output, hop.details, note)));
 }
 
 // The longest single step on the way to the reply.
@@ -88,8 +111,8 @@ std::string not_waited_for(const TracePath& path) {
     }
     std::vector<std::string> parts;
     for (const auto& [node, hop] : others) {
-        parts.push_back(
-            fmt::format("n{} ({} at {})", node.value, hop->type, ms(hop->at_us + hop->transit_us)));
+        parts.push_back(fmt::format("n{} ({} at {} ms)", node.value, hop->type,
+                                    ms(hop->at_us + hop->transit_us)));
     }
     return parts.empty() ? std::string{}
                          : fmt::format("not waited for: {}", fmt::join(parts, ", "));
@@ -110,18 +133,14 @@ const Hop* completing_quorum(const TracePath& path) {
 std::string draw_path(const Output& output, const TracePath& path) {
     if (path.hops.empty()) return "  no events of this request were received\n";
     const Hop* quorum = completing_quorum(path);
-    std::string text;
+    std::string text = heading_of_path(output);
     for (const Hop& hop : path.hops) {
         if (hop.at_us > path.total_us) break;
         text += line_of(output, hop, &hop == &path.hops.front(),
                         note_of(hop, &hop == quorum, output.unicode));
     }
-    const std::string slowest = slowest_step(path);
-    const std::string others = not_waited_for(path);
-    if (!slowest.empty() || !others.empty()) {
-        text += fmt::format("  {}{}{}\n", slowest,
-                            slowest.empty() || others.empty() ? "" : "      ", others);
-    }
+    for (const std::string& summary : {slowest_step(path), not_waited_for(path)})
+        if (!summary.empty()) text += "  " + summary + "\n";
     if (path.clocks_shifted_us > 0) {
         text += fmt::format("  the nodes' clocks differ by up to {} ms; times are corrected\n",
                             ms(path.clocks_shifted_us));

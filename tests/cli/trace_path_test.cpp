@@ -96,8 +96,10 @@ std::string drawn(const Story& story) {
 }
 
 TEST(TracePath, DrawsTheWayOfAWrite) {
-    EXPECT_EQ(drawn(set_colour()),
-              R"(    0.00            n1 gateway        Set                  colour (3 B)
+    EXPECT_EQ(
+        drawn(set_colour()),
+        R"(time(ms)  step(ms)  node and actor    message              details                                    delays(ms)
+    0.00            n1 gateway        Set                  colour (3 B)
     0.04  +0.04     n1 replicator     Propose              term=7 count=1                             queued 0.02
     0.09  +0.03     n1 storage        Append                                                          queued 0.02, synced 1.62
     0.10  +0.04  ↪  n2 replicator     AppendEntries        term=7                                     wire 0.21
@@ -109,7 +111,8 @@ TEST(TracePath, DrawsTheWayOfAWrite) {
     2.02  +0.03     n1 state_machine  Apply                                                           queued 0.01
     2.13  +0.10     n1 gateway        OutcomesReady                                                   queued 0.01
     2.29  +0.15     n1 gateway        Reply                (19 B)
-  slowest step: disk sync on n2 (64 %)      not waited for: n3 (AppendEntriesReply at 3.88)
+  slowest step: disk sync on n2 (64 %)
+  not waited for: n3 (AppendEntriesReply at 3.88 ms)
 )");
 }
 
