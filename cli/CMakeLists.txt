@@ -31,6 +31,7 @@ add_library(raftbus_cli STATIC
     commands/members.cpp
     commands/node.cpp
     commands/data/differences.cpp
+    commands/data/exists.cpp
     commands/data/past.cpp
     commands/data/undo.cpp
     commands/data/read.cpp
@@ -55,8 +56,10 @@ add_library(raftbus_cli STATIC
     inspect/child.cpp
     inspect/diagnosis.cpp
     inspect/figures.cpp
+    inspect/lag.cpp
     inspect/look.cpp
     inspect/questions.cpp
+    inspect/readiness.cpp
     keys/changes.cpp
     keys/files.cpp
     keys/listing.cpp
@@ -98,16 +101,20 @@ add_library(raftbus_cli STATIC
     replay/checkpoint.cpp
     replay/recordings.cpp
     replay/replay.cpp
+    shell/aliases.cpp
     shell/completion.cpp
     shell/line_editor.cpp
     shell/shell.cpp
     shell/words.cpp
+    terminal/escaping_stream.cpp
+    terminal/input.cpp
     trace/clock.cpp
     trace/diagram.cpp
     trace/draw.cpp
     trace/exports.cpp
     trace/file.cpp
     trace/filter.cpp
+    trace/housekeeping.cpp
     trace/merge.cpp
     trace/path.cpp
     trace/path_draw.cpp

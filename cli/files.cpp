@@ -9,6 +9,7 @@
 #include <cstring>
 #include <fstream>
 
+#include "cli/terminal/input.hpp"
 #include "client/display.hpp"
 #include "client/failure.hpp"
 #include "storage/disk/posix_calls.hpp"
@@ -27,14 +28,14 @@ std::string read_all(std::istream& stream, std::size_t most) {
 
 std::string read_file(const std::string& path, std::string_view what, std::size_t most,
                       std::string next) {
-    errno = 0;
-    std::ifstream file(path, std::ios::binary);
-    std::string bytes = read_all(file, most);
-    if (!file.is_open() || file.bad())
-        throw Failure(Exit::refused,
-                      with_reason(fmt::format("cannot read {} from {}", what, in_quotes(path))),
-                      std::move(next));
-    return bytes;
+    const std::string failure = fmt::format("cannot read {} from {}", what, in_quotes(path));
+    // Without O_NONBLOCK, opening a named pipe would wait for a writer.
+    const posix::Fd fd(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    if (!fd) throw Failure(Exit::refused, with_reason(failure), std::move(next));
+    InputBuffer buffer(fd.get(), failure, std::move(next));
+    std::istream file(&buffer);
+    file.exceptions(std::ios::badbit);
+    return read_all(file, most);
 }
 
 std::ofstream private_file(const std::string& path) {

@@ -14,7 +14,7 @@ namespace raftbus::cli {
 // Reads the rest of the stream, but stops soon after `most` bytes: a stream may have no end.
 std::string read_all(std::istream& stream, std::size_t most);
 // The content of a file. Throws Failure{refused}: "cannot read WHAT from "FILE": No such file or
-// directory"; `next` as in Failure.
+// directory"; `next` as in Failure. A signal ends the wait for a pipe with a Failure.
 std::string read_file(const std::string& path, std::string_view what, std::size_t most,
                       std::string next = {});
 

@@ -17,6 +17,7 @@ constexpr std::string_view kCommonTitle = "Options for all commands that connect
 constexpr std::string_view kOverviewNotes =
     "\nThese options can also be set in the environment (RAFTBUS_ENDPOINTS, RAFTBUS_TIMEOUT, …)\n"
     "or in ~/.config/raftbus/config (endpoints = …).\n\n"
+    "Common commands of etcdctl and redis-cli also work: put, ls, rm, ping, health, version.\n\n"
     "Exit codes: 0 success, 1 negative result (not found, condition failed), 2 usage error or\n"
     "rejected request, 3 no node reachable, 4 not executed (no leader, busy, no space),\n"
     "5 outcome unknown, 6 unauthorized, 130 interrupted.\n"

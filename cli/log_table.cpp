@@ -26,7 +26,9 @@ std::size_t value_columns(const Output& output) {
 void print_plain(const Output& output, const Records& records) {
     std::size_t value_width = width(records.columns[3]);
     for (const auto& row : records.rows)
-        value_width = std::max(value_width, width(cell_text(row[3])));
+        if (const std::size_t taken = width(cell_text(row[3]));
+            output.out_terminal || taken <= kPaddedColumnsMax)
+            value_width = std::max(value_width, taken);
     output.out << output.painted(fmt::format("{}", fmt::join(records.columns, " | ")), Colour::bold)
                << '\n';
     for (const auto& row : records.rows) {
@@ -96,12 +98,15 @@ void print_log(const Output& output, std::uint64_t node, const Value::List& entr
     Records records{{"Machine ID", "Index", "Term", "Value", "Leader Id"}, {}};
     for (const Value& entry : entries) {
         std::string text = entry_text(entry);
-        if (output.out_terminal) text = shortened(text, value_columns(output));
+        if (output.out_terminal)
+            text = shortened(with_unicode_escapes(text), value_columns(output));
         records.rows.push_back(
             {node, entry["index"], entry["term"], std::move(text), entry["leader"]});
     }
     if (output.format == Format::table)
         output.out << boxed(records, output.unicode, output.columns);
+    else if (output.columns > 0 && output.columns < kColumnsBesideValue + kLeastColumns)
+        output.out << aligned(records, output.columns);
     else
         print_plain(output, records);
 }

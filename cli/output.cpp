@@ -35,30 +35,62 @@ std::string_view code_of(Colour colour) {
     return {};
 }
 
-std::vector<std::size_t> widths_of(const Records& records) {
-    std::vector<std::size_t> widths;
-    for (const std::string& column : records.columns) widths.push_back(width(column));
-    for (const auto& row : records.rows) {
-        for (std::size_t i = 0; i < widths.size() && i < row.size(); ++i) {
-            widths[i] = std::max(widths[i], width(cell_text(row[i])));
+// A table's cells as text, and the width of each column.
+class Cells {
+public:
+    // `columns`: the width of the terminal, or 0.
+    Cells(const Records& records, std::size_t columns) : on_terminal_(columns > 0) {
+        for (const std::string& name : records.columns) {
+            widths.push_back(width(name));
+            least_.push_back(std::max(width(name), kCellColumnsMin));
         }
+        for (const auto& row : records.rows) {
+            rows.emplace_back();
+            for (std::size_t i = 0; i < widths.size() && i < row.size(); ++i) add(i, row[i]);
+        }
+        if (on_terminal_)
+            for (std::size_t& one : widths) one = std::min(one, columns);
     }
-    return widths;
-}
 
-constexpr std::size_t kCellColumnsMin = 8;  // no cell is shortened further
-
-// Shrinks the widest columns until all of them fit into `available`. False if they cannot.
-bool fit(std::vector<std::size_t>& widths, std::size_t available) {
-    std::size_t sum = 0;
-    for (const std::size_t width : widths) sum += width;
-    while (sum > available && !widths.empty()) {
-        const auto widest = std::max_element(widths.begin(), widths.end());
-        if (*widest <= kCellColumnsMin) return false;
-        --*widest, --sum;
+    // Shrinks the widest columns until all of them fit into `available`. False if they cannot.
+    bool fit(std::size_t available) {
+        std::size_t sum = 0;
+        for (const std::size_t one : widths) sum += one;
+        for (; sum > available; --sum) {
+            std::size_t* widest = nullptr;
+            for (std::size_t i = 0; i < widths.size(); ++i)
+                if (widths[i] > least_[i] && (!widest || widths[i] > *widest)) widest = &widths[i];
+            if (widest == nullptr) return false;
+            --*widest;
+        }
+        return true;
     }
-    return true;
-}
+
+    // Only a terminal gets shortened cells. Elsewhere a long cell extends its own row.
+    std::string fitted(std::size_t column, const std::string& text) const {
+        return on_terminal_ ? shortened(text, widths[column]) : text;
+    }
+
+    std::vector<std::vector<std::string>> rows;
+    std::vector<std::size_t> widths;
+
+private:
+    static constexpr std::size_t kCellColumnsMin = 8;
+
+    void add(std::size_t column, const Value& cell) {
+        const std::string& text = rows.back().emplace_back(
+            on_terminal_ ? with_control_escapes(cell_text(cell)) : cell_text(cell));
+        const std::size_t taken = width(text);
+        if (on_terminal_ || taken <= kPaddedColumnsMax)
+            widths[column] = std::max(widths[column], taken);
+        if (std::holds_alternative<std::uint64_t>(cell.data) ||
+            std::holds_alternative<std::int64_t>(cell.data))
+            least_[column] = std::max(least_[column], taken);
+    }
+
+    const bool on_terminal_;
+    std::vector<std::size_t> least_;  // by column: headings and numbers are never shortened
+};
 
 // The columns left for the cells' text, if each cell takes `between` more and the row `around`.
 std::size_t left_of(std::size_t columns, std::size_t cells, std::size_t between,
@@ -84,43 +116,33 @@ std::string rule(const Box& box, const std::string_view (&corners)[3],
     return line + std::string(corners[2]) + "\n";
 }
 
-std::string boxed_row(const Box& box, const std::vector<std::size_t>& widths,
-                      const std::vector<std::string>& cells) {
+std::string boxed_row(const Box& box, const Cells& cells, const std::vector<std::string>& row) {
     std::string line(box.vertical);
-    for (std::size_t i = 0; i < widths.size(); ++i) {
-        line += fmt::format(
-            " {} {}", padded(shortened(i < cells.size() ? cells[i] : "", widths[i]), widths[i]),
-            box.vertical);
+    for (std::size_t i = 0; i < cells.widths.size(); ++i) {
+        const std::string text = i < row.size() ? cells.fitted(i, row[i]) : "";
+        line += fmt::format(" {} {}", padded(text, cells.widths[i]), box.vertical);
     }
     return line + "\n";
 }
 
-std::vector<std::string> texts_of(const std::vector<Value>& row) {
-    std::vector<std::string> texts;
-    for (const Value& cell : row) texts.push_back(cell_text(cell));
-    return texts;
-}
-
-std::string aligned_row(const std::vector<std::size_t>& widths,
-                        const std::vector<std::string>& cells) {
+std::string aligned_row(const Cells& cells, const std::vector<std::string>& row) {
     std::string line;
-    for (std::size_t i = 0; i < widths.size() && i < cells.size(); ++i) {
-        const bool last = i + 1 == widths.size();
-        const std::string cell = shortened(cells[i], widths[i]);
-        line += last ? cell : padded(cell, widths[i] + 2);
+    for (std::size_t i = 0; i < row.size(); ++i) {
+        const std::string text = cells.fitted(i, row[i]);
+        line += i + 1 == cells.widths.size() ? text : padded(text, cells.widths[i]) + "  ";
     }
     return line + "\n";
 }
 
 // For a terminal that is too narrow for a table: one line per cell, after its column's name.
-std::string stacked(const Records& records, std::size_t columns) {
+std::string stacked(const Records& records, const Cells& cells, std::size_t columns) {
     std::size_t names = 0;
     for (const std::string& column : records.columns) names = std::max(names, width(column));
     std::string text;
-    for (const auto& row : records.rows)
-        for (std::size_t i = 0; i < row.size() && i < records.columns.size(); ++i) {
+    for (const auto& row : cells.rows)
+        for (std::size_t i = 0; i < row.size(); ++i) {
             const std::string name = (i == 0 ? "" : "  ") + records.columns[i];
-            text += shortened(padded(name, names + 4) + cell_text(row[i]), columns) + "\n";
+            text += shortened(padded(name, names + 4) + row[i], columns) + "\n";
         }
     return text;
 }
@@ -164,22 +186,29 @@ std::string cell_text(const Value& cell) {
 
 std::string boxed(const Records& records, bool unicode, std::size_t columns) {
     const Box& box = unicode ? kUnicode : kAscii;
-    std::vector<std::size_t> widths = widths_of(records);
-    if (columns > 0 && !fit(widths, left_of(columns, widths.size(), 3, 1)))
-        return stacked(records, columns);
-    std::string text = rule(box, box.top, widths) + boxed_row(box, widths, records.columns) +
-                       rule(box, box.middle, widths);
-    for (const auto& row : records.rows) text += boxed_row(box, widths, texts_of(row));
-    return text + rule(box, box.bottom, widths);
+    Cells cells(records, columns);
+    if (columns > 0 && !cells.fit(left_of(columns, cells.widths.size(), 3, 1)))
+        return stacked(records, cells, columns);
+    std::string text = rule(box, box.top, cells.widths) + boxed_row(box, cells, records.columns) +
+                       rule(box, box.middle, cells.widths);
+    for (const auto& row : cells.rows) text += boxed_row(box, cells, row);
+    return text + rule(box, box.bottom, cells.widths);
 }
 
 std::string aligned(const Records& records, std::size_t columns) {
-    std::vector<std::size_t> widths = widths_of(records);
-    if (columns > 0 && !widths.empty() && !fit(widths, left_of(columns, widths.size() - 1, 2, 0)))
-        return stacked(records, columns);
-    std::string text = aligned_row(widths, records.columns);
-    for (const auto& row : records.rows) text += aligned_row(widths, texts_of(row));
+    Cells cells(records, columns);
+    if (columns > 0 && !cells.widths.empty() &&
+        !cells.fit(left_of(columns, cells.widths.size() - 1, 2, 0)))
+        return stacked(records, cells, columns);
+    std::string text = aligned_row(cells, records.columns);
+    for (const auto& row : cells.rows) text += aligned_row(cells, row);
     return text;
+}
+
+std::size_t width_as_text(const Records& records) {
+    std::size_t sum = 0;
+    for (const std::size_t one : Cells(records, SIZE_MAX).widths) sum += one + (sum == 0 ? 0 : 2);
+    return sum;
 }
 
 void print_list(const Output& output, const Records& records) {

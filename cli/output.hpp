@@ -33,8 +33,8 @@ struct Output {
     bool colour = false;   // on `out`
     bool unicode = false;  // the locale can show box-drawing characters
     bool err_terminal = false;
-    // The width of the terminal that `out` is; 0 if it is not one, or its width is unknown. Wider
-    // cells are shortened only on a terminal.
+    // The width of the terminal that `out` is; 0 if it is not one. Wider cells are shortened only
+    // on a terminal.
     std::size_t columns = 0;
 
     // The format for lists: a table on a terminal and text elsewhere, unless one was requested.
@@ -51,6 +51,9 @@ void print_json(const Output& output, const Value& document);
 // One record: as JSON, an object; as a table, one field per row; as text, `line`.
 void print_record(const Output& output, const Value::Map& record, std::string_view line);
 
+// In a pipe or a file, a wider cell does not widen its column: one large value would pad every row.
+inline constexpr std::size_t kPaddedColumnsMax = 120;
+
 // A cell as one line of text.
 std::string cell_text(const Value& cell);
 // Boxed, and as wide as its content. If `columns` is not 0, long cells are shortened to fit into
@@ -58,6 +61,8 @@ std::string cell_text(const Value& cell);
 std::string boxed(const Records& records, bool unicode, std::size_t columns = 0);
 // Aligned columns under their names, with two blanks between; `columns` as above.
 std::string aligned(const Records& records, std::size_t columns = 0);
+// The width of a terminal on which aligned() shortens nothing.
+std::size_t width_as_text(const Records& records);
 // "1,234,567"
 std::string grouped(std::uint64_t number);
 

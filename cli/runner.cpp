@@ -12,7 +12,10 @@
 
 #include "cli/files.hpp"
 #include "cli/help.hpp"
+#include "cli/inspect/readiness.hpp"
 #include "cli/keys/files.hpp"
+#include "cli/shell/aliases.hpp"
+#include "cli/terminal/input.hpp"
 #include "client/display.hpp"
 #include "client/endpoints.hpp"
 #include "client/interrupt.hpp"
@@ -23,23 +26,6 @@ namespace raftbus::cli {
 namespace {
 
 using namespace std::chrono_literals;
-
-// The position of the verb: the first word that is neither an option nor an option's value.
-std::size_t verb_position(const std::vector<std::string>& arguments) {
-    const auto takes_value = [](std::string_view argument) {
-        for (const OptionSpec& spec : common_options()) {
-            const bool by_letter =
-                argument.size() == 2 && argument[0] == '-' && argument[1] == spec.letter;
-            if (!spec.value.empty() && (by_letter || argument == fmt::format("--{}", spec.name)))
-                return true;
-        }
-        return false;
-    };
-    std::size_t at = 0;
-    while (at < arguments.size() && arguments[at].starts_with('-'))
-        at += takes_value(arguments[at]) ? 2 : 1;
-    return at;
-}
 
 [[noreturn]] void throw_unknown_verb(const std::string& word) {
 #ifndef RAFTBUS_SIM
@@ -76,13 +62,22 @@ Format format_from(std::string_view name) {
     return name == "raw" ? Format::raw : Format::text;
 }
 
-// COLUMNS if it is set, else the terminal's own width.
+// COLUMNS if it is set, else the terminal's own width. Serial lines and some containers report 0.
 std::size_t columns_of_stdout() {
+    constexpr std::size_t kUsualColumns = 80;
     const char* set = std::getenv("COLUMNS");
     const auto wanted = number_from(set == nullptr ? "" : set);
     if (wanted && *wanted > 0 && *wanted < 100'000) return *wanted;
     winsize size{};
-    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
+    const bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
+    return known ? size.ws_col : kUsualColumns;
+}
+
+void wait_if_asked(const Verb& verb, const Options& options, Client& client, const Output& output) {
+    const auto limit = options.duration("wait-ready", 1s);
+    if (!limit || &verb == &complete_verb()) return;
+    wait_for_cluster(client, output,
+                     verb.name == "check" ? Awaited::all_nodes : Awaited::responding_nodes, *limit);
 }
 
 }  // namespace
@@ -96,13 +91,19 @@ Terminal process_terminal() {
     terminal.err = isatty(STDERR_FILENO) != 0;
     terminal.plain = (no_colour != nullptr && *no_colour != '\0') ||
                      (term != nullptr && std::string_view(term) == "dumb");
-    if (terminal.out) terminal.columns = columns_of_stdout();
+    if (terminal.out) terminal.columns = columns_of_stdout;
     terminal.utf8 = std::string_view(nl_langinfo(CODESET)) == "UTF-8";
     return terminal;
 }
 
 Runner::Runner(std::ostream& out, std::ostream& err, Environment environment, Terminal terminal)
-    : out_(out), err_(err), environment_(std::move(environment)), terminal_(terminal) {}
+    : raw_out_(out),
+      escaping_out_(out),
+      escaping_err_(err),
+      out_(terminal.out ? escaping_out_ : out),
+      err_(terminal.err ? escaping_err_ : err),
+      environment_(std::move(environment)),
+      terminal_(terminal) {}
 
 void Runner::enter_shell(const Options& options) {
     in_shell_ = true;
@@ -115,7 +116,7 @@ void Runner::enter_shell(const Options& options) {
 Exit Runner::run(const std::vector<std::string>& arguments) {
     Exit exit = Exit::fatal;
     try {
-        exit = dispatch(arguments);
+        exit = dispatch(without_aliases(arguments));
         if (!out_.flush()) throw_unwritten();
         return exit;
     } catch (const Failure& failure) {
@@ -134,13 +135,14 @@ Exit Runner::run(const std::vector<std::string>& arguments) {
 // The error of the failed write is no longer known: another write fails for the same reason.
 void Runner::throw_unwritten() {
     out_.clear();
+    raw_out_.clear();
     errno = 0;
-    out_ << std::endl;
+    raw_out_ << std::endl;
     throw Failure(Exit::refused, with_reason("cannot write the output"));
 }
 
 Exit Runner::dispatch(const std::vector<std::string>& arguments) {
-    const std::size_t at = verb_position(arguments);
+    const std::size_t at = word_position(arguments);
     if (at >= arguments.size()) return run_without_verb(arguments);
     std::vector<std::string> rest = arguments;
     rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(at));
@@ -192,7 +194,9 @@ Exit Runner::run_verb(const Verb& verb, const std::vector<std::string>& argument
     if (verb.speaks_to_cluster && !(verb.offline && verb.offline(options))) {
         watch_interrupts();
         client = &client_for(options);
+        wait_if_asked(verb, options, *client, output);
     }
+    prepare_standard_input(verb.name);
     Session session{options, output, client, *this};
     return verb.run(session);
 }
@@ -219,13 +223,14 @@ void Runner::resolve_common(Options& options) const {
 }
 
 Output Runner::output_for(const Options& options) const {
-    Output output{out_, err_};
-    output.format = format_from(options.text("output"));
+    const Format format = format_from(options.text("output"));
+    Output output{format == Format::raw ? raw_out_ : out_, err_};
+    output.format = format;
     output.format_given = options.given("output");
     output.out_terminal = terminal_.out;
     output.err_terminal = terminal_.err;
     output.unicode = terminal_.utf8;
-    output.columns = terminal_.columns;
+    output.columns = terminal_.columns();
     const std::string when = options.text("color", "auto");
     output.colour = when == "always" || (when == "auto" && terminal_.out && !terminal_.plain);
     return output;

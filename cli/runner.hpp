@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/terminal/escaping_stream.hpp"
 #include "cli/verb.hpp"
 
 namespace raftbus::cli {
@@ -21,7 +22,8 @@ struct Terminal {
     bool plain = false;  // no colour wanted: NO_COLOR, or TERM=dumb
     bool utf8 = false;   // the locale's encoding
     bool err = false;
-    std::size_t columns = 0;  // of `out`; 0: not a terminal, or unknown
+    // The current width of `out`, which changes with the window; 0 if it is not a terminal.
+    std::size_t (*columns)() = [] { return std::size_t{0}; };
 };
 Terminal process_terminal();
 
@@ -48,7 +50,9 @@ private:
     Output output_for(const Options& options) const;
     Client& client_for(const Options& options);
 
-    std::ostream& out_;
+    std::ostream& raw_out_;  // for -o raw
+    EscapingStream escaping_out_, escaping_err_;
+    std::ostream& out_;  // escaping_out_ on a terminal, else raw_out_
     std::ostream& err_;
     Environment environment_;
     Terminal terminal_;

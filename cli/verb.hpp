@@ -52,12 +52,12 @@ struct Verb {
 };
 
 const std::vector<Verb>& all_verbs();
-// Null if there is no such verb. Ignores case, and also accepts "noop" and "del".
+// Null if there is no such verb. Ignores case, and also accepts aliases (shell/aliases.hpp).
 const Verb* find_verb(std::string_view name);
 // All names, for suggestions.
 std::vector<std::string> verb_names();
 
-// --endpoints, --key-file, --timeout, --output and --color, for every verb that talks to a cluster.
+// --endpoints, --timeout and the other options of every verb that talks to a cluster.
 const std::vector<OptionSpec>& common_options();
 // --help and --version, for every verb.
 const std::vector<OptionSpec>& universal_options();
@@ -82,6 +82,7 @@ Verb no_op_verb();
 Verb txn_verb();
 Verb scan_verb();
 Verb count_verb();
+Verb exists_verb();
 Verb increment_verb();
 Verb append_verb();
 Verb lease_verb();

@@ -1,35 +1,31 @@
 // SPDX-License-Identifier: MPL-2.0
 #include <algorithm>
-#include <cctype>
 
+#include "cli/shell/aliases.hpp"
 #include "cli/verb.hpp"
 
 namespace raftbus::cli {
 
 const std::vector<Verb>& all_verbs() {
     static const std::vector<Verb> verbs = {
-        set_verb(),     get_verb(),       delete_verb(),    txn_verb(),       scan_verb(),
-        count_verb(),   increment_verb(), append_verb(),    ttl_verb(),       lease_verb(),
-        history_verb(), diff_verb(),      undo_verb(),      no_op_verb(),     status_verb(),
-        members_verb(), log_verb(),       heartbeat_verb(), elect_verb(),     snapshot_verb(),
-        keys_verb(),    audit_verb(),     lock_verb(),      watch_verb(),     trace_verb(),
-        replay_verb(),  top_verb(),       page_verb(),      log_level_verb(), debug_verb(),
-        shell_verb(),   node_verb(),      demo_verb(),      config_verb(),    quota_verb(),
-        check_verb(),   repair_verb(),    recover_verb(),   backup_verb(),    restore_verb(),
-        export_verb(),  import_verb(),    mirror_verb(),    bench_verb(),
+        set_verb(),      get_verb(),     delete_verb(),    txn_verb(),       scan_verb(),
+        count_verb(),    exists_verb(),  increment_verb(), append_verb(),    ttl_verb(),
+        lease_verb(),    history_verb(), diff_verb(),      undo_verb(),      no_op_verb(),
+        status_verb(),   members_verb(), log_verb(),       heartbeat_verb(), elect_verb(),
+        snapshot_verb(), keys_verb(),    audit_verb(),     lock_verb(),      watch_verb(),
+        trace_verb(),    replay_verb(),  top_verb(),       page_verb(),      log_level_verb(),
+        debug_verb(),    shell_verb(),   node_verb(),      demo_verb(),      config_verb(),
+        quota_verb(),    check_verb(),   repair_verb(),    recover_verb(),   backup_verb(),
+        restore_verb(),  export_verb(),  import_verb(),    mirror_verb(),    bench_verb(),
 #ifdef RAFTBUS_SIM
         sim_verb(),
 #endif
-        help_verb(),    cheat_verb(),     completion_verb()};
+        help_verb(),     cheat_verb(),   completion_verb()};
     return verbs;
 }
 
 const Verb* find_verb(std::string_view name) {
-    std::string lower(name);
-    std::transform(lower.begin(), lower.end(), lower.begin(),
-                   [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    if (lower == "noop") lower = "no-op";
-    if (lower == "del") lower = "delete";
+    const std::string lower = command_name(name);
     if (lower == complete_verb().name) return &complete_verb();
     const std::vector<Verb>& verbs = all_verbs();
     const auto found = std::find_if(verbs.begin(), verbs.end(),
@@ -59,6 +55,10 @@ const std::vector<OptionSpec>& common_options() {
          .value = "TIME",
          .help = "total time limit including retries, for example 500ms (default 5s)",
          .letter = 't',
+         .from_surroundings = true},
+        {.name = "wait-ready",
+         .value = "TIME",
+         .help = "first wait up to this long for a starting cluster to elect a leader",
          .from_surroundings = true},
         {.name = "output",
          .value = "FORMAT",

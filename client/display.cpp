@@ -2,6 +2,7 @@
 #include "client/display.hpp"
 
 #include <fmt/format.h>
+#include <locale.h>
 #include <wchar.h>
 
 #include <algorithm>
@@ -38,8 +39,19 @@ bool is_control(char32_t code) {
     return code < 0x20 || (code >= 0x7F && code < 0xA0);
 }
 
+// The characters beyond ASCII that command a terminal, or change how it lays out a line.
+bool controls_layout(char32_t code) {
+    return (code >= 0x80 && code < 0xA0) || code == 0x061C || code == 0x200E || code == 0x200F ||
+           (code >= 0x2028 && code <= 0x202E) || (code >= 0x2066 && code <= 0x2069);
+}
+
+// The text is UTF-8 whatever the user's locale is, and the C locale knows no wide characters.
 std::size_t columns_of(char32_t code) {
+    if (code >= 0x20 && code < 0x7F) return 1;
+    static const locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", locale_t{});
+    const locale_t before = uselocale(utf8);
     const int columns = wcwidth(static_cast<wchar_t>(code));
+    uselocale(before);
     return columns < 0 ? 1 : static_cast<std::size_t>(columns);
 }
 
@@ -70,6 +82,34 @@ std::string escaped(std::string_view bytes) {
             text += bytes.substr(0, length);
         }
         bytes.remove_prefix(length);
+    }
+    return text;
+}
+
+std::string with_unicode_escapes(std::string_view bytes) {
+    std::string text;
+    text.reserve(bytes.size());
+    while (!bytes.empty()) {
+        const Character c = first_character(bytes);
+        if (c.length == 0)
+            text += fmt::format("\\x{:02x}", static_cast<unsigned char>(bytes.front()));
+        else if (controls_layout(c.code))
+            text += fmt::format("\\u{:04x}", static_cast<std::uint32_t>(c.code));
+        else
+            text += bytes.substr(0, c.length);
+        bytes.remove_prefix(std::max<std::size_t>(c.length, 1));
+    }
+    return text;
+}
+
+std::string with_control_escapes(std::string_view bytes, std::string_view kept) {
+    std::string text;
+    for (const char c : with_unicode_escapes(bytes)) {
+        const auto byte = static_cast<unsigned char>(c);
+        if (byte < 0x80 && is_control(byte) && kept.find(c) == std::string_view::npos)
+            text += fmt::format("\\x{:02x}", byte);
+        else
+            text += c;
     }
     return text;
 }

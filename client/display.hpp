@@ -19,6 +19,13 @@ bool is_utf8(std::string_view bytes);
 // backslash becomes two, so that the text can be converted back.
 std::string escaped(std::string_view bytes);
 
+// For a terminal: C1 controls, line separators and bidirectional controls become \uNNNN, which
+// keeps JSON valid. Bytes that are not UTF-8 become \xNN. ASCII is unchanged.
+std::string with_unicode_escapes(std::string_view bytes);
+
+// Like with_unicode_escapes(), and ASCII controls other than those in `kept` become \xNN.
+std::string with_control_escapes(std::string_view bytes, std::string_view kept = {});
+
 // The escaped bytes between double quotes: for messages.
 std::string in_quotes(std::string_view bytes);
 

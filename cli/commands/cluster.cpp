@@ -80,17 +80,6 @@ void note_settings(const Output& output, const std::vector<NodeView>& views) {
                                     setting["revision"].number()));
 }
 
-// The width of the records as aligned text.
-std::size_t width_as_text(const Records& records) {
-    std::size_t sum = 0;
-    for (std::size_t i = 0; i < records.columns.size(); ++i) {
-        std::size_t widest = width(records.columns[i]);
-        for (const auto& row : records.rows) widest = std::max(widest, width(cell_text(row[i])));
-        sum += widest + (i == 0 ? 0 : 2);
-    }
-    return sum;
-}
-
 // For a terminal that is too narrow for the whole table. Each node keeps its one line, and numbers
 // and troubles keep all their characters. Boxes go first, then half of the digest, then columns.
 void print_narrow_status(const Output& output, Records records,
@@ -143,10 +132,9 @@ void print_status(const Output& output, const std::vector<NodeView>& views) {
         for (std::size_t i = 0; i < troubles.size(); ++i)
             whole.rows[i].push_back(troubles[i].empty() ? Value() : Value(troubles[i]));
     }
-    const std::size_t needed = output.list_format() == Format::table
-                                   ? boxed(whole, false).find('\n')
-                                   : width_as_text(whole);
-    if (output.columns > 0 && needed > output.columns)
+    const std::size_t borders =
+        output.list_format() == Format::table ? whole.columns.size() + 3 : 0;
+    if (output.columns > 0 && width_as_text(whole) + borders > output.columns)
         print_narrow_status(output, std::move(records), troubles);
     else
         print_list(output, whole);

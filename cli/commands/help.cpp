@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "cli/files.hpp"
+#include "cli/shell/aliases.hpp"
 #include "client/display.hpp"
 #include "client/suggest.hpp"
 
@@ -16,6 +17,9 @@ namespace {
 
 const Verb& verb_named(const std::string& name) {
     if (const Verb* verb = find_verb(name)) return *verb;
+    if (const std::string option = without_aliases({name}).front(); option != name)
+        throw Failure(Exit::refused, fmt::format("{} has no help page", name),
+                      fmt::format("raftbus {} means raftbus {}", name, option));
     const std::string meant = nearest(name, verb_names());
     throw Failure(Exit::refused, fmt::format("unknown command {}", in_quotes(name)),
                   meant.empty() ? "run raftbus help to list the commands"

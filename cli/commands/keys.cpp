@@ -39,7 +39,8 @@ const KeysAction& action_named(const std::vector<std::string>& words) {
             return action;
     const std::string meant = nearest(name, names);
     refuse("keys", name, "is not a subcommand",
-           meant.empty() ? "see raftbus keys --help" : "did you mean " + meant + "?");
+           meant.empty() ? "see raftbus keys --help; to list stored keys, use raftbus scan [PREFIX]"
+                         : "did you mean " + meant + "?");
 }
 
 Exit run_keys(Session& session) {

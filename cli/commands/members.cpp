@@ -231,6 +231,7 @@ Verb members_verb() {
             "replace OLD NEW | update NODE --peer ENDPOINT --client ENDPOINT]",
         .summary = "list or change the cluster's members",
         .details =
+            "Without a subcommand, or with list, the command lists the members.\n"
             "add: add NODE as a learner, and promote it to a voter once it has caught up (unless "
             "--learner is given). A node that is started with --join adds itself.\n"
             "remove: remove NODE from the cluster. Its ID cannot be reused.\n"

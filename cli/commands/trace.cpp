@@ -336,6 +336,8 @@ Verb trace_verb() {
             "their effects; unrelated events are ordered by timestamp. Keys and values are shown "
             "only as sizes, except in the gateway's notes and with --values. Nodes must run with "
             "--trace.\n"
+            "Housekeeping (heartbeats, status requests, reports and digest checks) is hidden "
+            "unless you give --heartbeats, --type, --key or --request.\n"
             "live (the default): stream events as they happen. The nodes apply all filters except "
             "--key.\n"
             "last [TIME]: show the events that running nodes recorded in the last TIME (default "

@@ -20,8 +20,12 @@ TraceSink::TraceSink(Session& session, std::uint64_t most)
       left_(session.options.number("count").value_or(most)) {
     if (session.options.on("values")) values_.emplace(*session.client);
     if (session.options.given("write")) file_.emplace(session.options.text("write"));
-    if (filter_.hides_heartbeats() && !session.options.given("type"))
-        output_.note("heartbeats are hidden; use --heartbeats to show them");
+    if (!filter_.hides_heartbeats() || session.options.given("type")) return;
+    // Files, JSON and exports feed programs, which follow chains of causes through all messages.
+    if (!file_ && output_.format != Format::json && (view_ == "text" || view_ == "ladder"))
+        hidden_.emplace();
+    output_.note(fmt::format("heartbeats {}are hidden; use --heartbeats to show them",
+                             hidden_ ? "and other housekeeping messages " : ""));
 }
 
 void TraceSink::add(const OrderedEvent& ordered) {
@@ -39,6 +43,7 @@ void TraceSink::add(const OrderedEvent& ordered) {
     }
     // A path needs the causes, too, which may serve other requests.
     if (view_ != "path" && !filter_.wants(event)) return;
+    if (hidden_ && hidden_->includes(event)) return;
     --left_;
     if (!values_) return show(event);
     TraceEvent with_values = event;

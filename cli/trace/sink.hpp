@@ -7,6 +7,7 @@
 
 #include "cli/trace/file.hpp"
 #include "cli/trace/filter.hpp"
+#include "cli/trace/housekeeping.hpp"
 #include "cli/trace/merge.hpp"
 #include "cli/trace/values.hpp"
 #include "cli/verb.hpp"
@@ -37,6 +38,7 @@ private:
 
     const Output& output_;
     TraceFilter filter_;
+    std::optional<Housekeeping> hidden_;  // nullopt: housekeeping is shown
     const std::string view_;
     const RequestId request_;
     std::uint64_t left_;

@@ -42,7 +42,10 @@ void print_value(const Session& session, const std::string& key, const Reply& re
     const Value& value = reply.body["value"];
     switch (output.format_given ? output.format : Format::raw) {
         case Format::raw:
-            output.out << value.text();
+            if (output.out_terminal && !output.format_given)
+                output.out << with_control_escapes(value.text(), "\t\n");
+            else
+                output.out << value.text();
             if (output.out_terminal || session.runner.in_shell()) output.out << '\n';
             return;
         case Format::text:
@@ -164,7 +167,8 @@ Verb get_verb() {
             .synopsis = "KEY",
             .summary = "print the value of a key",
             .details =
-                "Prints the bytes of the value unchanged, and adds a newline only on a terminal. "
+                "Prints the bytes of the value unchanged. On a terminal, adds a newline, and "
+                "escapes control characters unless -o raw is given. "
                 "With -o text, unprintable bytes are escaped. With -o json, the output also has "
                 "the revision and, unless --at is given, the remaining time to live and the "
                 "lease.\n"

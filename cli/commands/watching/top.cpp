@@ -6,9 +6,12 @@
 #include <thread>
 
 #include "cli/inspect/diagnosis.hpp"
+#include "cli/inspect/lag.hpp"
 #include "cli/replay/recordings.hpp"
+#include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "cli/why/evidence.hpp"
+#include "client/display.hpp"
 #include "client/interrupt.hpp"
 #include "messages/text.hpp"
 #include "process/clock.hpp"
@@ -19,6 +22,7 @@ namespace {
 using namespace std::chrono_literals;
 
 struct TopTables {
+    const PeerLags& lags;
     Records nodes{{"node", "role", "term", "lag", "requests", "p99_us", "in_flight", "sync_us",
                    "cpu", "disk_ms"},
                   {}};
@@ -27,6 +31,11 @@ struct TopTables {
     Records peers{{"leader", "peer", "lag", "credit_bytes"}, {}};
     Records clients{{"node", "client", "in_flight"}, {}};
     Records slowest{{"node", "request", "took_ms", "ago_s", "what"}, {}};
+
+    Value lag_of(const NodeLook& peer, const Look& now) const {
+        const auto lag = lags.of(peer.node, now);
+        return lag ? Value(*lag) : Value();
+    }
 
     void add(const NodeLook& node, const Look& before, const Look& now) {
         const Figures growth = node.since(before.find(node.node));
@@ -37,8 +46,9 @@ struct TopTables {
         const std::uint64_t commit = now.leader() ? (*now.leader())["commit"].number() : 0;
         nodes.rows.push_back(
             {node.node, node.status ? node["role"] : "down", node["term"],
-             node.status && commit ? Value(commit - std::min(commit, node["applied"].number()))
-                                   : Value(),
+             !node.status ? lag_of(node, now)
+             : commit     ? Value(commit - std::min(commit, node["applied"].number()))
+                          : Value(),
              whole(growth.sum("request_duration_seconds_count") / seconds),
              whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
              whole(node.figures.sum("requests_in_flight")),
@@ -62,8 +72,7 @@ struct TopTables {
         for (const NodeLook& peer : now.nodes) {
             if (&node != now.leader() || &peer == &node || node.figures.empty()) continue;
             const std::string label = fmt::format(R"(peer="{}")", peer.node);
-            peers.rows.push_back({node.node, peer.node,
-                                  std::lround(node.figures.sum("raft_peer_lag_entries", label)),
+            peers.rows.push_back({node.node, peer.node, lag_of(peer, now),
                                   std::lround(node.figures.sum("raft_peer_credit_bytes", label))});
         }
         for (const Value& client : node.vitals.value["clients"].list())
@@ -102,8 +111,31 @@ bool is_among(const NodeView& node, const std::vector<NodeView>& only) {
     return only.empty() || std::ranges::count(only, node.node, &NodeView::node) > 0;
 }
 
-void print_top(const Session& session, const Looks& looks, const std::vector<NodeView>& only) {
-    TopTables tables;
+// On a narrow terminal the last columns are left out, so that each row keeps its single line.
+void print_titled(const Output& output, std::size_t columns, std::string_view title,
+                  Records records) {
+    if (records.rows.empty()) return;
+    while (columns > 0 && records.columns.size() > 2 && width_as_text(records) > columns)
+        records.columns.pop_back();
+    output.out << '\n'
+               << output.painted(shortened(title, columns > 0 ? columns : SIZE_MAX), Colour::bold)
+               << '\n'
+               << aligned(records, columns);
+}
+
+void print_tables(const Output& output, std::size_t columns, const TopTables& tables) {
+    print_titled(output, columns, "Nodes (lag: entries, requests: per second, cpu: %)",
+                 tables.nodes);
+    print_titled(output, columns, "Actors (messages: per second, busy: %, queued: messages)",
+                 tables.actors);
+    print_titled(output, columns, "Replication (lag: entries)", tables.peers);
+    print_titled(output, columns, "Busiest connections (in_flight: requests)", tables.clients);
+    print_titled(output, columns, "Slowest requests of the last minute", tables.slowest);
+}
+
+void print_top(const Session& session, const Looks& looks, const PeerLags& lags,
+               const std::vector<NodeView>& only) {
+    TopTables tables{lags};
     std::vector<NodeView> shown;
     for (const NodeLook& node : looks.back().nodes) {
         if (!is_among(node, only)) continue;
@@ -122,20 +154,18 @@ void print_top(const Session& session, const Looks& looks, const std::vector<Nod
 
     const Output& output = session.output;
     const Value diagnosis = diagnose(looks).record();
-    if (output.format == Format::json)
+    if (output.format == Format::json) {
         print_json(output, Value::Map{{"diagnosis", diagnosis},
                                       {"nodes", TopTables::as_value(tables.nodes)},
                                       {"actors", TopTables::as_value(tables.actors)},
                                       {"peers", TopTables::as_value(tables.peers)},
                                       {"clients", TopTables::as_value(tables.clients)},
                                       {"slowest", TopTables::as_value(tables.slowest)}});
-    else
-        output.out << (output.out_terminal && !session.options.given("count") ? "\x1b[H\x1b[J" : "")
-                   << diagnosis_text(diagnosis) << aligned(tables.nodes) << '\n'
-                   << aligned(tables.actors);
-    for (const Records* more : {&tables.peers, &tables.clients, &tables.slowest})
-        if (output.format != Format::json && !more->rows.empty())
-            output.out << '\n' << aligned(*more, output.columns);
+    } else {
+        if (output.out_terminal && !session.options.given("count")) output.out << "\x1b[H\x1b[J";
+        output.out << diagnosis_text(diagnosis);
+        print_tables(output, session.runner.terminal().columns(), tables);
+    }
     output.out.flush();
 }
 
@@ -199,10 +229,14 @@ Exit run_top(Session& session) {
                                  : std::vector<NodeView>();
     if (options.on("state")) return print_states(session, only);
     Looker looker(*session.client);
-    for (const Looks& looks = looker.look(); left > 0 && session.output.out; --left) {
+    PeerLags lags(*session.client);
+    const Looks& looks = looker.look();
+    lags.observe(looks.back());
+    for (; left > 0 && session.output.out; --left) {
         for (; steady_now() < Moment(looks.back().at + every); throw_if_interrupted())
             std::this_thread::sleep_for(20ms);
-        print_top(session, looker.look(), only);
+        lags.observe(looker.look().back());
+        print_top(session, looks, lags, only);
     }
     return Exit::done;
 }
@@ -219,7 +253,7 @@ Verb top_verb() {
                 "--trace. The columns are:\n"
                 "  requests, messages   rate per second\n"
                 "  cpu, busy            percentage of time\n"
-                "  lag                  number of log entries\n"
+                "  lag                  number of log entries behind the leader; - if unknown\n"
                 "  p50_us, p99_us       latency of requests, or of an actor's turns\n"
                 "  sync_us              p99 latency of log syncs\n"
                 "  wait_us              p99 time that a message waits in a mailbox\n"

@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Runs a command on a pseudo-terminal of its own, as a user would."""
+
+import fcntl
+import os
+import pty
+import select
+import struct
+import subprocess
+import termios
+
+from cluster import PATIENCE, eventually
+
+
+class Terminal:
+    """A context manager: on the way out, the command has ended."""
+
+    def __init__(self, command: list[str], columns: int = 80, locale: str = "C.UTF-8") -> None:
+        self._fd, theirs = pty.openpty()
+        self._shown = b""
+        self.resize(columns)
+        environment = {name: value for name, value in os.environ.items()
+                       if name not in ("COLUMNS", "HOME", "XDG_STATE_HOME")}
+        self.process = subprocess.Popen(
+            command, stdin=theirs, stdout=theirs, stderr=theirs, start_new_session=True,
+            env={**environment, "LC_ALL": locale, "TERM": "xterm", "NO_COLOR": "1"},
+            preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
+        os.close(theirs)
+
+    def __enter__(self) -> "Terminal":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.process.kill()
+        self.process.wait()
+        os.close(self._fd)
+
+    def resize(self, columns: int) -> None:
+        fcntl.ioctl(self._fd, termios.TIOCSWINSZ, struct.pack("4H", 24, columns, 0, 0))
+
+    def type(self, text: str) -> None:
+        os.write(self._fd, text.encode())
+
+    def shows(self, text: str) -> bool:
+        """Whether the unread output contains `text`. Does not wait."""
+        self._read(0)
+        return text.encode() in self._shown
+
+    def read_until(self, text: str) -> str:
+        """Returns the unread output up to the end of `text`."""
+        eventually(lambda: self.shows(text), lambda: f"{text!r} is in {self._shown[-2000:]!r}")
+        before, _, self._shown = self._shown.partition(text.encode())
+        return before.decode().replace("\r\n", "\n") + text
+
+    def finish(self) -> tuple[int, str]:
+        """Returns the exit code and the unread output."""
+        while self._read(PATIENCE):
+            pass
+        return self.process.wait(PATIENCE), self._shown.decode().replace("\r\n", "\n")
+
+    def _read(self, seconds: float) -> bool:
+        try:
+            piece = os.read(self._fd, 1 << 16) if select.select([self._fd], [], [], seconds)[0] else b""
+        except OSError:  # the command has closed the terminal
+            return False
+        self._shown += piece
+        return bool(piece)

@@ -1,0 +1,167 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The commands on a real terminal: prompts, signals, tables and escapes."""
+
+import json
+import os
+import signal
+import subprocess
+import unicodedata
+import unittest
+
+from cluster import PATIENCE, Cluster, eventually
+from commands import WithClusters
+from terminal import Terminal
+
+CTRL_C, CTRL_D, PROMPT = "\x03", "\x04", "Ctrl-C to cancel"
+READERS = (["txn"], ["txn", "-"], ["set", "k", "-"], ["append", "k", "-"], ["delete", "k", "--if-value", "-"])
+
+
+def widest(text: str) -> int:
+    return max(sum(2 if unicodedata.east_asian_width(c) == "W" else 1 for c in line) for line in text.splitlines())
+
+
+class OnTerminal(WithClusters):
+    def terminal(self, cluster: Cluster, *words: object, columns: int = 80, locale: str = "C.UTF-8") -> Terminal:
+        return self.enterContext(Terminal(self.command(cluster, *words), columns, locale))
+
+    def screen(self, cluster: Cluster, *words: object, columns: int = 80, locale: str = "C.UTF-8") -> str:
+        code, text = self.terminal(cluster, *words, columns=columns, locale=locale).finish()
+        self.assertEqual(code, 0, text)
+        return text
+
+
+class Input(OnTerminal):
+    def test_each_reader_prompts_and_ends_at_a_signal_without_writing(self) -> None:
+        cluster = self.cluster()
+        for words in READERS:
+            with self.subTest(words):
+                typed, terminated = self.terminal(cluster, *words), self.terminal(cluster, *words)
+                self.assertIn(f"{words[0]}: reading from the terminal", typed.read_until(PROMPT))
+                typed.type(CTRL_C)
+                terminated.read_until(PROMPT)
+                terminated.process.terminate()
+                self.assertEqual((typed.finish()[0], terminated.finish()[0]), (130, 143))
+        self.assertEqual(self.contents(cluster), {})
+
+    def test_a_signal_ends_the_wait_for_a_pipe_and_discards_the_partial_value(self) -> None:
+        cluster = self.cluster()
+        for words in ["set", "k", "-"], ["set", "k", "@/dev/stdin"], ["shell"]:
+            with self.subTest(words), subprocess.Popen(self.command(cluster, *words), stdin=subprocess.PIPE,
+                                                       stderr=subprocess.PIPE) as reader:
+                self.addCleanup(reader.kill)
+                assert reader.stdin and reader.stderr
+                os.write(reader.stdin.fileno(), b"x" * 200_000)  # returns only after the command has begun to read
+                reader.send_signal(signal.SIGTERM)
+                self.assertEqual(reader.wait(PATIENCE), 143)
+                self.assertNotIn(b"Ctrl-D", reader.stderr.read())
+        self.assertEqual(self.contents(cluster), {})
+
+    def test_the_shell_survives_ctrl_c_and_reads_one_value_after_another(self) -> None:
+        cluster = self.cluster()
+        shell = self.terminal(cluster, "shell")
+        for key, typed in ("a", "one\n" + CTRL_D), ("b", CTRL_C), ("c", "three\n" + CTRL_D):
+            shell.read_until("> ")
+            shell.type(f"set {key} -\n")
+            shell.read_until(PROMPT)
+            shell.type(typed)
+        shell.read_until("OK revision")
+        self.assertEqual(self.contents(cluster), {b"a": b"one\n", b"c": b"three\n"})
+
+    def test_lock_names_the_holder_while_it_waits(self) -> None:
+        cluster = self.cluster()
+        self.done(cluster, "SET", key="lock/job", value="host=db1 pid=7")
+        program, *options = self.command(cluster)
+        waiter = self.enterContext(Terminal([program, *options, "lock", "job", "--", "echo", "running"]))
+        waiter.read_until('waiting for the lock "job", which is held by host=db1 pid=7')
+        self.assertNotIn("waiting", self.cli(cluster, "lock", "job", "true", "--wait", "100ms", exits=4).stderr)
+        self.done(cluster, "DELETE", key="lock/job")
+        self.assertEqual(waiter.finish(), (0, "\nrunning\n"))
+
+
+class Output(OnTerminal):
+    def test_tables_fit_whatever_the_values(self) -> None:
+        cluster = self.cluster("--history", "1h")
+        before = self.done(cluster, "SET", key="a", value="1")["revision"]
+        for key, value in ("long", "x" * 100_000), ("k" * 200, "1"), ("wide", "漢字" * 99), ("bidi", "\u202e\n" * 99):
+            self.done(cluster, "SET", key=key, value=value)
+        for words in ["scan"], ["history", "long"], ["diff", before], ["log"], ["log", "--all"]:
+            for columns, locale in (30, "C.UTF-8"), (60, "C"), (0, "C.UTF-8"):
+                with self.subTest(words=words, columns=columns):
+                    text = self.screen(cluster, *words, columns=columns, locale=locale)
+                    rows = "\n".join(line for line in text.splitlines() if "logs agree" not in line)
+                    self.assertLessEqual(widest(rows), columns or 80, text[:2000])
+        for words in ["scan", "-o", "table"], ["diff", before], ["log"]:
+            lines = self.cli(cluster, *words).stdout.splitlines()
+            self.assertEqual(["x" * 100_000 in line for line in lines if len(line) > 2000], [True], words)
+
+    def test_the_shell_follows_the_size_of_its_window(self) -> None:
+        cluster = self.cluster()
+        self.done(cluster, "SET", key="long", value="x" * 200)
+        shell = self.terminal(cluster, "shell", columns=120)
+        shell.read_until("> ")
+        shell.resize(50)
+        shell.type("scan\n")
+        shell.read_until("┌")
+        self.assertEqual(widest(shell.read_until("┘")), 50)
+
+    def test_controls_are_escaped_on_a_terminal_and_unchanged_in_a_pipe(self) -> None:
+        cluster = self.cluster("--history", "1h")
+        key, value = "k\u2066", "a\u202eb\u009b2J\x1b[2Jgrün"
+        revision = self.done(cluster, "SET", key=key, value=value)["revision"]
+        for words in (["get", key], ["get", key, "-o", "text"], ["get", key, "-o", "table"], ["scan"],
+                      ["scan", "-o", "json"], ["history", key], ["log"],
+                      ["watch", key, "--from", revision, "-n", 1, "-o", "json"]):
+            with self.subTest(words):
+                text = self.screen(cluster, *words, columns=200)
+                self.assertRegex(text, r"a\\u202eb.*grün")
+                self.assertNotRegex(text, "[\u202e\u2066\u009b\x1b]")
+        self.assertIn(r'"missing\u202e" not found', self.terminal(cluster, "get", "missing\u202e").finish()[1])
+        self.assertEqual(json.loads(self.screen(cluster, "get", key, "-o", "json"))["value"], value)
+        self.assertEqual(self.screen(cluster, "get", key, "-o", "raw"), value + "\n")
+        self.assertEqual(self.cli(cluster, "get", key).stdout, value)
+
+
+class Inspection(OnTerminal):
+    def test_top_and_a_traced_write_fit_and_state_their_units(self) -> None:
+        cluster = self.cluster(size=3)
+        top = self.screen(cluster, "top", "-n", 1, "--every", "100ms", columns=60).partition("\nNodes ")[2]
+        self.assertRegex(top, r"(?s)requests: per second.*\nnode +role.*busy: %.*\nnode +actor")
+        self.assertLessEqual(widest(top), 60)
+        path = self.screen(cluster, "set", "k", "v", "--trace")
+        self.assertRegex(path, r"\ntime\(ms\) +step\(ms\) .* delays\(ms\)\n +0\.00 ")
+        self.assertLessEqual(widest(path), 80, path)
+
+    def test_top_shows_how_far_a_dead_leader_is_behind(self) -> None:
+        cluster = self.cluster(size=3)
+        dead = cluster.wait_until_ready()
+        for _ in range(30):
+            held = self.done(cluster, "NO-OP", at=dead)["revision"]
+        cluster.node(dead).kill()
+        leader = cluster.wait_until_ready()
+        for _ in range(5):
+            self.done(cluster, "NO-OP", at=leader)
+
+        def lags() -> list[int] | None:
+            report = json.loads(self.cli(cluster, "top", "--every", "100ms", "-o", "json").stdout)
+            found = [row["lag"] for row in report["peers"] if row["peer"] == dead]
+            return found + [row["lag"] for row in report["nodes"] if row["node"] == dead] if found else None
+        for lag in eventually(lags, "the new leader reports its peers"):
+            self.assertIn(lag, range(6, cluster.ask(leader, "STATUS")["last"] - held + 1))
+
+    def test_plain_trace_begins_with_the_first_write(self) -> None:
+        cluster = self.cluster(size=3)
+        cluster.wait_until_equal()
+        everything, plain = self.terminal(cluster, "trace", "--heartbeats"), self.terminal(cluster, "trace")
+        plain.read_until("to change this")
+        self.cli(cluster, "status")
+        everything.read_until("AskReport")
+
+        def shows_a_write() -> bool:
+            self.done(cluster, "SET", key="colour", value="red")
+            return plain.shows("Set colour")
+        eventually(shows_a_write, "the trace has connected")
+        self.assertNotRegex(plain.read_until("Set colour"), "Report|Status|Client|Digest|Taken")
+
+
+if __name__ == "__main__":
+    unittest.main()
