@@ -3,6 +3,7 @@ add_library(raftbus_storage STATIC
     audit/archive_walk.cpp
     audit/changes.cpp
     audit/files.cpp
+    audit/page.cpp
     audit/records.cpp
     audit/state_view.cpp
     commands/appended_values.cpp

@@ -20,16 +20,16 @@ public:
             return busy(key, "too many pages of the audit are being read");
         const LogIndex from = std::clamp(audit.from, LogIndex(1), LogIndex(kIndexEnd));
         asked_[++last_ask_] = {key, from};
-        context_.tell(
-            ActorName::state_machine,
-            ReadAudit{last_ask_, from, SharedBytes::copy(audit.key), SharedBytes::copy(audit.by)});
+        context_.tell(ActorName::state_machine,
+                      ReadAudit{last_ask_, from, SharedBytes::copy(audit.key),
+                                SharedBytes::copy(audit.by), audit.offset});
     }
 
     void on_read(const AuditRead& page) {
         const auto asked = asked_.extract(page.ask);
         CHECK(!asked.empty(), "only what was asked is answered");
         const auto [key, from] = asked.mapped();
-        if (page.next == from && from <= page.applied)
+        if (page.next == from && page.offset == 0 && from <= page.applied)
             return busy(key, "this node's state is being replaced");
         replies_.give(key, client::AuditReply{page});
     }

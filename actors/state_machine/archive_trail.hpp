@@ -20,6 +20,7 @@ public:
     ChangeSink* sink(const BatchHeader& batch, bool fresh, ChangeSink* next) {
         if (!writer.wants(batch)) return next;
         if (fresh) {
+            writer.begin_batch();
             lines_.clear();
             now_ = context_.wall_time();
             renewed_.clear();
@@ -28,17 +29,27 @@ public:
         next_ = next;
         return this;
     }
+    // The batch continues in a later turn. Only a configuration changes the state's `incarnation`.
+    void paused(const BatchHeader& batch, std::uint64_t incarnation) {
+        if (!writer.wants(batch) || lines_.size() < TrailWriter::kPartBytes ||
+            batch.kind == BatchKind::config)
+            return;
+        writer.add_part(batch, std::exchange(lines_, {}), head_of(incarnation));
+    }
     // `incarnation`: of the state, after the batch.
     void applied(const BatchHeader& batch, std::uint64_t incarnation) {
         if (!writer.wants(batch)) return;
         add_renewals();
         if (std::exchange(incarnation_, incarnation) != incarnation) writer.write();
-        std::string head;
-        append_incarnation(head, incarnation);
-        writer.add(batch, std::exchange(lines_, {}), head);
+        writer.add(batch, std::exchange(lines_, {}), head_of(incarnation));
     }
 
 private:
+    static std::string head_of(std::uint64_t incarnation) {
+        std::string head;
+        append_incarnation(head, incarnation);
+        return head;
+    }
     void on_change(const Change& change) override {
         add_renewals();
         append_change(lines_, change, now_);

@@ -2,7 +2,7 @@
 #include "actors/state_machine/audit_trail.hpp"
 
 #include "actors/options.hpp"
-#include "storage/audit/records.hpp"
+#include "storage/audit/page.hpp"
 
 namespace raftbus {
 namespace {
@@ -15,9 +15,25 @@ constexpr StorageNumber kAuditRequest{kIndexEnd};  // far from those of watches
 
 void AuditTrail::applied(const Batch& batch, const OutcomeNotes& notes) {
     if (!writer_.wants(batch.header)) return;
+    writer_.begin_batch();
+    recording_.emplace(batch, notes);
+}
+
+bool AuditTrail::record(const OutcomeNotes& notes, Work& work) {
+    if (!recording_) return true;
     std::string lines;
-    for (const AuditRecord& record : audit_records(batch, notes)) append_line(lines, record);
-    writer_.add(batch.header, lines);
+    const bool done = recording_->resume(notes, [&](const AuditRecord& record) {
+        append_line(lines, record);
+        return lines.size() < TrailWriter::kPartBytes;
+    });
+    if (done) {
+        writer_.add(recording_->header(), lines);
+        recording_.reset();
+    } else {
+        writer_.add_part(recording_->header(), lines);
+        work.spend(lines.size() / Work::kBytes);
+    }
+    return done;
 }
 
 bool AuditTrail::on_job_done(JobId id) {
@@ -47,14 +63,15 @@ bool AuditTrail::on(const LogRead& read, const OutcomeNotes* notes) {
         read_before(first);
         return true;
     }
-    AuditRead page{.next = query.from};
+    AuditPage page(query);
+    LogIndex next = query.from;
     for (const Batch& batch : read.batches) {
-        if (!notes || batch.header.last() > applied) break;
-        for (AuditRecord& record : audit_records(batch, *notes))
-            if (matches(record, query)) page.records.push_back(std::move(record));
-        page.next = batch.header.end();
+        if (!notes || batch.header.last() > applied || page.full()) break;
+        BatchRecords(batch, *notes, query.from)
+            .resume(*notes, std::bind_front(&AuditPage::add, &page));
+        next = batch.header.end();
     }
-    answer(std::move(page));
+    answer(std::move(page).finish(next));
     return true;
 }
 
@@ -70,7 +87,7 @@ void AuditTrail::read_before(LogIndex first) {
         SharedBytes& why = page->records.front().subject;
         if (!read)
             why = SharedBytes::own(std::string(why.view()) + ": " + read.error().message);
-        else if (read->next > query.from)
+        else if (read->next > query.from || read->offset > 0)
             *page = std::move(*read);
     });
 }

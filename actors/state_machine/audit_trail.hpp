@@ -7,7 +7,8 @@
 #include <deque>
 
 #include "actors/state_machine/trail_writer.hpp"
-#include "storage/commands/outcome_notes.hpp"
+#include "storage/audit/records.hpp"
+#include "storage/kv/work.hpp"
 
 namespace raftbus {
 
@@ -22,7 +23,13 @@ public:
 
     // From now on records are written there. The files must outlive the node's jobs.
     void keep_in(TrailFiles& files) { writer_.keep_in(files); }
+    // Begins to record a batch that has just been applied.
     void applied(const Batch& batch, const OutcomeNotes& notes);
+    // Records the next part of that batch. Returns true when nothing is left; until then the state
+    // must not change.
+    bool record(const OutcomeNotes& notes, Work& work);
+    // The state is about to be replaced: the rest of the batch becomes a gap.
+    void abandon() { recording_.reset(); }
     // Hands what has gathered to a job.
     void write() { writer_.write(); }
     TrailWriter& writer() { return writer_; }
@@ -50,6 +57,7 @@ private:
     std::deque<Question> questions_;   // bounded by the gateway; the first is under way
     std::shared_ptr<AuditRead> page_;  // that a job reads from the files
     TrailWriter writer_;
+    std::optional<BatchRecords> recording_;  // the batch whose records are not all written yet
 };
 
 }  // namespace raftbus

@@ -132,6 +132,7 @@ void StateMachine::apply_batches() {
             mid_batch_ = !state_.apply_some(batch, ours ? &outcomes_ : nullptr, work_);
             bound_answers(before);
             if (mid_batch_) {
+                archive_.paused(batch.header, state_.parts().incarnation.id);
                 reader_.fetch();
                 apply_explores_ = !values_.awaited() && explore();
                 continue;
@@ -142,6 +143,8 @@ void StateMachine::apply_batches() {
             audit_.applied(batch, state_.outcome_notes());
             archive_.applied(batch.header, state_.parts().incarnation.id);
         }
+        mid_batch_ = !audit_.record(state_.outcome_notes(), work_);
+        if (mid_batch_) continue;
         const bool configures = batch.header.kind == BatchKind::config;
         to_apply_.pop_front();
         untold_ = true;

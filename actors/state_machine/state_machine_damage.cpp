@@ -15,6 +15,7 @@ void StateMachine::damaged(const std::string& what) {
     if (untold_ || mid_batch_) tell_of_whole_batches();
     damage_ = {state_.applied().index, what};
     to_apply_.clear();
+    audit_.abandon();
     outcomes_.clear();
     answer_bytes_ = 0;
     mid_batch_ = untold_ = apply_explores_ = reads_explore_ = false;

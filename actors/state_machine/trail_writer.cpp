@@ -14,8 +14,21 @@ void TrailWriter::keep_in(TrailFiles& files) {
     last_ = files.through();
 }
 
+void TrailWriter::add_part(const BatchHeader& batch, std::string_view lines,
+                           std::string_view head) {
+    CHECK(wants(batch), "no revision is recorded twice");
+    write();
+    std::string text = std::string(part_bytes_ == 0 ? head : "").append(lines);
+    const std::uint64_t offset = std::exchange(part_bytes_, part_bytes_ + text.size());
+    submit({batch.first, batch.last(), std::move(text), offset, true});
+}
+
 void TrailWriter::add(const BatchHeader& batch, std::string_view lines, std::string_view head) {
     CHECK(wants(batch), "no revision is recorded twice");
+    if (part_bytes_ > 0) {
+        last_ = batch.last();
+        return submit({batch.first, last_, std::string(lines), std::exchange(part_bytes_, 0)});
+    }
     if (batch.first != last_.next()) write();
     if (!first_) {
         first_ = batch.first;
@@ -32,33 +45,32 @@ void TrailWriter::on_timer(TimerId id) {
 }
 
 void TrailWriter::write() {
-    if (!first_) return;
-    const LogIndex first = std::exchange(first_, {});
-    const auto writing =
-        std::make_shared<Writing>(Writing{std::exchange(lines_, {}), first, last_});
+    if (first_) submit({std::exchange(first_, {}), last_, std::exchange(lines_, {})});
+}
 
-    writing_bytes_ += writing->lines.size();
+void TrailWriter::submit(TrailPiece piece) {
+    const auto writing = std::make_shared<Writing>(Writing{std::move(piece), {}});
+    writing_bytes_ += writing->piece.lines.size();
     writing_.push_back(writing);
-    context_.run_in_background(
-        job_, [writing, files = files_, first, last = last_, now = context_.wall_time()] {
-            writing->done = files->append(first, last, writing->lines, now);
-        });
+    context_.run_in_background(job_, [writing, files = files_, now = context_.wall_time()] {
+        writing->done = files->append(writing->piece, now);
+    });
 }
 
 Status TrailWriter::finish(TrailFiles& files, WallTime now) {
     for (const auto& writing : std::exchange(writing_, {})) {
-        if (writing->first <= files.through()) continue;  // its job has run
-        if (Status done = files.append(writing->first, writing->last, writing->lines, now); !done)
-            return done;
+        if (writing->piece.first <= files.through() || (writing->done && *writing->done)) continue;
+        if (Status done = files.append(writing->piece, now); !done) return done;
     }
     if (!first_) return Done{};
-    return files.append(std::exchange(first_, {}), last_, lines_, now);
+    return files.append({std::exchange(first_, {}), last_, std::move(lines_)}, now);
 }
 
 bool TrailWriter::on_job_done(JobId id) {
     if (id != job_) return false;
-    report(writing_.front()->done);
-    writing_bytes_ -= writing_.front()->lines.size();
+    const Writing& writing = *writing_.front();
+    if (!writing.piece.more || !*writing.done) report(*writing.done);
+    writing_bytes_ -= writing.piece.lines.size();
     writing_.pop_front();
     if (first_ && !gather_.running()) gather_.start(kGatherFor);
     return true;

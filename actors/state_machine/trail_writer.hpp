@@ -25,7 +25,13 @@ public:
     bool wants(const BatchHeader& batch) const { return files_ && batch.first > last_; }
     // The last revision that was added.
     LogIndex last() const { return last_; }
-    // The lines of a batch that it wants. `head` comes first if they begin a write.
+    // The size from which the lines of one batch should be handed over with add_part().
+    static constexpr std::size_t kPartBytes = 1 << 20;
+    // Call it before the lines of each batch. It abandons the parts of a batch that never ended.
+    void begin_batch() { part_bytes_ = 0; }
+    // Takes some lines of a batch that it wants; add() takes the rest.
+    void add_part(const BatchHeader& batch, std::string_view lines, std::string_view head = {});
+    // Takes the last lines of a batch that it wants. `head` comes first if they begin a write.
     void add(const BatchHeader& batch, std::string_view lines, std::string_view head = {});
     // True while the disk is so far behind that no further batch should be applied.
     bool backlogged() const { return writing_bytes_ > kWritingBytesMax; }
@@ -42,17 +48,18 @@ public:
 
 private:
     struct Writing {
-        std::string lines;
-        LogIndex first, last;
-        Status done = Done{};
+        TrailPiece piece;
+        std::optional<Status> done;  // set by the job
     };
+    void submit(TrailPiece piece);
     void report(const Status& status);
 
     Context& context_;
     const JobId job_;
     TrailFiles* files_ = nullptr;
-    std::string lines_;      // gathered,
-    LogIndex first_, last_;  // of these revisions; `first_` is 0 if there are none
+    std::string lines_;             // gathered,
+    LogIndex first_, last_;         // of these revisions; `first_` is 0 if there are none
+    std::uint64_t part_bytes_ = 0;  // of the current batch, handed over by add_part()
     Timer gather_;
     std::deque<std::shared_ptr<Writing>> writing_;
     std::uint64_t writing_bytes_ = 0;

@@ -14,12 +14,14 @@ namespace {
 AuditRead page_from_node(Client& client, const ReadAudit& query) {
     const Reply reply = client.call({{"op", "AUDIT"},
                                      {"from", query.from.value},
+                                     {"offset", query.offset.value_or(0)},
                                      {"key", Blob{std::string(query.key.view())}},
                                      {"by", Blob{std::string(query.by.view())}}},
                                     Effect::reads);
     const Value& body = succeeded(reply).body;
     AuditRead page{.next = LogIndex(body["next"].number()),
-                   .applied = LogIndex(body["applied"].number())};
+                   .applied = LogIndex(body["applied"].number()),
+                   .offset = body["offset"].number()};
     for (const Value& one : body["records"].list())
         page.records.push_back({LogIndex(one["revision"].number()),
                                 WallTime(static_cast<std::int64_t>(one["time_ms"].number()) * 1000),
@@ -32,9 +34,10 @@ AuditRead page_from_files(const std::string& directory, const ReadAudit& query) 
     auto page = read_audit_files(directory, query);
     if (!page)
         throw Failure(Exit::refused, page.error().message, "pass a node's --audit directory");
-    if (page->next == LogIndex(1))
+    if (page->next == LogIndex(1) && page->offset == 0)
         refuse("--audit", directory, "contains no audit files", "pass a node's --audit directory");
-    page->applied = page->next == query.from ? LogIndex() : LogIndex(kIndexEnd);
+    page->applied =
+        page->next == query.from && page->offset == 0 ? LogIndex() : LogIndex(kIndexEnd);
     return std::move(*page);
 }
 
@@ -59,7 +62,8 @@ Exit run_audit(Session& session) {
     ReadAudit query{
         .from = LogIndex(std::max<std::uint64_t>(options.number("since").value_or(1), 1)),
         .key = SharedBytes::own(options.words.empty() ? "" : options.words[0]),
-        .by = SharedBytes::own(options.text("by"))};
+        .by = SharedBytes::own(options.text("by")),
+        .offset = 0};
     bool found = false;
     for (LogIndex end(kIndexEnd); query.from <= end && session.output.out;) {
         const AuditRead page = options.given("audit")
@@ -68,6 +72,7 @@ Exit run_audit(Session& session) {
         for (const AuditRecord& record : page.records) print_audit(session.output, record);
         found = found || !page.records.empty();
         query.from = page.next;
+        query.offset = page.offset;
         end = std::min(end, page.applied);
         throw_if_interrupted();
     }

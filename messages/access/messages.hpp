@@ -78,16 +78,20 @@ struct ReadAudit {
     LogIndex from;
     SharedBytes key;  // only changes of this key; empty: all records
     SharedBytes by;   // only records of this name; empty: all
-    RAFTBUS_FIELDS(ReadAudit, ask, from, key, by);
+    // The number of matching records of `from` to skip. Nullopt: a page never ends within a
+    // revision.
+    std::optional<std::uint64_t> offset = {};
+    RAFTBUS_FIELDS(ReadAudit, ask, from, key, by, offset);
 };
 
 // state machine -> gateway: the page. It may be empty although more follows.
 struct AuditRead {
     std::uint64_t ask = 0;
     std::vector<AuditRecord> records;
-    LogIndex next;     // where the next page begins
-    LogIndex applied;  // the end of the audit at this node
-    RAFTBUS_FIELDS(AuditRead, ask, records, next, applied);
+    LogIndex next;             // where the next page begins
+    LogIndex applied;          // the end of the audit at this node
+    std::uint64_t offset = 0;  // the number of records of `next` that pages have returned so far
+    RAFTBUS_FIELDS(AuditRead, ask, records, next, applied, offset);
 };
 
 }  // namespace raftbus

@@ -143,7 +143,8 @@ private:
     Operation audit() {
         return Audit{LogIndex(fields_.number(Field::from).value_or(0)),
                      fields_.bytes(Field::key, limits_.key_bytes_max).value_or(""),
-                     fields_.bytes(Field::by, limits_.key_bytes_max).value_or("")};
+                     fields_.bytes(Field::by, limits_.key_bytes_max).value_or(""),
+                     fields_.number(Field::offset)};
     }
 
     Operation cancel() {

@@ -240,7 +240,8 @@ struct ChangeKey {
 };
 struct Audit {
     LogIndex from;
-    std::string_view key, by;  // empty: any
+    std::string_view key, by;                  // empty: any
+    std::optional<std::uint64_t> offset = {};  // the number of records of `from` to skip
 };
 
 using Operation =

@@ -165,9 +165,10 @@ void append_reply(std::string& out, const ReplyHead& head, const KeysReply& repl
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const AuditReply& reply) {
-    MapWriter(out, head, true, 3)
+    MapWriter(out, head, true, 4)
         .field("records", reply.page.records)
         .field("next", reply.page.next)
+        .field("offset", reply.page.offset)
         .field("applied", reply.page.applied);
 }
 

@@ -102,9 +102,10 @@ public:
     LogIndex through() const override {
         return witness_.ask(name_ + ".through", [&] { return real_->through(); });
     }
-    Status append(LogIndex first, LogIndex last, std::string_view lines, WallTime now) override {
-        const auto real = [&] { return real_->append(first, last, lines, now); };
-        return witness_.attempt(name_ + ".append", real, first, last, lines, now);
+    Status append(const TrailPiece& piece, WallTime now) override {
+        const auto real = [&] { return real_->append(piece, now); };
+        return witness_.attempt(name_ + ".append", real, piece.first, piece.last,
+                                std::string_view(piece.lines), piece.offset, piece.more, now);
     }
     Result<AuditRead> read(const ReadAudit& query) const override {
         const auto real = [&]() -> std::variant<AuditRead, std::string> {

@@ -10,11 +10,10 @@
 #include <charconv>
 #include <fstream>
 #include <map>
-#include <sstream>
 
 #include "messages/client/protocol.hpp"
 #include "messages/crc32c.hpp"
-#include "storage/audit/records.hpp"
+#include "storage/audit/page.hpp"
 
 namespace raftbus {
 namespace {
@@ -26,7 +25,6 @@ constexpr std::string_view kMark = kThroughMark;
 constexpr std::size_t kDigits = 16;
 constexpr std::uint64_t kFileBytes = 2 << 20;
 constexpr std::uint64_t kFilesMin = 8;  // so that the removal of one leaves most of the audit
-constexpr std::size_t kPageBytes = 256 << 10;
 
 Error failed(const Path& path, int error = errno) {
     return {"cannot use " + path.string() + ": " + posix::error_text(error)};
@@ -63,67 +61,70 @@ Result<std::map<LogIndex, Path>> files_in(const Path& directory, std::string_vie
     return files;
 }
 
+// The part of a file that holds finished writes.
 struct Finished {
-    std::string lines;
+    std::uint64_t bytes = 0;
     LogIndex through;
 };
 
 Result<std::string> content_of(const Path& path) {
-    const std::ifstream file(path);
+    std::ifstream file(path, std::ios::ate);
     if (!file) return failed(path);
-    return (std::ostringstream() << file.rdbuf()).str();
+    std::string text(static_cast<std::size_t>(file.tellg()), '\0');
+    file.seekg(0).read(text.data(), static_cast<std::streamsize>(text.size()));
+    if (file.bad()) return failed(path);
+    text.resize(static_cast<std::size_t>(file.gcount()));
+    return text;
 }
 
-// Where the first mark at or after `from` begins, including the line break before it.
-std::size_t next_mark(std::string_view text, std::size_t from) {
-    return text.find("\n" + std::string(kMark), from);
+bool has_zeros(std::string_view line) {
+    return line.find('\0') != std::string_view::npos;
 }
 
-// The finished writes in the file that begins at `first`. A power cut may leave zeros in the last
-// write, which is then unfinished. Zeros in an earlier write are damage, and hide nothing after it.
+// Finds the finished writes in the file that begins at `first`. A power cut may leave zeros in the
+// last write, which is then unfinished. Zeros in an earlier write are damage, and hide nothing
+// after it. One write can exceed the memory, so the file is read line by line.
 Result<Finished> finished_in(const Path& path, LogIndex first) {
-    Result<std::string> content = content_of(path);
-    if (!content) return content.error();
-    std::string text = std::move(*content);
-    const std::size_t last = text.rfind("\n" + std::string(kMark));
-    const bool several = last != std::string::npos && next_mark(text, 0) < last;
-    const std::size_t last_write = several ? text.rfind("\n" + std::string(kMark), last - 1) : 0;
-    text.resize(std::min(text.size(), text.find('\0', last_write)));
-    text.resize(text.rfind('\n') + 1);
-    const std::size_t mark = text.rfind("\n" + std::string(kMark)) + 1;
-    if (text.compare(mark, kMark.size(), kMark) != 0) return Finished{{}, first.previous()};
-    text.resize(text.find('\n', mark) + 1);
-    const LogIndex through(number_at(text.substr(mark + kMark.size())));
-    return Finished{std::move(text), through};
+    std::ifstream file(path);
+    if (!file) return failed(path);
+    Finished finished{0, first.previous()};
+    Finished latest = finished;  // up to the last readable mark
+    bool zeros = false;          // since the last mark
+    std::uint64_t bytes = 0;
+    for (std::string line; std::getline(file, line);) {
+        bytes += line.size() + 1;
+        zeros |= has_zeros(line);
+        if (!line.starts_with(kMark)) continue;
+        finished = latest;
+        if (!file.eof() && !has_zeros(line))
+            latest = {bytes, LogIndex(number_at(std::string_view(line).substr(kMark.size())))};
+        if (!std::exchange(zeros, false)) finished = latest;
+    }
+    if (file.bad()) return failed(path);
+    return finished;
 }
 
-// A page ends between two revisions.
-void fill(AuditRead& page, const Finished& file, const ReadAudit& query) {
-    page.next = file.through.next();
-    std::size_t bytes = 0;
+Result<AuditRead> page_of(const Path& path, const Finished& finished, const ReadAudit& query) {
+    std::ifstream file(path);
+    AuditPage page(query);
     LogIndex whole = query.from.previous();  // no record up to this revision is missing
-    for (std::string_view rest = file.lines; !rest.empty();) {
-        if (rest.substr(0, rest.find('\n')).find('\0') != std::string_view::npos) {
-            rest.remove_prefix(std::min(next_mark(rest, 0), rest.size() - 1) + 1);
-            const LogIndex end =
-                rest.empty() ? file.through : LogIndex(number_at(rest.substr(kMark.size())));
-            if (end > whole) page.records.push_back(audit_gap(whole.next(), end));
-            continue;
+    bool damaged = false;                    // the current write has zeros
+    std::string line;
+    for (std::uint64_t bytes = 0; bytes < finished.bytes && !page.full();
+         bytes += line.size() + 1) {
+        if (!std::getline(file, line)) return failed(path, file.eof() ? EIO : errno);
+        if (has_zeros(line)) {
+            damaged = true;
+        } else if (line.starts_with(kMark)) {
+            const LogIndex end(number_at(std::string_view(line).substr(kMark.size())));
+            if (std::exchange(damaged, false) && end > whole)
+                page.add(audit_gap(whole.next(), end));
+            whole = std::max(whole, end);
+        } else if (!damaged && LogIndex(number_at(line)) >= query.from) {
+            page.add(record_in(line));
         }
-        const std::string_view line = take_field('\n', rest);
-        if (line.starts_with(kMark))
-            whole = std::max(whole, LogIndex(number_at(line.substr(kMark.size()))));
-        const LogIndex revision(number_at(line));
-        if (revision < query.from) continue;
-        if (bytes >= kPageBytes && revision > page.records.back().revision) {
-            page.next = revision;
-            return;
-        }
-        AuditRecord record = record_in(line);
-        if (!matches(record, query)) continue;
-        page.records.push_back(std::move(record));
-        bytes += line.size();
     }
+    return std::move(page).finish(finished.through.next());
 }
 
 }  // namespace audit
@@ -171,18 +172,15 @@ Result<AuditRead> read_audit_files(const std::string& directory, const ReadAudit
     CHECK(bool(query.from), "revisions begin at 1");
     const auto files = audit::files_in(directory, AuditOptions().name);
     if (!files) return files.error();
-    AuditRead page{.ask = query.ask, .next = query.from};
     const auto later = files->upper_bound(query.from);
     if (later != files->begin()) {
-        const auto file = audit::finished_in(std::prev(later)->second, std::prev(later)->first);
-        if (!file) return file.error();
-        if (file->through >= query.from) audit::fill(page, *file, query);
+        const auto& [first, path] = *std::prev(later);
+        const auto finished = audit::finished_in(path, first);
+        if (!finished) return finished.error();
+        if (finished->through >= query.from) return audit::page_of(path, *finished, query);
     }
-    if (page.next == query.from && later != files->end()) {
-        page.next = later->first;
-        page.records = {audit_gap(query.from, page.next.previous())};
-    }
-    return page;
+    if (later == files->end()) return AuditRead{.ask = query.ask, .next = query.from};
+    return AuditRead{query.ask, {audit_gap(query.from, later->first.previous())}, later->first};
 }
 
 Result<AuditFiles> AuditFiles::open(const AuditOptions& options, const std::string& owner) {
@@ -195,7 +193,7 @@ Result<AuditFiles> AuditFiles::open(const AuditOptions& options, const std::stri
     if (!newest) return newest.error();
     opened.through_ = newest->through;
     std::error_code error;
-    std::filesystem::resize_file(files->rbegin()->second, newest->lines.size(), error);
+    std::filesystem::resize_file(files->rbegin()->second, newest->bytes, error);
     for (auto at = files->begin(); at != files->end() && !error; ++at) {
         opened.files_.push_back({at->second, std::filesystem::file_size(at->second, error)});
         opened.bytes_ += opened.files_.back().bytes;
@@ -235,38 +233,71 @@ Result<std::string> AuditFiles::set_aside_beyond(LogIndex end) {
     return aside;
 }
 
-Status AuditFiles::append(LogIndex first, LogIndex last, std::string_view lines, WallTime now) {
-    CHECK(first > through_, "no revision is recorded twice");
+Status AuditFiles::append(const TrailPiece& piece, WallTime now) {
+    CHECK(piece.first > through_, "no revision is recorded twice");
+    Unfinished written = std::exchange(unfinished_, {});
+    std::string gap, mark;
+    if (piece.offset == 0) {
+        written = {};
+        choose_file(piece, now);
+        if (piece.first > through_.next())
+            append_line(gap, audit_gap(through_.next(), piece.first.previous()));
+    } else if (piece.offset != written.line_bytes) {
+        return Error{"an earlier part of a large write to " + directory() + " has failed"};
+    }
+    if (options_.checksums) written.crc = crc32c(piece.lines, crc32c(gap, written.crc));
+    if (!piece.more) {
+        mark.append(audit::kMark).append(std::to_string(piece.last.value));
+        if (options_.checksums) {
+            mark += "\t" + std::to_string(through_.next().value);
+            mark += "\t" + std::to_string(now.value / 1'000);
+            mark += "\t" + std::to_string(crc32c(mark, written.crc));
+        }
+        mark += '\n';
+    }
+    const Status done =
+        write({posix::to_iovec(gap), posix::to_iovec(piece.lines), posix::to_iovec(mark)},
+              written.file_bytes);
+    if (!done) return done;
+    written.line_bytes += piece.lines.size();
+    written.file_bytes += gap.size() + piece.lines.size() + mark.size();
+    if (piece.more) {
+        unfinished_ = written;
+        return Done{};
+    }
+    files_.back().bytes += written.file_bytes;
+    bytes_ += written.file_bytes;
+    through_ = piece.last;
+    return Done{};
+}
+
+// A write never spans two files.
+void AuditFiles::choose_file(const TrailPiece& piece, WallTime now) {
     const std::uint64_t full = std::min(audit::kFileBytes, options_.bytes_max / audit::kFilesMin);
-    if (files_.empty() || (files_.back().bytes > full && first <= last)) {
+    if (files_.empty() || (files_.back().bytes > full && piece.first <= piece.last)) {
         std::string name = std::to_string(through_.next().value);
         name.insert(0, audit::kDigits - std::min(audit::kDigits, name.size()), '0');
         files_.push_back({directory() + "/" + options_.name + "-" + name + ".tsv"});
     }
     remove_old(now);
-    std::string text;
-    if (first > through_.next()) append_line(text, audit_gap(through_.next(), first.previous()));
-    text.append(lines).append(audit::kMark).append(std::to_string(last.value));
-    if (options_.checksums) {
-        text += "\t" + std::to_string(through_.next().value);
-        text += "\t" + std::to_string(now.value / 1'000);
-        text += "\t" + std::to_string(crc32c(text));
-    }
-    text += '\n';
+}
 
+// Replaces whatever the newest file holds from `offset` bytes after its finished writes.
+Status AuditFiles::write(std::vector<iovec> parts, std::uint64_t offset) {
     File& file = files_.back();
     const posix::Fd fd(
         ::open(file.path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR));
     if (!fd) return audit::failed(file.path);
-    if (::lseek(fd.get(), 0, SEEK_END) == 0) bytes_ -= std::exchange(file.bytes, 0);  // moved away
-    if (::ftruncate(fd.get(), static_cast<off_t>(file.bytes)) != 0) return audit::failed(file.path);
-    if (const int error = posix::write_all(fd.get(), file.bytes, {posix::to_iovec(text)}))
+    if (::lseek(fd.get(), 0, SEEK_END) == 0) {  // The file is new, or was moved away.
+        bytes_ -= std::exchange(file.bytes, 0);
+        if (offset > 0) return audit::failed(file.path, ENOENT);
+    }
+    const std::uint64_t position = file.bytes + offset;
+    if (::ftruncate(fd.get(), static_cast<off_t>(position)) != 0) return audit::failed(file.path);
+    if (const int error = posix::write_all(fd.get(), position, std::move(parts)))
         return audit::failed(file.path, error);
-    if (::fdatasync(fd.get()) != 0 || (file.bytes == 0 && ::fsync(directory_.get()) != 0))
+    if (::fdatasync(fd.get()) != 0 || (position == 0 && ::fsync(directory_.get()) != 0))
         return audit::failed(file.path);
-    file.bytes += text.size();
-    bytes_ += text.size();
-    through_ = last;
     return Done{};
 }
 

@@ -37,8 +37,8 @@ inline constexpr std::string_view kAsidePrefix = "undone-";
 // Appends the record as a line.
 void append_line(std::string& lines, const AuditRecord& record);
 
-// The next page, of at most a few thousand records. Its `next` is the query's `from` if the files
-// end before that. They may be written meanwhile.
+// The next page (page.hpp). It is empty, and its `next` is the query's `from`, if the files end
+// before that revision. The files may be written meanwhile.
 Result<AuditRead> read_audit_files(const std::string& directory, const ReadAudit& query);
 
 // Calls `use` with the first revision and the whole content of each file of that name, in order,
@@ -50,6 +50,15 @@ std::string_view take_field(char end, std::string_view& text);
 // The bytes that client::printable() has made this of.
 std::string from_printable(std::string_view text);
 
+// The lines of one write, or a part of them if they are too many to hold in memory.
+struct TrailPiece {
+    LogIndex first;  // the first revision of the write
+    LogIndex last;   // the last revision of the write
+    std::string lines;
+    std::uint64_t offset = 0;  // the bytes of the write's earlier pieces
+    bool more = false;         // further pieces of the write follow
+};
+
 // What the state machine asks of such files.
 class TrailFiles {
 public:
@@ -57,9 +66,9 @@ public:
     virtual const std::string& name() const = 0;
     // The last revision that the files cover.
     virtual LogIndex through() const = 0;
-    // Adds the lines of the revisions from `first`, which is above through(), to `last`, durably.
-    // Revisions that were skipped, or lost to an error, are recorded as a gap.
-    virtual Status append(LogIndex first, LogIndex last, std::string_view lines, WallTime now) = 0;
+    // Adds a piece durably; its `first` is above through(). A write counts only once it has all its
+    // pieces. Revisions that were skipped, or lost to an error, are recorded as a gap.
+    virtual Status append(const TrailPiece& piece, WallTime now) = 0;
     // As read_audit_files().
     virtual Result<AuditRead> read(const ReadAudit& query) const = 0;
 };
@@ -76,9 +85,9 @@ public:
     // The node's history ends at `end`, for example after a restore: moves the files that go beyond
     // it into a new subdirectory, and returns that; empty if there were none.
     Result<std::string> set_aside_beyond(LogIndex end);
-    Status append(LogIndex first, LogIndex last, std::string_view lines, WallTime now) override;
+    Status append(const TrailPiece& piece, WallTime now) override;
     // Adds a write without revisions, which shows that the node has applied nothing until now.
-    Status mark_stop(WallTime now) { return append(through_.next(), through_, {}, now); }
+    Status mark_stop(WallTime now) { return append({through_.next(), through_, {}}, now); }
     Result<AuditRead> read(const ReadAudit& query) const override {
         return read_audit_files(directory(), query);
     }
@@ -89,8 +98,17 @@ private:
         std::uint64_t bytes = 0;
     };
 
+    // The part of a write that is in the newest file, after that file's `bytes`.
+    struct Unfinished {
+        std::uint64_t line_bytes = 0;  // of its pieces
+        std::uint64_t file_bytes = 0;  // of its pieces and of a line that reports a gap
+        std::uint32_t crc = 0;         // of those file_bytes
+    };
+
     explicit AuditFiles(AuditOptions options) : options_(std::move(options)) {}
     Status claim(const std::string& owner);
+    void choose_file(const TrailPiece& piece, WallTime now);
+    Status write(std::vector<iovec> parts, std::uint64_t offset);
     void remove_old(WallTime now);
 
     AuditOptions options_;
@@ -98,6 +116,7 @@ private:
     std::deque<File> files_;  // oldest first
     std::uint64_t bytes_ = 0;
     LogIndex through_;
+    Unfinished unfinished_;
 };
 
 }  // namespace raftbus

@@ -5,7 +5,6 @@
 
 #include "messages/access/keyring.hpp"
 #include "messages/text.hpp"
-#include "storage/commands/change_history.hpp"
 #include "storage/commands/command_body.hpp"
 
 namespace raftbus {
@@ -17,6 +16,10 @@ AuditRecord record_of(const Configuration& configuration, LogIndex index) {
         text += ", " + to_text(member.node) + " at " + member.peer;
     if (configuration.incarnation.since == index) text += "; " + told(configuration.incarnation);
     return {index, configuration.asked, configuration.by, "members", SharedBytes::own(text)};
+}
+
+AuditRecord record_by(const Author& by, LogIndex index, const char* what, SharedBytes subject) {
+    return {index, by.time(), std::string(by.name), what, std::move(subject)};
 }
 
 // "app/ 1000 0", "watches-max 20000"
@@ -34,42 +37,52 @@ bool did_nothing(LogIndex index, const OutcomeNotes& notes) {
 
 }  // namespace
 
-std::vector<AuditRecord> audit_records(const Batch& batch, const OutcomeNotes& notes) {
-    const BatchHeader& header = batch.header;
-    const bool noted = header.first >= notes.first();
-    std::vector<AuditRecord> records;
-    const auto add = [&](LogIndex index, const Author& by, const char* what, SharedBytes subject) {
-        records.push_back({index, by.time(), std::string(by.name), what, std::move(subject)});
-    };
-    std::vector<Author> authors;
-    if (header.kind == BatchKind::config) {
-        if (const auto configuration = decode_configuration(batch.body.view()))
-            records.push_back(record_of(*configuration, header.first));
-    } else if (header.kind == BatchKind::commands) {
-        if (!noted) return {audit_gap(header.first, header.last())};
-        CommandBody body(batch.body.view());
-        for (LogIndex index = header.first; index < header.end(); index = index.next()) {
-            const Command command = body.next().value_or(Command());
-            authors.push_back(command.author);
-            if (command.kind == CommandKind::keys && !did_nothing(index, notes))
-                add(index, command.author, "keys",
-                    SharedBytes::own(describe(auth::decode_change(command.value).value())));
-            if (command.kind >= CommandKind::quota && !did_nothing(index, notes))
-                add(index, command.author, command.kind == CommandKind::quota ? "quota" : "config",
-                    SharedBytes::own(limit_text(command)));
-        }
+BatchRecords::BatchRecords(Batch batch, const OutcomeNotes& notes, LogIndex from)
+    : batch_(std::move(batch)), next_{std::max(from, batch_.header.first)} {
+    const BatchHeader& header = batch_.header;
+    if (header.kind == BatchKind::config)
+        if (const auto configuration = decode_configuration(batch_.body.view()))
+            others_.push_back(record_of(*configuration, header.first));
+    if (header.kind != BatchKind::commands || header.first < notes.first()) return;
+    CommandBody body(batch_.body.view());
+    for (LogIndex index = header.first; index < header.end(); index = index.next()) {
+        const Command command = body.next().value_or(Command());
+        authors_.push_back(command.author);
+        const auto add = [&](const char* what, std::string subject) {
+            others_.push_back(
+                record_by(command.author, index, what, SharedBytes::own(std::move(subject))));
+        };
+        if (command.kind == CommandKind::keys && !did_nothing(index, notes))
+            add("keys", describe(auth::decode_change(command.value).value()));
+        if (command.kind >= CommandKind::quota && !did_nothing(index, notes))
+            add(command.kind == CommandKind::quota ? "quota" : "config", limit_text(command));
     }
+}
+
+bool BatchRecords::resume(const OutcomeNotes& notes, const Use& use) {
+    const BatchHeader& header = batch_.header;
+    bool wanted = true;
+    const auto use_others_up_to = [&](LogIndex revision) {
+        for (; !others_.empty() && others_.front().revision <= revision; others_.pop_front())
+            wanted &= use(std::move(others_.front()));
+    };
     ChangeSinkOf sink([&](const Change& change) {
         const LogIndex index(change.revision);
-        if (change.event == KeyEvent::expire)
-            return add(index, {}, "expire", SharedBytes::copy(change.key));
-        add(index, authors.at(index.distance_from(header.first)),
-            change.event == KeyEvent::set ? "set" : "delete", SharedBytes::copy(change.key));
+        const bool expired = change.event == KeyEvent::expire;
+        const Author by = expired ? Author() : authors_.at(index.distance_from(header.first));
+        const char* what = expired ? "expire" : change.event == KeyEvent::set ? "set" : "delete";
+        use_others_up_to(index);
+        wanted &= use(record_by(by, index, what, SharedBytes::copy(change.key)));
     });
-    if (noted) tell_changes(batch, notes, sink);
-    if (!std::ranges::is_sorted(records, {}, &AuditRecord::revision))
-        std::ranges::stable_sort(records, {}, &AuditRecord::revision);
-    return records;
+    if (header.first >= notes.first()) {
+        next_ =
+            tell_changes(batch_, notes, sink, next_, [&](const ChangePosition&) { return wanted; });
+        if (next_.revision < header.end()) return false;
+    } else if (header.kind == BatchKind::commands) {
+        others_ = {audit_gap(next_.revision, header.last())};
+    }
+    use_others_up_to(header.last());
+    return true;
 }
 
 AuditRecord audit_gap(LogIndex first, LogIndex last) {

@@ -5,14 +5,36 @@
 // Must not know: where the records go.
 #pragma once
 
+#include <deque>
+
 #include "messages/access/messages.hpp"
 #include "messages/raft/batch.hpp"
-#include "storage/commands/outcome_notes.hpp"
+#include "storage/commands/change_history.hpp"
+#include "storage/commands/command.hpp"
 
 namespace raftbus {
 
-// The records of a batch that was applied, in order. They may share the memory of its body.
-std::vector<AuditRecord> audit_records(const Batch& batch, const OutcomeNotes& notes);
+// Produces the records of a batch that was applied, in order. A batch can have millions of records,
+// so the caller may stop and resume.
+class BatchRecords {
+public:
+    // Receives a record, and returns false to ask for a stop. A few thousand records may follow.
+    using Use = std::function<bool(AuditRecord)>;
+
+    // Most records before the revision `from` are left out.
+    BatchRecords(Batch batch, const OutcomeNotes& notes, LogIndex from = {});
+
+    const BatchHeader& header() const { return batch_.header; }
+    // Returns true once all records have been produced.
+    bool resume(const OutcomeNotes& notes, const Use& use);
+
+private:
+    const Batch batch_;
+    std::vector<Author> authors_;     // of each command
+    std::deque<AuditRecord> others_;  // the remaining records that describe no change of a key
+    ChangePosition next_;             // the first change of a key that has no record yet
+};
+
 // Says that this node knows nothing of these revisions.
 AuditRecord audit_gap(LogIndex first, LogIndex last);
 // A gap matches every key and name.

@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "storage/audit/files.hpp"
-#include "storage/audit/records.hpp"
+#include "storage/audit/page.hpp"
 #include "tests/testing/temp_directory.hpp"
 
 namespace raftbus::testing::audit_files_test {
@@ -20,7 +20,7 @@ protected:
     static void add(AuditFiles& files, std::uint64_t revision, WallTime now = {}) {
         std::string line;
         append_line(line, record(revision));
-        ASSERT_TRUE(files.append(LogIndex(revision), LogIndex(revision), line, now).ok());
+        ASSERT_TRUE(files.append({LogIndex(revision), LogIndex(revision), line}, now).ok());
     }
     std::vector<AuditRecord> all() const {
         std::vector<AuditRecord> records;
@@ -41,6 +41,35 @@ TEST_F(AuditOnDisk, AnUnfinishedWriteIsDroppedAndSkippedRevisionsAreAGap) {
         << "2\t5\tshop\tset\tk\n# through 2";
     add(AuditFiles::open(options, "n1").value(), 4);
     EXPECT_EQ(all(), (std::vector{record(1), audit_gap(LogIndex(2), LogIndex(3)), record(4)}));
+}
+
+TEST_F(AuditOnDisk, AWriteInPiecesCountsOnlyOnceItHasThemAll) {
+    auto files = AuditFiles::open(options, "n1");
+    std::string line;
+    append_line(line, record(2));
+    const auto piece = [&](std::uint64_t number, bool more) {
+        return files->append({LogIndex(2), LogIndex(2), line, number * line.size(), more}, {}).ok();
+    };
+    add(*files, 1);
+    ASSERT_TRUE(piece(0, true) && piece(1, true));
+    EXPECT_EQ(all(), std::vector{record(1)});
+    EXPECT_FALSE(piece(3, false)) << "a piece is missing";
+    ASSERT_TRUE(piece(0, true) && piece(1, false));
+    EXPECT_EQ(all(), (std::vector{record(1), record(2), record(2)}));
+}
+
+TEST_F(AuditOnDisk, APageContinuesWithinARevisionThatIsTooLargeForIt) {
+    const std::vector records{record(1), record(2), record(2), record(2), record(3)};
+    std::vector<std::size_t> sizes;
+    for (ReadAudit query{.from = LogIndex(1), .offset = 0}; query.from < LogIndex(4);) {
+        AuditPage page(query, 100);  // two records
+        for (const AuditRecord& one : records) page.add(one);
+        const AuditRead read = std::move(page).finish(LogIndex(4));
+        sizes.push_back(read.records.size());
+        query.from = read.next;
+        query.offset = read.offset;
+    }
+    EXPECT_EQ(sizes, (std::vector<std::size_t>{1, 2, 2}));
 }
 
 TEST_F(AuditOnDisk, TheOldestFilesGoBySizeAndByAge) {

@@ -2,6 +2,7 @@
 """Restores from an archive: what it carries, and that a missing part is never passed over."""
 
 import datetime
+import json
 import shutil
 import time
 import unittest
@@ -62,6 +63,25 @@ class Archives(WithClusters):
         self.assertEqual(self.done(new, "QUOTAS")["quotas"], quotas)
         self.assertIn(77, [setting["value"] for setting in self.done(new, "STATUS")["settings"]])
         self.assertIn("before that moment", self.restore(new, "--until", moment(), exits=2))
+
+    def test_one_revision_that_exceeds_a_page_is_whole_in_the_archive_and_the_audit(self) -> None:
+        old, new = self.begin("--audit", self.home / "audit"), self.cluster()
+        keys = [f"long/{number:04}".ljust(4_000, "k") for number in range(5_000)]
+        for begin in range(0, len(keys), 1_000):
+            self.done(old, "TXN", then=[{"op": "SET", "key": key, "value": ""} for key in keys[begin:begin + 1_000]])
+        revision = self.done(old, "DELETE", prefix="long/")["revision"]
+        self.write(old, "last")
+
+        def audited(*options: object) -> list[str]:
+            lines = self.cli(old, "audit", "--since", revision, "-o", "json", *options).stdout.splitlines()
+            return [json.loads(line)["subject"] for line in lines]
+
+        self.assertEqual(audited(), [*keys, "last"])
+        self.assertEqual(audited("--audit", self.home / "audit"), [*keys, "last"])
+        page = self.done(old, "AUDIT", **{"from": revision})  # as a client that does not know `offset`
+        self.assertEqual((page["records"][-1]["what"], page["next"]), ("gap", revision + 1))
+        self.restore(new)
+        self.assertEqual(set(self.contents(new)), {b"first", b"last"})
 
     def test_an_archive_that_ends_early_or_is_damaged_is_refused(self) -> None:
         old, new = self.begin(), self.cluster()

@@ -299,8 +299,9 @@ export class Operations {
 
   /** A page of a node's audit `records`. Continue from `next` until that is above `applied`. */
   async audit(options?: AuditOptions): Promise<Fields> {
-    const { from, key, by, ...call } = checked("audit", options, [...NODE, "from", "key", "by"]);
-    return this.#send("AUDIT", { from, key, by }, call);
+    const { from, offset, key, by, ...call } =
+      checked("audit", options, [...NODE, "from", "offset", "key", "by"]);
+    return this.#send("AUDIT", { from, offset, key, by }, call);
   }
 
   // ---- the cluster

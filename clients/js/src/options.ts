@@ -72,4 +72,10 @@ export interface KeyChange {
 }
 
 /** Selects audit records by their first revision, their key, and the user who caused them. */
-export interface AuditOptions extends NodeOptions { from?: number; key?: Data; by?: string }
+export interface AuditOptions extends NodeOptions {
+  from?: number;
+  /** Pass 0, and then each reply's `offset`, to read a very large revision in several pages. */
+  offset?: number;
+  key?: Data;
+  by?: string;
+}

@@ -315,10 +315,12 @@ class Operations:
 
     async def audit(self, at: str | None = None, *, first: int | None = None,
                     key: Data | None = None, by: str | None = None,
-                    timeout: Seconds = None) -> Fields:
+                    offset: int | None = None, timeout: Seconds = None) -> Fields:
         """A page of a node's audit `records`, from the revision `first` on. Continue from `next`
-        until that is above `applied`."""
-        return await self.request("AUDIT", timeout, at, key=key, by=by, **{"from": first})
+        until that is above `applied`. Pass `offset` (0, and then each reply's) to read a very
+        large revision in several pages."""
+        return await self.request("AUDIT", timeout, at, key=key, by=by, offset=offset,
+                                  **{"from": first})
 
     # ---- the cluster
 
