@@ -12,6 +12,7 @@ add_library(raftbus_bus STATIC
     access/zap.cpp
     clients/client_gate.cpp
     clients/client_port.cpp
+    clients/short_messages.cpp
     peers/endpoint.cpp
     peers/link.cpp
     peers/links.cpp

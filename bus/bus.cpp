@@ -199,7 +199,7 @@ void Bus::on_timer(TimerId id) {
         clocks_->look();
         links_.check(context_.now(), worker_.sources());
         tell_connected();
-        client_port_.gate().look(context_.now());
+        client_port_.look(context_.now());
         peer_limit_.look(context_.now());
         trace_limit_.look(context_.now());
         trace_port_.look(context_.now());

@@ -62,7 +62,8 @@ struct ClientPortOptions {
     // of all. The rest waits in the gateway.
     std::uint64_t stream_bytes_per_client_max = 8 << 20;
     std::uint64_t stream_bytes_max = 128 << 20;
-    std::size_t connections_max = 10'000;  // of clients; further ones are told to try again
+    std::uint64_t short_bytes_max = 128 << 20;  // of all unread short messages (short_messages.hpp)
+    std::size_t connections_max = 10'000;       // of clients; further ones are told to try again
     // Connections that are served, or told to try again. At this number the port is closed to
     // further ones.
     std::size_t accepted_max = SIZE_MAX;

@@ -2,6 +2,7 @@
 # Used by nodes and by clients.
 add_library(raftbus_process STATIC
     curve.cpp
+    memory_limit.cpp
     monitor.cpp
     resolver.cpp
     scheduling.cpp

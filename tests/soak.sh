@@ -11,6 +11,7 @@ usage() {
 usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh power-cuts [ROUNDS]
        tests/soak.sh pauses [N]
+       tests/soak.sh memory
        tests/soak.sh permissions [N]
        tests/soak.sh clients [KILLS]
        tests/soak.sh replay [SECONDS]
@@ -24,6 +25,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
 
   power-cuts  cuts the power of real nodes' disks, ROUNDS times for each file system (default 20)
   pauses      pauses and resumes real followers, N times (default 500)
+  memory      fills every limit of real nodes that have 1 GiB of memory each
   permissions sends N drawn requests under drawn roles to real nodes (default 10000000)
   clients     kills the leader under the Python, JavaScript, C++ and C clients, KILLS times for each
               (default 1000), after 10000 writes each time
@@ -70,6 +72,11 @@ fi
 if [[ ${1:-} == pauses ]]; then
     cd "$(dirname "${BASH_SOURCE[0]}")/.."
     RAFTBUS_PAUSES=${2:-500} exec "$python" tests/system/run.py network_test.Pauses
+fi
+
+if [[ ${1:-} == memory ]]; then
+    cd "$(dirname "${BASH_SOURCE[0]}")/.."
+    exec "$python" tests/system/run.py memory_soak
 fi
 
 if [[ ${1:-} == permissions ]]; then
@@ -147,6 +154,9 @@ if [[ ${1:-} == upgrade ]]; then
         build_old "$revision"
         RAFTBUS_OLD_BIN=$PWD/build/upgrade/$revision/build/raftbus RAFTBUS_MIXED_SECONDS=${2:-3600} \
             "$python" tests/system/run.py upgrade_test
+        ! grep -q "^$revision 8$" tests/system/old_releases.txt ||
+            RAFTBUS_OLD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
+                "$python" tests/system/run.py released_log_test
     done
     exit
 fi

@@ -129,6 +129,10 @@ void Visitors::heard(int fd, std::string_view key) {
     if (found != open_.end()) found->second.key = key.empty() ? "plain" : key;
 }
 
+void Visitors::disconnect(int fd) {
+    if (const auto found = open_.find(fd); found != open_.end()) hang_up(fd, found->second.cookie);
+}
+
 // A silent connection may be a stranger's neighbour. It loses nothing, and ZeroMQ connects again.
 bool Visitors::unwelcome(const Visitor& visitor) const {
     if (!visitor.key.empty()) return visitor.key != "plain" && !keys_.refusal(visitor.key).empty();

@@ -34,6 +34,8 @@ public:
     // A key that is not honoured was let in from there; libzmq does not say on which connection.
     void stranger_at(const std::string& address, Moment now);
     void heard(int fd, std::string_view key);
+    // Closes the connection, if it is one of this port.
+    void disconnect(int fd);
     // To be called regularly.
     void look(Moment now);
 

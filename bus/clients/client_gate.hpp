@@ -30,6 +30,7 @@ public:
     void guard(zmq::socket_t& socket, Zap& zap);
     // A message arrived: its connection is served. Returns its key; empty if its port is plain.
     std::string_view heard(const zmq::message_t& frame);
+    void disconnect(int fd) { limit_.visitors().disconnect(fd); }
     EventSource& source() { return limit_.source(); }
     std::uint64_t refused() { return count_.refused() + limit_.visitors().refused(); }
     // To be called regularly: opens the port again once there is room.

@@ -51,7 +51,8 @@ ClientPort::ClientPort(NodeShared& shared, Zap& zap, KnownKeys& keys, Complaints
       complaints_(complaints),
       deliver_(std::move(deliver)),
       gate_(shared.zmq, shared.config.client_port, keys, complaints),
-      socket_(shared.zmq, zmq::socket_type::router) {
+      socket_(shared.zmq, zmq::socket_type::router),
+      short_messages_(shared.config.client_port.short_bytes_max) {
     const ClientPortOptions& options = shared.config.client_port;
     socket_.set(zmq::sockopt::linger, kLingerMs);
     socket_.set(zmq::sockopt::router_mandatory, true);  // tells when a client is gone
@@ -66,14 +67,25 @@ ClientPort::ClientPort(NodeShared& shared, Zap& zap, KnownKeys& keys, Complaints
     gate_.guard(socket_, zap);
 }
 
+// libzmq queues incoming messages by their number, whatever their size. Large requests must
+// therefore be taken, and rejected if necessary, as fast as libzmq can read them.
 bool ClientPort::take(std::size_t) {
+    constexpr Duration kLargeRequestsTurn = std::chrono::milliseconds(20);
+    const std::size_t full = shared_.config.client_port.burst_bytes_max;
+    bool more = true;
+    if (take_burst(more) < full) return more;
+    const Moment until = steady_now() + kLargeRequestsTurn;
+    while (more && take_burst(more) >= full && steady_now() < until) continue;
+    return more;
+}
+
+std::size_t ClientPort::take_burst(bool& more) {
     const ClientPortOptions& options = shared_.config.client_port;
     // For all frames together: a body of the greatest length, and room for the frames around it.
     const FrameLimits limits{kFramesKept, 2 * static_cast<std::size_t>(options.frame_bytes_max)};
     ClientRequests requests;
     requests.frames.reserve(last_burst_);
     std::size_t bytes = 0;
-    bool more = true;
     while (more && requests.frames.size() < options.burst_max && bytes < options.burst_bytes_max) {
         const Receipt receipt = receive_frames(socket_, incoming_, limits);
         more = receipt != Receipt::nothing;
@@ -84,7 +96,18 @@ bool ClientPort::take(std::size_t) {
     share_short_bodies(requests.frames);
     last_burst_ = requests.frames.size();
     if (!requests.frames.empty()) deliver_(std::move(requests));
-    return more;
+    return bytes;
+}
+
+void ClientPort::look(Moment now) {
+    gate_.look(now);
+    for (const int fd : short_messages_.take_offenders()) {
+        gate_.disconnect(fd);
+        complaints_.say(LogLevel::warning, "deaf client",
+                        "disconnected a client that is not reading its replies: unread replies "
+                        "have filled their memory limit",
+                        now);
+    }
 }
 
 void ClientPort::add_message(std::vector<ClientFrame>& requests, bool whole) {
@@ -92,6 +115,8 @@ void ClientPort::add_message(std::vector<ClientFrame>& requests, bool whole) {
     packed_.clear();
     append_frame(packed_, view_of(incoming_[0]));
     const std::size_t connection = packed_.size();
+    if (short_messages_.scarce())
+        short_messages_.heard(packed_, zmq_msg_get(incoming_[0].handle(), ZMQ_SRCFD));
     std::size_t next = 1;  // the frame after the delimiter
     bool delimited = false;
     while (next < incoming_.size() && !delimited) {
@@ -164,8 +189,9 @@ void ClientPort::reply(const ClientReplies& replies) {
         CHECK(first.body, "a reply has a body");
         const std::size_t count = std::max<std::size_t>(fill_parcel(left), 1);
         left = left.subspan(count);
-        const SendResult result =
-            send(first.route, count > 1 ? copied_frame(parcel_.packed()) : body_frame(first));
+        const SendResult result = send(
+            first.route, count > 1 ? short_messages_.frame(first.route.view(), parcel_.packed())
+                                   : body_frame(first));
         if (result == SendResult::sent) continue;
         shared_.counters.client_unsent.add(count);
         if (result == SendResult::full)
@@ -232,11 +258,14 @@ ClientPort::UnreadReplies& ClientPort::unread_of(ByConnection& all, const Shared
     return found->second;
 }
 
-// Short messages are bounded by their number. A client that has read everything may be sent the
-// next one beyond the limits, but a long one only within a reserve.
+// A client that has read everything may be sent the next message beyond the limits, but a long one
+// only within a reserve.
 SendResult ClientPort::send(const StreamFrame& frame) {
     const std::uint64_t bytes = frame.body.size() + frame.route.size();
-    if (bytes < kInlineBytesMax) return send(frame.route, copied_frame(frame.body.view()));
+    if (bytes < kInlineBytesMax) {
+        if (short_messages_.lags(client_of(frame.route.view()))) return SendResult::full;
+        return send(frame.route, short_messages_.frame(frame.route.view(), frame.body.view()));
+    }
     const ClientPortOptions& options = shared_.config.client_port;
     UnreadReplies& unread = unread_of(streams_, frame.route);
     const std::uint64_t left = unread.left();
@@ -265,7 +294,8 @@ SendResult ClientPort::send(const SharedBytes& to, zmq::message_t body) {
 
 zmq::message_t ClientPort::body_frame(const ClientFrame& reply) {
     const std::size_t bytes = reply.body->size() + reply.route.size();
-    if (bytes < kInlineBytesMax) return copied_frame(reply.body->view());
+    if (bytes < kInlineBytesMax)
+        return short_messages_.frame(reply.route.view(), reply.body->view());
     UnreadReplies& unread = unread_of(unread_, reply.route);
     unread.given += bytes;
     return counted_frame(*reply.body, bytes, unread.taken);

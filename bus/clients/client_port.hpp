@@ -14,6 +14,7 @@
 #include <zmq.hpp>
 
 #include "bus/clients/client_gate.hpp"
+#include "bus/clients/short_messages.hpp"
 #include "bus/frames.hpp"
 #include "bus/node_log.hpp"
 #include "bus/shared.hpp"
@@ -52,11 +53,14 @@ public:
     // the client is gone, or leaves too many replies unread.
     void reply(const ClientReplies& replies);
     // How much of their long replies clients have read since the last call: what has left this
-    // process, or was dropped. Short replies are bounded by their number.
+    // process, or was dropped. ShortMessages bounds the short replies.
     RepliesTaken taken();
     // Some long reply has not been read yet.
     bool waits_for_readers() const { return !unread_.empty(); }
     ClientGate& gate() { return gate_; }
+    // Call it regularly. It closes the connections that leave the most short replies unread, if
+    // those replies exceed their limit.
+    void look(Moment now);
     // Sends each stream's frames in order, up to the first that cannot be sent at once. The result
     // names the streams that were cut short, so nothing is lost.
     StreamsTaken send_streams(const StreamReplies& replies);
@@ -66,6 +70,8 @@ public:
     bool take(std::size_t bound) override;
 
 private:
+    // Returns the bytes of the bodies. `more` becomes false if the socket has no further message.
+    std::size_t take_burst(bool& more);
     void add_message(std::vector<ClientFrame>& requests, bool whole);
     void add_copy(std::vector<ClientFrame>& requests, ClientFrame request, std::string_view body);
     ClientFault fault(bool whole, bool delimited, std::size_t body) const;
@@ -94,6 +100,7 @@ private:
     ByConnection unread_;             // of replies
     ByConnection streams_;            // of long messages that answer no single request
     std::uint64_t streams_left_ = 0;  // bytes of them that are unread, as of the last burst
+    ShortMessages short_messages_;
     RouteCache routes_, keys_;
     std::string packed_;          // the current request's route, kept for its memory
     std::size_t last_burst_ = 0;  // its number of requests

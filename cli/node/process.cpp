@@ -15,6 +15,7 @@
 #include "cli/keys/files.hpp"
 #include "cli/node/join.hpp"
 #include "cli/node/logger.hpp"
+#include "cli/node/memory_budget.hpp"
 #include "cli/node/sd_notify.hpp"
 #include "cli/node/signals.hpp"
 #include "cli/node/test_hooks.hpp"
@@ -372,6 +373,7 @@ NodeConfig config_for(const NodeSettings& settings, const Parts& parts,
     config.keys = parts.keys;
     config.client_port.connections_per_address_max = settings.connections_per_address_max;
     config.client_port.handshakes_per_second = settings.handshakes_per_second;
+    fit_to_memory(config.client_port);
     config.threads = settings.threads;
     const ClientFiles files = files_for_clients(settings, parts.identity.members.size(), *log);
     config.client_port.connections_max = files.connections;
@@ -388,6 +390,8 @@ std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts
                                   recording::Recorder& recorder) {
     const RecoveredLog& recovered = parts.log->recovered();
     recording::DataRecorder& data = *parts.recorder;
+    recording::MachineOptions machine{settings.state, recovered.last};
+    machine.answer_bytes_max = fitted_to_memory(machine.answer_bytes_max);
     switch (name) {
         case ActorName::election:
             return recorder.make_election(context, recovered.hard_state);
@@ -400,7 +404,7 @@ std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts
             return storage;
         }
         case ActorName::state_machine:
-            return data.make_state_machine(context, *parts.state, {settings.state, recovered.last},
+            return data.make_state_machine(context, *parts.state, machine,
                                            parts.audit ? &*parts.audit : nullptr,
                                            parts.archive ? &*parts.archive : nullptr);
         case ActorName::gateway: {
@@ -455,7 +459,7 @@ bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& set
 }  // namespace
 
 Exit run_node_process(const Options& options, const ReadOptions& reread) {
-    const NodeSettings settings = node_settings(options);
+    const NodeSettings settings = fitted_to_memory(node_settings(options), options);
     survive_signals();
     if (!settings.log_file.empty()) log_to_file(settings.log_file);
     NodeLogger logger(settings.log_level, settings.log_format);

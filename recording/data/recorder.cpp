@@ -101,8 +101,9 @@ std::unique_ptr<Actor> DataRecorder::new_state_machine(Context& context, KvState
         Tape* const to = tape(Part::state_machine);
         return to ? *trails_.emplace_back(witnessed_trail(*to, files, name)) : *files;
     };
-    auto made = std::make_unique<StateMachine>(context, state, options.log_end,
-                                               options.past_piece_bytes, options.work_max);
+    auto made =
+        std::make_unique<StateMachine>(context, state, options.log_end, options.past_piece_bytes,
+                                       options.work_max, options.answer_bytes_max);
     if (!options.audit.empty()) made->keep_audit_in(trail(audit, options.audit));
     if (!options.archive.empty()) made->keep_archive_in(trail(archive, options.archive));
     state_machine_ = made.get();

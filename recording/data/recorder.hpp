@@ -28,6 +28,7 @@ struct MachineOptions {
     EntryId log_end;
     std::uint64_t past_piece_bytes = kPastPieceBytes;
     std::uint64_t work_max = kStateWorkMax;
+    std::uint64_t answer_bytes_max = kTxnAnswerBytesMax;
     std::string audit, archive;  // the names of those files; make_state_machine() sets them
 };
 

@@ -5,11 +5,15 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <fstream>
+
 #include "bus/clients/connection_count.hpp"
 #include "bus/open_files.hpp"
 #include "bus/peers/endpoint.hpp"
+#include "process/memory_limit.hpp"
 #include "tests/bus/toy_node.hpp"
 #include "tests/bus/wire.hpp"
+#include "tests/testing/temp_directory.hpp"
 
 namespace raftbus::testing {
 namespace client_gate_test {
@@ -190,6 +194,22 @@ TEST(ClientGate, ClosesThePortBeforeTheFilesAreUsedUpAndOpensItAgain) {
     Wire client(zmq::socket_type::dealer, node.config.client_bind);
     client.send({"", "1"});
     EXPECT_EQ(client.receive(), (std::vector<std::string>{"", "1"}));
+}
+
+TEST(MemoryLimit, IsTheLeastOfTheControlGroupAndItsAncestors) {
+    const TempDirectory root;
+    const auto write = [&](const std::string& name, const char* text) {
+        const std::filesystem::path path = root.path() + name;
+        std::filesystem::create_directories(path.parent_path());
+        std::ofstream(path) << text << '\n';
+    };
+    write("/proc/self/cgroup", "0::/slice/node");
+    write("/sys/fs/cgroup/slice/node/memory.max", "max");
+    write("/sys/fs/cgroup/slice/memory.max", "5000");
+    EXPECT_EQ(memory_limit(root.path()), 5'000u);
+    write("/proc/self/cgroup", "4:memory:/hidden/by/a/container");
+    write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "3000");
+    EXPECT_EQ(memory_limit(root.path()), 3'000u);
 }
 
 TEST(OpenFiles, ClientsGetWhatIsLeft) {

@@ -5,7 +5,8 @@ import os
 import random
 import unittest
 
-from client import Client
+import zmq
+from client import Client, pack
 from cluster import Cluster, eventually
 
 # The edges of every range that a field may have, and the numbers beside them.
@@ -31,7 +32,7 @@ REQUESTS = [
     ({"op": "LEASES"}, ["lease", "after", "limit"]),
     ({"op": "QUOTA", "prefix": "q"}, ["keys_max", "bytes_max"]),
     ({"op": "LOG"}, ["from", "limit"]),
-    ({"op": "AUDIT"}, ["from"]),
+    ({"op": "AUDIT"}, ["from", "offset"]),
     ({"op": "BACKUP", "backup": 1}, ["offset"]),
     ({"op": "WATCH", "key": "w", "from": 1}, ["from", "from_part", "incarnation", "progress_ms", "keepalive_ms"]),
     *(({"op": name}, ["node"]) for name in ("PROMOTE", "REMOVE")),
@@ -91,6 +92,21 @@ class SmallRequests(unittest.TestCase):
                 value = again.done("GET", key="journal", timeout_ms=60_000, seconds=60)["value"]
             self.assertEqual(len(value), 901_024)
 
+    def test_the_archive_of_one_transaction_may_exceed_the_nodes_memory(self):
+        cluster = Cluster(1)
+        cluster.options = ["--archive", str(cluster.directory / "archive")]
+        cluster.node(1).prefix = ["prlimit", "--core=0", f"--data={512 << 20}"]
+        with cluster, cluster.client(1) as client:
+            client.done("SET", key="journal", value=b"\xff" * 900_000)  # four times as long in the archive
+            client.done("TXN", then=[{"op": "APPEND", "key": "journal", "value": "+"}] * 150,
+                        timeout_ms=120_000, seconds=120)
+            client.done("SNAPSHOT", timeout_ms=120_000, seconds=120)
+            cluster.kill_all()
+            cluster.heal()
+            self.assertTrue(cluster.ask(1, "NO-OP", timeout_ms=120_000, seconds=120)["ok"])
+            archived = sum(path.stat().st_size for path in (cluster.directory / "archive").glob("*.tsv"))
+            self.assertEqual(archived // 3_600_000, 151)
+
     def test_a_restarted_node_takes_what_the_clusters_limit_allows(self):
         with Cluster(1, ["--value-bytes-max", "4"]) as cluster:
             self.assertTrue(cluster.ask(1, "CONFIG", name="value-bytes-max", value=8)["ok"])
@@ -114,6 +130,50 @@ class SmallRequests(unittest.TestCase):
             before = file_bytes()
             client.done("CONFIG", name="collect-rate")
             eventually(lambda: file_bytes() < before / 2, "the garbage is collected", 60)
+
+
+class ClientsThatDoNotRead(unittest.TestCase):
+    """What they leave unread would exceed the node's memory of 512 MiB."""
+
+    def setUp(self):
+        self.cluster = Cluster(1)
+        self.node = self.cluster.node(1)
+        self.node.prefix = ["prlimit", "--core=0", f"--data={512 << 20}"]
+        self.client = self.enterContext(self.enterContext(self.cluster).client(1))
+        self.client.done("SET", key="k", value="v" * 900)
+
+    def deaf_client(self):
+        socket = self.enterContext(zmq.Context.instance().socket(zmq.DEALER))
+        socket.linger, socket.sndhwm, socket.rcvhwm, socket.rcvbuf = 0, 0, 1, 4_096
+        socket.connect(self.node.client)
+        return socket
+
+    def test_those_with_most_short_replies_are_disconnected(self):
+        read = pack({"op": "GET", "key": "k"})
+        for number in range(24):
+            socket = self.deaf_client()
+            for part in range(2):  # Each part is within the limit on requests in flight.
+                for _ in range(12_000):
+                    socket.send_multipart([b"", read])
+                socket.send_multipart([b"", pack({"op": "SET", "key": f"{number}/{part}", "value": ""})])
+                eventually(lambda key=f"{number}/{part}": self.client.done("GET", key=key)["found"]
+                           or "disconnected a client that is not reading" in self.node.log_tail(), "all are answered")
+        self.assertIn("disconnected a client that is not reading", self.node.log.read_text())
+        self.assertTrue(self.client.done("GET", key="k")["found"])
+
+    def test_short_events_wait_in_the_log_and_reach_those_that_read(self):
+        for number in range(60):
+            socket = self.deaf_client()
+            socket.send_multipart([b"", pack({"op": "WATCH", "id": number, "key": "k"})])
+            socket.recv_multipart()
+        with self.cluster.client(1) as watcher:
+            watcher.done("WATCH", key="k")
+            replies = self.client.ask_all([("SET", {"key": "k", "value": "v" * 800, "timeout_ms": 60_000})] * 16_000)
+            revisions = []
+            while len(revisions) < len(replies):
+                revisions += [event["revision"] for event in [watcher.receive(60)] if "event" in event]
+        self.assertEqual(revisions, [reply["revision"] for reply in replies])
+        self.assertTrue(self.client.done("GET", key="k")["found"])
 
 
 if __name__ == "__main__":
