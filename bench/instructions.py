@@ -4,6 +4,8 @@
 
 usage: bench/instructions.py [ROUNDS] [set|get]     (default 3, set; needs valgrind)
 
+If RAFTBUS_OLD_BIN names another program, this one is compared with that one instead, both with their recorders.
+
 The leader of three nodes runs under callgrind, and has 256 requests in flight. Run it on a quiet machine:
 the counts depend on the sizes of the batches.
 """
@@ -20,14 +22,17 @@ os.environ["RAFTBUS_KEY"] = "none"
 from cluster import PROGRAM, Cluster, eventually  # noqa: E402
 
 REQUESTS = 40_000
+OLD = os.environ.get("RAFTBUS_OLD_BIN")
 
 
-def instructions(op, *options):
+def instructions(op, *options, program=PROGRAM):
     cluster = Cluster(options=["--election-timeout", "2s-4s", *options])
     leader, counts = cluster.node(1), cluster.directory / "counts"
     # Or glibc would copy with `rep movsb`: one instruction, which valgrind counts once for each byte.
     leader.environment["GLIBC_TUNABLES"] = f"glibc.cpu.x86_rep_movsb_threshold={1 << 30}"
     leader.prefix = ["valgrind", "-q", "--tool=callgrind", f"--callgrind-out-file={counts}"]
+    for node in cluster.nodes.values():
+        node.program = program
 
     def load(op):
         subprocess.run([PROGRAM, "-e", leader.client, "bench", "--op", op, "--in-flight", "256", "--count", str(REQUESTS),
@@ -47,10 +52,14 @@ def instructions(op, *options):
 
 
 def main(rounds="3", op="set"):
-    pairs = [(instructions(op, "--recording-bytes", "0"), instructions(op)) for _ in range(int(rounds))]
-    for without, with_them in pairs:
-        print(f"{without:,.0f} without, {with_them:,.0f} with: {with_them / without - 1:+.1%}")
-    print(f"median: {statistics.median(with_them / without for without, with_them in pairs) - 1:+.1%}")
+    def baseline():
+        return instructions(op, program=OLD) if OLD else instructions(op, "--recording-bytes", "0")
+
+    pairs = [(baseline(), instructions(op)) for _ in range(int(rounds))]
+    names = ("old", "new") if OLD else ("without", "with")
+    for before, after in pairs:
+        print(f"{before:,.0f} {names[0]}, {after:,.0f} {names[1]}: {after / before - 1:+.1%}")
+    print(f"median: {statistics.median(after / before for before, after in pairs) - 1:+.1%}")
 
 
 if __name__ == "__main__":

@@ -93,12 +93,13 @@ class Node:
         self.environment = {}  # in addition to the test's own
         self.hooks = {}  # variables that only TEST_PROGRAM reads: it runs while there are any
         self.options = []  # besides those of the cluster
+        self.program = PROGRAM  # or another release
         self.prefix = []  # a program that starts it
         self.join = None  # the endpoint for clients of a node whose cluster it is to join
 
     def command(self, peers, options=()):
         members = ["--join", self.join, "--peer", self.peer] if self.join else ["--peers", peers]
-        program = TEST_PROGRAM if self.hooks else PROGRAM
+        program = TEST_PROGRAM if self.hooks else self.program
         return [*self.prefix, program, "node", "--id", str(self.number), "--data", str(self.data),
                 *members, "--client", self.client, "--trace", self.trace, *options, *self.options]
 

@@ -99,7 +99,7 @@ class Upgrade(unittest.TestCase):
     def install(self, number, release):
         node, self.releases[number] = self.cluster.node(number), release
         if OLD:
-            node.prefix = ["bash", "-c", 'shift; exec "$0" "$@"', OLD] if release == "old" else []
+            node.program = OLD if release == "old" else PROGRAM
         else:
             node.hooks = {"RAFTBUS_FAKE_VERSIONS": "1"} if release == "old" else {}
 
