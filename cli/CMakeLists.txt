@@ -134,7 +134,7 @@ target_sources(raftbus_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/html.cpp)
 set_property(SOURCE ${CMAKE_CURRENT_BINARY_DIR}/html.cpp PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
 set_property(TARGET raftbus_cli PROPERTY UNITY_BUILD_BATCH_SIZE 28)
 # The largest floor, and no request passes through it.
-target_compile_options(raftbus_cli PRIVATE $<$<CONFIG:Release>:-O1>)
+target_compile_options(raftbus_cli PRIVATE $<$<CONFIG:Release>:-O1> $<$<CONFIG:Debug>:-O0>)
 target_compile_definitions(raftbus_cli PRIVATE RAFTBUS_VERSION="${PROJECT_VERSION}")
 target_include_directories(raftbus_cli SYSTEM PRIVATE ${PROTOZERO})
 target_link_libraries(raftbus_cli
