@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "client/core.hpp"
+#include "client/display.hpp"
 #include "client/endpoints.hpp"
 
 namespace raftbus::cli {
@@ -41,6 +42,7 @@ struct BulkWriter::Write {
     OnReply on_reply;
     core::Attempt last;
     core::Timer again;
+    bool doubtful = false;  // an attempt may have been executed
 };
 
 BulkWriter::BulkWriter(Client& client, std::uint64_t window)
@@ -85,6 +87,7 @@ void BulkWriter::send(std::uint64_t seq) {
     request.last = &write.last;
     core_->calls.start(std::move(request), [this, seq, &write](const Outcome<core::Reply>& reply) {
         if (!reply && reply.failure().reply.empty()) obstacle_ = reply.failure().message;
+        write.doubtful |= !reply && reply.failure().executed == Executed::unknown;
         ended_.push_back({seq, {body_of(reply), write.last.endpoint}});
     });
 }
@@ -120,8 +123,19 @@ void BulkWriter::settle(const Ended& ended) {
         error == "DAMAGED")
         obstacle_ = fmt::format("{}: {}", short_form(reply.endpoint), error);
     else if (!reply.body.empty())
-        succeeded(reply);
+        throw_refused(*under_way_.at(seq), reply);
     under_way_.at(seq)->again.start(kPause, [this, seq = seq] { send(seq); });
+}
+
+// A refusal describes only the last attempt of one write, but the user reads it as the outcome of
+// the whole command.
+void BulkWriter::throw_refused(const Write& write, const Reply& reply) const {
+    if (!write.doubtful && last_seq_ == 1) succeeded(reply);
+    const Exit exit = exit_of(reply.body);
+    throw Failure(write.doubtful || exit == Exit::not_executed ? Exit::unknown : exit,
+                  fmt::format("{}: {}", reply.error(), escaped(reply.body["message"].text())),
+                  write.doubtful ? "an earlier attempt of this write may have been executed"
+                                 : "other writes of this command may have been executed");
 }
 
 }  // namespace raftbus::cli

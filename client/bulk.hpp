@@ -28,7 +28,8 @@ public:
     ~BulkWriter();
 
     // Sends a write: op, key and its other fields. Waits while too many are in flight. Throws
-    // Failure if one is refused, or none is answered for too long.
+    // Failure if one is refused, or none is answered for too long. Its exit code is
+    // not_executed only if no write of this object can have been executed.
     void write(Value::Map request, OnReply on_reply = {});
     // Waits until `done`, which replies make true.
     void wait_until(const std::function<bool()>& done);
@@ -49,6 +50,7 @@ private:
     void send(std::uint64_t seq);
     void pump(bool wait);
     void settle(const Ended& ended);
+    [[noreturn]] void throw_refused(const Write& write, const Reply& reply) const;
 
     Client& client_;
     const std::uint64_t window_;

@@ -12,16 +12,15 @@ namespace raftbus::cli {
 namespace {
 
 // Makes the cluster's revisions greater than any that a client of the old cluster can remember.
-// Sessions and watches end with an error that names the restore.
-void begin_incarnation(Session& session, std::uint64_t above, const std::string& next) {
+// Sessions and watches end with an error that names the restore. An error: the cluster cannot do
+// so.
+Status begin_incarnation(Session& session, std::uint64_t above) {
     ClusterFacts::settled(*session.client);
-    const Reply reply =
-        session.client->call({{"op", "INCARNATE"}, {"above", above}}, Effect::reads);
-    if (reply.error() == "BAD_REQUEST" || reply.error() == "UNSUPPORTED")
-        throw Failure(Exit::refused,
-                      fmt::format("nothing was changed: {}", reply.body["message"].text()), next);
+    const Reply reply = moving::incarnate(*session.client, {{"above", above}});
+    if (moving::cannot_incarnate(reply)) return Error{std::string(reply.body["message"].text())};
     session.output.note(
         fmt::format("revisions continue from {}", succeeded(reply).body["revision"].number()));
+    return Done{};
 }
 
 constexpr const char* kStartAllNodes =
@@ -34,11 +33,35 @@ Exit begin_after_volumes(Session& session) {
                       "raftbus restore --volumes is for nodes that run on restored directories");
     const std::uint64_t known = session.options.number("above").value_or(0);
     keys::suspend_others(session);
-    begin_incarnation(session, moving::above_for_restore(0, 0, known), kStartAllNodes);
+    if (const Status begun = begin_incarnation(session, moving::above_for_restore(0, 0, known));
+        !begun)
+        throw Failure(Exit::refused,
+                      fmt::format("{}: {}",
+                                  session.client->key()
+                                      ? "users were suspended, but the revisions were not raised"
+                                      : "nothing was changed",
+                                  begun.error().message),
+                      kStartAllNodes);
     print_record(session.output, {{"restored", "volumes"}},
                  "revisions were raised; earlier sessions and watches end with an error that names "
                  "the restore");
     return Exit::done;
+}
+
+// The data is complete without this step, so only --above makes it a condition of the restore.
+void raise_revisions_above(Session& session, const StateCopy& copy) {
+    const BackupHead& head = copy.head();
+    const std::optional<std::uint64_t> above = session.options.number("above");
+    const std::uint64_t known = std::max({head.revision, copy.revision(), above.value_or(0)});
+    const Status begun = begin_incarnation(
+        session, moving::above_for_restore(head.revision, head.made_ms * 1'000, known));
+    if (begun) return;
+    if (above)
+        throw Failure(Exit::refused, "no key was written: " + begun.error().message,
+                      kStartAllNodes);
+    session.output.note(
+        "warning: revisions and fencing tokens may be smaller than those of the old cluster: " +
+        begun.error().message);
 }
 
 void print_restored(const Output& output, const moving::Restored& restored,
@@ -65,16 +88,10 @@ Exit run_restore(Session& session) {
         throw Failure(Exit::refused, "FILE is missing",
                       "name the backup, for example: raftbus restore monday.rbb");
     const StateCopy copy = StateCopy::unpacked(session, options.words[0]);
-    const BackupHead& head = copy.head();
-    const std::uint64_t known =
-        std::max({head.revision, copy.revision(), options.number("above").value_or(0)});
     const auto plan = moving::RestorePlan::checked(session, copy.view());
     keys::revoke_as_in(copy.counts().keyring, session);
-    if (!options.on("keep-revisions"))
-        begin_incarnation(session,
-                          moving::above_for_restore(head.revision, head.made_ms * 1'000, known),
-                          std::string(kStartAllNodes) + "; --keep-revisions restores without that");
-    if (copy.revision() != head.revision)
+    if (!options.on("keep-revisions")) raise_revisions_above(session, copy);
+    if (copy.revision() != copy.head().revision)
         session.output.note(fmt::format("the keys are those of revision {}", copy.revision()));
     for (const std::string& warning : copy.warnings()) session.output.note("warning: " + warning);
     print_restored(session.output, moving::write_restore(session, copy.view(), plan), plan,
@@ -129,7 +146,8 @@ Verb restore_verb() {
             "credentials are not restored. Before the first write, the command checks the backup, "
             "the archive and the cluster's limits, and fails if anything cannot be restored. Keys "
             "get new revisions above all that the old cluster has used, so fencing tokens never "
-            "decrease. If a restore is interrupted, repeat it with --force.\n"
+            "decrease. If a restore is interrupted, repeat it with --force. The FILE - means "
+            "stdin.\n"
             "If all nodes run on data directories that were restored from copies of their volumes, "
             "run raftbus restore --volumes once before clients connect. It raises the revisions, "
             "and ends old sessions and watches.",

@@ -178,7 +178,8 @@ void Mirror::expect_safe(const SourceState& source) {
                                   in_quotes(key->substr(0, 64))),
                       "nothing was written; --replace overwrites and deletes them, and --prefix "
                       "mirrors only some keys");
-    if (!first_mirrored(source_))
+    // After an earlier mirror, the target may be the only copy of what the source has lost.
+    if (place && !first_mirrored(source_))
         throw Failure(Exit::refused,
                       "the source has no keys, so mirroring it would empty the target",
                       "the target was not changed; if the source has lost its data, mirror in the "

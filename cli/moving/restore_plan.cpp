@@ -144,21 +144,29 @@ private:
                 "remove some with raftbus quota remove, or use --without quotas");
     }
 
-    // Counts only growth, because the keys that shrink may be written last.
+    // The keys are written in their order, so the usage on the way counts, and not only the last.
     void check_quota(const std::string& prefix, const Value& quota) {
+        struct Usage {
+            std::uint64_t now;
+            std::uint64_t peak = 0;  // after a write that has increased it
+            void replace(std::uint64_t before, std::uint64_t after) {
+                now = now - std::min(now, before) + after;
+                if (after > before) peak = std::max(peak, now);
+            }
+        };
         ScanItems present(client_, KeyRange::of_prefix(prefix), {});
-        std::uint64_t keys = 0, bytes = 0;
+        Usage keys{quota["keys"].number()}, bytes{quota["bytes"].number()};
         each_key(view_, prefix, [&](const StateView::Key& one) {
             while (present.item() && (*present.item())[0].text() < one.key) present.next();
             const bool there = present.item() && (*present.item())[0].text() == one.key;
-            const std::size_t had = there ? (*present.item())[1].text().size() : 0;
-            keys += !there;
-            bytes += (there ? 0 : one.key.size()) + std::max(one.value.size(), had) - had;
+            keys.replace(there, 1);
+            bytes.replace(there ? one.key.size() + (*present.item())[1].text().size() : 0,
+                          one.key.size() + one.value.size());
         });
-        for (const auto& [unit, growth] : {std::pair("keys", keys), std::pair("bytes", bytes)}) {
+        for (const auto& [unit, total] :
+             {std::pair("keys", keys.peak), std::pair("bytes", bytes.peak)}) {
             const std::uint64_t most = quota[std::string(unit) + "_max"].number();
-            const std::uint64_t total = quota[unit].number() + growth;
-            if (most > 0 && growth > 0 && total > most)
+            if (most > 0 && total > most)
                 refuse_restore(
                     fmt::format("the cluster's quota on {} allows {} {}, but the restore "
                                 "needs {}",

@@ -104,6 +104,10 @@ private:
 Restored write_restore(Session& session, StateView& view, const RestorePlan& plan) try {
     return RestoreWriter(session, view, plan).run();
 } catch (const Failure& failure) {
+    // Only the last request was not executed.
+    if (failure.exit == Exit::not_executed)
+        throw Failure(Exit::unknown, fmt::format("the restore is incomplete: {}", failure.what()),
+                      "repeat the restore with --force");
     throw Failure(
         failure.exit, fmt::format("the restore is incomplete: {}", failure.what()),
         failure.next + (failure.next.empty() ? "" : "; ") + "repeat the restore with --force");

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "cli/cluster_facts.hpp"
+#include "client/interrupt.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/raft/versions.hpp"
 #include "process/clock.hpp"
@@ -39,6 +40,31 @@ std::uint64_t above_for_restore(std::uint64_t made_at, std::uint64_t made_us, st
     return known < above + kIncarnationGap ? above : known;
 }
 
+Reply incarnate(Client& cluster, Value::Map fields) {
+    constexpr int kAttemptsMax = 3;
+    fields.emplace(fields.begin(), "op", "INCARNATE");
+    for (int attempt = 1;; ++attempt) {
+        const bool doubtful = attempt > 1;
+        try {
+            Reply reply = cluster.call(fields, Effect::writes);
+            if (doubtful || exit_of(reply.body) == Exit::unknown) succeeded(reply);
+            return reply;
+        } catch (const Failure& failure) {
+            const bool unknown = failure.exit == Exit::unknown;
+            if (interrupt_pending() || (!unknown && !doubtful)) throw;
+            if (unknown && attempt < kAttemptsMax) continue;
+            throw Failure(
+                Exit::unknown,
+                fmt::format("whether the revisions were raised is unknown: {}", failure.what()),
+                "repeat the command; raising them twice does no harm");
+        }
+    }
+}
+
+bool cannot_incarnate(const Reply& reply) {
+    return reply.error() == "BAD_REQUEST" || reply.error() == "UNSUPPORTED";
+}
+
 // A source with small revisions was never restored or mirrored into, and stays below one gap.
 void RevisionFloor::keep_above(std::uint64_t source) {
     raise(std::max(source, kIncarnationGap), source + kLeadOfMirror);
@@ -60,18 +86,15 @@ void RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted) {
     // An older cluster can only begin another incarnation, which ends its sessions and watches.
     const bool skips = facts.version() >= kKnowsBounds;
     if (skips || (facts.version() >= 2 && target_is_empty())) {
-        const Reply reply = target_.call({{"op", "INCARNATE"},
-                                          {"above", skips ? above : above - kIncarnationGap},
-                                          {"skip_only", skips}},
-                                         Effect::reads);
-        if (reply.error() == "BAD_REQUEST")
-            throw Failure(Exit::refused,
-                          fmt::format("cannot raise the revisions of the target above {}: {}",
-                                      above, reply.body["message"].text()),
-                          "--keep-revisions leaves them as they are");
-        if (reply.error() != "UNAUTHORIZED")
+        const Reply reply = incarnate(
+            target_, {{"above", skips ? above : above - kIncarnationGap}, {"skip_only", skips}});
+        if (cannot_incarnate(reply))
+            remedy = fmt::format("they cannot be raised above {}: {}", above,
+                                 reply.body["message"].text());
+        else if (reply.error() == "UNAUTHORIZED")
+            remedy = "repeat the command once with the key of an admin";
+        else
             return reached(succeeded(reply).body["revision"].number() + 1);
-        remedy = "repeat the command once with the key of an admin";
     }
     warned_ = true;
     warn_(fmt::format(

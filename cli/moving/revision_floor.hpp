@@ -20,6 +20,12 @@ extern const OptionSpec kKeepRevisions;
 // `made_at`; `known` is the highest revision that is known to have been assigned.
 std::uint64_t above_for_restore(std::uint64_t made_at, std::uint64_t made_us, std::uint64_t known);
 
+// Sends INCARNATE with these fields, again if the outcome is unknown. Returns a refusal only if no
+// attempt can have been executed; otherwise throws Failure{unknown}.
+Reply incarnate(Client& cluster, Value::Map fields);
+// Whether the cluster's version, or the range of its revisions, makes that request impossible.
+bool cannot_incarnate(const Reply& reply);
+
 // Raises the revisions of a cluster without disturbing its clients. If the cluster or this client's
 // key does not allow that, the user is warned once. Members throw Failure.
 class RevisionFloor {

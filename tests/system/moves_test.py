@@ -62,6 +62,18 @@ class Moves(WithClusters):
         self.assertIn("would empty the target", self.once(source, target, "--replace", exits=2))
         self.assertEqual(self.contents(target), {b"k": b"v"})
 
+    def test_a_first_mirror_replaces_the_keys_of_a_prefix_that_the_source_lacks(self) -> None:
+        source, target = self.cluster(), self.cluster()
+        self.done(target, "SET", key="p/stale", value="v")
+        self.once(source, target, "--replace", "--prefix=p/")
+        self.assertEqual(self.contents(target), {})
+
+    def test_an_import_warns_of_a_revision_that_no_cluster_can_reach(self) -> None:
+        target = self.cluster()
+        self.file.write_text('{"key": "k", "value": "v", "revision": 1800000000000000000}')
+        self.assertIn("cannot be raised", self.cli(target, "import", self.file).stderr)
+        self.assertEqual(self.contents(target), {b"k": b"v"})
+
     def test_a_loop_of_mirrors_stops_and_disjoint_prefixes_are_no_loop(self) -> None:
         a, b, c = (self.cluster() for _ in range(3))
         mirrors = [self.mirror(*pair, "--prefix=x/") for pair in ((a, b), (b, c), (c, a))]

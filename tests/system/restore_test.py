@@ -63,6 +63,25 @@ class Restores(WithClusters):
         self.cli(new, "restore", self.file)
         self.cli(new, "restore", self.file, "--force")
 
+    def test_a_key_that_shrinks_makes_room_in_a_quota_for_a_later_one(self) -> None:
+        old, new = self.cluster(), self.cluster()
+        self.done(old, "SET", key="a", value="")
+        self.done(old, "SET", key="b", value="x" * 90)
+        self.cli(old, "backup", self.file)
+        self.done(new, "SET", key="a", value="x" * 90)
+        self.done(new, "QUOTA", prefix="", bytes_max=100)
+        self.cli(new, "restore", self.file, "--force")
+        self.assertEqual(self.contents(new), self.contents(old))
+
+    def test_revisions_that_cannot_be_raised_stop_it_only_with_above(self) -> None:
+        old, new = self.cluster(), self.cluster()
+        self.done(old, "SET", key="k", value="v")
+        self.cli(old, "backup", self.file)
+        self.done(new, "INCARNATE", above=2**52 - 1)
+        self.assertIn("no key was written", self.cli(new, "restore", self.file, "--above", 5, exits=2).stderr)
+        self.assertIn("fencing tokens may be smaller", self.cli(new, "restore", self.file).stderr)
+        self.assertEqual(self.contents(new), {b"k": b"v"})
+
     def test_a_past_revision_has_the_times_and_leases_of_then(self) -> None:
         old, new = self.cluster("--history", "1h"), self.cluster()
         lease = self.done(old, "LEASE", ttl_ms=HOUR_MS)["lease"]
