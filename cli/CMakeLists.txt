@@ -43,6 +43,7 @@ add_library(raftbus_cli STATIC
     commands/state_copy.cpp
     commands/trace.cpp
     commands/data/txn.cpp
+    commands/data/txn_input.cpp
     commands/data/watch.cpp
     commands/data/write.cpp
     commands/watching/debug.cpp
@@ -53,6 +54,11 @@ add_library(raftbus_cli STATIC
     http/metrics.cpp
     http/paths.cpp
     http/server.cpp
+    input/archive_faults.cpp
+    input/file_kind.cpp
+    input/input.cpp
+    input/json_fields.cpp
+    input/json_reader.cpp
     inspect/child.cpp
     inspect/diagnosis.cpp
     inspect/figures.cpp

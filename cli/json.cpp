@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "cli/input/json_reader.hpp"
 #include "client/display.hpp"
 
 namespace raftbus::cli {
@@ -38,41 +39,16 @@ Json json_of(const Value& value) {
         value.data);
 }
 
-Value value_of(const Json& json) {
-    if (json.is_string()) return json.get<std::string>();
-    if (json.is_boolean()) return json.get<bool>();
-    if (json.is_number_unsigned()) return json.get<std::uint64_t>();
-    if (json.is_number_integer()) return json.get<std::int64_t>();
-    if (json.is_number()) return json.get<double>();
-    if (json.is_array()) {
-        Value::List items;
-        for (const Json& item : json) items.push_back(value_of(item));
-        return items;
-    }
-    if (!json.is_object()) return {};
-    if (json.size() == 1 && json.contains("base64") && json["base64"].is_string())
-        if (auto bytes = from_base64(json["base64"].get_ref<const std::string&>()))
-            return Blob{std::move(*bytes)};
-    Value::Map fields;
-    for (const auto& [name, field] : json.items()) fields.emplace_back(name, value_of(field));
-    return fields;
-}
-
 }  // namespace
 
-Result<Value> from_json(std::string_view text) {
-    try {
-        return value_of(Json::parse(text, [](int depth, Json::parse_event_t, const Json&) {
-            if (depth > 64) throw std::length_error("JSON nested more than 64 levels deep");
-            return true;
-        }));
-    } catch (const Json::parse_error& wrong) {
-        return Error{"not JSON, at byte " + std::to_string(wrong.byte)};
-    } catch (const Json::out_of_range&) {
-        return Error{"JSON with a number that is too large"};
-    } catch (const std::length_error& deep) {
-        return Error{deep.what()};
-    }
+Result<Value> from_json(std::string_view text) try {
+    Input input = Input::of_string(std::string(text));
+    JsonReader reader(input, {});
+    Value value = reader.read();
+    if (reader.more()) reader.fail("not JSON: more text follows the value");
+    return value;
+} catch (const JsonError& error) {
+    return Error{error.what()};
 }
 
 std::string to_json(const Value& value) {
@@ -95,11 +71,12 @@ std::string base64(std::string_view bytes) {
 }
 
 std::optional<std::string> from_base64(std::string_view text) {
-    while (text.ends_with('=')) text.remove_suffix(1);
+    text = text.substr(0, text.find_last_not_of("=\r\n") + 1);
     std::string bytes;
     std::uint32_t bits = 0;
     int have = 0;
     for (const char c : text) {
+        if (c == '\r' || c == '\n') continue;  // the base64 command wraps its lines
         const std::size_t digit = kBase64.find(c);
         if (digit == std::string_view::npos) return std::nullopt;
         bits = bits << 6 | static_cast<std::uint32_t>(digit);
@@ -108,6 +85,7 @@ std::optional<std::string> from_base64(std::string_view text) {
         have -= 8;
         bytes += static_cast<char>(bits >> have & 0xff);
     }
+    if (have == 6) return std::nullopt;  // a single digit is left over: the text was cut
     return bytes;
 }
 

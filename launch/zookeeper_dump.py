@@ -4,18 +4,24 @@
 
 usage: zookeeper_dump.py HOST:PORT [PATH [USER:PASSWORD]] >tree.jsonl
 
+PATH is the top of the dump, / by default. Its leading and trailing slashes are optional.
 ZooKeeper cannot read a tree at one moment, so stop its writers first.
 """
 
 import base64
 import json
 import sys
+from typing import Optional
 
-from kazoo.client import KazooClient
-from kazoo.exceptions import NoAuthError, NoNodeError
+
+def znode_path(typed: str) -> str:
+    """The form that ZooKeeper stores: "app/" is "/app"."""
+    return "/" + "/".join(name for name in typed.split("/") if name)
 
 
 def znodes(zookeeper, top):
+    from kazoo.exceptions import NoAuthError, NoNodeError
+
     paths = [top]
     while paths:
         path = paths.pop()
@@ -34,18 +40,37 @@ def znodes(zookeeper, top):
         paths += [f"{path.rstrip('/')}/{name}" for name in sorted(children, reverse=True)]
 
 
-def main(hosts, top="/", login=None):
-    zookeeper = KazooClient(hosts, auth_data=[("digest", login)] if login else None)
-    zookeeper.start()
-    if not zookeeper.exists(top):
-        sys.exit(f"there is no znode {top}")
-    for znode in znodes(zookeeper, top):
-        print(json.dumps(znode))
+def main(hosts: str, top: str = "/", login: Optional[str] = None) -> None:
+    try:
+        from kazoo.client import KazooClient
+        from kazoo.exceptions import KazooException
+        from kazoo.handlers.threading import KazooTimeoutError
+    except ImportError:
+        sys.exit("zookeeper_dump.py needs kazoo: install python3-kazoo")
+    top = znode_path(top)
+    hosts = "".join(hosts.split()).removeprefix("zk://").removeprefix("tcp://")
+    try:
+        zookeeper = KazooClient(hosts, auth_data=[("digest", login)] if login else None)
+    except ValueError as error:
+        sys.exit(f"{hosts} is not HOST:PORT: {error}")
+    try:
+        zookeeper.start()
+        if not zookeeper.exists(top):
+            sys.exit(f"there is no znode {top}")
+        for znode in znodes(zookeeper, top):
+            print(json.dumps(znode))
+    except KazooTimeoutError:
+        sys.exit(f"cannot connect to ZooKeeper at {hosts}; check the host and the port")
+    except KazooException as error:
+        sys.exit(f"the dump is incomplete: ZooKeeper reported {error!r}; run the dump again")
     print(json.dumps({"end": True}))  # shows that the dump is complete
     zookeeper.stop()
 
 
 if __name__ == "__main__":
-    if not 2 <= len(sys.argv) <= 4:
+    if sys.argv[1:2] in (["-h"], ["--help"]):
+        print(__doc__)
+    elif 2 <= len(sys.argv) <= 4:
+        main(*sys.argv[1:])
+    else:
         sys.exit(__doc__)
-    main(*sys.argv[1:])

@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "cli/files.hpp"
+#include "cli/input/file_kind.hpp"
 #include "client/failure.hpp"
 #include "messages/client/value_codec.hpp"
 #include "messages/crc32c.hpp"
@@ -55,12 +56,12 @@ std::string encode(const BackupHead& head) {
 // Reads a file piece by piece. Errors say what is wrong with it.
 class Reader {
 public:
-    explicit Reader(const std::string& path) : path_(path), file_(path, std::ios::binary) {}
+    explicit Reader(const std::string& path) : file_(Input::of_file(path)) {}
 
     Result<BackupHead> head() {
-        if (!file_.is_open()) return Error{with_reason("cannot read " + path_)};
-        std::string bytes = take(kMagic.size() + 8);
-        if (!bytes.starts_with(kMagic)) return wrong("it is not a backup");
+        if (!file_.peek(kMagic.size()).starts_with(kMagic))
+            refuse_file_kind(file_, "a backup", "name a file that raftbus backup has written");
+        std::string bytes = file_.take(kMagic.size() + 8);
         if (bytes.size() < kMagic.size() + 8)
             return wrong("it is cut short: its header is incomplete");
         const std::uint32_t version = from_le32(std::string_view(bytes).substr(8));
@@ -69,8 +70,8 @@ public:
             return wrong(fmt::format("its format is version {}, and this program reads 1 to {}",
                                      version, kBackupVersion));
         if (length > kHeadBytesMax) return wrong("its header is damaged");
-        const std::string map = take(length);
-        const std::string crc = take(4);
+        const std::string map = file_.take(length);
+        const std::string crc = file_.take(4);
         if (map.size() < length || crc.size() < 4)
             return wrong("it is cut short: its header is incomplete");
         if (crc32c(bytes + map) != from_le32(crc)) return wrong("its header is damaged");
@@ -88,7 +89,7 @@ public:
     // Empty at the end of the state.
     Result<std::string> next() {
         const std::size_t count = std::min<std::uint64_t>(left_, kPieceBytes);
-        std::string bytes = take(count);
+        std::string bytes = file_.take(count);
         if (bytes.size() < count)
             return wrong(fmt::format("it is cut short: {} bytes of the state are missing",
                                      left_ - bytes.size()));
@@ -98,27 +99,20 @@ public:
     }
 
     Status end() {
-        const std::string bytes = take(4 + kEndMagic.size() + 1);
+        const std::string bytes = file_.take(4 + kEndMagic.size() + 1);
         if (bytes.size() < 4 + kEndMagic.size())
             return wrong("it is cut short: its end is missing");
         if (from_le32(bytes) != crc_) return wrong("it is damaged: the checksum differs");
         if (std::string_view(bytes).substr(4, kEndMagic.size()) != kEndMagic ||
             bytes.size() > 4 + kEndMagic.size())
-            return wrong("it has data after its end");
+            return wrong("it has data after its end; were two files joined?");
         return Done{};
     }
 
 private:
-    Error wrong(const std::string& what) const { return Error{path_ + ": " + what}; }
-    std::string take(std::size_t count) {
-        std::string bytes(count, '\0');
-        file_.read(bytes.data(), static_cast<std::streamsize>(count));
-        bytes.resize(static_cast<std::size_t>(file_.gcount()));
-        return bytes;
-    }
+    Error wrong(const std::string& what) const { return Error{file_.name() + ": " + what}; }
 
-    const std::string path_;
-    std::ifstream file_;
+    Input file_;
     BackupHead head_;
     std::uint64_t left_ = 0;
     std::uint32_t crc_ = 0;
@@ -185,10 +179,6 @@ void BackupWriter::finish() {
 }
 
 // ---- reading
-
-Result<BackupHead> read_backup_head(const std::string& path) {
-    return Reader(path).head();
-}
 
 Result<BackupHead> unpack_backup(const std::string& path, DirectoryIntake& into,
                                  const std::function<void(std::uint64_t, std::uint64_t)>& done) {

@@ -63,11 +63,9 @@ private:
     std::uint32_t crc_ = 0;
 };
 
-// Reads the header. The error says what is wrong with the file.
-Result<BackupHead> read_backup_head(const std::string& path);
-
 // Unpacks the state's files into an empty directory, and checks everything that can be checked
 // without opening the state. Calls `done` with the bytes unpacked so far and their total.
+// The path "-" means stdin. Throws Failure if the file cannot be read, or is of another kind.
 Result<BackupHead> unpack_backup(const std::string& path, DirectoryIntake& into,
                                  const std::function<void(std::uint64_t, std::uint64_t)>& done);
 

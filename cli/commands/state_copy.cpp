@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "cli/commands/backup_fetch.hpp"
+#include "cli/input/archive_faults.hpp"
 #include "cli/progress.hpp"
 
 namespace raftbus::cli {
@@ -175,12 +176,16 @@ void StateCopy::apply_archive(const std::string& directory, std::optional<std::u
                      until};
     if (at) span.up_to = LogIndex(*at);
     const Result<ArchiveEnd> end = read_archive(directory, span, *view_);
+    std::string fault;
     if (!end)
-        throw Failure(
-            Exit::refused,
-            fmt::format("the archive in {} cannot be used: {}", directory, end.error().message),
-            "nothing was written; use the archive of another node or another backup, or "
-            "name the last revision that you want with --at");
+        fault = end.error().message + archive_copy_fault(directory);
+    else if (!at && !until)
+        fault = unread_archive_file(directory, end->revision);
+    if (!fault.empty())
+        throw Failure(Exit::refused,
+                      fmt::format("the archive in {} cannot be used: {}", directory, fault),
+                      "nothing was written; use the archive of another node or another backup, or "
+                      "name the last revision that you want with --at");
     revision_ = end->revision.value;
     warnings_.clear();  // the archive continues a local backup as well as any other
     if ((!at && !until) || end->by_stop)

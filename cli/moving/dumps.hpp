@@ -8,25 +8,19 @@
 #pragma once
 
 #include <cstdint>
-#include <istream>
-#include <string>
 
+#include "cli/input/input.hpp"
 #include "cli/moving/intake.hpp"
 
 namespace raftbus::cli::moving {
 
-struct Dump {
-    std::istream& in;
-    std::string name;  // for messages
-};
-
-// JSON lines. Returns their number.
-std::uint64_t read_export(const Dump& dump, Intake& intake);
-// `etcdctl get --write-out json`.
-void read_etcd(const Dump& dump, Intake& intake);
+// JSON objects, one after another or in an array. Returns their number.
+std::uint64_t read_export(Input dump, Intake& intake);
+// `etcdctl get --write-out json`, or the reply of etcd's gRPC gateway.
+void read_etcd(Input dump, Intake& intake);
 // launch/zookeeper_dump.py.
-void read_zookeeper(const Dump& dump, Intake& intake);
+void read_zookeeper(Input dump, Intake& intake);
 // An RDB file. Takes the strings of one database.
-void read_redis(const Dump& dump, std::uint64_t database, Intake& intake);
+void read_redis(Input dump, std::uint64_t database, Intake& intake);
 
 }  // namespace raftbus::cli::moving

@@ -2,13 +2,10 @@
 // import: writes the keys of an export, or of another store's dump.
 #include <fmt/format.h>
 
-#include <ext/stdio_filebuf.h>
-#include <fstream>
 #include <set>
 #include <utility>
 
 #include "cli/cluster_facts.hpp"
-#include "cli/files.hpp"
 #include "cli/moving/dumps.hpp"
 #include "cli/moving/lanes.hpp"
 #include "cli/moving/revision_floor.hpp"
@@ -27,23 +24,17 @@ struct Imported {
 
 // Returns the number of lines of an export; of a dump, that of the keys that were taken.
 std::uint64_t read_input(const Options& options, Intake& intake) {
-    const bool piped = options.words.empty() || options.words[0] == "-";
-    const std::string name = piped ? "stdin" : options.words[0];
-    __gnu_cxx::stdio_filebuf<char> pipe(stdin, std::ios::in);  // std::cin reads byte by byte
-    std::filebuf file;
-    std::istream in(piped ? &pipe : file.open(name, std::ios::in | std::ios::binary));
-    in.peek();  // a directory fails only now
-    if (in.bad())
-        throw Failure(Exit::refused, with_reason("cannot read " + name),
-                      "name an export, or a dump together with --from; - is stdin");
-    const Dump dump{in, name};
+    Input dump = Input::of_file(options.words.empty() ? "-" : options.words[0]);
     const std::string from = options.text("from", "raftbus");
     std::uint64_t lines = 0;
-    if (from == "raftbus") lines = read_export(dump, intake);
-    if (from == "etcd") read_etcd(dump, intake);
-    if (from == "zookeeper") read_zookeeper(dump, intake);
-    if (from == "redis") read_redis(dump, options.number("database").value_or(0), intake);
-    if (dump.in.bad()) throw Failure(Exit::refused, with_reason("cannot read " + dump.name));
+    if (from == "raftbus")
+        lines = read_export(std::move(dump), intake);
+    else if (from == "etcd")
+        read_etcd(std::move(dump), intake);
+    else if (from == "zookeeper")
+        read_zookeeper(std::move(dump), intake);
+    else
+        read_redis(std::move(dump), options.number("database").value_or(0), intake);
     intake.close();
     return from == "raftbus" ? lines : intake.keys();
 }
@@ -171,6 +162,7 @@ Exit run_import(Session& session) {
     const std::uint64_t window = session.options.number("window").value_or(1'024);
     Intake intake(with_limits(session));
     const std::uint64_t lines = read_input(session.options, intake);
+    for (const std::string& warning : intake.warnings()) session.output.note("warning: " + warning);
     raise_revisions(session, intake);
     const Imported imported = session.options.on("dry-run") ? count_only(session, intake)
                               : session.options.on("if-absent")
@@ -232,14 +224,14 @@ Verb import_verb() {
         .summary = "write keys from JSON lines, or from a dump of etcd, ZooKeeper or Redis",
         .details =
             "Reads the format that export writes: a line needs key and value, and may have ttl_ms "
-            "and revision. With --from, it reads the output of `etcdctl get '' --prefix -w json`, "
+            "and revision. A JSON array of such objects is also accepted. With --from, the command "
+            "reads the output of `etcdctl get '' --prefix -w json`, "
             "the output of zookeeper_dump.py, or an RDB file, and lists what it cannot carry over. "
             "The whole input is checked before the first key is written. Without FILE, or with -, "
             "the input is stdin.\n\n"
             "Keys get new revisions. If the input has revisions, the command first raises those of "
             "the cluster above them, so that fencing tokens and sequence keys keep increasing. "
-            "That "
-            "needs the key of an admin.\n\n"
+            "That needs the key of an admin.\n\n"
             "If an import is interrupted or killed, repeat the command: it continues, and writes "
             "no key a second time.",
         .options = moving::import_options(),

@@ -12,6 +12,7 @@
 #include <fstream>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,6 +56,9 @@ public:
     // Notes something that is not a key.
     void lose_other(std::string_view name, std::string_view reason);
 
+    // Notes a doubt about the whole input.
+    void warn(std::string text) { warnings_.insert(std::move(text)); }
+
     // Notes that the old store has reached this revision.
     void note_revision(std::uint64_t revision) { revision_ = std::max(revision_, revision); }
 
@@ -70,6 +74,7 @@ public:
     // Equal for equal pairs in the same order.
     std::string name() const;
     const std::vector<Loss>& losses() const { return losses_; }
+    const std::set<std::string>& warnings() const { return warnings_; }
 
 private:
     struct Close {
@@ -92,6 +97,7 @@ private:
     std::uint64_t read_back_ = 0;  // keys
     std::uint32_t checksum_ = 0;
     std::vector<Loss> losses_;
+    std::set<std::string> warnings_;
 };
 
 }  // namespace raftbus::cli::moving

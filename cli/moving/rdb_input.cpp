@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <optional>
 
 #include "client/failure.hpp"
@@ -39,21 +38,12 @@ std::optional<std::string> lzf_expanded(std::string_view packed, std::uint64_t s
 
 }  // namespace
 
-void RdbInput::read(char* into, std::size_t count) {
-    dump_.in.read(into, static_cast<std::streamsize>(count));
-    offset_ += static_cast<std::uint64_t>(dump_.in.gcount());
-    if (!dump_.in) damaged("the file ends too early");
-    crc_.process_bytes(into, count);
-}
-
 std::string RdbInput::bytes(std::uint64_t count) {
-    std::string all;
-    while (all.size() < count) {
-        const std::size_t piece = std::min<std::uint64_t>(count - all.size(), kRdbPiece);
-        all.resize(all.size() + piece);
-        read(all.data() + all.size() - piece, piece);
-    }
-    return all;
+    std::string taken = dump_.take(count);
+    offset_ += taken.size();
+    if (taken.size() < count) damaged("the file ends too early");
+    crc_.process_bytes(taken.data(), taken.size());
+    return taken;
 }
 
 void RdbInput::skip(std::uint64_t count) {
@@ -61,8 +51,7 @@ void RdbInput::skip(std::uint64_t count) {
 }
 
 std::uint64_t RdbInput::little_endian(std::size_t size) {
-    std::array<char, 8> digits{};
-    read(digits.data(), size);
+    const std::string digits = bytes(size);
     std::uint64_t number = 0;
     while (size > 0) number = number << 8 | static_cast<std::uint8_t>(digits[--size]);
     return number;
@@ -106,7 +95,7 @@ std::string RdbInput::compressed_string(std::uint64_t most) {
 }
 
 void RdbInput::damaged(std::string_view what) const {
-    throw Failure(Exit::refused, fmt::format("{}, byte {}: {}", dump_.name, offset_, what),
+    throw Failure(Exit::refused, fmt::format("{}, byte {}: {}", dump_.name(), offset_, what),
                   "nothing was written; try the file with redis-check-rdb, or make a new one with "
                   "redis-cli --rdb FILE");
 }

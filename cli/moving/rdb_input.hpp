@@ -11,14 +11,14 @@
 #include <string>
 #include <string_view>
 
-#include "cli/moving/dumps.hpp"
+#include "cli/input/input.hpp"
 
 namespace raftbus::cli::moving {
 
 class RdbInput {
 public:
     // `dump` outlives it.
-    explicit RdbInput(const Dump& dump) : dump_(dump) {}
+    explicit RdbInput(Input& dump) : dump_(dump) {}
 
     std::string bytes(std::uint64_t count);
     void skip(std::uint64_t count);
@@ -34,11 +34,10 @@ public:
     [[noreturn]] void damaged(std::string_view what) const;
 
 private:
-    void read(char* into, std::size_t count);
     std::uint64_t length_after(std::uint8_t first);
     std::string compressed_string(std::uint64_t most);
 
-    const Dump& dump_;
+    Input& dump_;
     std::uint64_t offset_ = 0;
     boost::crc_optimal<64, 0xad93d23594c935a9, 0, 0, true, true> crc_;  // CRC-64/Jones
 };

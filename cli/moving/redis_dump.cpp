@@ -4,8 +4,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
+#include "cli/input/file_kind.hpp"
 #include "cli/moving/dumps.hpp"
 #include "cli/moving/rdb_input.hpp"
 #include "client/display.hpp"
@@ -99,29 +101,80 @@ constexpr RdbType kRdbTypes[] = {
 
 class RdbReader {
 public:
-    RdbReader(const Dump& dump, std::uint64_t wanted, Intake& intake)
+    RdbReader(Input& dump, std::uint64_t wanted, Intake& intake)
         : dump_(dump), in_(dump), wanted_(wanted), intake_(intake) {}
 
     void read() {
         const std::uint64_t version = read_head();
         for (std::uint8_t code = in_.byte(); code != kEndOfFile; code = in_.byte())
             if (!read_opcode(code)) read_key(code);
-        if (version < 5) return;
+        if (version >= 5) check_sum();
+        expect_end();
+        if (aof_base_) expect_no_increments();
+    }
+
+private:
+    std::uint64_t read_head() {
+        if (FileKind::of(dump_).store != "redis")
+            refuse_file_kind(dump_, "an RDB file", "make one with redis-cli --rdb FILE");
+        const std::string head = in_.bytes(9);
+        valkey_ = head.starts_with("VALKEY");
+        const auto version = number_from(head.substr(valkey_ ? 6 : 5));
+        if (!version) in_.damaged("the version of the format is malformed");
+        return *version;
+    }
+
+    void check_sum() {
         const std::uint64_t expected = in_.checksum();
         const std::uint64_t found = in_.little_endian(8);  // 0 with `rdbchecksum no`
         if (found != 0 && found != expected) in_.damaged("the checksum is wrong");
     }
 
-private:
-    std::uint64_t read_head() {
-        const std::string head = dump_.in.peek() == EOF ? "" : in_.bytes(9);
-        valkey_ = head.starts_with("VALKEY");
-        const auto version = valkey_ || head.starts_with("REDIS")
-                                 ? number_from(head.substr(valkey_ ? 6 : 5))
-                                 : std::nullopt;
-        if (version) return *version;
-        throw Failure(Exit::refused, dump_.name + " is not an RDB file",
-                      "nothing was written; make one with redis-cli --rdb FILE");
+    // Allows padding, and the 40 hex digits with which `redis-cli --rdb -` ends its output.
+    void expect_end() {
+        constexpr std::size_t kMarkBytes = 40;
+        const std::string_view mark = dump_.peek(kMarkBytes).substr(0, kMarkBytes);
+        if (mark.size() == kMarkBytes &&
+            mark.find_first_not_of("0123456789abcdef") == std::string_view::npos)
+            in_.skip(kMarkBytes);
+        const auto is_padding = [](char c) {
+            return c == '\0' || c == '\n' || c == '\r' || c == ' ';
+        };
+        while (!dump_.peek().empty() && is_padding(dump_.peek().front())) in_.skip(1);
+        if (dump_.peek().empty()) return;
+        if (FileKind::of(dump_).store == "redis")
+            throw Failure(Exit::refused, dump_.name() + " has a second dump after the first one",
+                          "nothing was written; import each dump on its own");
+        if (dump_.peek().front() == '*' || dump_.peek().front() == '#')
+            refuse_aof("an append-only file (AOF): commands follow after its RDB part");
+        in_.damaged("there is data after the end of the dump");
+    }
+
+    // Since Redis 7, NAME.N.base.rdb has the keys as of the last rewrite, and the files
+    // NAME.N.incr.aof in the same directory have the later commands.
+    void expect_no_increments() {
+        namespace fs = std::filesystem;
+        std::error_code error;
+        const fs::path base = fs::absolute(dump_.name(), error);
+        const std::string stem = base.stem().stem().stem().string() + ".";
+        bool found = false;
+        for (fs::directory_iterator at(base.parent_path(), error), end; !error && at != end;
+             at.increment(error)) {
+            const std::string name = at->path().filename();
+            if (!name.starts_with(stem) || !name.ends_with(".incr.aof")) continue;
+            found = true;
+            if (at->file_size(error) != 0)
+                refuse_aof("the base of an append-only file (AOF): later writes are in " + name);
+        }
+        if (!found)
+            intake_.warn(dump_.name() +
+                         " is the base of an append-only file (AOF), and lacks all writes after "
+                         "its last rewrite; redis-cli --rdb FILE makes a current dump");
+    }
+
+    [[noreturn]] void refuse_aof(const std::string& what) const {
+        throw Failure(Exit::refused, fmt::format("{} is {}", dump_.name(), what),
+                      "nothing was written; make a current dump with redis-cli --rdb FILE");
     }
 
     // False if `code` is the type of a key instead.
@@ -141,7 +194,9 @@ private:
         } else if (code == kFrequency) {
             in_.byte();
         } else if (code == kAuxiliary) {
-            skip_parts(in_, "ss");
+            const std::string name = in_.string(kRdbNameBytesMax);
+            const std::string value = in_.string(kRdbNameBytesMax);
+            aof_base_ |= name == "aof-base" && value == "1";
         } else if (code == kIdleTime || code == kTableSizes || code == kSlotInfo) {
             skip_parts(in_, code == kIdleTime ? "n" : code == kTableSizes ? "nn" : "nnn");
         } else {
@@ -183,7 +238,7 @@ private:
         const RdbType* known = std::ranges::find(kRdbTypes, type, &RdbType::number);
         if (known == std::end(kRdbTypes) || (valkey_ && type > 22))
             throw Failure(Exit::refused,
-                          fmt::format("{}: the key {} has the unknown type {}", dump_.name,
+                          fmt::format("{}: the key {} has the unknown type {}", dump_.name(),
                                       in_quotes(key.substr(0, 64)), type),
                           "nothing was written; if redis-check-rdb accepts the file, the type is "
                           "newer than this program: delete such keys in a copy, and dump that");
@@ -192,18 +247,19 @@ private:
         return known->name;
     }
 
-    const Dump& dump_;
+    Input& dump_;
     RdbInput in_;
     const std::uint64_t wanted_;
     Intake& intake_;
-    bool valkey_ = false;  // its types differ from 22 on
+    bool valkey_ = false;    // its types differ from 22 on
+    bool aof_base_ = false;  // Redis wrote the file as the base of an append-only file
     std::uint64_t database_ = 0;
     std::uint64_t expires_at_ms_ = 0;  // of the next key
 };
 
 }  // namespace
 
-void read_redis(const Dump& dump, std::uint64_t database, Intake& intake) {
+void read_redis(Input dump, std::uint64_t database, Intake& intake) {
     RdbReader(dump, database, intake).read();
 }
 

@@ -7,6 +7,7 @@
 
 #include "cli/files.hpp"
 #include "cli/ids.hpp"
+#include "cli/input/file_kind.hpp"
 #include "client/display.hpp"
 #include "client/failure.hpp"
 #include "messages/client/value_codec.hpp"
@@ -67,26 +68,22 @@ void TraceWriter::flush() {
                       "the events written so far are readable");
 }
 
-TraceReader::TraceReader(const std::string& path) : file_(path, std::ios::binary) {
-    if (!file_) throw Failure(Exit::refused, with_reason("cannot read " + path));
+TraceReader::TraceReader(const std::string& path) : file_(Input::of_file(path)) {
     const std::string_view bytes = next_value();
     const Result<Value> head = unpack(bytes);
     if (!head || (*head)["format"].text() != kTraceFormat)
-        throw Failure(Exit::refused, path + " is not a trace file",
-                      "create one with raftbus trace record -w FILE");
+        refuse_file_kind(file_, "a trace file", "create one with raftbus trace record -w FILE");
     if ((*head)["version"].number() > kTraceVersion)
         throw Failure(Exit::refused, path + " was written by a newer release",
                       "read it with that release");
-    taken_ += bytes.size();
+    file_.skip(bytes.size());
 }
 
 // Empty if there is no whole one.
 std::string_view TraceReader::next_value() {
     constexpr std::size_t kEventBytesMax = 1 << 20;
-    if (file_ && buffer_.size() - taken_ < kEventBytesMax)
-        buffer_.erase(0, std::exchange(taken_, 0)) += read_all(file_, 4 * kEventBytesMax);
     MsgpackValue value;
-    return MsgpackReader(std::string_view(buffer_).substr(taken_)).read(value) ? value.raw : "";
+    return MsgpackReader(file_.peek(kEventBytesMax)).read(value) ? value.raw : "";
 }
 
 // False if it is no piece.
@@ -96,6 +93,9 @@ bool TraceReader::take_piece(std::string_view bytes) {
     if (!recordings_) return true;
     const Result<Value> piece = unpack(bytes);
     if (!piece) return false;
+    if ((*piece)["format"].text() == kTraceFormat)
+        throw Failure(Exit::refused, file_.name() + " consists of several trace files",
+                      "recordings cannot be joined; use each file on its own");
     Whose whose{NodeId(NodeId::rep((*piece)["node"].number()))};
     for (const recording::Part part : recording::kParts)
         if ((*piece)["part"].text() == name_of_part(part)) whose.part = part;
@@ -114,10 +114,10 @@ std::map<Whose, Recording> TraceReader::recordings() {
 
 std::optional<TraceEvent> TraceReader::next() {
     std::string_view bytes = next_value();
-    for (; take_piece(bytes); bytes = next_value()) taken_ += bytes.size();
+    for (; take_piece(bytes); bytes = next_value()) file_.skip(bytes.size());
     Result<TraceEvent> event = decode_trace(bytes);
     if (!event) return std::nullopt;
-    taken_ += bytes.size();
+    file_.skip(bytes.size());
     // A node writes printable ASCII, but the file may be anybody's.
     for (std::string* text : {&event->type, &event->text})
         if (std::ranges::any_of(*text, [](unsigned char c) { return c < ' ' || c > '~'; }))

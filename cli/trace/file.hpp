@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 
+#include "cli/input/input.hpp"
 #include "messages/trace.hpp"
 #include "recording/steps.hpp"
 
@@ -51,15 +52,13 @@ public:
     std::optional<TraceEvent> next();
     // Reads all that is left, and returns its recordings.
     std::map<Whose, Recording> recordings();
-    bool broke_off() const { return taken_ < buffer_.size(); }
+    bool broke_off() { return !file_.peek().empty(); }
 
 private:
     std::string_view next_value();
     bool take_piece(std::string_view bytes);
 
-    std::ifstream file_;
-    std::string buffer_;
-    std::size_t taken_ = 0;                                 // of it
+    Input file_;
     std::optional<std::map<Whose, Recording>> recordings_;  // nullopt: they are skipped
 };
 

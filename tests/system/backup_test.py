@@ -112,11 +112,11 @@ class Backups(unittest.TestCase):
         good = b'{"key": "a", "value": "v"}\n'
         with Cluster(1) as cluster:
             cluster.wait_until_ready()
-            for line, words in [(b"nonsense", "not JSON"), (b"[]", "not a JSON object"),
+            for line, words in [(b"nonsense", "not JSON"), (b"[[]]", "not a JSON object"),
                                 (b'{"key": "k"}', "'value' is missing"),
                                 (b'{"value": "k"}', "'key' is missing"),
                                 (b'{"key": "", "value": ""}', "the key is empty"),
-                                (b'{"key": 5, "value": ""}', "'key' is neither"),
+                                (b'{"key": 5.5, "value": ""}', "'key' is neither"),
                                 (b'{"key": "k", "value": "", "ttl_ms": 0}', "'ttl_ms'"),
                                 (b'{"key": "k", "value": "", "ttl": 5}', "unknown field")]:
                 self.refused(cluster, f"line 2: ", "import", data=good + line + b"\n")

@@ -2,42 +2,14 @@
 // txn: several keys tested and changed as one write.
 #include <fmt/format.h>
 
-#include <iostream>
-
 #include "cli/commands/data/requests.hpp"
-#include "cli/files.hpp"
-#include "cli/json.hpp"
+#include "cli/commands/data/txn_input.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "client/display.hpp"
 
 namespace raftbus::cli {
 namespace {
-
-std::string text_from(const std::string& file) {
-    if (file == "-") return read_all(std::cin, kMessageBytesMax);
-    return read_file(file, "the transaction", kMessageBytesMax);
-}
-
-// Checks only the names of the fields: the node checks what is in them.
-Value::Map request_from(const std::string& text) {
-    const Result<Value> json = from_json(text);
-    const auto* fields = json ? std::get_if<Value::Map>(&json->data) : nullptr;
-    if (!fields) {
-        throw Failure(Exit::refused,
-                      "the transaction is " + (json ? "not an object" : json.error().message),
-                      R"(write {"if": [...], "then": [...], "else": [...]})");
-    }
-    Value::Map request{{"op", "TXN"}};
-    for (const auto& [name, value] : *fields) {
-        if (name != "if" && name != "then" && name != "else" && name != "prev") {
-            throw Failure(Exit::refused, "unknown transaction field " + in_quotes(name),
-                          "valid fields are if, then, else and prev");
-        }
-        request.emplace_back(name, value);
-    }
-    return request;
-}
 
 std::string key_text(const Value& step) {
     return escaped(step["key"].text());
@@ -80,7 +52,7 @@ Exit run_txn(Session& session) {
     if (words.empty() && session.runner.in_shell())
         throw Failure(Exit::refused, "cannot read a transaction from stdin inside the shell",
                       "put the transaction in a file: txn FILE");
-    const Value::Map request = request_from(text_from(words.empty() ? "-" : words[0]));
+    const Value::Map request = read_transaction(Input::of_file(words.empty() ? "-" : words[0]));
     const Reply reply = session.client->call(
         request, session.options.on("no-retry") ? Effect::writes : Effect::writes_once);
     succeeded(reply);
@@ -119,7 +91,8 @@ Verb txn_verb() {
             "not exist) or present (true or false). A condition on a prefix has count or "
             "unchanged_since (a revision). A condition can also name a lease. The operations are "
             "SET, DELETE, GET, SCAN, COUNT, INCREMENT and APPEND; docs/reference/protocol.md lists "
-            "their fields. Write bytes that are not UTF-8 as {\"base64\": \"...\"}.\n"
+            "their fields, and any other field is refused. Write bytes that are not UTF-8 as "
+            "{\"base64\": \"...\"}. The input may have up to 32 MiB.\n"
             "Exit code 1: a condition failed, and the else branch was executed.",
         .options = {kNoRetry},
         .examples = {{{"raftbus txn move.json", "run the transaction in a file"},
