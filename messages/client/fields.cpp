@@ -123,10 +123,6 @@ const MsgpackValue* Fields::find(Field field) const {
     return value == nullptr || value->kind == MsgpackKind::nil ? nullptr : value;
 }
 
-bool Fields::has(Field field) const {
-    return find(field) != nullptr;
-}
-
 std::optional<std::string_view> Fields::bytes(Field field, std::uint64_t bytes_max) {
     const MsgpackValue* value = find(field);
     if (value == nullptr) return std::nullopt;

@@ -97,7 +97,9 @@ public:
     // The id's msgpack bytes, also if it is nil; empty if there is none.
     std::string_view id() const;
     // True if the field is there and not nil.
-    bool has(Field field) const;
+    bool has(Field field) const {
+        return places_[static_cast<std::size_t>(field)] != 0 && find(field) != nullptr;
+    }
 
     // Bytes of at most `bytes_max`, given as bin or str; fails with too_large beyond it.
     std::optional<std::string_view> bytes(Field field, std::uint64_t bytes_max);

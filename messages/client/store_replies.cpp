@@ -19,7 +19,7 @@ std::uint32_t fields_in(const GetReply& reply) {
     return reply.applied ? 5 : 4;
 }
 
-[[gnu::always_inline]] inline void add_item(MapWriter& map, const GetReply& reply) {
+void add_item(MapWriter& map, const GetReply& reply) {
     const std::optional<Item>& item = reply.answer.item;
     map.field("found", item.has_value());
     if (item)
@@ -109,7 +109,8 @@ void TxnReplyWriter::limited(std::uint64_t revision, const Quota& quota) {
 
 // ---- reads
 
-void append_reply(std::string& out, const ReplyHead& head, const GetReply& reply) {
+// The most frequent reply. Inlined, its short fields are copied without calls.
+[[gnu::flatten]] void append_reply(std::string& out, const ReplyHead& head, const GetReply& reply) {
     MapWriter map(out, head, true, fields_in(reply));
     add_item(map, reply);
 }
