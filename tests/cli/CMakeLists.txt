@@ -27,4 +27,3 @@ raftbus_test(cli_test
     LIBRARIES raftbus_cli raftbus_core GTest::gmock)
 # Some types of the library have the names of messages.
 set_source_files_properties(core_test.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-target_compile_definitions(cli_test PRIVATE RAFTBUS_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

@@ -70,10 +70,10 @@ void resolve_path(Options& options, std::string_view name, const Environment& en
     const std::string meant = expand_home(setting.value, environment);
     if (meant != setting.verbatim && path_exists(setting.verbatim)) {
         options.ambiguities.push_back(
-            {fmt::format("{} means {}, but a path with the literal name {} exists", setting.where,
-                         excerpt_of(meant), excerpt_of(setting.verbatim)),
-             "using the literal name",
-             "while the node is stopped, move that path to the intended place, or remove it"});
+            {fmt::format("{} means {}, but its literal text is the existing path {}", setting.where,
+                         excerpt_of(meant),
+                         excerpt_of(std::filesystem::absolute(setting.verbatim).string())),
+             "using the literal name", "stop the node, and rename that path to the intended one"});
         setting.value = setting.verbatim;
     } else {
         if (const std::string_view doubt = doubt_about_path(meant); !doubt.empty())
