@@ -43,7 +43,8 @@ class Commands:
         lifetime = draw([{}, {}, {"ttl_ms": draw([1, 30, 400, 10**7])}, {"lease": draw(self.leases)}])
         write = {"op": "SET", "key": key, "value": self.value(), **lifetime}
         return draw([write, write, write, {**write, "prev": True}, {**write, "sequence": True},
-                     {"op": "DELETE", "key": key}, {"op": "DELETE", "prefix": key[:draw([2, 3])], "limit": draw([1, 5])},
+                     {"op": "DELETE", "key": key},
+                     {"op": "DELETE", "prefix": key[:draw([2, 3])], "limit": draw([1, 5])},
                      {"op": "INCREMENT", "key": key, "by": draw([1, -5, 2**63 - 1])},
                      {"op": "APPEND", "key": key, "value": self.value()}])
 
