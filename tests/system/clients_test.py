@@ -99,7 +99,7 @@ class Package:
             cluster.add("app", "--write", "")
             usual = cluster.directory / "raftbus/keys" / endpoint.removeprefix("tcp://")
             usual.parent.mkdir(parents=True)
-            usual.symlink_to(cluster.file("app"))
+            usual.write_text(pathlib.Path(cluster.file("app")).read_text(), "utf-16", newline="\r\n")  # as on Windows
             self.call(*self.command(first), RAFTBUS_ENDPOINTS=endpoint,
                       XDG_CONFIG_HOME=cluster.directory)
             cluster.cli("keys", "revoke", "app")

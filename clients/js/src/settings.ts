@@ -43,7 +43,9 @@ export function readKey(path: string | undefined, endpoint: string): Key | undef
   const usual = [join(config, "keys", endpoint.replace("tcp://", "")), join(config, "key")];
   path ||= process.env.RAFTBUS_KEY || usual.find(existsSync);
   if (!path || path === "none") return undefined;
-  const lines = [...readFileSync(path, "utf8").matchAll(KEY_LINE)];
+  // Credentials are ASCII, so dropping the other bytes removes byte order marks and UTF-16.
+  const ascii = readFileSync(path).filter((byte) => byte > 0 && byte < 0x80);
+  const lines = [...Buffer.from(ascii).toString().matchAll(KEY_LINE)];
   const key = Object.fromEntries(lines.map(([, name, z85]) => [name, z85]));
   if (!key.server || !key.public || !key.secret) {
     throw new TypeError(`${path} needs the lines server, public and secret, each with a Z85 key`);

@@ -26,6 +26,11 @@ class Key:
     secret: bytes
 
 
+def _ascii_lines(content: bytes) -> bytes:
+    """Credentials are ASCII, so dropping the other bytes removes byte order marks and UTF-16."""
+    return re.sub(rb"[^\x01-\x7f]", b"", content).replace(b"\r", b"\n")
+
+
 def read_endpoints(given: Endpoints) -> list[str]:
     """ZeroMQ's form of each endpoint. A port alone belongs to the host before it."""
     if given is not None and not isinstance(given, str):
@@ -64,7 +69,7 @@ def read_key(path: KeyPath, endpoint: str) -> Key | None:
         path = next((file for file in usual if os.path.exists(file)), "none")
     if path == "none":
         return None
-    lines = dict(_KEY_LINE.findall(Path(path).read_bytes()))
+    lines = dict(_KEY_LINE.findall(_ascii_lines(Path(path).read_bytes())))
     if not lines.keys() >= {b"server", b"public", b"secret"}:
         raise ValueError(f"{path} needs the lines server, public and secret, each with a Z85 key")
     return Key(lines[b"server"], lines[b"public"], lines[b"secret"])
