@@ -32,7 +32,7 @@ std::optional<OptionFault> fault_in_timing(const RaftOptions& options) {
     if (options.storage_stall < timeout)
         return OptionFault{{"storage-stall"},
                            "must be at least the minimum election timeout",
-                           "a disk that is slow for a moment is no reason to change the leader"};
+                           "a shorter time would change the leader after every brief disk stall"};
     return std::nullopt;
 }
 
@@ -113,7 +113,7 @@ std::optional<OptionFault> fault_in(const GatewayOptions& options) {
         return OptionFault{
             {"value-bytes-max", "key-bytes-max"},
             "a value may have 15MiB, and with its key 15.5MiB: they must fit into one message",
-            "store large values elsewhere, and their names here"};
+            "store larger values elsewhere, and keep references to them in raftbus"};
     return std::nullopt;
 }
 

@@ -98,7 +98,8 @@ std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience)
         view.kind = member["kind"].text();
         view.peer = member["peer"].text();
         view.client = member["client"].text();
-        view.reason = view.client.empty() ? "the node's address is unknown" : "no answer";
+        view.reason =
+            view.client.empty() ? "the node's client address is not yet known" : "no answer";
         if (const auto fine = parse_reachable(view.client); !fine && !view.client.empty())
             view.reason = fine.error().message;  // an older release accepted it
         const auto asked = answers.find(view.client);

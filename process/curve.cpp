@@ -48,11 +48,13 @@ std::string public_key_of(const std::string& secret) {
 }
 
 Result<auth::ClientKey> read_client_key(const std::string& path) {
-    return read_keys(path, auth::parse_client_key, "an admin makes one with raftbus keys add");
+    return read_keys(path, auth::parse_client_key,
+                     "an admin can create a key file with raftbus keys add");
 }
 
 Result<auth::NodeKeyFile> read_node_keys(const std::string& path) {
-    auto keys = read_keys(path, auth::parse_node_keys, "raftbus keys init makes one for each node");
+    auto keys = read_keys(path, auth::parse_node_keys,
+                          "raftbus keys init creates a key file for each node");
     struct stat status = {};
     if (keys && ::stat(path.c_str(), &status) == 0 && (status.st_mode & (S_IRWXG | S_IRWXO)) != 0)
         return Error{"refused the key file " + path +

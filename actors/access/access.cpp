@@ -88,13 +88,15 @@ std::optional<std::string> GatewayAccess::over_limit(auth::Caller caller,
     if (std::exchange(its.granted, who.changed) != who.changed) its.requests = its.bytes = {};
     const auto too_fast = [&](std::uint64_t limit, const char* of) {
         return who.name + " is limited to " + std::to_string(limit) + of +
-               " a second at each node: slow down, or ask an admin for more (raftbus keys grant)";
+               " per second on each node: slow down, or ask an admin for more (raftbus keys grant)";
     };
     if (who.grant.rate && !its.requests.left(now)) return too_fast(who.grant.rate, " requests");
     if (who.grant.bytes_per_second && !its.bytes.left(now))
         return too_fast(who.grant.bytes_per_second, " bytes");
     if (!in_flight_.within_share(caller))
-        return who.name + " has its share of this node's requests in flight: send fewer at once";
+        return who.name +
+               " has reached the per-user limit of requests in flight on this node: send fewer at "
+               "once";
     its.requests.spend(1, who.grant.rate, now);
     charge(caller, frame.body->size());
     return std::nullopt;
@@ -118,8 +120,8 @@ void GatewayAccess::hold(const Arrival& arrival, auth::Caller caller, Moment dea
         !auth::within_fair_share(account(caller).held_bytes, held_bytes_, kHeldBytesMax) ||
         in_flight_.full(frame.route.view(), bytes))
         return refuse(arrival, {ErrorCode::busy,
-                                "too many requests wait until a majority has confirmed their "
-                                "keys: try again, or at another node"});
+                                "too many requests are waiting for a quorum to confirm their "
+                                "credentials: retry, or use another node"});
     frame.body = SharedBytes::copy(frame.body->view());  // it shares the memory of a whole burst
     const RequestKey key = in_flight_.add({.route = frame.route,
                                            .id = std::string(arrival.decoded.id),
@@ -152,11 +154,12 @@ std::optional<GatewayAccess::Released> GatewayAccess::release() {
 Failure GatewayAccess::expired(const InFlightRequest& request) const {
     if (!keys.founded())
         return {ErrorCode::no_leader,
-                "this node has no keyring yet: that takes a leader, and a release with keys on all "
-                "nodes; see raftbus status"};
+                "this node has no user list yet, which requires a leader and a release with "
+                "authentication on all nodes; see raftbus status"};
     const std::string why = refusal(request.caller);
     return {ErrorCode::no_leader,
-            "no majority has confirmed this node's keyring in time" +
+            "this node cannot authorize the request, because no quorum confirmed its user list "
+            "before the deadline" +
                 (why.empty() ? ": ask another node" : "; as far as the node knows, " + why)};
 }
 
@@ -166,13 +169,14 @@ Failure GatewayAccess::unauthorized(auth::Caller caller, std::string_view needs)
     Failure failure{.code = ErrorCode::unauthorized, .needs = std::string(needs)};
     if (needs.empty()) {
         failure.message =
-            honours(caller) ? "the key was not honoured at that time: try again" : refusal(caller);
+            honours(caller) ? "the credential was not valid when the request was applied: try again"
+                            : refusal(caller);
         failure.needs = "valid key";
         failure.time = context_.wall_time();
         if (caller && holder(caller).expires && failure.time >= holder(caller).expires)
             failure.reason = Incident::Reason::key_expired;
     } else {
-        failure.message = (caller ? holder(caller).name : "a client without a key") +
+        failure.message = (caller ? holder(caller).name : "a client without a credential") +
                           " lacks the permission \"" + failure.needs + "\"";
     }
     ++refused_;
@@ -182,7 +186,7 @@ Failure GatewayAccess::unauthorized(auth::Caller caller, std::string_view needs)
         its.lines.spend(kSecondsPerLine, 1, context_.now());
         context_.log(LogLevel::warning,
                      "refused a request (" + std::to_string(std::exchange(its.unlogged, 0)) +
-                         " since the last line about this name): " + failure.message);
+                         " since the last message about this user): " + failure.message);
     }
     return failure;
 }

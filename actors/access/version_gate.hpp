@@ -36,13 +36,13 @@ public:
     // Why a request that needs this version of the cluster is refused; nullopt if it is not.
     std::optional<std::string> refusal(std::uint64_t needed) const {
         if (needed <= cluster_) return std::nullopt;
-        const std::string what = "the cluster speaks version " + std::to_string(cluster_) +
-                                 ", and this needs " + std::to_string(needed);
+        const std::string what = "the cluster version is " + std::to_string(cluster_) +
+                                 ", but this request needs version " + std::to_string(needed);
         for (const auto& [node, versions] : known_)
             if (versions.newest < needed)
                 return what + ": node " + std::to_string(node.value) + " knows " +
                        to_text(versions) + "; upgrade it";
-        return what + ": some member may be of an older release, or is not connected; upgrade all";
+        return what + ": a member runs an older release or is disconnected; upgrade all nodes";
     }
 
 private:

@@ -12,13 +12,12 @@ constexpr std::size_t kReservedMax = 64 << 10;
 }
 
 client::Failure state_damaged(const std::string& what) {
-    return {
-        .code = client::ErrorCode::damaged,
-        .message =
-            "part of this node's state cannot be read, so this node serves nothing from it: send "
-            "the request to another node (if all nodes say this, restore a backup; " +
-            (what.empty() ? "this node's log says what is damaged" : what) + ")",
-        .reason = Incident::Reason::state_wrong};
+    return {.code = client::ErrorCode::damaged,
+            .message =
+                "this node's state is damaged, so the node serves no data: send the request to "
+                "another node (if all nodes are damaged, restore a backup; " +
+                (what.empty() ? "the server log describes the damage" : what) + ")",
+            .reason = Incident::Reason::state_wrong};
 }
 
 void Replies::refuse(const SharedBytes& route, std::string_view id,

@@ -57,7 +57,7 @@ void Election::on_timer(TimerId timer) {
 void Election::on_election_timeout() {
     election_timeout_.start(draw_timeout());
     maybe_log_leaderless();
-    if (is<Candidate>()) become_follower("the campaign got no majority");
+    if (is<Candidate>()) become_follower("the election did not reach a quorum");
     enqueue(StartPreVote{});
 }
 
@@ -74,22 +74,24 @@ void Election::start_pre_vote(const LogStatus& status) {
     const bool heard = leader_is_heard(status);
     if (!may_campaign() || status.removed || status.forgetful || !is_bound(status)) {
         if (!heard) set_leader(NodeId());  // clients need not wait for it
-        return do_not_campaign(status.removed ? "it was removed from the cluster"
-                               : status.forgetful || !is_bound(status)
-                                   ? "its data is new, or being rebuilt"
-                                   : "it is not a voter");
+        return do_not_campaign(
+            status.removed ? "it was removed from the cluster"
+            : status.forgetful || !is_bound(status)
+                ? "it is waiting for its peers, because its data is new or being rebuilt"
+                : "it is not a voter");
     }
-    if (!status.storage_answers) return do_not_campaign("its disk does not answer");
+    if (!status.storage_answers) return do_not_campaign("its disk is not responding");
     if (status.diverged && !leaderless_.may_campaign_damaged(heard)) {
         if (!heard) set_leader(NodeId());
         return do_not_campaign("its state is damaged, or differs from that of the others");
     }
-    if (heard) return campaign_failed("a leader was heard a moment ago");
+    if (heard) return campaign_failed("a leader was recently in contact");
     if (leader_) {
         context_.report(
             LogLevel::warning,
             {Incident::leader_silent, term(), leader_, status.since_leader.value_or(Duration())},
-            "leader " + to_text(leader_) + " of " + term_text(term()) + " is no longer heard");
+            "leader " + to_text(leader_) + " of " + term_text(term()) +
+                " has stopped sending heartbeats");
         changes_.lost(LeaderLoss::silent);
         set_leader(NodeId());
     }
@@ -120,7 +122,8 @@ void Election::on(const PreVoteReply& reply, const Envelope& envelope) {
     if (!candidate || reply.term != term().next()) return;  // to an earlier pre-vote
     candidate->tally.count(envelope.from.node, reply.granted, reply.disk);
     if (candidate->tally.won()) return enqueue(StartElection{});
-    if (candidate->tally.lost()) campaign_failed("most peers hear a leader or hold a longer log");
+    if (candidate->tally.lost())
+        campaign_failed("most peers still have a leader, or have a newer log");
 }
 
 // Raft §5.2. The fence was of the next term, so this node has just entered it.
@@ -135,10 +138,11 @@ void Election::start_election(const StartElection& task, const LogStatus& status
     if (task.forced) changes_.lost(LeaderLoss::handover);
     transfer_timeout_.stop();
     election_timeout_.start(draw_timeout());
-    context_.report(
-        LogLevel::info, {task.forced ? Incident::campaigns_at_once : Incident::campaigns, term()},
-        "candidate in " + term_text(term()) +
-            (task.forced ? ": leadership was asked for" : ": a majority would vote for it"));
+    context_.report(LogLevel::info,
+                    {task.forced ? Incident::campaigns_at_once : Incident::campaigns, term()},
+                    "candidate in " + term_text(term()) +
+                        (task.forced ? ": a leadership transfer or an election was requested"
+                                     : ": won the pre-vote"));
     save(task);  // then request_votes()
 }
 
@@ -184,7 +188,7 @@ void Election::on(const RequestVoteReply& reply, const Envelope& envelope) {
     candidate->tally.count(envelope.from.node, reply.granted, reply.disk);
     if (candidate->tally.won()) return become_leader();
     if (candidate->tally.lost())
-        campaign_failed("most peers voted for another or hold a longer log");
+        campaign_failed("most peers voted for another candidate, or have a newer log");
 }
 
 void Election::become_leader() {
@@ -222,9 +226,9 @@ void Election::do_not_campaign(std::string_view why) {
 }
 
 void Election::wait_for_lease(Duration remaining) {
-    leaderless_.not_asking("it waits until a lease that it promised has ended");
+    leaderless_.not_asking("it is waiting for the leader lease to end");
     context_.note({Incident::lease_awaited, term(), NodeId(), remaining}, {});
-    become_follower("a leader was promised more time");
+    become_follower("the leader lease has not ended");
     election_timeout_.start(remaining + draw_timeout());
 }
 
@@ -240,7 +244,7 @@ void Election::enqueue(Task task) {
     const Term wanted = fence_for(task, term()).term;
     if (wanted > kTermMax)
         return context_.log(LogLevel::error, "dropped a message of " + term_text(wanted) +
-                                                 ": no cluster gets that far");
+                                                 ": the term is implausibly high");
     if (const Term next = limit_term_jump(wanted, term()); next < wanted) task = StepDown{next};
     waiting_.add(std::move(task));
     begin_next();
@@ -286,7 +290,7 @@ void Election::on(const Fenced& fenced, const Envelope&) {
 
 void Election::enter_term(Term term) {
     hard_state_ = {term, NodeId()};
-    become_follower("a newer term, " + std::to_string(term.value));
+    become_follower("saw the newer term " + std::to_string(term.value));
     set_leader(NodeId());
 }
 
@@ -359,7 +363,7 @@ void Election::on(const LeaderHeard& heard, const Envelope&) {
     CHECK(heard.term <= term(), "the replicator works only in terms that were saved");
     if (heard.term != term()) return;  // the fence has moved on since
     if (is<Leader>()) {                // sent before this node won the term
-        context_.log(LogLevel::error, to_text(heard.leader) + " spoke as if it led " +
+        context_.log(LogLevel::error, to_text(heard.leader) + " claimed to be the leader of " +
                                           term_text(heard.term) + ", which this node leads");
         return;
     }
@@ -379,7 +383,7 @@ void Election::on(const QuorumLost& lost, const Envelope&) {
     changes_.lost(LeaderLoss::no_quorum);
     context_.report(LogLevel::warning,
                     {Incident::quorum_lost, term(), self_, options_.election_timeout_min},
-                    "no majority was heard for an election timeout: stepping down");
+                    "no quorum has responded for an election timeout: stepping down");
     enqueue(StepDown{lost.term});
 }
 

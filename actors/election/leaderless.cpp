@@ -19,7 +19,7 @@ Leaderless::Leaderless(const RaftOptions& options)
 
 std::optional<std::string> Leaderless::line(Moment now, const View& view) {
     if (!reminder_.due(now)) return std::nullopt;
-    std::string text = "no leader has been heard for " + lasting_text(reminder_.lasted(now)) +
+    std::string text = "no contact with a leader for " + lasting_text(reminder_.lasted(now)) +
                        "; this node is in term " + std::to_string(view.term.value);
     if (!why_not_.empty()) text += " and does not campaign: " + why_not_;
     std::size_t within_reach = 1;
@@ -42,7 +42,7 @@ std::string Leaderless::said_by(NodeId voter, const View& view) const {
     if (answer.granted) return "would vote for this node";
     if (answer.current > view.term)
         return "refuses, its term " + std::to_string(answer.current.value) + " is newer";
-    return "refuses, it hears a leader or its log is ahead of this node's";
+    return "refuses, because it has a leader or a newer log";
 }
 
 }  // namespace raftbus

@@ -47,9 +47,8 @@ Failure not_served(const StateJudged& judged) {
     return {
         .code = ErrorCode::busy,
         .message =
-            "this node's state differs from the other nodes', so this node serves nothing from it: "
-            "send the request to another node (this node's log says more; raftbus repair --force "
-            "rebuilds the state)",
+            "this node's state has diverged, so the node serves no data: send the request to "
+            "another node (the server log has details; raftbus repair --force rebuilds the state)",
         .reason = Incident::Reason::state_wrong};
 }
 
@@ -322,7 +321,8 @@ Failure Gateway::expired(RequestKey key, const InFlightRequest& request) {
         return {ErrorCode::timeout, "the state is not flushed yet: the flush continues", {}};
     if (request.op == Op::backup)
         return {ErrorCode::timeout, "the backup is not ready yet: allow it more time", {}};
-    return {ErrorCode::timeout, "this node's own actors did not answer in time", {}};
+    return {
+        ErrorCode::timeout, "the request timed out inside this node, which may be overloaded", {}};
 }
 
 void Gateway::restart_deadlines() {

@@ -63,9 +63,9 @@ void Gateway::on(const KeyringChanged& changed, const Envelope&) {
         if (!access_->honours(caller))
             replies_.give(key, access_->unauthorized(caller, {}));
         else if (!auth::shows_as_much(access_->holder(caller).grant, before.holder(caller).grant))
-            replies_.give(key,
-                          client::Failure{client::ErrorCode::busy,
-                                          "the name's permissions have just changed: ask again"});
+            replies_.give(key, client::Failure{
+                                   client::ErrorCode::busy,
+                                   "the user's permissions have just changed: retry the request"});
     }
     check_watches();
     watches_.end_if([&](const GatewayWatches::Named& watch) -> std::optional<client::Failure> {
@@ -92,9 +92,9 @@ void Gateway::check_watches() {
 // Clients of a plain port pass no gate, and may do everything but this.
 client::Failure Gateway::keyless() {
     if (access_) return access_->unauthorized({}, "role admin");
-    return {
-        client::ErrorCode::unsupported,
-        "this node runs without keys: raftbus keys init makes them (docs/operations/security.md)"};
+    return {client::ErrorCode::unsupported,
+            "this node runs without authentication: create key files with raftbus keys init "
+            "(docs/operations/security.md)"};
 }
 
 void Gateway::list_keys(RequestKey key, const Author& by) {

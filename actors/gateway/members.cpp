@@ -75,7 +75,7 @@ void GatewayMembers::add(RequestKey key, MemberChange wanted, std::string_view b
     if (wanted_.size() >= kChangesMax)
         return replies_.give(
             key, Failure{ErrorCode::busy,
-                         "64 changes of the members are waiting at this node: try again later"});
+                         "64 membership changes are waiting at this node: try again later"});
     wanted_.push_back({.key = key, .change = std::move(wanted), .by = std::string(by)});
     ask(wanted_.back());
     if (!retry_.running()) retry_.start(kChangeAgainAfter);
@@ -178,7 +178,7 @@ void GatewayMembers::on_timer(TimerId id) {
 
 Failure GatewayMembers::unknown(const std::string& why) const {
     return {ErrorCode::timeout,
-            "it is not known whether the change was made: see MEMBERS" +
+            "the outcome of the change is unknown: check raftbus members" +
                 (why.empty() ? why : "; " + why),
             {}};
 }
@@ -191,7 +191,9 @@ Failure GatewayMembers::expired(RequestKey key) {
     wanted_.erase(found);
     if (wanted.asked || wanted.may_happen) return unknown(wanted.obstacle);
     if (!wanted.obstacle.empty()) return {ErrorCode::busy, wanted.obstacle, {}};
-    return {ErrorCode::no_leader, "no leader took the change in time: nothing was changed", {}};
+    return {ErrorCode::no_leader,
+            "no leader accepted the change before its deadline: nothing was changed",
+            {}};
 }
 
 void GatewayMembers::prune() {

@@ -37,10 +37,11 @@ client::Failure out_of_reach(const OutOfReach& reach) {
                            text(reach.newest),
                 .told = reach.newest};
     return {.code = ErrorCode::compacted,
-            .message = "revision " + text(reach.asked) + " is no longer kept here; the oldest is " +
+            .message = "revision " + text(reach.asked) +
+                       " has been compacted; the oldest available revision is " +
                        text(reach.first) +
-                       (reach.history ? ": read a later one, or keep a longer history"
-                                      : ": read without 'at', or keep a history") +
+                       (reach.history ? ": read a later revision, or configure a longer history"
+                                      : ": enable history to read earlier revisions") +
                        " (raftbus config set history 1h)",
             .first = reach.first};
 }
@@ -418,18 +419,18 @@ void GatewayReads::prune(std::vector<RequestKey>& reads, std::vector<Query>& que
 client::Failure GatewayReads::expired(bool local) {
     if (local && leader_.leader)
         return {ErrorCode::timeout,
-                "no answer in time: after a restart this node first has to restore the state that "
-                "it may have shown before; a read changes nothing: send it again",
+                "the read timed out, because this node is still catching up after a restart; the "
+                "read is safe to retry",
                 {}};
     if (local)
         return {ErrorCode::no_leader,
-                "this node was restarted, and cannot restore the state that it may have shown "
-                "before: only a leader can tell it how much of its log is committed, and none is "
-                "known; make sure that a majority of the nodes is running, or ask another node",
+                "this node has restarted, and serves no reads until it has contacted a leader; "
+                "start a quorum of the nodes, or use another node",
                 {}};
     ++expired_;
-    if (!leader_.leader) return {ErrorCode::no_leader, "no leader known in time", {}};
-    return {ErrorCode::timeout, "no answer in time; a read changes nothing: send it again", {}};
+    if (!leader_.leader)
+        return {ErrorCode::no_leader, "no leader was available before the deadline", {}};
+    return {ErrorCode::timeout, "the read timed out, and is safe to retry", {}};
 }
 
 }  // namespace raftbus

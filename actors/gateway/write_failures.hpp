@@ -30,8 +30,9 @@ inline Failure not_executed(ErrorCode code, std::string message) {
 
 // The deadline has passed, and no proposal of the write can be in the log.
 inline Failure not_taken() {
-    return not_executed(ErrorCode::no_leader,
-                        "no leader took the write in time: it was not executed");
+    return not_executed(
+        ErrorCode::no_leader,
+        "no leader accepted the write before its deadline, so the write was not executed");
 }
 
 // The deadline has passed while the write waited for expensive writes to be applied.
@@ -50,7 +51,7 @@ inline std::optional<Failure> refused(Refusal why) {
         case Refusal::body_missing:
             return std::nullopt;
         case Refusal::busy:
-            return not_executed(ErrorCode::busy, "too much is waiting to be committed");
+            return not_executed(ErrorCode::busy, "too many writes are waiting to be committed");
         case Refusal::no_space:
             return not_executed(ErrorCode::no_space,
                                 "no disk space for the write: reads still work; delete keys or "
@@ -90,8 +91,9 @@ inline Failure describe(const Obstructed& refusal) {
     const auto quota = [&](const char* unit) {
         return not_executed(ErrorCode::quota_exceeded,
                             "the quota on " + (refusal.subject.empty() ? "all keys" : subject) +
-                                " allows " + limit + unit + ", and this write would make " +
-                                wanted + ": delete keys there, or raise the quota (raftbus quota)");
+                                " allows " + limit + unit +
+                                ", and this write would increase the usage to " + wanted +
+                                ": delete keys there, or raise the quota (raftbus quota)");
     };
     switch (refusal.by) {
         case Obstacle::lease_expired:
@@ -104,9 +106,10 @@ inline Failure describe(const Obstructed& refusal) {
         case Obstacle::quota_bytes:
             return quota(" bytes");
         case Obstacle::not_a_number:
-            return not_executed(ErrorCode::bad_request, "the value of " + subject +
-                                                            " is not a decimal number of 64 bits: "
-                                                            "SET the key to a number first");
+            return not_executed(ErrorCode::bad_request,
+                                "the value of " + subject +
+                                    " is not a decimal integer that fits into 64 bits: SET the key "
+                                    "to a number first");
         case Obstacle::number_overflow:
             return not_executed(ErrorCode::bad_request,
                                 "the value of " + subject +
@@ -144,7 +147,7 @@ inline Failure describe(const Obstructed& refusal) {
                                     " keys besides its largest range: use fewer "
                                     "or narrower ranges");
     }
-    return not_executed(ErrorCode::bad_request, "the write cannot be carried out");
+    return not_executed(ErrorCode::bad_request, "the write cannot be executed");
 }
 
 inline Failure not_done(const Obstructed& refusal) {
@@ -158,7 +161,7 @@ inline Failure not_done(const SessionExpired&, const Incarnation& incarnation) {
     const std::string why = told(incarnation);
     return not_executed(
         ErrorCode::session_expired,
-        "the session is not known, or no longer: open another one" +
+        "the session has expired or never existed: open a new session" +
             (why.empty() ? why : "; " + why + ", which ended all earlier sessions"));
 }
 
@@ -170,8 +173,9 @@ inline Failure maybe_executed(ErrorCode code, std::string message) {
 
 // The deadline has passed, and a proposal of the write may be in the log.
 inline Failure maybe_committed() {
-    return maybe_executed(ErrorCode::timeout,
-                          "not known to be committed in time: it may still happen");
+    return maybe_executed(
+        ErrorCode::timeout,
+        "the write was not confirmed before its deadline, and may still take effect");
 }
 
 // This node installed a snapshot in place of the entry that the write may be in.
@@ -184,14 +188,14 @@ inline Failure outcome_skipped() {
 // Applied, but the deadline has passed before the reply's turn came.
 inline Failure reply_late() {
     return maybe_executed(ErrorCode::timeout,
-                          "the write was carried out, but its reply waited too long for others to "
-                          "be sent: read to find out the outcome");
+                          "the write was executed, but its reply was dropped because other replies "
+                          "delayed it: read the key to learn the outcome");
 }
 
 // A transaction was applied, but there was no room for its reply.
 inline Failure reply_dropped(const std::string& why) {
     return maybe_executed(ErrorCode::busy,
-                          "the transaction was carried out, but its reply was dropped: " + why +
+                          "the transaction was executed, but its reply was dropped: " + why +
                               "; read what you need, and send fewer transactions at once");
 }
 

@@ -327,7 +327,7 @@ void Leader::on(const HeartbeatReply& reply, NodeId from) {
     if (reply.state_wanted) snapshots_.begin_repair(from, reply.state_wanted);
     if (reply.matched > peer.match()) acknowledged(from, peer, reply.matched);
     if (peer.answered(reply.round, reply.last)) {
-        context_.log(LogLevel::debug, "something was lost on the way to " + to_text(from));
+        context_.log(LogLevel::debug, "resending lost messages to " + to_text(from));
         peer.probe_from_match();
     }
 }

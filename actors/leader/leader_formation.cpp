@@ -47,11 +47,12 @@ void Leader::begin_anew(NodeId node, PeerProgress& peer) {
 // A follower keeps what it has acknowledged in a term. If it lacks some of that, it was given an
 // older copy of its data, or its disk has lost writes. It counts once it has acknowledged it again.
 void Leader::lacks_acknowledged(NodeId node, PeerProgress& peer) {
-    context_.log(LogLevel::error,
-                 to_text(node) + " lacks entries that it had acknowledged, up to " +
-                     std::to_string(peer.match().value) +
-                     ": its data directory is an older copy, or its disk has lost writes. It gets "
-                     "them again; to be safe, stop it and run raftbus repair on its directory");
+    context_.log(LogLevel::error, to_text(node) +
+                                      " lacks entries that it had acknowledged, up to " +
+                                      std::to_string(peer.match().value) +
+                                      ": its data directory is an older copy, or its disk has lost "
+                                      "writes. The leader resends the entries; to be safe, stop "
+                                      "that node and run raftbus repair on its directory");
     begin_anew(node, peer);
 }
 
@@ -100,7 +101,7 @@ void Leader::continue_forming() {
         if (const Configuration more = formation.bound(now); more != now)
             append_configuration(more);
     } else if (const auto first = formation.first(now)) {
-        context_.log(LogLevel::info, "a cluster is formed: its id is " + id_text(first->cluster));
+        context_.log(LogLevel::info, "the cluster has formed with ID " + id_text(first->cluster));
         append_configuration(*first);
     }
 }
@@ -133,10 +134,11 @@ void Leader::complete_configuration() {
     if (!raised && !incomplete(now)) return;
     const Configuration next = formation().next(raised.value_or(now));
     if (raised)
-        context_.log(LogLevel::info, "all members know version " + std::to_string(next.version) +
-                                         ": the cluster speaks it from now on");
+        context_.log(LogLevel::info, "all members support cluster version " +
+                                         std::to_string(next.version) +
+                                         ": switching to that version");
     if (next.cluster != now.cluster)
-        context_.log(LogLevel::info, "the cluster gets an id: " + id_text(next.cluster));
+        context_.log(LogLevel::info, "assigning the cluster ID " + id_text(next.cluster));
     append_configuration(next);
 }
 

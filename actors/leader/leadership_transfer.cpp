@@ -31,7 +31,8 @@ void LeadershipTransfer::begin(NodeId wanted, const View& view) {
     CHECK(target != context_.self().node, "a leader is not one of its peers");
     if (!peer->second.counts(target, in_force())) return;  // it could not be elected
     if (view.digests.differs(target)) {
-        context_.log(LogLevel::warning, to_text(target) + " is not fit to lead: its state differs");
+        context_.log(LogLevel::warning,
+                     to_text(target) + " cannot lead, because its state has diverged");
         return;
     }
     if (transfer_ && transfer_->target == target) return;
@@ -98,7 +99,7 @@ void LeadershipTransfer::yield_if_disk_fails(const View& view) {
     }
     if (transfer_ || view.peers.empty() || disk_backoff_.pausing(context_.now())) return;
     const std::string_view why =
-        stalled ? "this node's disk does not answer" : "this node's disk is full";
+        stalled ? "this node's disk is not responding" : "this node's disk is full";
     if (!std::exchange(disk_logged_, true)) context_.log(LogLevel::warning, why);
     const NodeId successor = best_successor(view);
     if (!successor || (!stalled && view.peers.at(successor).match() <= log_.durable())) return;

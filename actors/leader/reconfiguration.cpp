@@ -36,7 +36,7 @@ std::optional<Configuration> Reconfiguration::on(const ChangeMembers& ask, const
         return refused(Refusal::invalid, "only the node itself can say that it has moved");
     const bool may_begin = settled(view.no_op) && !now.joint();
     if (!may_begin && !under_way(ask.wanted))
-        return refused(Refusal::busy, "another change of the members is in progress");
+        return refused(Refusal::busy, "another membership change is in progress");
     if (waiting_.size() >= kWaitingMax) {  // the client of the oldest is most likely gone
         refuse(waiting_.front(), Refusal::busy, "too many changes are waiting");
         waiting_.erase(waiting_.begin());
@@ -166,7 +166,7 @@ std::string Reconfiguration::unable_to_vote(const Configuration& configuration,
     });
     if ((voters.size() - unable.size()) * 2 > voters.size()) return {};
     return "no majority of the new voters, " + list_of(voters) +
-           ", could vote yet: this leader waits for " + list_of(unable) + " to take its log";
+           ", could vote yet: this leader waits for " + list_of(unable) + " to replicate the log";
 }
 
 }  // namespace raftbus

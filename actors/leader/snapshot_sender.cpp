@@ -30,7 +30,7 @@ void SnapshotSender::begin(NodeId peer, LogIndex at_least) {
     if (sending_to(peer)) return;
     add(peer, at_least, Purpose::catch_up);
     context_.report(LogLevel::info, {Incident::snapshot_begun, term_, peer},
-                    to_text(peer) + " needs entries that are compacted away: it gets a snapshot");
+                    to_text(peer) + " needs compacted entries: sending a snapshot");
 }
 
 void SnapshotSender::begin_repair(NodeId peer, LogIndex at_least) {
@@ -38,7 +38,7 @@ void SnapshotSender::begin_repair(NodeId peer, LogIndex at_least) {
     if (feeds_.contains(peer)) return;
     add(peer, at_least, Purpose::repair);
     context_.log(LogLevel::warning,
-                 "the state of " + to_text(peer) + " is damaged: it gets a snapshot");
+                 "the state of " + to_text(peer) + " is damaged: sending a snapshot");
 }
 
 void SnapshotSender::relieve_if_stuck(NodeId node, const PeerProgress& peer, LogIndex commit) {
@@ -47,8 +47,8 @@ void SnapshotSender::relieve_if_stuck(NodeId node, const PeerProgress& peer, Log
     const Duration stuck = context_.now() - peer.advanced.value_or(leads_since_);
     if (!peer.connected || tried || stuck < kStuckWithoutRoomAfter || feeds_.contains(node)) return;
     add(node, commit, Purpose::relief);
-    context_.log(LogLevel::warning,
-                 "the log of " + to_text(node) + " has no room for entries: it gets a snapshot");
+    context_.log(LogLevel::warning, "the log of " + to_text(node) +
+                                        " has no disk space for entries: sending a snapshot");
 }
 
 void SnapshotSender::end_relief(NodeId peer) {

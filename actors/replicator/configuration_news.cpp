@@ -43,7 +43,7 @@ void ConfigurationNews::tell_gateway() {
                               removed_ || committed.was_removed(context_.self().node)};
     if (gateway_told_ == news) return;
     if (gateway_told_.version != news.version)
-        context_.log(LogLevel::info, "the cluster speaks version " + std::to_string(news.version));
+        context_.log(LogLevel::info, "the cluster version is " + std::to_string(news.version));
     gateway_told_ = news;
     context_.tell(ActorName::gateway, news);
 }

@@ -124,16 +124,17 @@ void RaftLog::on(const AppendRefused& refused) {
     unsent_from_ = std::min(unsent_from_, *from);
     if (std::exchange(out_of_space_, true)) return;
     context_.report(LogLevel::error, {Incident::log_full},
-                    "no room on the disk for the log: writes are refused until there is some");
+                    "no disk space for the Raft log: writes are refused until space is freed");
     make_room();
 }
 
 void RaftLog::on(const LogRoom& room) {
     if (std::exchange(room_, room).nearly_full == room.nearly_full) return;
     if (!room.nearly_full)
-        return context_.log(LogLevel::info, "the disk has room for another log segment again");
+        return context_.log(LogLevel::info,
+                            "disk space for another log segment is available again");
     context_.report(LogLevel::warning, {Incident::log_full},
-                    "no room on the disk for another log segment: free some, or delete keys");
+                    "no disk space for another log segment: free some space, or delete keys");
     make_room();
 }
 
@@ -159,7 +160,7 @@ void RaftLog::retry_after_refusal() {
 void RaftLog::write_what_was_refused() {
     if (unsent_from_ <= last().index) return send_unsent(retry_bytes_);
     out_of_space_ = false;
-    context_.log(LogLevel::info, "there is room on the disk for the log again");
+    context_.log(LogLevel::info, "disk space for the Raft log is available again");
 }
 
 void RaftLog::commit_to(LogIndex index) {

@@ -44,8 +44,8 @@ void Replicator::on(const KeptOut& told, const Envelope&) {
     newcomer_.kept_out();
     context_.log(LogLevel::error,
                  "this node's data directory is new, and " + to_text(told.by) +
-                     " knows another one for this node, so it takes no part. Put the old "
-                     "directory back, or stop the node and run raftbus repair");
+                     " has a different directory on record, so this node stays inactive. Restore "
+                     "the original directory, or stop the node and run raftbus repair");
 }
 
 }  // namespace raftbus

@@ -31,8 +31,8 @@ public:
             context_.log(LogLevel::error, "dropped a damaged piece of a snapshot");
         } else if (!store(piece)) {
             complain(
-                "no room on the disk for the snapshot that is being received: this node stays "
-                "behind until keys are deleted, or space is freed here");
+                "no disk space for the snapshot that is being received: this node stays behind "
+                "until keys are deleted, or space is freed here");
             drop();
             return {piece.snapshot, 0, /*declined=*/true};
         }

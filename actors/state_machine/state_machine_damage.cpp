@@ -67,10 +67,9 @@ void StateMachine::tell_judged() {
         context_.report(
             LogLevel::error, {Incident::state_wrong},
             damage_->what +
-                ". This node answers nothing from its state, and asks the leader for a "
-                "sound one: you only need to check its disk. If raftbus status shows no "
-                "node with a sound state, keep all directories and restore the last "
-                "backup into a new cluster (raftbus restore)");
+                ". This node serves no data until it has received an intact state from the leader; "
+                "check its disk. If raftbus status shows no node with an intact state, keep all "
+                "directories and restore the last backup into a new cluster (raftbus restore)");
     else if (diverged)
         context_.report(
             LogLevel::error, {Incident::state_wrong},
@@ -81,7 +80,7 @@ void StateMachine::tell_judged() {
                 ". It no longer serves clients: stop it and run raftbus repair --force, "
                 "so that it gets its state from the others again");
     else
-        context_.log(LogLevel::info, "the state of this node is sound again");
+        context_.log(LogLevel::info, "the state of this node is intact again");
     for (const ActorName actor : {ActorName::replicator, ActorName::gateway})
         context_.tell(actor, StateJudged{diverged, damage_});
 }

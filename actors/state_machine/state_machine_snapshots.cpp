@@ -65,7 +65,7 @@ void StateMachine::flushed() {
     if (damage_) return;
     if (!written) return put_off_flush();
     if (std::exchange(flush_put_off_, false))
-        context_.log(LogLevel::info, "there is room on the disk for the state again");
+        context_.log(LogLevel::info, "disk space for the state is available again");
     context_.log(LogLevel::debug, "the state is flushed up to " + to_text(state_.flushed()));
     backups_.flushed();
     collector_.look_again();
@@ -79,8 +79,8 @@ void StateMachine::put_off_flush() {
     flush_again_.start(kFlushAgainAfter);
     if (std::exchange(flush_put_off_, true)) return;
     context_.log(LogLevel::error,
-                 "no room on the disk for the state, or too many files are open (ulimit -n): "
-                 "it stays in memory");
+                 "cannot flush the state, because the disk is full or too many files are open "
+                 "(ulimit -n): the changes stay in memory");
 }
 
 // The state that had no room has been replaced. Requests for its flush get one of the new state.

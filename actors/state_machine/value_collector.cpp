@@ -67,11 +67,11 @@ void ValueCollector::end_round() {
     if (!copied) pause_.start(kCollectorTick);
     if (!damage_.empty() || std::exchange(room_, copied) == copied) return;
     if (copied)
-        context_.log(LogLevel::info, "there is room on the disk for collecting garbage again");
+        context_.log(LogLevel::info, "disk space for garbage collection is available again");
     else
         context_.log(LogLevel::error,
-                     "no room on the disk for collecting garbage: free a few megabytes, so that "
-                     "this node can free more");
+                     "no disk space for garbage collection: free a few megabytes, so that this "
+                     "node can free more");
 }
 
 }  // namespace raftbus

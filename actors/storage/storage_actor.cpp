@@ -164,8 +164,8 @@ void StorageActor::await_room_for_saves() {
     CHECK(!waiting_saves_.empty(), "one of them found no room");
     if (!std::exchange(saves_refused_, true))
         context_.log(LogLevel::error,
-                     "no room on the disk for term and vote: this node takes no part in elections "
-                     "until there is");
+                     "no disk space for the term and vote: this node cannot take part in elections "
+                     "until space is freed");
     if (!retry_timer_.running()) retry_timer_.start(kRetryAfter);
 }
 
@@ -249,11 +249,11 @@ void StorageActor::note_room(bool room) {
     if (room == room_) return;
     room_ = room;
     if (room)
-        context_.log(LogLevel::info, "there is room on the disk again: the log takes writes");
+        context_.log(LogLevel::info, "disk space is available again: the Raft log accepts writes");
     else
-        context_.log(
-            LogLevel::error,
-            "no room on the disk for another log segment: the log takes no writes until there is");
+        context_.log(LogLevel::error,
+                     "no disk space for another log segment: the Raft log accepts no writes until "
+                     "space is freed");
 }
 
 // Nobody says when there is room again, so it keeps looking.

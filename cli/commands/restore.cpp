@@ -86,7 +86,7 @@ Exit run_restore(Session& session) {
     if (options.on("volumes")) return begin_after_volumes(session);
     if (options.words.empty())
         throw Failure(Exit::refused, "FILE is missing",
-                      "name the backup, for example: raftbus restore monday.rbb");
+                      "pass a backup file, for example: raftbus restore monday.rbb");
     const StateCopy copy = StateCopy::unpacked(session, options.words[0]);
     const auto plan = moving::RestorePlan::checked(session, copy.view());
     keys::revoke_as_in(copy.counts().keyring, session);
@@ -122,7 +122,8 @@ std::vector<OptionSpec> restore_options() {
                  "their keys get a time to live"},
         {.name = "above",
          .value = "REVISION",
-         .help = "also continue above this revision, such as the highest fencing token in use"},
+         .help =
+             "make new revisions greater than this one, such as the highest fencing token in use"},
         moving::kKeepRevisions,
         {.name = "volumes",
          .value = "",

@@ -38,7 +38,7 @@ std::optional<WallTime> moment_from(const Options& options, std::string_view nam
     const auto us =
         rest.empty() ? 0 : number_from((std::string(rest.substr(1)) + "000000").substr(0, 6));
     if (!us || (!rest.empty() && (!rest.starts_with('.') || rest.size() > 7)))
-        refuse(options.find(name)->where, text, "is not a moment",
+        refuse(options.find(name)->where, text, "is not a date and time",
                "write '2026-12-25 14:02:11' for local time, or 2026-12-25T14:02:11.048Z");
     return WallTime((utc ? ::timegm(&date) : std::mktime(&date)) * 1'000'000 +
                     static_cast<std::int64_t>(*us));
@@ -123,13 +123,12 @@ void StateCopy::open_view(const Options& options) {
     const bool archive = options.given("archive");
     if (at && until)
         throw Failure(Exit::refused, "--at and --until cannot be used together",
-                      "name either a revision or a moment");
+                      "pass either a revision or a time");
     if (until && !archive)
         throw Failure(Exit::refused, "--until needs --archive",
                       "only the archive of a node records when keys were changed");
     if (until && *until < made())
-        throw Failure(Exit::refused, "the backup was made after that moment",
-                      "use an older backup");
+        throw Failure(Exit::refused, "the backup was made after that time", "use an older backup");
     if (!at && head_.at && !archive) at = head_.at;
     if (at > head_.revision && !archive)
         throw Failure(

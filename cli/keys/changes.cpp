@@ -75,8 +75,8 @@ void send(Session& session, const Value::Map& request) {
     try {
         const Reply reply = session.client->call(request, Effect::writes);
         session.output.note(
-            fmt::format("{} {}: in force from revision {}", asked["action"].text(),
-                        asked["name"].text().empty() ? "all other names" : asked["name"].text(),
+            fmt::format("{} {}: effective from revision {}", asked["action"].text(),
+                        asked["name"].text().empty() ? "all other users" : asked["name"].text(),
                         succeeded(reply).body["revision"].number()));
     } catch (Failure& failure) {
         if (failure.exit == Exit::unknown)

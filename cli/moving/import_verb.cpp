@@ -86,7 +86,7 @@ void begin_notes(const Session& session, Lanes& lanes) {
         session.output.note(
             fmt::format("warning: this import cannot be resumed, because {} under {}; --notes "
                         "names another prefix",
-                        too_long ? "the cluster's limits are too low for its notes"
+                        too_long ? "the cluster's limits are too low for the progress records"
                                  : "this client may not write",
                         prefix));
     }
@@ -208,7 +208,7 @@ std::vector<OptionSpec> import_options() {
         kKeepRevisions,
         {.name = "tmp",
          .value = "DIR",
-         .help = "directory for the keys while the command runs (default TMPDIR, or /tmp)"}};
+         .help = "directory for temporary files (default TMPDIR, or /tmp)"}};
 }
 
 }  // namespace
@@ -231,13 +231,13 @@ Verb import_verb() {
             "the input is stdin.\n\n"
             "Keys get new revisions. If the input has revisions, the command first raises those of "
             "the cluster above them, so that fencing tokens and sequence keys keep increasing. "
-            "That needs the key of an admin.\n\n"
+            "This step requires an admin credential.\n\n"
             "If an import is interrupted or killed, repeat the command: it continues, and writes "
             "no key a second time.",
         .options = moving::import_options(),
         .examples = {{{"raftbus import keys.jsonl --if-absent", "import only missing keys"},
                       {"raftbus import --from redis dump.rdb --dry-run",
-                       "see what would not be carried over"},
+                       "list what would be skipped"},
                       {"raftbus export -e a:7238 | raftbus import -e b:7238",
                        "copy keys from one cluster to another"}}},
         .words_max = 1,

@@ -22,7 +22,7 @@ std::size_t lanes_for(const Intake& intake) {
 void expect_claim_held(const Value& reply) {
     if (!reply["succeeded"].is_true())
         throw Failure(Exit::refused, "another import of the same input has taken over",
-                      "that one writes the rest of the keys");
+                      "the other import writes the remaining keys");
 }
 
 }  // namespace

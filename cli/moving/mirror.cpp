@@ -131,7 +131,7 @@ void Mirror::begin() {
     steps_max_ = probe_steps_max();
     const bool same = place && place->continues_in(source);
     if (place && !same && !changes_gone_)
-        tell_("comparing all keys again: the source is in another incarnation");
+        tell_("comparing all keys again: the source was restored or recovered");
     write({}, same && !changes_gone_ ? *place
                                      : Place{source.cluster, source.incarnation,
                                              source.revision + 1, 0, settings_.prefix});
@@ -345,7 +345,8 @@ void Mirror::write(Value::List steps, const Place& place, const ChangeRoute& rou
     request.emplace_back("traceparent", route.traceparent());
     const Reply reply = answer_of(target_, std::move(request), Effect::writes_once);
     if (!reply.body["succeeded"].is_true())
-        throw Failure(Exit::not_executed, "the mirror's notes in the target were changed");
+        throw Failure(Exit::not_executed,
+                      "the mirror's progress records in the target were changed");
     floor_.reached(reply.body["revision"].number());
     place_ = place;
     noted_from_ = place.from;

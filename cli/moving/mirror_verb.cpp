@@ -67,7 +67,7 @@ void print_lag(const Output& output, const Mirror& mirror, const Lag& lag) {
     if (const auto at = lag.complete_at()) {
         const auto age = std::chrono::ceil<std::chrono::milliseconds>(Lag::Clock::now() - *at);
         record.emplace_back("behind_ms", static_cast<std::uint64_t>(age.count()));
-        line += fmt::format("; has all that the source had {:.1f} s ago", age / 1.0s);
+        line += fmt::format("; lag at most {:.1f} s", age / 1.0s);
     }
     output.out << (output.format == Format::json ? to_json(record) : line) << std::endl;
 }
@@ -87,10 +87,10 @@ MirrorSettings mirror_settings(const Options& options) {
     MirrorSettings settings{options.text("prefix"), options.text("notes", kNotesPrefix),
                             options.on("replace"), options.on("keep-revisions")};
     if (settings.prefix.starts_with(settings.notes))
-        throw Failure(
-            Exit::refused,
-            "--prefix is within the prefix of the mirror's notes, so no key would be mirrored",
-            "name another prefix with --notes");
+        throw Failure(Exit::refused,
+                      "--prefix is within the prefix of the mirror's progress records, so no key "
+                      "would be mirrored",
+                      "name another prefix with --notes");
     return settings;
 }
 
@@ -189,8 +189,10 @@ Verb mirror_verb() {
             "again. Keys have no time to live in the target: the mirror deletes them when they "
             "expire at the source. Stop it with Ctrl-C.\n"
             "The mirror keeps the target's revisions above the source's, so that fencing tokens "
-            "and sequence keys keep increasing after a move. That needs the key of an admin.\n"
-            "Exit 2: the source has lost its data or is another cluster, or mirrors form a loop.",
+            "and sequence keys keep increasing after a move. This step requires an admin "
+            "credential.\n"
+            "Exit code 2: the source has lost its data or is another cluster, or mirrors form a "
+            "loop.",
         .options =
             {{.name = "prefix", .value = "PREFIX", .help = "mirror only keys with this prefix"},
              {.name = "once",
@@ -205,7 +207,7 @@ Verb mirror_verb() {
               .help = "interval between reports of the target's lag (default 5s)"},
              {.name = "source-key-file",
               .value = "FILE",
-              .help = "this client's key for the source, or none (default as for --key-file)"},
+              .help = "key file for the source cluster, or none (default as for --key-file)"},
              {.name = "notes",
               .value = "PREFIX",
               .help = "prefix of the keys that store the mirror's position in the target; such "

@@ -92,7 +92,7 @@ void RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted) {
             remedy = fmt::format("they cannot be raised above {}: {}", above,
                                  reply.body["message"].text());
         else if (reply.error() == "UNAUTHORIZED")
-            remedy = "repeat the command once with the key of an admin";
+            remedy = "repeat the command once with an admin credential";
         else
             return reached(succeeded(reply).body["revision"].number() + 1);
     }

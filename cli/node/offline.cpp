@@ -20,7 +20,7 @@ std::string log_text(const Inspection& found) {
     const std::string range =
         log.last == log.before_first
             ? fmt::format("empty, continues after entry {}", log.last.index.value)
-            : fmt::format("entries {} to {}, the last of term {}",
+            : fmt::format("entries {} to {}, last entry in term {}",
                           log.before_first.index.next().value, log.last.index.value,
                           log.last.term.value);
     return fmt::format("{}; {}", range, size);
@@ -35,7 +35,7 @@ std::string vote_text(const RecoveredLog& log) {
 std::string state_text(const Inspection& found) {
     if (!found.has_state) return "none";
     if (!found.state) return "cannot be opened";
-    return fmt::format("everything up to entry {}; {} keys, {}, digest {:016x}",
+    return fmt::format("flushed up to entry {}; {} keys, {}, digest {:016x}",
                        found.state->applied.index.value, found.counts.keys,
                        bytes_text(found.state_bytes), found.state->digest);
 }

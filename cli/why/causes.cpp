@@ -97,8 +97,8 @@ void explain_wait(const Evidence& evidence, const Clue& request, Chain& chain) {
     const auto count = std::ranges::count_if(
         voters, [&](NodeId voter) { return explain_obstacle(evidence, voter, wait, held); });
     if (count > 0 && 2 * count >= std::ssize(voters)) {
-        chain.add({}, fmt::format("it needed a majority, and {} of {} voters were held up", count,
-                                  voters.size()));
+        chain.add({}, fmt::format("the request needed a quorum, and {} of {} voters were delayed",
+                                  count, voters.size()));
         return chain.end_with_all(held);
     }
     chain.add({}, "no node has noted a cause in that time; raftbus trace around " +
@@ -120,11 +120,11 @@ const Clue* request_in(const Evidence& evidence, NodeId node, RequestId request,
     const std::string what =
         kind == Incident::refused ? "was refused" : "took " + lasting_text(kSlowFrom) + " or more";
     if (!clue && node && !evidence.witnesses.contains(node))
-        chain.add({}, to_text(node) + " gives no journal");
+        chain.add({}, to_text(node) + " did not return its journal");
     else if (!clue && request)
-        chain.add({},
-                  fmt::format("no journal says that {} {}: they keep only the last hundred or so",
-                              to_text(request), what));
+        chain.add(
+            {}, fmt::format("no journal records that {} {}: a journal keeps only recent incidents",
+                            to_text(request), what));
     else if (!clue)
         chain.end("none", {},
                   fmt::format("no request {} since {} started", what,
@@ -156,7 +156,8 @@ Chain why_commit(const Evidence& evidence, NodeId node) {
                       : fmt::format("the commit index of {} is {}, and no entry has waited for {}",
                                     leader->name(), commit, lasting_text(wait.to - wait.from)));
     if (leader->figures.empty()) {
-        chain.add({}, fmt::format("how far the others are is not known: {}", leader->vitals.error));
+        chain.add({}, fmt::format("the progress of the other nodes is unknown: {}",
+                                  leader->vitals.error));
         return chain;
     }
     Chain causes;
@@ -166,8 +167,8 @@ Chain why_commit(const Evidence& evidence, NodeId node) {
         const bool held = explain_obstacle(evidence, voter, wait, reason);
         if (!held && has >= last) continue;
         if (!held)
-            reason.add({}, fmt::format("{} runs and has noted no trouble, so probably the network "
-                                       "to it is slow or cut",
+            reason.add({}, fmt::format("{} is running and reports no problem, so its network is "
+                                       "probably slow or partitioned",
                                        to_text(voter)));
         causes.end(
             reason.cause, reason.links[0].at,
@@ -192,16 +193,17 @@ Chain why_refused(const Evidence& evidence, NodeId node, RequestId request) {
         explain_wait(evidence, *refusal, chain);
     } else if (is(ErrorCode::no_space)) {
         if (const Clue* full = evidence.last({}, {Incident::log_full}, refusal->at + 100ms))
-            chain.end("disk-full", full->at,
-                      fmt::format("the disk of {} had no room for the log", to_text(full->node)));
+            chain.end(
+                "disk-full", full->at,
+                fmt::format("the disk of {} had no space for the Raft log", to_text(full->node)));
     } else if (wrong && refusal->reason == Incident::Reason::state_wrong) {
         chain.end("state-wrong", wrong->at,
                   fmt::format("{} says: {}", to_text(wrong->node), wrong->text));
     } else if (refusal->reason == Incident::Reason::key_expired && jump &&
                jump->at < refusal->at + 1s) {
         chain.end("clock", jump->at,
-                  fmt::format("keys expire by the clock of {}, where {}", to_text(jump->node),
-                              jump->text));
+                  fmt::format("credentials expire by the clock of {}, where {}",
+                              to_text(jump->node), jump->text));
     } else {  // the error itself has said it
         chain.cause = is(ErrorCode::busy)           ? "busy"
                       : is(ErrorCode::unauthorized) ? "key"

@@ -61,7 +61,7 @@ void explain_handover(const Evidence& evidence, const Clue& told, const Clue* as
     } else if (!handing && explain_absence(evidence, told.other, told.at + kStopsWithin, chain)) {
         chain.links.push_back({{}, "a leader hands over when it is told to stop", true});
     } else {
-        chain.add({}, fmt::format("its reason is in no journal: see the log of {}", name));
+        chain.add({}, fmt::format("no journal records the reason: see the server log of {}", name));
     }
 }
 
@@ -80,7 +80,7 @@ void explain_cut(const Evidence& evidence, const Clue& loss, Chain& chain) {
     if (stepped_down && (heard_on || !silent)) {
         if (stepped_down != &loss)
             chain.add(stepped_down->at,
-                      fmt::format("{} had stepped down: it heard no majority for {}", name,
+                      fmt::format("{} had stepped down: no quorum responded for {}", name,
                                   lasting_text(stepped_down->took)));
         const std::vector<NodeId> voters = evidence.voters();
         Chain causes;
@@ -94,20 +94,19 @@ void explain_cut(const Evidence& evidence, const Clue& loss, Chain& chain) {
                 absent >=
             std::ssize(voters);
         if (2 * absent < std::ssize(voters) && !all_seen) {
-            causes.end(
-                Chain::kUnknown, {},
-                "whether the other voters ran is not known: some give no journal of that time");
+            causes.end(Chain::kUnknown, {},
+                       "the state of the other voters is unknown, because some have no journal for "
+                       "that time");
         } else if (2 * absent < std::ssize(voters)) {
-            causes.end(
-                heard_on ? "cut-one-way" : "cut", stepped_down->began(),
-                fmt::format("the others ran{}, but their answers did not reach {}: the network",
-                            heard_on ? " and heard it" : "", name));
+            causes.end(heard_on ? "cut-one-way" : "cut", stepped_down->began(),
+                       fmt::format("the other voters were running{}, but a network fault kept "
+                                   "their replies from {}",
+                                   heard_on ? " and heard it" : "", name));
         }
         chain.end_with_all(causes);
     } else {
-        chain.end(
-            "cut", {},
-            fmt::format("{} ran all the time, but its messages did not arrive: the network", name));
+        chain.end("cut", {},
+                  fmt::format("{} kept running, but a network fault blocked its messages", name));
     }
 }
 
@@ -123,9 +122,9 @@ void explain_term(const Evidence& evidence, NodeId candidate, Term term, Chain& 
         {}, {Incident::leader_disconnected, Incident::leader_silent, Incident::quorum_lost},
         Moment::max(), in_term(Term(term.value - 1)));
     if (loss) return explain_loss(evidence, *loss, chain);
-    chain.add({},
-              fmt::format("no journal tells how term {} began: its node is down, or has restarted",
-                          term.value));
+    chain.add(
+        {}, fmt::format("no journal records how term {} began: its node is down, or has restarted",
+                        term.value));
 }
 
 void explain_no_leader(const Evidence& evidence, NodeId node, Chain& chain) {
@@ -134,8 +133,7 @@ void explain_no_leader(const Evidence& evidence, NodeId node, Chain& chain) {
     const auto answers = [&](NodeId voter) { return evidence.look_of(voter)->status.has_value(); };
     if (const auto there = std::ranges::count_if(voters, answers);
         2 * there <= std::ssize(voters)) {
-        chain.add({}, fmt::format("only {} of {} voters answer, which is no majority", there,
-                                  voters.size()));
+        chain.add({}, fmt::format("no quorum: only {} of {} voters respond", there, voters.size()));
         Chain causes;
         for (const NodeId voter : voters)
             if (!answers(voter)) explain_absence(evidence, voter, now, causes);
@@ -192,10 +190,11 @@ void explain_loss(const Evidence& evidence, const Clue& loss, Chain& chain) {
         chain.add(loss.at,
                   fmt::format("the connection of {} to its leader {} broke", name, leader));
     else if (loss.kind == Incident::quorum_lost)
-        chain.add(loss.at, fmt::format("{} stepped down: it heard no majority for {}", name,
+        chain.add(loss.at, fmt::format("{} stepped down: no quorum responded for {}", name,
                                        lasting_text(loss.took)));
     else
-        chain.add(loss.at, fmt::format("{} no longer heard its leader {}", name, leader));
+        chain.add(loss.at,
+                  fmt::format("{} stopped receiving heartbeats from its leader {}", name, leader));
     const Duration least = loss.took > 0s ? loss.took * 3 / 4 : 1s;
     for (const NodeId node : {loss.other, loss.node})
         if (explain_absence(evidence, node, loss.at, chain, least)) return;
@@ -204,7 +203,7 @@ void explain_loss(const Evidence& evidence, const Clue& loss, Chain& chain) {
     if (handing && loss.at - handing->at < 10s && explain_resignation(evidence, *handing, chain))
         return;
     if (evidence.witnessed(loss.other, loss.at)) return explain_cut(evidence, loss, chain);
-    chain.add({}, fmt::format("why is not known: {} gives no journal of that time", leader));
+    chain.add({}, fmt::format("the cause is unknown: {} has no journal for that time", leader));
 }
 
 void explain_campaign(const Evidence& evidence, const Clue& campaign, Chain& chain) {
@@ -248,7 +247,7 @@ void explain_campaign(const Evidence& evidence, const Clue& campaign, Chain& cha
         chain.end("start", start->at,
                   fmt::format("{} had started, and found no leader", to_text(node)));
     else
-        chain.add({}, "no journal tells what became of the leader before");
+        chain.add({}, "no journal records what happened to the previous leader");
 }
 
 Chain why_leader(const Evidence& evidence, NodeId node) {

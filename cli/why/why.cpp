@@ -33,10 +33,12 @@ Evidence gather_evidence(const Session& session, bool twice) {
         if (answer.error.empty())
             evidence.add(NodeId(NodeId::rep(node)), answer.value, answer.came);
         else
-            session.output.note(fmt::format("n{} gives no journal: {}", node, answer.error));
+            session.output.note(
+                fmt::format("the journal of n{} is unavailable: {}", node, answer.error));
     }
     if (evidence.witnesses.empty())
-        throw Failure(Exit::unreachable, "no node gives its journal", "nodes need --trace for it");
+        throw Failure(Exit::unreachable, "no node returned its journal",
+                      "the nodes must run with --trace");
     return evidence;
 }
 
@@ -85,7 +87,7 @@ void trace_why(Session& session) {
     const NodeId node(NodeId::rep(node_from(session.options.text("node"))));
     if (session.options.given("node") && (!node || !evidence.look_of(node)))
         refuse("--node", session.options.text("node"), "is not a member",
-               "write one node's number; raftbus status lists them");
+               "pass one node ID; raftbus status lists them");
     const Chain chain = question == "leader"    ? why_leader(evidence, node)
                         : question == "term"    ? why_term(evidence, node)
                         : question == "commit"  ? why_commit(evidence, node)
@@ -93,7 +95,7 @@ void trace_why(Session& session) {
                                                 : why_slow(evidence, node, request);
     print_chain(session.output, chain);
     if (chain.cause == Chain::kUnknown)
-        throw Failure(Exit::answered_no, "the first cause is not known");
+        throw Failure(Exit::answered_no, "the root cause is unknown");
 }
 
 }  // namespace raftbus::cli

@@ -117,7 +117,7 @@ Result<KeyChange> decode_change(std::string_view bytes) {
 
 std::string describe(const KeyChange& change) {
     if (change.action == Action::found) return "keys from a node's key file";
-    if (change.action == Action::suspend) return "suspend all other names";
+    if (change.action == Action::suspend) return "suspend all other users";
     if (change.action == Action::endorse)
         return change.name + " endorses " + change.key + " as the key of a new admin";
     std::string text = std::string(to_string(change.action)) + " " + change.name;
@@ -142,7 +142,7 @@ Result<Keyring> Keyring::decode(std::string_view bytes) {
     if (auto wrong = wire::unpack(bytes, {}, {}, [&](auto& in) { in.get(content); })) return *wrong;
     for (const Holder& holder : content.holders)
         if (holder.grant.role > Role::admin || holder.standing > Standing::revoked)
-            return Error{"no such role or standing"};
+            return Error{"unknown role or user status"};
     Keyring keyring;
     keyring.take(std::move(content));
     return keyring;
@@ -219,10 +219,11 @@ Result<bool> Keyring::apply(const KeyChange& wanted, const Occasion& occasion) {
     if (const Status done = change(next, wanted, occasion); !done) return done.error();
     if (next == content_) return false;
     if (wanted.action != Action::suspend && std::ranges::none_of(next.holders, is_lasting_admin))
-        return Error{"no admin whose key never expires would be active: add or resume one first"};
+        return Error{
+            "the cluster needs an active admin without an expiry: add or resume another one first"};
     if (wanted.action <= Action::grant &&
         packed(next).size() > std::max(kBytesMax, encode().size()))
-        return Error{"the keyring is full, at 1 MiB: use fewer names, or shorter prefixes"};
+        return Error{"the keyring is full, at 1 MiB: use fewer users, or shorter prefixes"};
     next.changed = occasion.index;
     if (next.nodes != nodes()) next.nodes.serial = std::max(next.nodes.serial, nodes().serial + 1);
     for (std::size_t i = 0; i < next.holders.size(); ++i)
@@ -234,7 +235,9 @@ Result<bool> Keyring::apply(const KeyChange& wanted, const Occasion& occasion) {
 
 Status Keyring::change(Content& next, const KeyChange& change, const Occasion& occasion) const {
     if (bool(occasion.by) == (change.action >= Action::found))
-        return Error{"nodes found and endorse; admins make all other changes"};
+        return Error{
+            "nodes can only create the initial user list and endorse an admin; other changes "
+            "require an admin"};
     if (change.action == Action::found) {
         if (next.holders.empty()) next.holders.push_back(new_admin(change.name, change.key));
         if (change.nodes.serial > next.nodes.serial) next.nodes = change.nodes;
@@ -254,7 +257,7 @@ Status Keyring::change_name(Content& next, const KeyChange& change,
                             const Occasion& occasion) const {
     const Caller known = by_name(change.name);
     if (!known && change.action != Action::add)
-        return Error{"there is no name " + change.name + ": raftbus keys list shows all"};
+        return Error{"there is no user " + change.name + ": raftbus keys list shows all"};
     Holder& who =
         known ? next.holders[known.holder - 1] : next.holders.emplace_back(Holder{change.name});
     if (change.action == Action::revoke) {
@@ -263,10 +266,13 @@ Status Keyring::change_name(Content& next, const KeyChange& change,
         return Done{};
     }
     if (who.standing == Standing::revoked)
-        return Error{who.name + " was revoked, and a name is never used again: choose another"};
+        return Error{who.name +
+                     " was revoked, and user names cannot be reused: choose another name"};
     if (known && change.action == Action::add) {
         if (who.keys.current == change.key && who.grant == change.grant) return Done{};
-        return Error{who.name + " exists: raftbus keys grant and keys rotate change it"};
+        return Error{
+            who.name +
+            " already exists: use raftbus keys grant or raftbus keys rotate to change the user"};
     }
     if (change.life_ms) who.expires = later(occasion.time, *change.life_ms);
     if (change.action == Action::resume) who.standing = Standing::active;
@@ -287,10 +293,11 @@ Status Keyring::change_node(NodeKeys& next, const KeyChange& change,
     auto known = std::ranges::find(next.nodes, node, &NodeKey::node);
     if (known == next.nodes.end()) {
         if (change.action != Action::add)
-            return Error{change.name + " has no key: raftbus keys list shows all"};
+            return Error{change.name + " has no credential: see raftbus keys list"};
         known = next.nodes.insert(known, {node});
     } else if (change.action == Action::add && known->keys.current != change.key) {
-        return Error{change.name + " has a key: raftbus keys rotate gives it another"};
+        return Error{change.name +
+                     " already has a credential: replace it with raftbus keys rotate"};
     }
     if (change.action != Action::revoke) return give_key(known->keys, change, occasion.time);
     if (std::ranges::count(occasion.voters, node) > 0)
@@ -309,7 +316,7 @@ Status Keyring::give_key(PublicKeys& keys, const KeyChange& change, WallTime now
         return node.keys.current == change.key || node.keys.previous == change.key;
     };
     if (by_key(change.key) || ended(change.key) || std::ranges::any_of(nodes().nodes, has_it))
-        return Error{"that public key is in use, or was: make a new pair"};
+        return Error{"that public key has already been used: generate a new key pair"};
     if (keys.current.empty())
         keys.current = change.key;
     else

@@ -301,7 +301,7 @@ Failure not_whole(ClientFault fault) {
     if (fault == ClientFault::parcel)
         return {ErrorCode::bad_request,
                 "'parcel' must be an array of 1 to " + std::to_string(kParcelBodiesMax) +
-                    " requests, with nothing after it: none of them was taken",
+                    " requests, with nothing after it: no request was executed",
                 {}};
     if (fault == ClientFault::frames)
         return {ErrorCode::bad_request,

@@ -77,7 +77,8 @@ Set StoreOps::set() {
         bad("'keep_ttl' keeps the TTL or lease of an existing key, and cannot be combined with "
             "'ttl_ms', 'lease', 'ephemeral' or 'sequence'");
     if (set.lease && set.ttl_ms)
-        bad("SET takes either 'ttl_ms' or a lease, not both: a key goes when its lease does");
+        bad("SET takes either 'ttl_ms' or a lease, not both: a key with a lease is deleted when "
+            "the lease ends");
     if (set.sequence && set.condition != Condition())
         bad("a key with 'sequence' is new, and takes no condition");
     if (set.sequence && set.key.size() + kSequenceDigits > limits_.key_bytes_max)
@@ -167,8 +168,8 @@ TxnParts StoreOps::txn_parts() {
         if (fields.has(Field::at) || fields.has(Field::min_revision) ||
             fields.has(Field::max_revision))
             inner.bad(
-                "a transaction reads the present: send a read with 'at', 'min_revision' or "
-                "'max_revision' on its own");
+                "a transaction reads only the current revision: send a read with 'at', "
+                "'min_revision' or 'max_revision' on its own");
         if (step && op_of(*step) == Op::erase_range && fields.has(Field::limit))
             inner.bad("in a transaction a range is deleted whole, without 'limit'");
         return step;

@@ -120,7 +120,7 @@ Result<std::unique_ptr<Disk>> open_disk_to_read(const std::string& directory) {
         holder >> pid;
         return Error{"another process" + (pid.empty() ? "" : " (" + pid + ")") +
                      " is using the data directory " + directory +
-                     ": stop the node first, its files change while it runs"};
+                     ": stop the node first, because its files change while it runs"};
     }
     return std::unique_ptr<Disk>(std::move(disk));
 }

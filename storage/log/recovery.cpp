@@ -126,7 +126,7 @@ private:
             const auto record = parse_record(bytes.substr(at), id(number), at);
             if (record && record->group_start > torn)
                 return "a record at offset " + std::to_string(at) +
-                       " was written after this place was synced";
+                       " was written after the damaged offset was synced";
         }
         return std::nullopt;
     }
@@ -331,9 +331,9 @@ private:
             end.file = disk_.create_file(name, options_.segment_bytes);
         }
         if (!end.file)
-            return Error{"no room on the disk for " + name + " (" +
+            return Error{"no disk space for " + name + " (" +
                          std::to_string(options_.segment_bytes) +
-                         " bytes); free some and start again"};
+                         " bytes); free some space and restart the node"};
         if (!segments_.empty()) finish_segment(number - 1);
         const std::string header = encode_segment_header(
             {id(number), end.file->size(), false, result_.index.last(), result_.hard_state});

@@ -70,7 +70,7 @@ Status become_sole_survivor(Disk& disk, const Inspection& found, const SoleSurvi
     CHECK(plan.term > end.term, "the others may have entries of that term");
     auto log = open_log(disk, *found.identity, options);
     if (!log) return log.error();
-    const Error no_room{"no room on the disk for it: free some space and try again"};
+    const Error no_room{"not enough disk space for the recovery: free some space and try again"};
     if ((*log)->last() != end && !(*log)->restart_after(end)) return no_room;
     // Revisions that the others handed out, unknown to this node, are never used again.
     Batch gap;

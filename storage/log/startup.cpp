@@ -46,7 +46,7 @@ Result<std::unique_ptr<Log>> open_log(Disk& disk, const Identity& identity, LogO
     auto log = Log::open(disk, options);
     if (!log || (*log)->recovered().hard_state.term >= identity.rejoin_term) return log;
     if (!(*log)->stage(HardState{identity.rejoin_term, NodeId()}))
-        return Error{"no room on the disk for the term; free some and start again"};
+        return Error{"no disk space for the term; free some space and restart the node"};
     (*log)->sync();
     log->reset();
     return Log::open(disk, options);
@@ -74,7 +74,7 @@ Status bring_together(Log& log, const KvState& state) {
         judge_together(log.recovered(), state.applied(), state.installed());
     if (!restart) return restart.error();
     if (*restart && !log.restart_after(state.applied()))
-        return Error{"no room on the disk for another log segment; free some and start again"};
+        return Error{"no disk space for another log segment; free some space and restart the node"};
     CHECK(reaches(log.recovered(), state.applied()), "the node starts from what it reports");
     return Done{};
 }

@@ -312,7 +312,7 @@ private:
         const std::string& directory, const rocksdb::Options& options,
         const std::function<bool(bool)>& make_room) {
         if (!find_room(directory, 0, make_room, true))
-            return Error{inaccessible(directory, "no room on the disk")};
+            return Error{inaccessible(directory, "no disk space")};
         if (const std::string missing = state_directory::missing_list(directory); !missing.empty())
             return Error{damaged(directory, missing)};
         rocksdb::DB* db = nullptr;

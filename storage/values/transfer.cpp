@@ -127,7 +127,7 @@ Result<std::vector<FilePin>> adopt_values(KvBase& incoming, ReceivedAttachments&
         if (room && !pins.empty()) room = incoming.write(table, incoming.progress());
     });
     if (!damage.empty()) return Error{damage};
-    if (!room) return Error{"no room on the disk for its large values"};
+    if (!room) return Error{"no disk space for its large values"};
     if (pins.size() != attachments.sizes().size())
         return Error{"it has values that no key refers to"};
     return pins;

@@ -386,7 +386,7 @@ TEST(GatewayWrites, ADroppedReplyIsReported) {
     node.applied(12, 7, {{node.sent<Propose>().proposal, {Transacted{}}}});
     const Json reply = node.reply();
     expect_failure(reply, "BUSY", "unknown");
-    EXPECT_NE(reply.value("message", "").find("carried out"), std::string::npos);
+    EXPECT_NE(reply.value("message", "").find("was executed"), std::string::npos);
 }
 
 // All are taken while nothing is unread. Then the client reads nothing.

@@ -52,7 +52,7 @@ protected:
     std::string line() const {
         std::string last;
         for (const std::string& text : context_.logged)
-            if (text.find("no leader has been heard") != std::string::npos) last = text;
+            if (text.find("no contact with a leader") != std::string::npos) last = text;
         return last;
     }
     LogStatus status() const {
@@ -91,7 +91,7 @@ TEST_F(NobodyLeads, SaysWhyItDoesNotCampaign) {
     LogStatus silent = status();
     silent.storage_answers = false;
     pass(4s, silent);
-    EXPECT_THAT(line(), HasSubstr("does not campaign: its disk does not answer"));
+    EXPECT_THAT(line(), HasSubstr("does not campaign: its disk is not responding"));
 }
 
 TEST_F(NobodyLeads, SaysNothingOnceALeaderIsHeard) {

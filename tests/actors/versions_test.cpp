@@ -175,11 +175,12 @@ TEST_F(Raising, TheGatewayIsToldThatThisNodeWasRemoved) {
 TEST(VersionGateTest, NamesTheNodeThatHoldsTheClusterBack) {
     VersionGate gate(NodeId(1), {1, 2});
     EXPECT_FALSE(gate.refusal(1));
-    EXPECT_NE(gate.refusal(2)->find("some member"), std::string::npos);
+    EXPECT_NE(gate.refusal(2)->find("a member runs"), std::string::npos);
     gate.peer_speaks(NodeId(2), {1, 2});
     gate.peer_speaks(NodeId(3), {1, 1});
-    EXPECT_EQ(*gate.refusal(2),
-              "the cluster speaks version 1, and this needs 2: node 3 knows 1; upgrade it");
+    EXPECT_EQ(
+        *gate.refusal(2),
+        "the cluster version is 1, but this request needs version 2: node 3 knows 1; upgrade it");
     gate.cluster_speaks(2);
     gate.cluster_speaks(1);
     EXPECT_FALSE(gate.refusal(2));

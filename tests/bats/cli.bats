@@ -311,7 +311,7 @@ END
     run -4 --separate-stderr raftbus status -o json
     [ "$(field '[len(n["unreachable"]) for n in d if n["ok"]]' <<<"$output")" = "[2]" ]
     logged() { grep -q "$1" "$RAFTBUS_HOME/n$lead.log"; }
-    eventually logged "no leader has been heard for"
+    eventually logged "no contact with a leader for"
     eventually logged "cannot be reached: connection refused"
     cluster up
 }

@@ -201,10 +201,9 @@ TEST(Replay, NoticesThatOtherBytesGoToTheDisk) {
 
 TEST(Replay, AnActorActsOnWhatTheDiskHasAnswered) {
     const auto no_room = [](Asked& asked) { asked.answer = SharedBytes::copy("\xc2"); };
-    EXPECT_NE(played(with_asked(Part::storage, "log.stage", no_room))
-                  .value()
-                  .what.find("no room on the disk"),
-              std::string::npos);
+    EXPECT_NE(
+        played(with_asked(Part::storage, "log.stage", no_room)).value().what.find("no disk space"),
+        std::string::npos);
     // A job has asked this one.
     EXPECT_EQ(played(with_asked(Part::state_machine, "base.write", no_room)).value().kind,
               ReplayFault::differs);

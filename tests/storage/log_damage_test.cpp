@@ -183,7 +183,7 @@ TEST(Rot, without_a_seal_a_later_group_is_proof_enough) {
     scene.disk.flip_bit(segment_name(1), groups.begin - 20, 1);
     const auto opened = scene.try_open();
     ASSERT_FALSE(opened.ok());
-    EXPECT_NE(opened.error().message.find("written after this place was synced"),
+    EXPECT_NE(opened.error().message.find("written after the damaged offset was synced"),
               std::string::npos);
 }
 

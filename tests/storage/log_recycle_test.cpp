@@ -95,7 +95,7 @@ TEST(Recycled, damage_before_the_last_group_is_refused) {
     scene.disk.flip_bit(segment_name(number), kSegmentHeaderBytes + 1, 0);
     const auto opened = scene.try_open();
     ASSERT_FALSE(opened.ok());
-    EXPECT_NE(opened.error().message.find("was written after this place was synced"),
+    EXPECT_NE(opened.error().message.find("was written after the damaged offset was synced"),
               std::string::npos);
 }
 

@@ -24,7 +24,7 @@ TEST(FullDisk, a_new_log_says_what_it_lacks) {
     scene.disk.set_room(100);
     const auto opened = scene.try_open();
     ASSERT_FALSE(opened.ok());
-    EXPECT_NE(opened.error().message.find("no room"), std::string::npos);
+    EXPECT_NE(opened.error().message.find("no disk space"), std::string::npos);
     EXPECT_TRUE(scene.disk.list().empty());
     scene.disk.set_room(10'000);
     EXPECT_TRUE(scene.try_open().ok());

@@ -121,7 +121,7 @@ class ADiskIsFull(unittest.TestCase):
             for number in range(os.statvfs(directory).f_ffree):
                 (directory / f"filler{number}").touch()
             cluster.start(leader, other)
-            eventually(lambda: "no room on the disk for the snapshot" in cluster.node(late).log.read_text(),
+            eventually(lambda: "no disk space for the snapshot" in cluster.node(late).log.read_text(),
                        "the node says what it lacks")
             for filler in directory.glob("filler*"):
                 filler.unlink()
@@ -176,7 +176,7 @@ class ADiskIsFull(unittest.TestCase):
                 cluster.kill_all()
                 cluster.start()
                 eventually(lambda: cluster.ask(1, "GET", key="k/1")["ok"], "reads go on")
-            complaint = "no room on the disk for the snapshot"
+            complaint = "no disk space for the snapshot"
             eventually(lambda: complaint in cluster.node(3).log.read_text(), "node 3 says what it lacks")
             self.assertTrue(cluster.ask(1, "DELETE", prefix="k/")["ok"])
             for number in cluster.numbers():

@@ -136,7 +136,7 @@ class Keys(unittest.TestCase):
             return False
         eventually(lambda: hears_the_mark(tracers[1]), "the admin's trace continues")
         self.assertFalse(hears_the_mark(tracers[0]))
-        self.assertIn("never used again", self.cluster.cli("keys", "add", "leaver", "--read", "x", exits=2))
+        self.assertIn("cannot be reused", self.cluster.cli("keys", "add", "leaver", "--read", "x", exits=2))
 
     def test_a_session_belongs_to_its_name(self):
         one, other = (self.client(1, self.cluster.add(name, "--write", name)) for name in ("one", "other"))
@@ -181,7 +181,7 @@ class Keys(unittest.TestCase):
         self.assertRegex(cluster.cli("keys", "list"), r"shop +app +active +a\* b\* +c\* +never")
         self.assertIn("did you mean shop", cluster.cli("keys", "show", "shpo", exits=2))
         self.assertIn("access to its trace", cluster.cli("trace", key=cluster.file("shop"), exits=6))
-        self.assertIn("no admin", cluster.cli("keys", "revoke", "admin", exits=2))
+        self.assertIn("needs an active admin", cluster.cli("keys", "revoke", "admin", exits=2))
         self.assertIn("exists", cluster.cli("keys", "rotate", "shop", "--out", cluster.key_file, exits=2))
         self.assertEqual(json.loads(cluster.cli("keys", "show", "shop", "-o", "json"))["write"], ["c"])
 

@@ -142,7 +142,7 @@ class LargeValues(unittest.TestCase):
                 for key in keys:
                     eventually(lambda: client.ask("SET", key=key, value=value_of(key))["ok"],
                                "writes go on by themselves")
-            self.assertIn("no room on the disk for another log segment", cluster.node(1).log.read_text())
+            self.assertIn("no disk space for another log segment", cluster.node(1).log.read_text())
             cluster.kill_all()
             cluster.start()
             self.assert_holds(cluster, ready(cluster), kept)

@@ -42,7 +42,7 @@ class LocalReads(unittest.TestCase):
             with cluster.client(follower) as client:
                 reply = local(client, timeout_ms=500)
                 self.assertEqual((reply["error"], reply["executed"]), ("NO_LEADER", NO))
-                self.assertIn("was restarted", reply["message"])
+                self.assertIn("has restarted", reply["message"])
             cluster.start()
             with cluster.client(follower) as client:
                 reply = eventually(lambda: (r := local(client))["ok"] and r, "it hears a leader")

@@ -53,7 +53,7 @@ class RollingUpgrade(unittest.TestCase):
                     and "node 3" in r.get("message", "") and r,
                     "node 1 knows who holds the cluster back")
                 self.assertEqual((reply["error"], reply["executed"]), ("UNSUPPORTED", NO))
-                self.assertIn("speaks version 1", reply["message"])
+                self.assertIn("cluster version is 1", reply["message"])
                 self.assertEqual(client.done("GET", key=b"k", needs_version=1)["value"], b"v")
             self.assertEqual(spoken(cluster), {1})
             self.assertEqual(cluster.status(1)["speaks"], [1, NEWEST])

@@ -75,7 +75,7 @@ class Why(unittest.TestCase):
         third = self.successor(second)
         self.why("leader", "down", f"n{second} handed over to n{third} < .* has ended.* told to stop")
         self.cluster.node(third).kill()
-        self.why("leader", "down", f"^no node leads < only 1 of 3 voters answer.* n{third} has ended")
+        self.why("leader", "down", f"^no node leads < no quorum: only 1 of 3 voters respond.* n{third} has ended")
         last = 6 - second - third
         self.assertFalse(self.cluster.ask(last, "GET", key="k", timeout_ms=500)["ok"])
         self.why("refused", "down", f"^n{last} refused .*NO_LEADER.* is without a leader .* n{third} has ended")
@@ -93,20 +93,20 @@ class Why(unittest.TestCase):
         leader, one, other = self.start()
         self.fault(leader, deaf_to=1 << one | 1 << other)
         second = self.successor(leader)
-        self.why("leader", "cut-one-way", f"n{leader} had stepped down.* and heard it, but their answers did not reach n{leader}")
+        self.why("leader", "cut-one-way", f"n{leader} had stepped down.* and heard it, but a network fault kept their replies from n{leader}")
         self.why(f"term --node {leader}", "cut", "no message of the newer term")
         self.fault(leader, deaf_to=0)
         self.cluster.wait_until_equal()
         for node in self.cluster.others(second):
             self.fault(node, deaf_to=1 << second)
         self.successor(second)
-        self.why("leader", "cut", f"n{second} ran all the time, but its messages did not arrive")
+        self.why("leader", "cut", f"n{second} kept running, but a network fault blocked its messages")
         self.cluster.node(second).kill()
-        self.why("leader", "unknown", f"n{second} gives no journal of that time")
-        self.why(f"refused --node {second}", "unknown", "gives no journal")
+        self.why("leader", "unknown", f"n{second} has no journal for that time")
+        self.why(f"refused --node {second}", "unknown", "did not return its journal")
         self.cluster.start(second)
         eventually(lambda: self.cluster.status(second), "it answers")
-        self.why("leader", "unknown", f"n{second} gives no journal of that time")
+        self.why("leader", "unknown", f"n{second} has no journal for that time")
 
     def test_a_dead_follower_does_not_hide_a_cut(self):
         leader, one, other = self.start()
@@ -115,7 +115,7 @@ class Why(unittest.TestCase):
         self.fault(leader, deaf_to=1 << other)
         eventually(lambda: self.cluster.status(leader)["role"] != "leader", "it steps down")
         eventually(lambda: self.cluster.status(other)["leader"] == 0, "the other one notices")
-        self.why("leader", "cut-one-way", f"^no node leads .* n{one} has ended.* their answers did not reach n{leader}")
+        self.why("leader", "cut-one-way", f"^no node leads .* n{one} has ended.* kept their replies from n{leader}")
 
     def test_a_slow_disk_a_slow_follower_and_a_hung_disk(self):
         leader, one, other = self.start()
@@ -136,7 +136,7 @@ class Why(unittest.TestCase):
         self.assertEqual(self.cluster.ask(second, "NO-OP", timeout_ms=500)["error"], "TIMEOUT")
         self.why(f"commit --node {last}", "disk-hangs", f"stays at .* < n{last} has acknowledged .* has not finished a write")
         self.assertRegex(self.run_why("commit").stdout, f"n{leader} has ended")
-        self.assertRegex(self.run_why("refused").stdout, f"(?s)TIMEOUT.* 2 of 3 voters were held up.* disk of n{last}")
+        self.assertRegex(self.run_why("refused").stdout, f"(?s)TIMEOUT.* 2 of 3 voters were delayed.* disk of n{last}")
 
     def test_a_snapshot_in_the_way(self):
         leader, one, other = self.start(Cluster(options=[*CALM, "--snapshot-rate", "1MiB", "--segment-bytes", "1MiB"]))
@@ -146,7 +146,7 @@ class Why(unittest.TestCase):
                 client.done("SET", key=str(i), value=os.urandom(500_000))
             client.done("SNAPSHOT", timeout_ms=19_000)
         self.cluster.start(one)
-        eventually(lambda: "it gets a snapshot" in self.cluster.node(leader).log_tail(), "the snapshot begins")
+        eventually(lambda: "sending a snapshot" in self.cluster.node(leader).log_tail(), "the snapshot begins")
         self.cluster.node(other).kill()
         self.cluster.ask(leader, "NO-OP", timeout_ms=100)
         self.why(f"commit --node {one}", "snapshot", f"stays at .* n{leader} sent it a snapshot, which it has not installed")
@@ -159,7 +159,7 @@ class Why(unittest.TestCase):
         self.cluster.wait_until_ready()
         eventually(lambda: disks.fill() or self.cluster.ask(1, "SET", key=os.urandom(8), value=os.urandom(60_000)).get("error") == "NO_SPACE",
                    "the disk is full")
-        self.why("refused", "disk-full", "NO_SPACE.* < the disk of n1 had no room")
+        self.why("refused", "disk-full", "NO_SPACE.* < the disk of n1 had no space")
 
     def test_a_priority(self):
         cluster = Cluster(options=["--election-timeout", "700ms-800ms"])
@@ -180,7 +180,7 @@ class Why(unittest.TestCase):
 
     def test_a_diverged_state_an_overload_and_what_is_not_known(self):
         leader, one, other = self.start(Cluster(options=[*CALM, "--requests-max", "50"]))
-        self.why("slow n1-1-1", "unknown", "no journal says that n1-1-1 took")
+        self.why("slow n1-1-1", "unknown", "no journal records that n1-1-1 took")
         spoil(self.cluster, one)
         eventually(lambda: diverged(self.cluster, one), "it knows that it differs")
         self.assertFalse(self.cluster.ask(one, "GET", key="k")["ok"])
@@ -215,7 +215,7 @@ class Why(unittest.TestCase):
             offset.write_text("+2d")
             cluster.wait_for_line(1, "the wall clock jumped forward")
             self.assertEqual(client.ask("GET", key="k")["error"], "UNAUTHORIZED")
-        self.why("refused", "clock", "expired.* < keys expire by the clock of n1, where the wall clock jumped forward")
+        self.why("refused", "clock", "expired.* < credentials expire by the clock of n1, where the wall clock jumped forward")
 
 
 if __name__ == "__main__":

@@ -20,17 +20,16 @@ Failure compacted(const WatchEnded& ended) {
     const std::string first = std::to_string(ended.first.value);
     const std::string why = told(ended.incarnation);
     const bool broke_off = !why.empty() && ended.first <= ended.incarnation.since.next();
-    Failure failure{ErrorCode::compacted,
-                    broke_off
-                        ? why + ", so its history begins anew with revision " + first +
-                              ": read the keys, and watch from there on"
-                        : "changes before revision " + first +
-                              " are no longer known here: read the keys, and watch from the next "
-                              "revision on",
-                    {}};
+    Failure failure{
+        ErrorCode::compacted,
+        broke_off ? why + ", so its history restarts at revision " + first +
+                        ": read the keys, and watch from the next revision"
+                  : "changes before revision " + first +
+                        " have been compacted: read the keys, and watch from the next revision",
+        {}};
     if (ended.why == WatchEnd::forgotten)
-        failure.message = "what these keys held before revision " + first +
-                          " is not known here: watch without 'prev', or keep a history (raftbus "
+        failure.message = "the values of these keys before revision " + first +
+                          " are unavailable: watch without 'prev', or enable history (raftbus "
                           "config set history 1h)";
     failure.first = ended.first;
     failure.incarnation = ended.incarnation.id;
@@ -42,8 +41,8 @@ Failure ahead(LogIndex from, LogIndex newest) {
                     "revision " + std::to_string(from.value) +
                         " is more than one ahead of the newest revision of this cluster, " +
                         std::to_string(newest.value) +
-                        ": it was read in another cluster, or in this one before it lost its "
-                        "data. Read the keys, and watch from the next revision on",
+                        ": it was read in another cluster, or in this one before it lost its data. "
+                        "Read the keys, and watch from the next revision",
                     {}};
     failure.told = newest;
     return failure;
@@ -53,9 +52,9 @@ Failure other_incarnation(std::uint64_t claimed, const WatchEnded& ended, LogInd
     const std::string why = told(ended.incarnation);
     Failure failure{ErrorCode::bad_revision,
                     "revisions of incarnation " + std::to_string(claimed) +
-                        " mean nothing here, this is incarnation " +
+                        " are invalid after a restore or recovery; the current incarnation is " +
                         std::to_string(ended.incarnation.id) + (why.empty() ? why : ": " + why) +
-                        ". Read the keys, and watch from the next revision on",
+                        ". Read the keys, and watch from the next revision",
                     {}};
     failure.told = newest;
     failure.incarnation = ended.incarnation.id;

@@ -19,13 +19,13 @@ inline constexpr std::string_view kStopping =
 inline constexpr std::string_view kExpelled =
     "this node was removed from the cluster: resume the watch at another node";
 inline constexpr std::string_view kLeaderless =
-    "this node has not heard a leader for a long time, so it may miss changes: resume the watch at "
+    "this node has lost contact with the leader, so it may miss changes: resume the watch at "
     "another node";
 inline constexpr std::string_view kUnconfirmed =
-    "no majority has confirmed this node's keyring for a second, so the key may have been revoked: "
-    "resume the watch at another node";
+    "no quorum has confirmed this node's user list for a second, so the credential may have been "
+    "revoked: resume the watch at another node";
 inline constexpr std::string_view kSilent =
-    "the client gave no sign of life for longer than the watch allows (keepalive_ms): resume it";
+    "the client sent no request within keepalive_ms: resume the watch";
 inline constexpr std::string_view kSilentBehindProxy =
     "the client is behind a proxy, so this node cannot see whether it is still there, and it sent "
     "nothing for a long time: watch with keepalive_ms, and resume";

@@ -102,7 +102,8 @@ std::optional<Failure> GatewayWatches::refusal(const InFlightRequest& request,
                     " watches, its limit (node option watches-per-client-max): watch a prefix "
                     "instead of its keys");
     if (streams_.full(request.route))
-        return busy("too much is already waiting for this client: read it before watching more");
+        return busy(
+            "this client has too many unread events: read them before you start another watch");
     if (watches_.size() >= options_.watches_max && !make_room())
         return busy("this node has " + std::to_string(watches_.size()) +
                     " watches, its limit (node option watches-max): watch a prefix instead of its "
@@ -110,8 +111,8 @@ std::optional<Failure> GatewayWatches::refusal(const InFlightRequest& request,
     if (request.caller && !auth::within_fair_share(by_name_[request.caller.holder], watches_.size(),
                                                    options_.watches_max))
         return busy(
-            "this name has its share of this node's watches (node option watches-max): watch a "
-            "prefix instead of its keys");
+            "this user has reached the per-user limit of watches on this node (node option "
+            "watches-max): watch a prefix instead of its keys");
     const std::uint64_t bytes =
         bytes_ + watch.key.size() + request.id.size() + 2 * route.size() + kWatchOverhead;
     if (bytes > options_.watch_bytes_max)

@@ -25,8 +25,8 @@ Exit run_history(Session& session) {
         session.output.note("there are older changes: raise --limit, or continue with --at");
     else if (reply["first"].number() > 1)
         session.output.note(
-            fmt::format("changes up to revision {} are not kept; to keep a history, run: raftbus "
-                        "config set history 1h",
+            fmt::format("changes up to revision {} are not retained; to enable history, run: "
+                        "raftbus config set history 1h",
                         reply["first"].number()));
     if (!records.rows.empty()) return Exit::done;
     session.output.note(fmt::format("no change of key {} is known", in_quotes(key)));

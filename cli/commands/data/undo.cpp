@@ -186,27 +186,27 @@ Exit run_undo(Session& session) {
 }  // namespace
 
 Verb undo_verb() {
-    return {.name = "undo",
-            .group = "Data",
-            .synopsis = "REVISION",
-            .summary = "revert the changes of one revision",
-            .details =
-                "Writes the earlier values in a new transaction, or in several if they exceed 512 "
-                "keys or 8 MiB. A key gets its lease back if that is still alive, or else the time "
-                "to live that it had left. Keys that expired at the revision are not brought back. "
-                "If the command stops halfway, repeat it to continue. It needs a history.\n"
-                "Exit 1: one of the keys was written later, or there is nothing to undo.",
-            .options = {kOnlyPrefix,
-                        {.name = "dry-run",
-                         .value = "",
-                         .help = "show the changes that would be reverted, and write nothing"}},
-            .examples = {{{"raftbus undo 1044", "revert that write"},
-                          {"raftbus undo 1044 --dry-run", "show what the write changed"},
-                          {"raftbus undo 1044 --prefix user/",
-                           "bring back a part of a deleted range"}}},
-            .words_min = 1,
-            .words_max = 1,
-            .run = run_undo};
+    return {
+        .name = "undo",
+        .group = "Data",
+        .synopsis = "REVISION",
+        .summary = "revert the changes of one revision",
+        .details =
+            "Writes the earlier values in a new transaction, or in several if they exceed 512 "
+            "keys or 8 MiB. Each key is restored with its lease, if the lease is still alive, or "
+            "with its remaining time to live. Keys that expired at the revision are not restored. "
+            "If the command is interrupted, repeat it to continue. History must be enabled.\n"
+            "Exit code 1: one of the keys was written later, or there is nothing to undo.",
+        .options = {kOnlyPrefix,
+                    {.name = "dry-run",
+                     .value = "",
+                     .help = "show the changes that would be reverted, and write nothing"}},
+        .examples = {{{"raftbus undo 1044", "revert that write"},
+                      {"raftbus undo 1044 --dry-run", "show what the write changed"},
+                      {"raftbus undo 1044 --prefix user/", "restore part of a deleted range"}}},
+        .words_min = 1,
+        .words_max = 1,
+        .run = run_undo};
 }
 
 }  // namespace raftbus::cli

@@ -154,7 +154,7 @@ export class Link {
     const whole = decoder.decode(body) as Fields;
     const replies: Fields[] = whole?.parcel ?? [whole];
     for (const reply of replies) {
-      if (!reply?.id) throw new Error("this is not a node's port for clients");
+      if (!reply?.id) throw new Error("the address is not a node's client port");
       this.exchanges.get(reply.id)?.put(reply, Math.ceil(body.length / replies.length) + REPLY_OVERHEAD);
     }
   }

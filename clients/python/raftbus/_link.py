@@ -183,7 +183,7 @@ class Link:
                 replies = whole["parcel"] if "parcel" in whole else [whole]
                 exchanges = [self.exchanges.get(reply["id"]) for reply in replies]
             except (ValueError, TypeError, KeyError):
-                return self._reconnect("this is not a node's port for clients")
+                return self._reconnect("the address is not a node's client port")
             for exchange, reply in zip(exchanges, replies):
                 if exchange:
                     exchange.put(reply, len(body) // len(replies) + REPLY_OVERHEAD)
