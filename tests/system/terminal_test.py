@@ -13,7 +13,8 @@ from commands import WithClusters
 from terminal import Terminal
 
 CTRL_C, CTRL_D, PROMPT = "\x03", "\x04", "Ctrl-C to cancel"
-READERS = (["import"], ["txn"], ["txn", "-"], ["set", "k", "-"], ["append", "k", "-"], ["delete", "k", "--if-value", "-"])
+READERS = (["import"], ["txn"], ["txn", "-"], ["set", "k", "-"], ["append", "k", "-"],
+           ["delete", "k", "--if-value", "-"])
 
 
 def widest(text: str) -> int:
