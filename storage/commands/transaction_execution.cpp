@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "messages/crc32c.hpp"
+#include "messages/raft/versions.hpp"
 #include "storage/commands/transaction_plan.hpp"
 #include "storage/parts/key_ttl.hpp"
 
