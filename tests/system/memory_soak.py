@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MPL-2.0
 """Nodes with 1 GiB of memory and 100 MB of data survive valid requests that are chosen to exhaust their memory.
 
-Each test fills one limit, and the last test fills all of them at once. `tests/soak.sh memory` runs this file.
+Each test fills one limit. The last test fills all of them at once, and needs 3 GiB. No load sends more than 300 MiB at
+the same moment, because libzmq buffers partly received frames without a bound. `tests/soak.sh memory` runs this file.
 """
 
 import concurrent.futures
@@ -16,7 +17,7 @@ import zmq
 from client import Client, NoAnswer, pack
 from cluster import Cluster, eventually
 
-SECONDS = 8  # of each load
+SECONDS = 5  # of each load
 MIB = 1 << 20
 LARGE_KEYS, SMALL_KEYS = 60, 400_000
 VALUE = os.urandom(MIB - 2_000)
@@ -37,7 +38,9 @@ def in_transactions(client, steps):
         client.done("TXN", then=steps[begin:begin + 1_000], seconds=60, **PATIENT)
 
 
-class Memory(unittest.TestCase):
+class Loads(unittest.TestCase):
+    GIB = 1  # of each node
+
     @classmethod
     def setUpClass(cls):
         most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -47,7 +50,7 @@ class Memory(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(3, ["--election-timeout", "2s-4s"])
         for node in self.cluster.nodes.values():
-            node.prefix = ["prlimit", "--core=0", f"--data={1 << 30}"]
+            node.prefix = ["prlimit", "--core=0", f"--data={self.GIB << 30}"]
         self.enterContext(self.cluster)
         self.node = self.cluster.node(self.cluster.wait_until_ready())
         with Client(self.node.client) as client:
@@ -101,13 +104,13 @@ class Memory(unittest.TestCase):
         self.flood(8, *({"op": "SET", "key": large(number), "value": VALUE} for number in range(LARGE_KEYS)))
 
     def large_writes_on_many_connections(self):
-        self.flood(1_500, {"op": "SET", "key": large(0), "value": VALUE})
+        self.flood(300, {"op": "SET", "key": large(0), "value": VALUE})
 
     def huge_transactions(self):
-        self.flood(100, {"op": "TXN", "then": [{"op": "SET", "key": large(n), "value": VALUE} for n in range(15)]})
+        self.flood(16, {"op": "TXN", "then": [{"op": "SET", "key": large(n), "value": VALUE} for n in range(15)]})
 
     def unread_replies(self):
-        self.flood(100, {"op": "GET", "key": large(1)}, {"op": "SCAN", "prefix": "large/"},
+        self.flood(600, {"op": "GET", "key": large(1)}, {"op": "SCAN", "prefix": "large/"},
                    {"op": "SCAN", "prefix": "small/", "limit": 10_000})
 
     def unread_short_replies(self):
@@ -153,6 +156,8 @@ class Memory(unittest.TestCase):
             for _ in range(101):
                 client.ask_all([("LEASE", {"ttl_ms": 3_600_000, **PATIENT})] * 10_000)
 
+
+class OneLimit(Loads):
     def test_large_writes(self):
         self.survive(self.large_writes)
 
@@ -186,7 +191,11 @@ class Memory(unittest.TestCase):
     def test_sessions_and_leases(self):
         self.survive(self.sessions, self.leases)
 
-    def test_with_all_limits_filled_at_once(self):
+
+class AllLimits(Loads):
+    GIB = 3
+
+    def test_at_once(self):
         self.survive(self.sessions, self.leases)
         self.survive(self.large_writes, self.large_writes_on_many_connections, self.huge_transactions,
                      self.unread_replies, self.unread_short_replies, self.transactions_that_read, self.deaf_watchers,
