@@ -89,7 +89,8 @@ Verb audit_verb() {
             .summary = "show the audit log: who changed which key, user or member",
             .details =
                 "Prints one line per applied change, oldest first: revision, time, user, operation "
-                "and key. Values are never shown. The node reads its Raft log and, if it runs with "
+                "and key. Writes have a time and a user only in a secured cluster. Values are "
+                "never shown. The node reads its Raft log and, if it runs with "
                 "--audit, its audit files, which reach further back. A `gap` line marks revisions "
                 "for which the node has no records; another node may have them.",
             .options = {{"by", "NAME", "show only changes made by this user"},

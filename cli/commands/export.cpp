@@ -8,6 +8,7 @@
 #include "cli/commands/backup_fetch.hpp"
 #include "cli/commands/state_copy.hpp"
 #include "cli/files.hpp"
+#include "cli/input/file_kind.hpp"
 #include "cli/json.hpp"
 #include "cli/verb.hpp"
 
@@ -28,6 +29,9 @@ std::string file_word(const Session& session) {
 
 Exit run_export(Session& session) {
     const std::string path = file_word(session);
+    if (path != "-")
+        refuse_overwriting(
+            path, [](const FileKind& kind, std::string_view) { return kind.store == "raftbus"; });
     const StateCopy copy = session.options.given("backup")
                                ? StateCopy::unpacked(session, session.options.text("backup"))
                                : StateCopy::fetched(session);

@@ -2,6 +2,9 @@
 #include "cli/input/file_kind.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
+
+#include <filesystem>
 
 #include "client/failure.hpp"
 
@@ -95,6 +98,18 @@ void refuse_file_kind(Input& input, std::string_view expected, std::string_view 
         fmt::format("{} is not {}{}{}", input.name(), expected, kind.name.empty() ? "" : ": it is ",
                     kind.name),
         fmt::format("nothing was written; {}", kind.advice.empty() ? advice : kind.advice));
+}
+
+void refuse_overwriting(const std::string& path,
+                        bool (*replaceable)(const FileKind& kind, std::string_view head)) {
+    std::error_code error;
+    if (!std::filesystem::is_regular_file(path, error) || ::access(path.c_str(), R_OK) != 0) return;
+    Input file = Input::of_file(path);
+    const FileKind kind = FileKind::of(file);
+    if ((!kind.binary && kind.store.empty()) || replaceable(kind, file.peek())) return;
+    throw Failure(Exit::refused,
+                  fmt::format("{} would be overwritten, and it is {}", path, kind.name),
+                  "nothing was written; name another file, or remove this one first");
 }
 
 }  // namespace raftbus::cli

@@ -27,4 +27,9 @@ struct FileKind {
 [[noreturn]] void refuse_file_kind(Input& input, std::string_view expected,
                                    std::string_view advice);
 
+// Throws Failure{refused} if `path` holds a backup or another recognized file, unless `replaceable`
+// accepts its kind and its first bytes. Call it before a command empties an output file.
+void refuse_overwriting(const std::string& path,
+                        bool (*replaceable)(const FileKind& kind, std::string_view head));
+
 }  // namespace raftbus::cli

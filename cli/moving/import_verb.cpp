@@ -2,10 +2,12 @@
 // import: writes the keys of an export, or of another store's dump.
 #include <fmt/format.h>
 
+#include <filesystem>
 #include <set>
 #include <utility>
 
 #include "cli/cluster_facts.hpp"
+#include "cli/input/file_kind.hpp"
 #include "cli/moving/dumps.hpp"
 #include "cli/moving/lanes.hpp"
 #include "cli/moving/revision_floor.hpp"
@@ -78,7 +80,9 @@ void begin_notes(const Session& session, Lanes& lanes) {
     if (prefix == "none") return;
     try {
         if (lanes.keep_notes(prefix, !session.options.on("from-start")))
-            session.output.note("continuing an unfinished import of the same input");
+            session.output.note(
+                "continuing an unfinished import of the same input; if its keys have been deleted "
+                "since, repeat the command with --from-start");
     } catch (const Failure& failure) {
         const bool too_long = std::string_view(failure.what()).starts_with("TOO_LARGE");
         if ((failure.exit != Exit::unauthorized && !too_long) || session.options.given("notes"))
@@ -153,12 +157,31 @@ void raise_revisions(const Session& session, const Intake& intake) {
     if (intake.revision() == 0 || session.options.on("dry-run") ||
         session.options.on("keep-revisions"))
         return;
+    if (intake.keys() == 0)
+        session.output.note(
+            "the cluster's revisions are raised although no key is imported, because the source "
+            "may have issued fencing tokens; --keep-revisions prevents this");
     RevisionFloor(*session.client, [&](std::string_view text) {
         session.output.note(text);
     }).keep_above_past(intake.revision());
 }
 
+void check_report_file(const Options& options) {
+    const std::string report = options.text("report");
+    const bool from_stdin = options.words.empty() || options.words[0] == "-";
+    std::error_code error;
+    if (std::filesystem::is_regular_file(report, error) &&
+        std::filesystem::equivalent(report, from_stdin ? "/dev/stdin" : options.words[0], error))
+        refuse("--report", report, "is the input, which the report would overwrite",
+               "name another file");
+    refuse_overwriting(report, [](const FileKind& kind, std::string_view head) {
+        return !kind.binary &&
+               head.substr(0, head.find('\n')).find(R"(,"reason":")") != std::string_view::npos;
+    });
+}
+
 Exit run_import(Session& session) {
+    check_report_file(session.options);
     const std::uint64_t window = session.options.number("window").value_or(1'024);
     Intake intake(with_limits(session));
     const std::uint64_t lines = read_input(session.options, intake);
@@ -229,8 +252,9 @@ Verb import_verb() {
             "the output of zookeeper_dump.py, or an RDB file, and lists what it cannot carry over. "
             "The whole input is checked before the first key is written. Without FILE, or with -, "
             "the input is stdin.\n\n"
-            "Keys get new revisions. If the input has revisions, the command first raises those of "
-            "the cluster above them, so that fencing tokens and sequence keys keep increasing. "
+            "Keys get new revisions. If the input has revisions or is empty, the command first "
+            "raises the cluster's revisions above those of the source, so that fencing tokens and "
+            "sequence keys keep increasing. "
             "This step requires an admin credential.\n\n"
             "If an import is interrupted or killed, repeat the command: it continues, and writes "
             "no key a second time.",

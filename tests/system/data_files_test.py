@@ -60,6 +60,25 @@ class DataFiles(unittest.TestCase):
         self.assertIn(cause, message)
         self.assertEqual(keys, {})
 
+    def test_no_output_replaces_a_backup_or_the_input(self) -> None:
+        def exit_of(*words: object) -> int:
+            command = [PROGRAM, *map(str, words), "-e", self.cluster.node(1).client]
+            return subprocess.run(command, capture_output=True, stdin=subprocess.DEVNULL, check=False).returncode
+
+        backup, export, report = (self.home / f"kept.{suffix}" for suffix in ("rbb", "jsonl", "report"))
+        self.client.done("SET", key="kept", value="v")
+        self.assertEqual([exit_of("backup", backup), exit_of("export", export), exit_of("export", export)], [0, 0, 0])
+        before = backup.read_bytes(), export.read_bytes()
+        for words in (["export", backup], ["export", "--backup", backup, backup],
+                      ["import", export, "--report", export], ["import", export, "--report", backup],
+                      ["import", "--report", export]):
+            self.assertEqual(exit_of(*words), 2, words)
+        self.assertEqual((backup.read_bytes(), export.read_bytes()), before)
+        for _ in range(2):  # A report replaces an earlier report.
+            self.assertEqual(exit_of("import", "--from", "redis", DUMPS / "redis-7.0.rdb", "--dry-run",
+                                     "--report", report), 0)
+            self.assertIn("reason", report.read_text())
+
     def test_each_json_format_is_read_however_it_was_saved(self) -> None:
         def values_in(name: str) -> list[Any]:
             return [json.loads(line) for line in (DUMPS / name).read_text().splitlines()]
