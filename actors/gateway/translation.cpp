@@ -175,10 +175,12 @@ std::uint64_t expensive_steps(const Command& command) {
     if (command.kind != CommandKind::transaction) return 0;
     const Transaction transaction = read_transaction(command.value).value();
     const auto in = [](const std::vector<TransactionStep>& steps) {
-        return std::ranges::count_if(steps, [](const TransactionStep& step) {
-            return step.kind == StepKind::append || step.kind == StepKind::count ||
-                   step.kind == StepKind::scan;
-        });
+        // The GETs of a branch share one limit on their bytes, so together they count as one step.
+        const bool gets = std::ranges::count(steps, StepKind::get, &TransactionStep::kind) > 0;
+        return gets + std::ranges::count_if(steps, [](const TransactionStep& step) {
+                   return step.kind == StepKind::append || step.kind == StepKind::count ||
+                          step.kind == StepKind::scan;
+               });
     };
     return static_cast<std::uint64_t>(
         std::ranges::count_if(transaction.conditions, &TransactionCondition::on_prefix) +

@@ -23,6 +23,10 @@ inline NodeSettings fitted_to_memory(NodeSettings settings, const Options& optio
         gateway.bytes_max = fitted_to_memory(gateway.bytes_max);
     if (!options.given("unread-bytes-max"))
         gateway.unread_bytes_max = fitted_to_memory(gateway.unread_bytes_max);
+    constexpr std::uint64_t kMemoryPerConnection = 256 << 10;  // libzmq allocates a third of that
+    if (!options.given("connections-max"))
+        settings.connections_max =
+            std::min(settings.connections_max, memory_limit() / kMemoryPerConnection);
     gateway.streams.bytes_max = fitted_to_memory(gateway.streams.bytes_max);
     gateway.watch_bytes_max = fitted_to_memory(gateway.watch_bytes_max);
     return settings;

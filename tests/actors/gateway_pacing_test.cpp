@@ -119,6 +119,12 @@ TEST_F(Appends, AreProposedInAWindowThatFollowsTheirSpeed) {
     EXPECT_EQ(apply(proposal).count, kWindow);
 }
 
+TEST_F(Appends, ShareTheWindowWithTransactionsThatReadValues) {
+    const Json get{{"op", "GET"}, {"key", "large"}};
+    node.ask_all(std::vector<Json>(2 * kWindow, {{"op", "TXN"}, {"then", std::vector{get, get}}}));
+    EXPECT_EQ(node.sent<Propose>().count, kWindow);
+}
+
 TEST_F(Appends, DelayOnlyTheWritesOfTheirOwnConnection) {
     node.ask_all(appends(kWindow + 1));
     const auto first = node.sent<Propose>();

@@ -140,7 +140,8 @@ class Loads(unittest.TestCase):
             self.flood(1, {"op": "SET", "key": "watched", "value": "v" * 800})
 
     def idle_connections(self):
-        with self.deaf_clients(9_000) as sockets:
+        files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
+        with self.deaf_clients(min(10_000, files // 2 - 2_000)) as sockets:  # Each socket takes two files.
             for socket in sockets:
                 socket.send_multipart([b"", pack({"op": "GET", "key": "absent"})])
             time.sleep(SECONDS)
