@@ -11,32 +11,51 @@
 namespace raftbus::cli {
 namespace {
 
-constexpr std::size_t kValueColumns = 60;        // if the width of the terminal is unknown
-constexpr std::size_t kColumnsBesideValue = 40;  // of the other cells, and between them
-constexpr std::size_t kLeastColumns = 8;         // of a value
+constexpr std::size_t kValueColumns = 60;  // if the width of the terminal is unknown
+constexpr std::size_t kLeastColumns = 8;   // of a value
 constexpr std::size_t kCellColumns = 32;
+constexpr std::size_t kValue = 3;  // the position of the column "Value"
+constexpr std::string_view kSeparator = " | ";
 
-std::size_t value_columns(const Output& output) {
-    if (output.columns == 0) return kValueColumns;
-    return std::max(output.columns, kColumnsBesideValue + kLeastColumns) - kColumnsBesideValue;
+// The width of each column: that of its heading or of its widest cell.
+std::vector<std::size_t> widths_of(const Output& output, const Records& records) {
+    std::vector<std::size_t> widths;
+    for (const std::string& heading : records.columns) widths.push_back(width(heading));
+    for (const auto& row : records.rows)
+        for (std::size_t i = 0; i < row.size(); ++i)
+            if (const std::size_t taken = width(cell_text(row[i]));
+                output.out_terminal || taken <= kPaddedColumnsMax)
+                widths[i] = std::max(widths[i], taken);
+    return widths;
 }
 
-// The header line never changes, so that scripts can look for it. Cells are at least as wide as
-// their headings.
+// The width that the other columns leave for the values on a terminal.
+std::size_t value_columns(const Output& output, const Records& records) {
+    if (output.columns == 0) return kValueColumns;
+    const std::vector<std::size_t> widths = widths_of(output, records);
+    std::size_t taken = 0;
+    for (std::size_t i = 0; i < widths.size(); ++i)
+        if (i != kValue) taken += widths[i] + kSeparator.size();
+    return output.columns - std::min(taken, output.columns);
+}
+
+// Scripts look for the header line, so it is padded only on a terminal, and only if the index or
+// another number is wider than its heading.
 void print_plain(const Output& output, const Records& records) {
-    std::size_t value_width = width(records.columns[3]);
-    for (const auto& row : records.rows)
-        if (const std::size_t taken = width(cell_text(row[3]));
-            output.out_terminal || taken <= kPaddedColumnsMax)
-            value_width = std::max(value_width, taken);
-    output.out << output.painted(fmt::format("{}", fmt::join(records.columns, " | ")), Colour::bold)
-               << '\n';
+    const std::vector<std::size_t> widths = widths_of(output, records);
+    const auto line = [&](std::vector<std::string> cells) {
+        for (std::size_t i = 0; i + 1 < cells.size(); ++i) cells[i] = padded(cells[i], widths[i]);
+        return fmt::format("{}", fmt::join(cells, kSeparator));
+    };
+    std::string header = fmt::format("{}", fmt::join(records.columns, kSeparator));
+    for (std::size_t i = 0; i < kValue; ++i)
+        if (output.out_terminal && widths[i] > width(records.columns[i]))
+            header = line(records.columns);
+    output.out << output.painted(header, Colour::bold) << '\n';
     for (const auto& row : records.rows) {
-        output.out << fmt::format("{} | {} | {} | {} | {}\n",
-                                  padded(cell_text(row[0]), width(records.columns[0])),
-                                  padded(cell_text(row[1]), width(records.columns[1])),
-                                  padded(cell_text(row[2]), width(records.columns[2])),
-                                  padded(cell_text(row[3]), value_width), cell_text(row[4]));
+        std::vector<std::string> cells;
+        for (const Value& cell : row) cells.push_back(cell_text(cell));
+        output.out << line(std::move(cells)) << '\n';
     }
 }
 
@@ -96,16 +115,19 @@ void print_log(const Output& output, std::uint64_t node, const Value::List& entr
         return print_json(output, items);
     }
     Records records{{"Machine ID", "Index", "Term", "Value", "Leader Id"}, {}};
-    for (const Value& entry : entries) {
-        std::string text = entry_text(entry);
+    for (const Value& entry : entries)
+        records.rows.push_back({node, entry["index"], entry["term"], "", entry["leader"]});
+    const std::size_t room = value_columns(output, records);
+    const bool too_narrow = room < kLeastColumns;
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+        std::string text = entry_text(entries[i]);
         if (output.out_terminal)
-            text = shortened(with_unicode_escapes(text), value_columns(output));
-        records.rows.push_back(
-            {node, entry["index"], entry["term"], std::move(text), entry["leader"]});
+            text = shortened(with_unicode_escapes(text), too_narrow ? output.columns : room);
+        records.rows[i][kValue] = std::move(text);
     }
     if (output.format == Format::table)
         output.out << boxed(records, output.unicode, output.columns);
-    else if (output.columns > 0 && output.columns < kColumnsBesideValue + kLeastColumns)
+    else if (too_narrow)
         output.out << aligned(records, output.columns);
     else
         print_plain(output, records);

@@ -35,6 +35,13 @@ std::string_view code_of(Colour colour) {
     return {};
 }
 
+// Addresses differ at their ends, so shortened addresses would all look alike. Keys and values are
+// blobs, and never count as addresses.
+bool is_address(const Value& cell) {
+    const auto* text = std::get_if<std::string>(&cell.data);
+    return text != nullptr && (text->starts_with("tcp://") || text->starts_with("ipc://"));
+}
+
 // A table's cells as text, and the width of each column.
 class Cells {
 public:
@@ -84,12 +91,12 @@ private:
         if (on_terminal_ || taken <= kPaddedColumnsMax)
             widths[column] = std::max(widths[column], taken);
         if (std::holds_alternative<std::uint64_t>(cell.data) ||
-            std::holds_alternative<std::int64_t>(cell.data))
+            std::holds_alternative<std::int64_t>(cell.data) || is_address(cell))
             least_[column] = std::max(least_[column], taken);
     }
 
     const bool on_terminal_;
-    std::vector<std::size_t> least_;  // by column: headings and numbers are never shortened
+    std::vector<std::size_t> least_;  // by column: headings, numbers and addresses stay whole
 };
 
 // The columns left for the cells' text, if each cell takes `between` more and the row `around`.

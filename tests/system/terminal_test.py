@@ -3,6 +3,7 @@
 
 import json
 import os
+import re
 import signal
 import subprocess
 import unicodedata
@@ -95,6 +96,24 @@ class Output(OnTerminal):
             lines = self.cli(cluster, *words).stdout.splitlines()
             self.assertEqual(["x" * 100_000 in line for line in lines if len(line) > 2000], [True], words)
 
+    def test_log_fits_and_lines_up_with_long_indexes(self) -> None:
+        cluster = self.cluster()
+        self.file.write_text(json.dumps({"key": "k", "value": "v", "revision": 10**15}) + "\n")
+        self.cli(cluster, "import", self.file)
+        self.assertGreater(self.done(cluster, "SET", key="long", value="x" * 200)["revision"], 10**15)
+        text = self.screen(cluster, "log")
+        lines = [line for line in re.sub("\x1b\\[\\d+m", "", text).splitlines() if " | " in line]
+        self.assertLessEqual(widest("\n".join(lines)), 80, text)
+        self.assertEqual(len({tuple(bar.start() for bar in re.finditer("[|]", line)) for line in lines}), 1, text)
+        self.assertEqual(self.cli(cluster, "log").stdout.splitlines()[0], "Machine ID | Index | Term | Value | Leader Id")
+
+    def test_members_shows_whole_addresses_on_a_narrow_terminal(self) -> None:
+        cluster = self.cluster()
+        text = self.screen(cluster, "members", columns=50)
+        self.assertLessEqual(widest(text), 50)
+        self.assertIn(cluster.node(1).peer, text)
+        self.assertIn(cluster.node(1).client, text)
+
     def test_the_shell_follows_the_size_of_its_window(self) -> None:
         cluster = self.cluster()
         self.done(cluster, "SET", key="long", value="x" * 200)
@@ -162,6 +181,24 @@ class Inspection(OnTerminal):
             return plain.shows("Set colour")
         eventually(shows_a_write, "the trace has connected")
         self.assertNotRegex(plain.read_until("Set colour"), "Report|Status|Client|Digest|Taken")
+
+    def test_plain_trace_hides_the_replication_of_ticks(self) -> None:
+        cluster = self.cluster(size=3)
+        self.done(cluster, "SET", key="session", value="1", ttl_ms=3_600_000)
+        everything, plain = self.terminal(cluster, "trace", "--heartbeats"), self.terminal(cluster, "trace")
+        plain.read_until("to change this")
+        everything.read_until(" tick]")
+        cluster.wait_until_equal()
+
+        def recorded(*options: str) -> int:
+            return len(re.findall("Append|Appl|Outcomes", self.cli(cluster, "trace", "last", "1m", *options).stdout))
+        shown, total = recorded(), recorded("--heartbeats")
+        self.assertGreater(shown, 0)
+        eventually(lambda: recorded("--heartbeats") >= total + 38, "another tick has been replicated")
+        self.assertEqual(recorded(), shown)
+        self.done(cluster, "SET", key="colour", value="red")
+        self.assertNotIn("tick]", plain.read_until("Set colour"))
+        plain.read_until("Applied")
 
 
 if __name__ == "__main__":
