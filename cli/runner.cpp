@@ -41,12 +41,25 @@ using namespace std::chrono_literals;
             : fmt::format("did you mean {}? Run raftbus help to list the commands", meant));
 }
 
+// Redis takes the options of SET as words after the value.
+std::optional<std::string_view> advice_on_redis_option(const Verb& verb,
+                                                       const std::vector<std::string>& words) {
+    if (verb.name != "set" || words.size() < 3) return std::nullopt;
+    const std::string option = to_lower_case(words[2]);
+    if (option == "ex" || option == "px")
+        return "to make the key expire, use --ttl TIME, for example --ttl 10s or --ttl 500ms";
+    if (option == "nx") return "to write only a new key, use --if-absent";
+    return std::nullopt;
+}
+
 void check_words(const Verb& verb, const Options& options) {
     const std::size_t count = options.words.size();
     if (count >= verb.words_min && count <= verb.words_max) return;
     const std::string wanted(verb.synopsis.empty() ? "no arguments" : verb.synopsis);
     std::string next = fmt::format("see raftbus {} --help", verb.name);
-    if (count > verb.words_max && verb.words_max > 0)
+    if (const auto advice = advice_on_redis_option(verb, options.words))
+        next = *advice;
+    else if (count > verb.words_max && verb.words_max > 0)
         next += "; put quotes around an argument that contains spaces";
     throw Failure(
         Exit::refused,

@@ -291,9 +291,9 @@ std::uint64_t bytes_of(const Setting& setting) {
 std::chrono::microseconds duration_of(const Setting& setting, std::chrono::microseconds unit) {
     const auto duration = duration_from(setting.value, unit);
     if (!duration)
-        refuse(setting.where, setting.value, "is not a duration",
-               "use a duration such as 50ms, 1.5s or 1m30s, up to 31 years; the units are us, ms, "
-               "s, m, h, d and w");
+        refuse(
+            setting.where, setting.value, "is not a duration of at most 31 years",
+            "use a duration such as 50ms, 1.5s or 1m30s; the units are us, ms, s, m, h, d and w");
     return *duration;
 }
 

@@ -52,6 +52,25 @@ class Habits(WithClusters):
         for endpoint in address, address + "/":
             subprocess.run([PROGRAM, "no-op", f"--endpoints={endpoint}"], check=True, capture_output=True)
 
+    def test_mistakes_get_specific_advice(self) -> None:
+        cluster = self.cluster()
+        for typed, advice in (("quota set x/ --keys 0", "means no limit"), ("set k v --ttl 100000d", "at most 31 years"),
+                              ("set b 2 EX 10", "--ttl"), ("set b 2 nx", "--if-absent"),
+                              ("config set histroy 1h", 'Did you mean "history"?')):
+            with self.subTest(typed):
+                self.assertIn(advice, self.cli(cluster, *typed.split(), exits=2).stderr)
+        for verb in "scan", "count":
+            self.assertIn('is a prefix, not a pattern; try "r/"', self.cli(cluster, verb, "r/*").stderr)
+        self.cli(cluster, "set", "r/*", "v")
+        self.assertEqual(self.cli(cluster, "scan", "r/*").stderr + self.cli(cluster, "scan", "s/").stderr, "")
+
+    def test_undo_warns_when_it_restores_a_key_that_expires(self) -> None:
+        cluster = self.cluster("--history", "1h")
+        for key, options, warns in ("plain", [], False), ("lock/job", ["--ttl", "1h"], True):
+            self.cli(cluster, "set", key, "v", *options)
+            deleted = self.done(cluster, "DELETE", key=key)["revision"]
+            self.assertEqual(f'warning: restored key "{key}"' in self.cli(cluster, "undo", deleted).stderr, warns)
+
     def test_wait_ready_outlasts_the_start_of_the_cluster(self) -> None:
         cluster = Cluster(3)
         self.addCleanup(cluster.close)

@@ -9,6 +9,7 @@
 #include "cli/node/config/history.hpp"
 #include "cli/progress.hpp"
 #include "client/display.hpp"
+#include "client/suggest.hpp"
 #include "client/survey.hpp"
 
 namespace raftbus::cli {
@@ -32,6 +33,11 @@ Exit run_quota(Session& session) {
     const std::uint64_t keys = session.options.number("keys").value_or(0),
                         bytes = session.options.bytes("bytes").value_or(0);
     const bool limits = keys || bytes;
+    if (!limits && words.size() == 2 && words[0] == "set")
+        for (const std::string name : {"keys", "bytes"})
+            if (const Setting* zero = session.options.find(name))
+                refuse(zero->where, zero->value, "means no limit, so the quota would limit nothing",
+                       "give a limit of at least 1, or use raftbus quota remove PREFIX");
     if (!limits && (words.empty() || (words.size() == 1 && words[0] == "list")))
         return list_quotas(session);
     if (words.size() != 2 || words[0] != (limits ? "set" : "remove"))
@@ -131,9 +137,11 @@ Value::Map settings_from(Session& session, const std::string& name,
     if (!tunable) {
         std::vector<std::string> names{"history"};
         for (const Tunable& one : kTunables) names.emplace_back(one.name);
+        const std::string meant = nearest(name, names);
         throw Failure(Exit::refused,
                       in_quotes(name) + " is not a setting that can be changed at run time",
-                      fmt::format("available settings: {}", fmt::join(names, ", ")));
+                      meant.empty() ? fmt::format("available settings: {}", fmt::join(names, ", "))
+                                    : fmt::format("Did you mean {}?", in_quotes(meant)));
     }
     if (!text) return {{name, Value()}};
     const Setting given{*text, name};

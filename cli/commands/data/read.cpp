@@ -132,6 +132,16 @@ void print_items(const Output& output, const Value::List& items, bool keys_only)
     print_list(output, records);
 }
 
+// Explains an empty result if the prefix looks like a glob pattern.
+void hint_if_pattern(const Session& session) {
+    if (session.options.words.empty()) return;
+    const std::string& prefix = session.options.words[0];
+    const std::size_t wildcard = prefix.find_first_of("*?");
+    if (wildcard == std::string::npos) return;
+    session.output.note(fmt::format("{} is a prefix, not a pattern; try {}", in_quotes(prefix),
+                                    in_quotes(prefix.substr(0, wildcard))));
+}
+
 Exit run_scan(Session& session) {
     const Options& options = session.options;
     const std::uint64_t limit = options.number("limit").value_or(kScanLimit);
@@ -142,6 +152,7 @@ Exit run_scan(Session& session) {
     Value::List items;
     for (; scan.item(); scan.next()) items.push_back(*scan.item());
     print_items(session.output, items, options.on("keys-only"));
+    if (items.empty()) hint_if_pattern(session);
     if (scan.more()) {
         session.output.note(
             fmt::format("there are more than {} keys; raise --limit to see them", limit));
@@ -154,6 +165,7 @@ Exit run_count(Session& session) {
     request.emplace_back("op", "COUNT");
     range_in(session.options).add_to(request, *session.client);
     const Value reply = succeeded(session.client->call(std::move(request), Effect::reads)).body;
+    if (reply["count"].number() == 0) hint_if_pattern(session);
     print_record(session.output, {{"count", reply["count"]}, {"at", reply["at"]}},
                  std::to_string(reply["count"].number()));
     return Exit::done;

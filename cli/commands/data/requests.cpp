@@ -39,11 +39,8 @@ Value write(Session& session, Value::Map request) {
 }
 
 std::uint64_t ttl_from(const Setting& setting) {
-    const auto ttl = duration_from(setting.value, std::chrono::seconds(1));
-    if (!ttl)
-        refuse(setting.where, setting.value, "is not a duration",
-               "use a duration such as 10s or 500ms");
-    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(*ttl).count();
+    const auto ttl = duration_of(setting, std::chrono::seconds(1));
+    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(ttl).count();
     if (ms <= 0) refuse(setting.where, setting.value, "must be at least 1ms");
     return static_cast<std::uint64_t>(ms);
 }

@@ -155,6 +155,20 @@ std::uint64_t revert_all(Session& session, const UndoPlan& plan, std::uint64_t r
     return last;
 }
 
+// A key that expires usually belongs to a process, such as the holder of a lock.
+void warn_of_expiring_keys(const Output& output, const UndoPlan& plan) {
+    const auto expires = [](const Revert& revert) {
+        return !revert.change.before.empty() && (revert.ttl_ms > 0 || revert.lease > 0);
+    };
+    const auto first = std::ranges::find_if(plan.reverts, expires);
+    if (first == plan.reverts.end()) return;
+    const auto others = std::count_if(first + 1, plan.reverts.end(), expires);
+    output.note(fmt::format(
+        "warning: restored key {}{} with a TTL or lease. A restored lock stays held until its key "
+        "expires or is deleted, even if the holder has exited.",
+        in_quotes(first->change.key), others > 0 ? fmt::format(" and {} more", others) : ""));
+}
+
 Exit run_undo(Session& session) {
     const std::uint64_t revision = positive_from("revision", session.options.words[0]);
     const UndoPlan plan(session, revision);
@@ -177,6 +191,7 @@ Exit run_undo(Session& session) {
         return Exit::done;
     }
     const std::uint64_t last = revert_all(session, plan, revision);
+    warn_of_expiring_keys(session.output, plan);
     print_record(session.output,
                  {{"ok", true}, {"revision", last}, {"undone", std::uint64_t{plan.reverts.size()}}},
                  fmt::format("OK revision {} undone {}", last, plan.reverts.size()));
