@@ -8,6 +8,7 @@ import select
 import struct
 import subprocess
 import termios
+import unittest
 
 from cluster import PATIENCE, eventually
 
@@ -16,7 +17,10 @@ class Terminal:
     """A context manager: on the way out, the command has ended."""
 
     def __init__(self, command: list[str], columns: int = 80, locale: str = "C.UTF-8") -> None:
-        self._fd, theirs = pty.openpty()
+        try:
+            self._fd, theirs = pty.openpty()
+        except OSError as error:
+            raise unittest.SkipTest(f"this system has no pseudo-terminals: {error}") from error
         self._shown = b""
         self.resize(columns)
         environment = {name: value for name, value in os.environ.items()
