@@ -54,7 +54,8 @@ class Habits(WithClusters):
 
     def test_mistakes_get_specific_advice(self) -> None:
         cluster = self.cluster()
-        for typed, advice in (("quota set x/ --keys 0", "means no limit"), ("set k v --ttl 100000d", "at most 31 years"),
+        for typed, advice in (("quota set x/ --keys 0", "means no limit"),
+                              ("set k v --ttl 100000d", "at most 31 years"),
                               ("set b 2 EX 10", "--ttl"), ("set b 2 nx", "--if-absent"),
                               ("config set histroy 1h", 'Did you mean "history"?')):
             with self.subTest(typed):

@@ -105,7 +105,8 @@ class Output(OnTerminal):
         lines = [line for line in re.sub("\x1b\\[\\d+m", "", text).splitlines() if " | " in line]
         self.assertLessEqual(widest("\n".join(lines)), 80, text)
         self.assertEqual(len({tuple(bar.start() for bar in re.finditer("[|]", line)) for line in lines}), 1, text)
-        self.assertEqual(self.cli(cluster, "log").stdout.splitlines()[0], "Machine ID | Index | Term | Value | Leader Id")
+        self.assertEqual(self.cli(cluster, "log").stdout.splitlines()[0],
+                         "Machine ID | Index | Term | Value | Leader Id")
 
     def test_members_shows_whole_addresses_on_a_narrow_terminal(self) -> None:
         cluster = self.cluster()
