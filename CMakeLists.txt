@@ -28,6 +28,7 @@ if(RAFTBUS_TESTS AND NOT RAFTBUS_SIM)
 endif()
 
 include(cmake/dependencies.cmake)
+include(cmake/library.cmake)
 include(cmake/unity.cmake)
 
 add_compile_options(-Wall -Wextra -Wpedantic -Wno-missing-field-initializers)
@@ -40,26 +41,20 @@ if(RAFTBUS_SANITIZE_NOT)
 endif()
 include_directories(${CMAKE_SOURCE_DIR})
 
-# One static library for each floor. The link lines are the layering: a floor links only those
-# below.
-add_subdirectory(messages)  # 1
-add_subdirectory(process)   # 2
-add_subdirectory(storage)   # 2
-add_subdirectory(clients/cpp/core)  # 3, below client
-add_subdirectory(client)    # 3
-add_subdirectory(load)      # 3
-add_subdirectory(actors)    # 3
-add_subdirectory(bus)       # 4
-add_subdirectory(recording) # 4
+# Each layer is a static library, and links only the layers that are listed before it.
+foreach(layer messages os storage actors bus recording clients/cpp/core toolkit observe node)
+    add_subdirectory(${layer})
+endforeach()
 if(RAFTBUS_SIM)
-    add_subdirectory(sim)   # 5
+    add_subdirectory(sim)
 endif()
-add_subdirectory(cli)       # 6
+add_subdirectory(cli)
 include(cmake/install.cmake)
 if(RAFTBUS_LIBRARY)
     add_subdirectory(clients/cpp)
 endif()
 raftbus_hot(messages storage actors recording bus)
+raftbus_cold(toolkit observe node cli)
 if(RAFTBUS_BENCH)
     add_subdirectory(bench)
 endif()

@@ -6,14 +6,14 @@
 #include <string>
 #include <vector>
 
-#include "actors/clients/streams.hpp"
-#include "messages/access/key_files.hpp"
+#include "actors/gateway/requests/streams.hpp"
+#include "messages/auth/key_files.hpp"
 #include "messages/local/local.hpp"
 #include "messages/raft/versions.hpp"
 #include "messages/settings.hpp"
 #include "messages/types.hpp"
+#include "storage/kv/metadata/sessions.hpp"
 #include "storage/option_fault.hpp"
-#include "storage/parts/sessions.hpp"
 
 namespace raftbus {
 
@@ -23,7 +23,7 @@ using namespace std::chrono_literals;
 // per microsecond. A forged term just below the greatest number would leave no term after it.
 inline constexpr Term kTermMax{1ULL << 62};
 
-// How huge bodies travel (actors/bodies/).
+// How huge bodies travel (actors/body_transfer.hpp).
 struct PieceOptions {
     std::uint64_t huge_bytes = 2 << 20;  // a body is huge from this size on; > 0
     std::uint64_t piece_bytes = 256 << 10;
@@ -33,7 +33,7 @@ struct PieceOptions {
     RAFTBUS_STATE(huge_bytes, piece_bytes, wait_max);
 };
 
-// See actors/leader/write_throttle.hpp.
+// See actors/replicator/leader/write_throttle.hpp.
 struct ThrottleOptions {
     bool enabled = true;
     std::uint64_t command_bytes = 1 << 10;  // proposals of smaller commands never wait

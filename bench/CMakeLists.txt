@@ -1,4 +1,4 @@
-# Benchmarks for developers: -DRAFTBUS_BENCH=ON. The library behind `raftbus bench` is load/.
+# Benchmarks for developers: -DRAFTBUS_BENCH=ON. The library behind `raftbus bench` is cli/bench/load/.
 set(CMAKE_UNITY_BUILD OFF)
 find_package(benchmark QUIET)  # libbenchmark-dev; only micro needs it
 if(benchmark_FOUND)

@@ -11,15 +11,15 @@
 #include <vector>
 
 #include "bus/workers/mailbox.hpp"
-#include "load/requests.hpp"
-#include "messages/client/codec.hpp"
-#include "messages/client/replies.hpp"
+#include "cli/bench/load/requests.hpp"
 #include "messages/codec.hpp"
 #include "messages/crc32c.hpp"
-#include "storage/commands/command.hpp"
+#include "messages/protocol/codec.hpp"
+#include "messages/protocol/replies.hpp"
 #include "storage/disk/posix_disk.hpp"
+#include "storage/kv/commands/command.hpp"
+#include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "storage/log/log.hpp"
-#include "storage/rocksdb/rocksdb_state.hpp"
 
 namespace raftbus {
 namespace {

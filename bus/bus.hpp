@@ -13,16 +13,16 @@
 #include <memory>
 #include <string>
 
-#include "bus/access/listener.hpp"
-#include "bus/clients/client_port.hpp"
+#include "bus/auth/listener.hpp"
+#include "bus/client_port/client_port.hpp"
+#include "bus/metrics/clock_watch.hpp"
 #include "bus/peers/links.hpp"
 #include "bus/peers/port.hpp"
 #include "bus/peers/reachability.hpp"
 #include "bus/port_limit.hpp"
 #include "bus/trace_port.hpp"
-#include "bus/vitals/clock_watch.hpp"
 #include "bus/workers/worker.hpp"
-#include "process/scheduling.hpp"
+#include "os/scheduling.hpp"
 
 namespace raftbus {
 

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "actors/actor.hpp"
-#include "messages/access/key_files.hpp"
+#include "messages/auth/key_files.hpp"
 #include "messages/local/local.hpp"
 #include "messages/raft/versions.hpp"
-#include "process/thread_options.hpp"
+#include "os/thread_options.hpp"
 
 namespace raftbus {
 

@@ -9,7 +9,7 @@
 
 #include "bus/open_files.hpp"
 #include "messages/check.hpp"
-#include "process/clock.hpp"
+#include "os/clock.hpp"
 
 namespace raftbus {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "bus/access/visitors.hpp"
+#include "bus/auth/visitors.hpp"
 #include "bus/inlet.hpp"
 #include "bus/node_log.hpp"
 

@@ -11,11 +11,11 @@
 
 #include "bus/config.hpp"
 #include "bus/flight_recorder.hpp"
+#include "bus/metrics/journal.hpp"
+#include "bus/metrics/meters.hpp"
+#include "bus/metrics/vitals.hpp"
 #include "bus/node_log.hpp"
 #include "bus/trace_outlet.hpp"
-#include "bus/vitals/journal.hpp"
-#include "bus/vitals/meters.hpp"
-#include "bus/vitals/vitals.hpp"
 #include "bus/workers/job_runner.hpp"
 
 namespace raftbus {

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "process/clock.hpp"
+#include "os/clock.hpp"
 
 namespace raftbus {
 namespace {

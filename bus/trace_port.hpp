@@ -9,7 +9,7 @@
 
 #include "bus/frames.hpp"
 #include "bus/shared.hpp"
-#include "process/event_source.hpp"
+#include "os/event_source.hpp"
 
 namespace raftbus {
 

@@ -10,17 +10,17 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "cli/files.hpp"
-#include "cli/help.hpp"
-#include "cli/inspect/readiness.hpp"
-#include "cli/keys/files.hpp"
+#include "cli/help/help.hpp"
+#include "cli/readiness.hpp"
 #include "cli/shell/aliases.hpp"
-#include "cli/terminal/input.hpp"
-#include "client/display.hpp"
-#include "client/endpoints.hpp"
-#include "client/interrupt.hpp"
-#include "client/suggest.hpp"
-#include "process/text_file.hpp"
+#include "clients/cpp/core/endpoints.hpp"
+#include "os/text_file.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/interrupt.hpp"
+#include "toolkit/key_files.hpp"
+#include "toolkit/suggest.hpp"
+#include "toolkit/terminal/input.hpp"
 
 namespace raftbus::cli {
 namespace {

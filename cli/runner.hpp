@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/terminal/escaping_stream.hpp"
 #include "cli/verb.hpp"
+#include "toolkit/terminal/escaping_stream.hpp"
 
 namespace raftbus::cli {
 

@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/output.hpp"
-#include "client/client.hpp"
-#include "client/options.hpp"
+#include "toolkit/client/client.hpp"
+#include "toolkit/options.hpp"
+#include "toolkit/output.hpp"
 
 namespace raftbus::cli {
 

@@ -16,6 +16,16 @@ function(raftbus_hot)
     endforeach()
 endfunction()
 
+# raftbus_cold(layer...): no request passes through these layers, so they are compiled for a short
+# build rather than for speed.
+function(raftbus_cold)
+    foreach(layer ${ARGN})
+        target_compile_options(raftbus_${layer} PRIVATE $<$<CONFIG:Release>:-O1> $<$<CONFIG:Debug>:-O0>)
+        target_compile_definitions(raftbus_${layer} PRIVATE RAFTBUS_VERSION="${PROJECT_VERSION}")
+        set_property(TARGET raftbus_${layer} PROPERTY UNITY_BUILD_BATCH_SIZE 32)
+    endforeach()
+endfunction()
+
 # raftbus_alone(source...): compiles these sources one by one, so that a program for tests can
 # replace them. Paths from the top of the tree.
 function(raftbus_alone)

@@ -9,7 +9,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "messages/access/messages.hpp"
+#include "messages/auth/messages.hpp"
 #include "messages/check.hpp"
 #include "messages/envelope.hpp"
 #include "messages/local/backups.hpp"

@@ -3,7 +3,7 @@
 // move.
 #include "messages/text.hpp"
 #include "sim/cluster.hpp"
-#include "storage/log/sole_survivor.hpp"
+#include "storage/sole_survivor.hpp"
 
 namespace raftbus::sim {
 

@@ -11,8 +11,8 @@
 
 #include "messages/text.hpp"
 #include "sim/checkers/cluster_rules.hpp"
+#include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/state.hpp"
-#include "storage/parts/parts.hpp"
 
 namespace raftbus::sim {
 

@@ -11,7 +11,7 @@
 #include "sim/sim_base.hpp"
 #include "sim/sim_process.hpp"
 #include "sim/sim_value_disk.hpp"
-#include "storage/log/startup.hpp"
+#include "storage/startup.hpp"
 
 namespace raftbus::sim {
 namespace {

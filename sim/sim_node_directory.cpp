@@ -6,7 +6,7 @@
 #include "sim/sim_base.hpp"
 #include "sim/sim_node.hpp"
 #include "storage/log/recovery.hpp"
-#include "storage/log/sole_survivor.hpp"
+#include "storage/sole_survivor.hpp"
 
 namespace raftbus::sim {
 

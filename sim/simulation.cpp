@@ -7,8 +7,8 @@
 #include "sim/checkers/revision_order.hpp"
 #include "sim/checkers/value_rules.hpp"
 #include "sim/progress/full_disks.hpp"
-#include "storage/commands/command.hpp"
-#include "storage/commands/transaction.hpp"
+#include "storage/kv/commands/command.hpp"
+#include "storage/kv/commands/transaction.hpp"
 
 namespace raftbus::sim {
 namespace {

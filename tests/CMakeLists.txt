@@ -1,6 +1,6 @@
 include(GoogleTest)
 add_compile_options(-O0)  # their time is spent in what they test
-# raftbus_test(name libraries... ) with the sources in <name>/*_test.cpp listed one by one.
+# raftbus_test(name SOURCES source... LIBRARIES library...): defines a test program.
 function(raftbus_test name)
     cmake_parse_arguments(T "" "" "SOURCES;LIBRARIES" ${ARGN})
     add_executable(${name} ${T_SOURCES})

@@ -40,7 +40,7 @@ trap 'rm -rf "$scratch"' EXIT
 for source in $sources; do
     floor=${source/#tests\//tests_}
     [[ $source != clients/cpp/tests/* ]] || floor=${source//\//_} # each is a program of its own
-    [[ $source != tests/cli/core_test.cpp ]] || floor=core_test # it is compiled alone
+    [[ $source != tests/toolkit/core_test.cpp ]] || floor=core_test # it is compiled alone
     echo "#include \"$source\"  // NOLINT" >>"$scratch/${floor%%/*}.cpp"
 done
 echo "clang-tidy: $(wc -w <<<"$sources") sources"

@@ -7,8 +7,8 @@
 
 #include <map>
 
-#include "actors/clients/replies.hpp"
 #include "actors/context.hpp"
+#include "actors/gateway/requests/replies.hpp"
 #include "messages/check.hpp"
 
 namespace raftbus {

@@ -8,9 +8,9 @@
 #include <optional>
 #include <vector>
 
-#include "actors/clients/in_flight.hpp"
-#include "actors/clients/replies.hpp"
 #include "actors/context.hpp"
+#include "actors/gateway/requests/in_flight.hpp"
+#include "actors/gateway/requests/replies.hpp"
 
 namespace raftbus {
 

@@ -7,7 +7,7 @@
 #include "actors/gateway/settings.hpp"
 #include "actors/gateway/write_failures.hpp"
 #include "messages/check.hpp"
-#include "messages/client/op_kinds.hpp"
+#include "messages/protocol/op_kinds.hpp"
 
 namespace raftbus {
 

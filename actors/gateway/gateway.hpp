@@ -3,8 +3,8 @@
 //
 // Owns: the requests in flight, and the limits on them. The work is done by its parts, one for each
 // kind of request. Each request is answered exactly once: it is refused at once; or it is taken in
-// flight (actors/clients/in_flight.hpp), and answered by the part that works on it or at its
-// deadline, whichever comes first. Must not know: sockets; how Raft works; what a command does.
+// flight (actors/gateway/requests/in_flight.hpp), and answered by the part that works on it or at
+// its deadline, whichever comes first. Must not know: sockets; how Raft works; what a command does.
 //
 // Takes: ClientRequests, RepliesTaken, StreamsTaken, ClientsConnected, LongestTurn, PeerUp,
 //   PeerLost, PeerSpeaks, PeersUnreachable, AskReport, Stop (bus);
@@ -26,26 +26,26 @@
 #include <string>
 #include <variant>
 
-#include "actors/access/access.hpp"
-#include "actors/access/audits.hpp"
-#include "actors/access/catch_up.hpp"
-#include "actors/access/version_gate.hpp"
 #include "actors/actor.hpp"
-#include "actors/clients/in_flight.hpp"
-#include "actors/clients/replies.hpp"
+#include "actors/gateway/auth/access.hpp"
+#include "actors/gateway/auth/audits.hpp"
+#include "actors/gateway/auth/catch_up.hpp"
+#include "actors/gateway/auth/version_gate.hpp"
 #include "actors/gateway/backups.hpp"
 #include "actors/gateway/elections.hpp"
 #include "actors/gateway/log_reads.hpp"
 #include "actors/gateway/members.hpp"
 #include "actors/gateway/reads.hpp"
 #include "actors/gateway/renewals.hpp"
+#include "actors/gateway/requests/in_flight.hpp"
+#include "actors/gateway/requests/replies.hpp"
 #include "actors/gateway/snapshots.hpp"
 #include "actors/gateway/status.hpp"
-#include "actors/gateway/watching/watches.hpp"
+#include "actors/gateway/watches/watches.hpp"
 #include "actors/gateway/writes.hpp"
 #include "actors/options.hpp"
 #include "actors/timer.hpp"
-#include "messages/client/codec.hpp"
+#include "messages/protocol/codec.hpp"
 #include "messages/short_copies.hpp"
 
 namespace raftbus {

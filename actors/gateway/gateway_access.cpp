@@ -2,8 +2,8 @@
 // gateway_access: the part of the gateway that deals with keys: it keeps the keyring confirmed,
 // ends what a change of it forbids, and takes the requests that change it.
 #include "actors/gateway/gateway.hpp"
-#include "actors/gateway/watching/watch_failures.hpp"
-#include "messages/client/op_kinds.hpp"
+#include "actors/gateway/watches/watch_failures.hpp"
+#include "messages/protocol/op_kinds.hpp"
 
 namespace raftbus {
 

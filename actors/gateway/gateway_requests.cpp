@@ -6,10 +6,10 @@
 #include "actors/gateway/gateway.hpp"
 #include "actors/gateway/translation.hpp"
 #include "messages/check.hpp"
-#include "messages/client/op_kinds.hpp"
-#include "messages/client/store_ops.hpp"
-#include "storage/commands/permission.hpp"
-#include "storage/commands/transaction.hpp"
+#include "messages/protocol/op_kinds.hpp"
+#include "messages/protocol/store_ops.hpp"
+#include "storage/kv/commands/permission.hpp"
+#include "storage/kv/commands/transaction.hpp"
 
 namespace raftbus {
 namespace {

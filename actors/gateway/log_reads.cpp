@@ -5,8 +5,8 @@
 
 #include "messages/check.hpp"
 #include "messages/text.hpp"
-#include "storage/commands/command_body.hpp"
-#include "storage/commands/transaction.hpp"
+#include "storage/kv/commands/command_body.hpp"
+#include "storage/kv/commands/transaction.hpp"
 
 namespace raftbus {
 namespace {

@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "actors/clients/in_flight.hpp"
-#include "actors/clients/replies.hpp"
 #include "actors/context.hpp"
+#include "actors/gateway/requests/in_flight.hpp"
+#include "actors/gateway/requests/replies.hpp"
 #include "actors/options.hpp"
 
 namespace raftbus {

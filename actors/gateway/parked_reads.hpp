@@ -15,10 +15,10 @@
 #include <utility>
 #include <vector>
 
-#include "actors/clients/in_flight.hpp"
+#include "actors/gateway/requests/in_flight.hpp"
 #include "messages/check.hpp"
-#include "messages/client/route.hpp"
 #include "messages/local/local.hpp"
+#include "messages/protocol/route.hpp"
 
 namespace raftbus {
 

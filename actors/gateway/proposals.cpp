@@ -6,7 +6,7 @@
 
 #include "messages/check.hpp"
 #include "messages/crc32c.hpp"
-#include "storage/commands/command_body.hpp"
+#include "storage/kv/commands/command_body.hpp"
 
 namespace raftbus {
 namespace {

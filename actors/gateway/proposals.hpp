@@ -16,10 +16,10 @@
 #include <utility>
 #include <vector>
 
-#include "actors/clients/in_flight.hpp"
+#include "actors/gateway/requests/in_flight.hpp"
 #include "messages/local/local.hpp"
 #include "messages/raft/raft.hpp"
-#include "storage/commands/command.hpp"
+#include "storage/kv/commands/command.hpp"
 
 namespace raftbus {
 

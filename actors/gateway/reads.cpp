@@ -7,7 +7,7 @@
 
 #include "actors/gateway/write_failures.hpp"
 #include "messages/check.hpp"
-#include "storage/commands/transaction_plan.hpp"
+#include "storage/kv/commands/transaction_plan.hpp"
 
 namespace raftbus {
 namespace {

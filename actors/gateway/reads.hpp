@@ -15,13 +15,13 @@
 #include <optional>
 #include <vector>
 
-#include "actors/clients/in_flight.hpp"
-#include "actors/clients/replies.hpp"
-#include "actors/clients/scan_queue.hpp"
 #include "actors/context.hpp"
 #include "actors/gateway/parked_reads.hpp"
+#include "actors/gateway/requests/in_flight.hpp"
+#include "actors/gateway/requests/replies.hpp"
+#include "actors/gateway/requests/scan_queue.hpp"
 #include "actors/timer.hpp"
-#include "messages/client/protocol.hpp"
+#include "messages/protocol/protocol.hpp"
 
 namespace raftbus {
 

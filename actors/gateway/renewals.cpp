@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/gateway/renewals.hpp"
 
-#include "storage/parts/leases.hpp"
+#include "storage/kv/metadata/leases.hpp"
 
 namespace raftbus {
 namespace {

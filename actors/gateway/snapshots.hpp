@@ -9,9 +9,9 @@
 #include <map>
 #include <vector>
 
-#include "actors/clients/in_flight.hpp"
-#include "actors/clients/replies.hpp"
 #include "actors/context.hpp"
+#include "actors/gateway/requests/in_flight.hpp"
+#include "actors/gateway/requests/replies.hpp"
 #include "messages/check.hpp"
 
 namespace raftbus {

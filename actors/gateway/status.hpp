@@ -12,11 +12,11 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/access/access.hpp"
-#include "actors/access/version_gate.hpp"
-#include "actors/clients/in_flight.hpp"
-#include "actors/clients/replies.hpp"
 #include "actors/context.hpp"
+#include "actors/gateway/auth/access.hpp"
+#include "actors/gateway/auth/version_gate.hpp"
+#include "actors/gateway/requests/in_flight.hpp"
+#include "actors/gateway/requests/replies.hpp"
 #include "actors/options.hpp"
 
 namespace raftbus {

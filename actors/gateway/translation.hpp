@@ -8,9 +8,9 @@
 #include <string>
 
 #include "actors/options.hpp"
-#include "messages/client/codec.hpp"
+#include "messages/protocol/codec.hpp"
 #include "messages/short_copies.hpp"
-#include "storage/commands/command.hpp"
+#include "storage/kv/commands/command.hpp"
 
 namespace raftbus {
 
@@ -24,7 +24,7 @@ Query query_of(const client::Operation& operation, const GatewayOptions& options
                std::uint32_t lease_user, ShortCopies& keys);
 
 // The number of the valid command's steps whose work does not follow from their size
-// (actors/clients/write_pacer.hpp).
+// (actors/gateway/requests/write_pacer.hpp).
 std::uint64_t expensive_steps(const Command& command);
 
 }  // namespace raftbus

@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "messages/check.hpp"
-#include "messages/client/protocol.hpp"
 #include "messages/local/state.hpp"
+#include "messages/protocol/protocol.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/raft/raft.hpp"
 

@@ -9,13 +9,13 @@
 
 #include <deque>
 
-#include "actors/access/access.hpp"
-#include "actors/bodies/body_transfer.hpp"
-#include "actors/clients/in_flight.hpp"
-#include "actors/clients/replies.hpp"
-#include "actors/clients/write_pacer.hpp"
+#include "actors/body_transfer.hpp"
 #include "actors/context.hpp"
+#include "actors/gateway/auth/access.hpp"
 #include "actors/gateway/proposals.hpp"
+#include "actors/gateway/requests/in_flight.hpp"
+#include "actors/gateway/requests/replies.hpp"
+#include "actors/gateway/requests/write_pacer.hpp"
 #include "actors/options.hpp"
 #include "actors/timer.hpp"
 

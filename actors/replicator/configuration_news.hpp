@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "actors/context.hpp"
-#include "actors/leader/peer_progress.hpp"
+#include "actors/replicator/leader/peer_progress.hpp"
 #include "actors/replicator/raft_log.hpp"
 
 namespace raftbus {

@@ -11,12 +11,12 @@
 #include <optional>
 
 #include "actors/context.hpp"
-#include "actors/leader/digest_check.hpp"
 #include "actors/options.hpp"
 #include "actors/replicator/byte_window.hpp"
 #include "actors/replicator/configurations.hpp"
 #include "actors/replicator/durable_index.hpp"
 #include "actors/replicator/entry_requests.hpp"
+#include "actors/replicator/leader/digest_check.hpp"
 #include "actors/replicator/log_tail.hpp"
 
 namespace raftbus {

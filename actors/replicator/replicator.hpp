@@ -27,12 +27,12 @@
 #include <variant>
 
 #include "actors/actor.hpp"
-#include "actors/bodies/body_receiver.hpp"
-#include "actors/leader/leader.hpp"
-#include "actors/leader/proposal_dedup.hpp"
 #include "actors/options.hpp"
+#include "actors/replicator/body_receiver.hpp"
 #include "actors/replicator/configuration_news.hpp"
 #include "actors/replicator/follower.hpp"
+#include "actors/replicator/leader/leader.hpp"
+#include "actors/replicator/leader/proposal_dedup.hpp"
 #include "actors/replicator/newcomer.hpp"
 #include "actors/replicator/raft_log.hpp"
 #include "actors/timer.hpp"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/state_machine/queries.hpp"
 
+#include "storage/kv/metadata/key_ttl.hpp"
+#include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/past_reads.hpp"
-#include "storage/parts/key_ttl.hpp"
-#include "storage/parts/parts.hpp"
 
 namespace raftbus {
 namespace {

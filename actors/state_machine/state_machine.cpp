@@ -7,7 +7,7 @@
 #include "actors/dispatch.hpp"
 #include "messages/check.hpp"
 #include "storage/disk/disk.hpp"
-#include "storage/parts/parts.hpp"
+#include "storage/kv/metadata/parts.hpp"
 
 namespace raftbus {
 

@@ -21,7 +21,7 @@
 #include "actors/state_machine/watch_index.hpp"
 #include "messages/local/local.hpp"
 #include "messages/local/watches.hpp"
-#include "storage/commands/change_history.hpp"
+#include "storage/kv/commands/change_history.hpp"
 #include "storage/kv/past.hpp"
 #include "storage/kv/work.hpp"
 

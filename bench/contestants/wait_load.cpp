@@ -26,7 +26,7 @@
 #include <string>
 #include <vector>
 
-#include "load/histogram.hpp"
+#include "cli/bench/load/histogram.hpp"
 
 namespace {
 

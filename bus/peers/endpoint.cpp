@@ -9,7 +9,7 @@
 #include <fstream>
 
 #include "messages/endpoint.hpp"
-#include "process/resolver.hpp"
+#include "os/resolver.hpp"
 
 namespace raftbus {
 namespace {

@@ -6,8 +6,8 @@
 #include <cstring>
 
 #include "bus/peers/endpoint.hpp"
-#include "process/clock.hpp"
-#include "process/curve.hpp"
+#include "os/clock.hpp"
+#include "os/curve.hpp"
 
 namespace raftbus {
 namespace {

@@ -18,7 +18,7 @@
 
 #include "bus/config.hpp"
 #include "bus/frames.hpp"
-#include "process/event_source.hpp"
+#include "os/event_source.hpp"
 
 namespace raftbus {
 

@@ -7,7 +7,7 @@
 
 #include "bus/workers/worker.hpp"
 #include "messages/peers/preamble.hpp"
-#include "process/clock.hpp"
+#include "os/clock.hpp"
 
 namespace raftbus {
 namespace {

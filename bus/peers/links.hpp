@@ -14,12 +14,12 @@
 #include <optional>
 #include <vector>
 
-#include "bus/access/known_keys.hpp"
+#include "bus/auth/known_keys.hpp"
 #include "bus/peers/link.hpp"
 #include "bus/workers/poller.hpp"
 #include "bus/workers/router.hpp"
 #include "messages/peers/places.hpp"
-#include "process/resolver.hpp"
+#include "os/resolver.hpp"
 
 namespace raftbus {
 

@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 
 #include "bus/peers/refusal_text.hpp"
-#include "messages/client/replies.hpp"
+#include "messages/protocol/replies.hpp"
 #include "messages/text.hpp"
-#include "process/clock.hpp"
+#include "os/clock.hpp"
 
 namespace raftbus {
 namespace {

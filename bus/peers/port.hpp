@@ -10,12 +10,12 @@
 
 #include <zmq.hpp>
 
-#include "bus/access/known_keys.hpp"
+#include "bus/auth/known_keys.hpp"
 #include "bus/frames.hpp"
 #include "bus/node_log.hpp"
 #include "bus/workers/router.hpp"
 #include "messages/peers/admission.hpp"
-#include "process/event_source.hpp"
+#include "os/event_source.hpp"
 
 namespace raftbus {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "bus/frames.hpp"
-#include "process/thread.hpp"
+#include "os/thread.hpp"
 
 namespace raftbus {
 namespace {

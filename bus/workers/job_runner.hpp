@@ -16,7 +16,7 @@
 #include <zmq.hpp>
 
 #include "actors/context.hpp"
-#include "process/event_source.hpp"
+#include "os/event_source.hpp"
 
 namespace raftbus {
 

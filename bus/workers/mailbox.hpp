@@ -19,7 +19,7 @@
 #include <zmq.hpp>
 
 #include "bus/frames.hpp"
-#include "process/event_source.hpp"
+#include "os/event_source.hpp"
 
 namespace raftbus {
 

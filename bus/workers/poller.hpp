@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "messages/types.hpp"
-#include "process/event_source.hpp"
+#include "os/event_source.hpp"
 
 namespace raftbus {
 

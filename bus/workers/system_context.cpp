@@ -2,7 +2,7 @@
 #include "bus/workers/system_context.hpp"
 
 #include "messages/text.hpp"
-#include "process/clock.hpp"
+#include "os/clock.hpp"
 
 namespace raftbus {
 

@@ -7,7 +7,7 @@
 
 #include "messages/catalog.hpp"
 #include "messages/text.hpp"
-#include "process/clock.hpp"
+#include "os/clock.hpp"
 
 namespace raftbus {
 

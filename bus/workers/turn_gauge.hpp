@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <string>
 
-#include "bus/vitals/meters.hpp"
+#include "bus/metrics/meters.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "messages/text.hpp"
-#include "process/clock.hpp"
-#include "process/thread.hpp"
+#include "os/clock.hpp"
+#include "os/thread.hpp"
 
 namespace raftbus {
 

@@ -17,7 +17,7 @@
 #include "bus/workers/poller.hpp"
 #include "bus/workers/system_context.hpp"
 #include "bus/workers/turn_gauge.hpp"
-#include "process/wakeup.hpp"
+#include "os/wakeup.hpp"
 
 namespace raftbus {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "client/client.hpp"
+#include "toolkit/client/client.hpp"
 
 namespace raftbus::cli {
 

@@ -9,7 +9,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "client/interrupt.hpp"
+#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {

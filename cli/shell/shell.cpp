@@ -8,8 +8,8 @@
 
 #include "cli/runner.hpp"
 #include "cli/shell/words.hpp"
-#include "client/display.hpp"
-#include "client/interrupt.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {

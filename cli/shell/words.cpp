@@ -6,7 +6,7 @@
 #include <cctype>
 #include <optional>
 
-#include "client/display.hpp"
+#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {

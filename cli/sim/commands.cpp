@@ -9,13 +9,13 @@
 #include "cli/sim/replay.hpp"
 #include "cli/sim/summary.hpp"
 #include "cli/sim/words.hpp"
-#include "cli/trace/draw.hpp"
-#include "client/display.hpp"
-#include "client/failure.hpp"
-#include "client/interrupt.hpp"
 #include "messages/text.hpp"
-#include "storage/commands/command.hpp"
+#include "observe/trace/draw.hpp"
+#include "storage/kv/commands/command.hpp"
 #include "storage/log/log.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -8,11 +8,11 @@
 #include "cli/shell/words.hpp"
 #include "cli/sim/summary.hpp"
 #include "cli/sim/words.hpp"
-#include "cli/trace/draw.hpp"
-#include "client/failure.hpp"
-#include "client/interrupt.hpp"
-#include "client/parsing/config_file.hpp"
-#include "client/suggest.hpp"
+#include "observe/trace/draw.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/interrupt.hpp"
+#include "toolkit/parsing/config_file.hpp"
+#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
 namespace {

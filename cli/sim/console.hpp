@@ -12,8 +12,8 @@
 #include "cli/shell/shell.hpp"
 #include "cli/sim/listener.hpp"
 #include "cli/sim/settings.hpp"
-#include "cli/trace/filter.hpp"
 #include "cli/verb.hpp"
+#include "observe/trace/filter.hpp"
 #include "sim/simulation.hpp"
 
 namespace raftbus::cli {

@@ -4,9 +4,9 @@
 #include <deque>
 
 #include "cli/sim/listener.hpp"
-#include "cli/trace/diagram.hpp"
-#include "cli/trace/draw.hpp"
-#include "cli/trace/filter.hpp"
+#include "observe/trace/diagram.hpp"
+#include "observe/trace/draw.hpp"
+#include "observe/trace/filter.hpp"
 
 namespace raftbus::cli {
 namespace {

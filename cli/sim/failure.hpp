@@ -4,9 +4,9 @@
 
 #include <string>
 
-#include "cli/output.hpp"
 #include "cli/sim/settings.hpp"
 #include "cli/sim/summary.hpp"
+#include "toolkit/output.hpp"
 
 namespace raftbus::cli {
 

@@ -3,7 +3,7 @@
 
 #include "actors/election/election.hpp"
 #include "actors/replicator/replicator.hpp"
-#include "cli/page/client_page.hpp"
+#include "observe/page/client_page.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -2,8 +2,8 @@
 // page: a simulated cluster on the page, as if it were a real one. Times are virtual.
 #pragma once
 
-#include "cli/page/site.hpp"
 #include "cli/sim/listener.hpp"
+#include "observe/page/site.hpp"
 #include "sim/cluster.hpp"
 
 namespace raftbus::cli {

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <string>
 
-#include "cli/output.hpp"
 #include "messages/types.hpp"
+#include "toolkit/output.hpp"
 
 namespace raftbus::cli {
 

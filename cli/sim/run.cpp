@@ -8,8 +8,6 @@
 #include <deque>
 #include <thread>
 
-#include "cli/ids.hpp"
-#include "cli/json.hpp"
 #include "cli/sim/failure.hpp"
 #include "cli/sim/listener.hpp"
 #include "cli/sim/page.hpp"
@@ -17,12 +15,14 @@
 #include "cli/sim/replay.hpp"
 #include "cli/sim/screen.hpp"
 #include "cli/sim/summary.hpp"
-#include "cli/trace/diagram.hpp"
-#include "cli/trace/draw.hpp"
-#include "cli/trace/file.hpp"
-#include "cli/trace/filter.hpp"
-#include "client/interrupt.hpp"
+#include "observe/trace/diagram.hpp"
+#include "observe/trace/draw.hpp"
+#include "observe/trace/file.hpp"
+#include "observe/trace/filter.hpp"
 #include "sim/faults/shrink.hpp"
+#include "toolkit/ids.hpp"
+#include "toolkit/interrupt.hpp"
+#include "toolkit/json.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -16,7 +16,7 @@
 #include "cli/sim/replay.hpp"
 #include "cli/sim/screen.hpp"
 #include "cli/sim/summary.hpp"
-#include "client/interrupt.hpp"
+#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {

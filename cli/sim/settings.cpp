@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <thread>
 
-#include "cli/trace/filter.hpp"
-#include "client/failure.hpp"
-#include "client/suggest.hpp"
+#include "observe/trace/filter.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
 namespace {

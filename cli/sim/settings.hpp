@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "client/options.hpp"
 #include "sim/faults/plan.hpp"
+#include "toolkit/options.hpp"
 
 namespace raftbus::cli {
 

@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "cli/output.hpp"
-#include "client/failure.hpp"
 #include "sim/simulation.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/output.hpp"
 
 namespace raftbus::cli {
 

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <set>
 
-#include "client/display.hpp"
-#include "client/failure.hpp"
-#include "client/options.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/options.hpp"
 
 namespace raftbus::cli {
 namespace {

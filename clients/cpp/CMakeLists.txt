@@ -25,10 +25,10 @@ set(own c_client c_values client engine lease lock scan threads txn watch wire)
 list(TRANSFORM own REPLACE ".+" "src/\\0.cpp")
 # Compiled once more, as code for a shared library and with hidden symbols.
 set(borrowed
-    client/endpoints client/user_files
-    messages/access/key_files messages/check messages/client/parcel messages/client/value_codec
+    
+    messages/auth/key_files messages/check messages/protocol/parcel messages/protocol/value_codec
     messages/endpoint messages/msgpack/reader
-    process/curve process/monitor process/resolver process/text_file process/wakeup)
+    os/curve os/monitor os/resolver os/text_file os/wakeup)
 list(TRANSFORM borrowed REPLACE ".+" "${top}/\\0.cpp")
 
 add_library(raftbus_library OBJECT ${own} ${borrowed})
@@ -76,7 +76,7 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/raftbus-config-version.cmake
     DESTINATION ${cmake_dir} COMPONENT library)
 # value.hpp is a link to the file that the program uses.
 install(DIRECTORY include/ TYPE INCLUDE COMPONENT library PATTERN value.hpp EXCLUDE)
-install(FILES ${top}/messages/client/value.hpp
+install(FILES ${top}/messages/protocol/value.hpp
     DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/raftbus COMPONENT library)
 
 # The prefix is known only then: `cmake --install --prefix` may name another one.

@@ -48,7 +48,7 @@ struct AppendRefused {
 // message the space counts as ample.
 struct LogRoom {
     // Half of the last segment is used, and the disk has no room for another. The rest is kept for
-    // essential entries (storage/commands/command_body.hpp).
+    // essential entries (storage/kv/commands/command_body.hpp).
     bool nearly_full = false;
     // Bytes of further batches that fit; only of essential ones if the log is nearly full. nullopt:
     // more than a leader ever has outstanding.

@@ -17,7 +17,7 @@
 namespace raftbus {
 
 enum class BatchKind : std::uint8_t {
-    commands,  // the body holds `count` commands (storage/commands/command.hpp)
+    commands,  // the body holds `count` commands (storage/kv/commands/command.hpp)
     no_op,     // a new leader's first entry (Raft §8); empty body, count 1
     config,    // the body is a configuration (messages/raft/membership.hpp), count 1
     tick,  // advances the time and nothing else; empty body. Count 1 or, from version 2 on, any: a
@@ -37,9 +37,9 @@ struct BatchHeader {
     std::uint64_t count = 0;  // commands in the body, from 1: indexes [first, first + count)
     Term term;                // of the leader that made the batch; the same for all its commands
     NodeId leader;            // that leader
-    WallTime time;  // of the cluster when it was made (actors/leader/cluster_clock.hpp); never
-                    // decreases in a log
-    NodeId origin;  // the node whose gateway packed the body and answers the clients
+    WallTime time;  // of the cluster when it was made (actors/replicator/leader/cluster_clock.hpp);
+                    // never decreases in a log
+    NodeId origin;               // the node whose gateway packed the body and answers the clients
     ProposalNumber proposal;     // the origin's number for it
     std::uint32_t body_crc = 0;  // CRC32C of the body, computed by the origin's gateway
     RAFTBUS_FIELDS(BatchHeader, kind, first, count, term, leader, time, origin, proposal, body_crc);

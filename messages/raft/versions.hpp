@@ -28,7 +28,7 @@ struct Versions {
 // Known by this release.
 inline constexpr Versions kVersions{1, 9};
 // From this version on, nodes know each other by their data directories
-// (actors/leader/formation.hpp).
+// (actors/replicator/leader/formation.hpp).
 inline constexpr std::uint32_t kKnowsDisks = 3;
 // From this version on, states refer to large values, and snapshots carry those as attachments
 // (storage/values/transfer.hpp).

@@ -6,8 +6,8 @@
 // the member is named here.
 #pragma once
 
-#include "messages/client/codec.hpp"
-#include "messages/client/replies.hpp"
+#include "messages/protocol/codec.hpp"
+#include "messages/protocol/replies.hpp"
 #include "recording/data/recorder.hpp"
 #include "recording/forms.hpp"
 

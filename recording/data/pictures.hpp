@@ -6,7 +6,7 @@
 // know: where the steps are kept.
 #pragma once
 
-#include "messages/access/budget.hpp"
+#include "messages/auth/budget.hpp"
 #include "recording/recorded.hpp"
 
 namespace raftbus {

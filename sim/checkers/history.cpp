@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "messages/client/protocol.hpp"
+#include "messages/protocol/protocol.hpp"
 
 namespace raftbus::sim {
 namespace {

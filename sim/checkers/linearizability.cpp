@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "messages/client/protocol.hpp"
+#include "messages/protocol/protocol.hpp"
 #include "sim/checkers/revision_order.hpp"
 
 namespace raftbus::sim {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "messages/client/protocol.hpp"
+#include "messages/protocol/protocol.hpp"
 
 namespace raftbus::sim {
 namespace {

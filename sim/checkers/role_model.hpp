@@ -9,7 +9,7 @@
 #include <map>
 #include <set>
 
-#include "messages/access/keyring.hpp"
+#include "messages/auth/keyring.hpp"
 #include "sim/checkers/cluster_rules.hpp"
 
 namespace raftbus::sim {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "messages/client/value_codec.hpp"
 #include "messages/msgpack/reader.hpp"
+#include "messages/protocol/value_codec.hpp"
 
 namespace raftbus::sim {
 namespace {

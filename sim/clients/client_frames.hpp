@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "messages/client/protocol.hpp"
+#include "messages/protocol/protocol.hpp"
 #include "sim/checkers/history.hpp"
 
 namespace raftbus::sim {

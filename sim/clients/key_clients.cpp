@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "sim/clients/key_clients.hpp"
 
-#include "messages/client/value_codec.hpp"
+#include "messages/protocol/value_codec.hpp"
 
 namespace raftbus::sim {
 namespace {

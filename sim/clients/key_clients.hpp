@@ -8,7 +8,7 @@
 
 #include <deque>
 
-#include "messages/client/value.hpp"
+#include "messages/protocol/value.hpp"
 #include "messages/random.hpp"
 #include "sim/checkers/role_model.hpp"
 #include "sim/cluster.hpp"

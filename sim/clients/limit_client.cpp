@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "sim/clients/limit_client.hpp"
 
-#include "messages/client/value_codec.hpp"
+#include "messages/protocol/value_codec.hpp"
 #include "sim/clients/store_clients.hpp"
 
 namespace raftbus::sim {

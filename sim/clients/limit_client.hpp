@@ -8,7 +8,7 @@
 
 #include <deque>
 
-#include "messages/client/value.hpp"
+#include "messages/protocol/value.hpp"
 #include "sim/cluster.hpp"
 
 namespace raftbus::sim {

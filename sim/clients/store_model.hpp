@@ -8,7 +8,7 @@
 #include <map>
 #include <optional>
 
-#include "messages/client/value.hpp"
+#include "messages/protocol/value.hpp"
 
 namespace raftbus::sim {
 

@@ -3,7 +3,7 @@
 
 #include "actors/replicator/replicator.hpp"
 #include "messages/crc32c.hpp"
-#include "storage/commands/command.hpp"
+#include "storage/kv/commands/command.hpp"
 
 namespace raftbus::sim {
 namespace {

@@ -7,7 +7,7 @@
 #include "messages/crc32c.hpp"
 #include "messages/text.hpp"
 #include "sim/faults/nemesis.hpp"
-#include "storage/commands/command.hpp"
+#include "storage/kv/commands/command.hpp"
 #include "storage/log/format.hpp"
 
 namespace raftbus::sim {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/audit/archive_reader.hpp"
 
-#include "messages/access/keyring.hpp"
+#include "messages/auth/keyring.hpp"
 #include "storage/audit/archive_walk.hpp"
 
 namespace raftbus {

@@ -3,8 +3,8 @@
 
 #include <charconv>
 
-#include "messages/client/protocol.hpp"
 #include "messages/crc32c.hpp"
+#include "messages/protocol/protocol.hpp"
 
 namespace raftbus {
 namespace {

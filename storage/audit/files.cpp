@@ -11,8 +11,8 @@
 #include <fstream>
 #include <map>
 
-#include "messages/client/protocol.hpp"
 #include "messages/crc32c.hpp"
+#include "messages/protocol/protocol.hpp"
 #include "storage/audit/page.hpp"
 
 namespace raftbus {

@@ -13,7 +13,7 @@
 #include <filesystem>
 #include <functional>
 
-#include "messages/access/messages.hpp"
+#include "messages/auth/messages.hpp"
 #include "messages/result.hpp"
 #include "storage/disk/posix_calls.hpp"
 

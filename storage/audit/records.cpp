@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "messages/access/keyring.hpp"
+#include "messages/auth/keyring.hpp"
 #include "messages/text.hpp"
-#include "storage/commands/command_body.hpp"
+#include "storage/kv/commands/command_body.hpp"
 
 namespace raftbus {
 namespace {

@@ -7,10 +7,10 @@
 
 #include <deque>
 
-#include "messages/access/messages.hpp"
+#include "messages/auth/messages.hpp"
 #include "messages/raft/batch.hpp"
-#include "storage/commands/change_history.hpp"
-#include "storage/commands/command.hpp"
+#include "storage/kv/commands/change_history.hpp"
+#include "storage/kv/commands/command.hpp"
 
 namespace raftbus {
 

@@ -9,7 +9,7 @@
 #include <map>
 
 #include "storage/audit/archive_reader.hpp"
-#include "storage/rocksdb/archive.hpp"
+#include "storage/kv/rocksdb/archive.hpp"
 
 namespace raftbus {
 

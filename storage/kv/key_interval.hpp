@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/client/protocol.hpp"
+#include "messages/protocol/protocol.hpp"
 #include "storage/kv/scan_gaps.hpp"
 
 namespace raftbus {

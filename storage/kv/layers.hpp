@@ -13,7 +13,7 @@
 #include <memory>
 
 #include "messages/short_copies.hpp"
-#include "storage/commands/execute.hpp"
+#include "storage/kv/commands/execute.hpp"
 #include "storage/kv/scan.hpp"
 #include "storage/kv/state.hpp"
 #include "storage/kv/table.hpp"

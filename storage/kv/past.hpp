@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "messages/settings.hpp"
-#include "storage/commands/changes.hpp"
+#include "storage/kv/commands/changes.hpp"
 #include "storage/kv/key_hash.hpp"
 #include "storage/kv/key_interval.hpp"
 

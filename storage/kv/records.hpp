@@ -7,20 +7,21 @@
 //                       records, so that older releases refuse the state)
 //   'm' + "configuration" -> index (8 bytes, little-endian), the body of its batch; absent until a
 //                       configuration is applied
-//   'n' + …          -> outcome notes (storage/commands/outcome_notes.hpp); or a deletion
-//   'o'              -> the cluster's settings (storage/parts/parts.cpp)
+//   'n' + …          -> outcome notes (storage/kv/commands/outcome_notes.hpp); or a deletion
+//   'o'              -> the cluster's settings (storage/kv/metadata/parts.cpp)
 //   'p' + …          -> the history (storage/kv/past.hpp); or a deletion
-//   'q'              -> the quotas (storage/parts/quotas.hpp)
-//   'r'              -> the keyring (messages/access/keyring.hpp)
-//   's' + id         -> a session (storage/parts/sessions.cpp); or a deletion
-//   't'              -> where keys were deleted (storage/parts/deletions.hpp)
-//   'u' + id         -> a lease (storage/parts/leases.hpp); or a deletion
+//   'q'              -> the quotas (storage/kv/metadata/quotas.hpp)
+//   'r'              -> the keyring (messages/auth/keyring.hpp)
+//   's' + id         -> a session (storage/kv/metadata/sessions.cpp); or a deletion
+//   't'              -> where keys were deleted (storage/kv/metadata/deletions.hpp)
+//   'u' + id         -> a lease (storage/kv/metadata/leases.hpp); or a deletion
 //   'v' + key        -> the reference to a large value (storage/values/reference.hpp), which counts
 //                       in place of the key's empty 'k' record; or a deletion
 //   'w' + key        -> the lease that the key goes with; or a deletion
-//   'x' + time + key -> nothing: the key may expire then (storage/parts/expiries.hpp); or a
+//   'x' + time + key -> nothing: the key may expire then (storage/kv/metadata/expiries.hpp); or a
 //                       deletion
-//   'y' + number     -> a value that APPENDs have made (storage/commands/appended_values.hpp); or a
+//   'y' + number     -> a value that APPENDs have made (storage/kv/commands/appended_values.hpp);
+//   or a
 //                       deletion
 //
 // Owns: these formats, and the message that says that they are damaged. Must not know: RocksDB.
@@ -31,7 +32,7 @@
 #include <string>
 #include <string_view>
 
-#include "storage/commands/execute.hpp"
+#include "storage/kv/commands/execute.hpp"
 #include "storage/kv/scan.hpp"
 
 namespace raftbus::kv {

@@ -15,11 +15,11 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/access/keyring.hpp"
+#include "messages/auth/keyring.hpp"
 #include "messages/local/local.hpp"
 #include "messages/result.hpp"
-#include "storage/commands/changes.hpp"
-#include "storage/commands/outcome_notes.hpp"
+#include "storage/kv/commands/changes.hpp"
+#include "storage/kv/commands/outcome_notes.hpp"
 #include "storage/kv/snapshot.hpp"
 #include "storage/kv/work.hpp"
 
@@ -72,7 +72,7 @@ public:
     virtual std::optional<WallTime> due() const = 0;
     // About how many keys there are; for display.
     virtual std::uint64_t keys() const = 0;
-    // Sessions, leases, quotas and the rest (storage/parts/parts.hpp).
+    // Sessions, leases, quotas and the rest (storage/kv/metadata/parts.hpp).
     virtual const KvParts& parts() const = 0;
     // What keys held before (past.hpp): the same object as long as the state lives.
     virtual Past& past() = 0;

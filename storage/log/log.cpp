@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "messages/check.hpp"
-#include "storage/commands/command_body.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "storage/log/applied_mark.hpp"
 #include "storage/log/batch_index.hpp"
 #include "storage/log/format.hpp"

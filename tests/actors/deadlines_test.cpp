@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // Deadlines, compared with a std::map that holds the same.
-#include "actors/clients/deadlines.hpp"
+#include "actors/gateway/requests/deadlines.hpp"
 
 #include <gtest/gtest.h>
 

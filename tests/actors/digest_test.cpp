@@ -3,7 +3,7 @@
 // that node does.
 #include <gtest/gtest.h>
 
-#include "actors/leader/digest_check.hpp"
+#include "actors/replicator/leader/digest_check.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "actors/state_machine/digest_history.hpp"
 #include "actors/state_machine/state_machine.hpp"

@@ -2,10 +2,10 @@
 // Sessions, expiry times and transactions in a gateway.
 #include <gtest/gtest.h>
 
-#include "messages/client/replies.hpp"
-#include "storage/commands/command.hpp"
-#include "storage/commands/transaction.hpp"
-#include "storage/parts/sessions.hpp"
+#include "messages/protocol/replies.hpp"
+#include "storage/kv/commands/command.hpp"
+#include "storage/kv/commands/transaction.hpp"
+#include "storage/kv/metadata/sessions.hpp"
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "messages/crc32c.hpp"
-#include "storage/commands/command.hpp"
+#include "storage/kv/commands/command.hpp"
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {

@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "actors/election/vote_tally.hpp"
-#include "actors/leader/quorum.hpp"
 #include "actors/replicator/configurations.hpp"
+#include "actors/replicator/leader/quorum.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "messages/text.hpp"
 #include "tests/testing/fake_context.hpp"

@@ -4,12 +4,12 @@
 #include <gtest/gtest.h>
 
 #include "actors/election/vote_tally.hpp"
-#include "actors/leader/heartbeat_rounds.hpp"
-#include "actors/leader/leader_preference.hpp"
-#include "actors/leader/peer_progress.hpp"
-#include "actors/leader/quorum.hpp"
 #include "actors/replicator/byte_window.hpp"
 #include "actors/replicator/durable_index.hpp"
+#include "actors/replicator/leader/heartbeat_rounds.hpp"
+#include "actors/replicator/leader/leader_preference.hpp"
+#include "actors/replicator/leader/peer_progress.hpp"
+#include "actors/replicator/leader/quorum.hpp"
 #include "actors/replicator/log_tail.hpp"
 #include "tests/testing/makers.hpp"
 

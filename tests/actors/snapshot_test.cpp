@@ -2,14 +2,14 @@
 // How a snapshot travels: the leader's sender, the receiver, the state machine that serves both.
 #include <gtest/gtest.h>
 
-#include "actors/leader/snapshot_sender.hpp"
+#include "actors/replicator/leader/snapshot_sender.hpp"
 #include "actors/replicator/log_tail.hpp"
 #include "actors/state_machine/snapshot_receiver.hpp"
 #include "actors/state_machine/state_machine.hpp"
 #include "messages/crc32c.hpp"
 #include "sim/sim_base.hpp"
 #include "storage/kv/layers.hpp"
-#include "storage/rocksdb/rocksdb_state.hpp"
+#include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/makers.hpp"

@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "sim/sim_base.hpp"
-#include "storage/commands/transaction.hpp"
-#include "storage/rocksdb/rocksdb_state.hpp"
+#include "storage/kv/commands/transaction.hpp"
+#include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/temp_directory.hpp"

@@ -4,9 +4,9 @@
 
 #include <gtest/gtest.h>
 
-#include "actors/clients/in_flight.hpp"
-#include "actors/clients/unread_replies.hpp"
-#include "messages/client/route.hpp"
+#include "actors/gateway/requests/in_flight.hpp"
+#include "actors/gateway/requests/unread_replies.hpp"
+#include "messages/protocol/route.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/gateway_scene.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "actors/access/version_gate.hpp"
+#include "actors/gateway/auth/version_gate.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "messages/text.hpp"
 #include "tests/testing/fake_context.hpp"

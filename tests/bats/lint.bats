@@ -11,7 +11,7 @@ setup() {
     cd repository || return
     write old.py 'import os' 'def untyped(x): return x + y'
     write old.sh 'cd nowhere'
-    write cli/page/web/old.js 'var shared = 1;' 'shared.missing();'
+    write observe/page/web/old.js 'var shared = 1;' 'shared.missing();'
     git add .
     git -c user.name=test -c user.email=test@localhost commit --quiet --no-gpg-sign -m old
     mkdir tests
@@ -42,11 +42,11 @@ reported() {
 
 @test "the type checkers report new source, which may use exempt files, and ignore tests" {
     write new.py 'import old' 'old.untyped(1)' 'number: int = "text"'
-    write cli/page/web/new.js 'shared.toFixed();' 'shared.toUpperCase();'
+    write observe/page/web/new.js 'shared.toFixed();' 'shared.toUpperCase();'
     write tests/new_test.py 'number: int = "text"'
     write tests/new_test.mjs '"text".toFixed();'
     run -1 tests/lint/run.py mypy tsc-web
-    reported new.py:3 cli/page/web/new.js:2
+    reported new.py:3 observe/page/web/new.js:2
     [ "${lines[-1]}" = "0 passed, 2 failed, 0 skipped" ]
 }
 

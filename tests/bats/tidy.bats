@@ -64,7 +64,7 @@ floors=(messages process storage client load actors bus recording sim cli)
 
 @test "the command has no connection to a node's port for clients besides the core's and the load's" {
     grep -rlE 'socket_type::dealer|ZMQ_DEALER' cli client clients/cpp load |
-        only clients/cpp/core/link.cpp load/load.cpp
+        only clients/cpp/core/link.cpp cli/bench/load/load.cpp
 }
 
 @test "the bus includes no single actor, only their common interface" {
@@ -77,11 +77,11 @@ floors=(messages process storage client load actors bus recording sim cli)
 }
 
 @test "the program can be built without the simulator" {
-    grep -rlE '#include "(cli/)?sim/' cli | grep -v '^cli/sim/' | only cli/commands/sim.cpp
+    grep -rlE '#include "(cli/)?sim/' cli | grep -v '^cli/sim/' | only cli/sim/sim_command.cpp
 }
 
 @test "one folder knows RocksDB" {
-    grep -lE '#include <rocksdb' "${sources[@]}" | grep -v '^storage/rocksdb/' | none
+    grep -lE '#include <rocksdb' "${sources[@]}" | grep -v '^storage/kv/rocksdb/' | none
 }
 
 @test "what the simulator runs has no clock, no randomness, no thread and no socket" {
@@ -92,10 +92,10 @@ floors=(messages process storage client load actors bus recording sim cli)
 
 @test "only these places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${floors[@]}" |
-        only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} process/resolver.cpp \
-            storage/values/files.hpp bus/vitals/{journal,vitals}.hpp cli/http/{metrics,server}.cpp \
-            storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp cli/node/{black_box.hpp,inspector.?pp,process.cpp,value_recording.?pp} \
-            cli/page/{client_page,faults,feed,gatherer,site}.hpp cli/commands/watching/demo.cpp
+        only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} os/resolver.cpp \
+            storage/values/files.hpp bus/metrics/{journal,vitals}.hpp node/http/{metrics,server}.cpp \
+            storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,inspector.?pp,process.cpp,value_recording.?pp} \
+            observe/page/{client_page,faults,feed,gatherer,site}.hpp cli/running/demo.cpp
 }
 
 # ---- sizes
@@ -188,7 +188,7 @@ takes_what_it_says() {
 
 @test "each actor sends what the heads of its sources say" {
     local folders
-    for folders in election 'replicator actors/leader actors/bodies' storage state_machine 'gateway actors/gateway/watching actors/clients actors/access'; do
+    for folders in election 'replicator actors/replicator/leader actors/bodies' storage state_machine 'gateway actors/gateway/watches actors/gateway/requests actors/gateway/auth'; do
         # shellcheck disable=SC2086
         python3 tests/bats/sends.py actors/$folders 2>&1
     done | none

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 // Clients at their port: every shape of envelope comes back, and no client delays the others.
-#include "bus/clients/client_port.hpp"
+#include "bus/client_port/client_port.hpp"
 
 #include <future>
 
-#include "messages/client/route.hpp"
+#include "messages/protocol/route.hpp"
 #include "tests/bus/toy_node.hpp"
 #include "tests/bus/wire.hpp"
 

@@ -15,8 +15,8 @@
 #include "messages/catalog.hpp"
 #include "messages/peers/admission.hpp"
 #include "messages/random.hpp"
-#include "process/clock.hpp"
-#include "process/scheduling.hpp"
+#include "os/clock.hpp"
+#include "os/scheduling.hpp"
 #include "tests/bus/toy_node.hpp"
 
 namespace raftbus {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "cli/log_table.hpp"
+#include "cli/cluster/log_table.hpp"
 
 #include <gtest/gtest.h>
 

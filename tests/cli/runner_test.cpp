@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "cli/shell/shell.hpp"
-#include "tests/cli/test_server.hpp"
+#include "tests/toolkit/test_server.hpp"
 
 namespace raftbus::cli {
 namespace runner_test {

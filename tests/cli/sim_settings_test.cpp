@@ -4,7 +4,7 @@
 
 #include "cli/sim/replay.hpp"
 #include "cli/sim/settings.hpp"
-#include "client/failure.hpp"
+#include "toolkit/failure.hpp"
 
 namespace raftbus::cli {
 namespace sim_settings_test {

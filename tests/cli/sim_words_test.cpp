@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/sim/words.hpp"
-#include "client/failure.hpp"
+#include "toolkit/failure.hpp"
 
 namespace raftbus::cli {
 namespace sim_words_test {

@@ -4,10 +4,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "messages/client/value_codec.hpp"
 #include "messages/codec.hpp"
-#include "storage/commands/transaction.hpp"
-#include "storage/rocksdb/snapshot_files.hpp"
+#include "messages/protocol/value_codec.hpp"
+#include "storage/kv/commands/transaction.hpp"
+#include "storage/kv/rocksdb/snapshot_files.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/log_scene.hpp"
 #include "tests/testing/temp_directory.hpp"

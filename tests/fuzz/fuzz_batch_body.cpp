@@ -6,8 +6,8 @@
 
 #include "messages/check.hpp"
 #include "sim/sim_base.hpp"
-#include "storage/commands/command_body.hpp"
-#include "storage/commands/transaction.hpp"
+#include "storage/kv/commands/command_body.hpp"
+#include "storage/kv/commands/transaction.hpp"
 #include "storage/kv/layers.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/testing/commands.hpp"

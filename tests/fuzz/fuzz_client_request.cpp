@@ -4,10 +4,10 @@
 #include <functional>
 
 #include "messages/check.hpp"
-#include "messages/client/codec.hpp"
-#include "messages/client/parcel.hpp"
-#include "messages/client/replies.hpp"
 #include "messages/msgpack/reader.hpp"
+#include "messages/protocol/codec.hpp"
+#include "messages/protocol/parcel.hpp"
+#include "messages/protocol/replies.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
 namespace raftbus::fuzz {

@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "messages/check.hpp"
-#include "storage/rocksdb/snapshot_files.hpp"
+#include "storage/kv/rocksdb/snapshot_files.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/testing/temp_directory.hpp"
 

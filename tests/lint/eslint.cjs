@@ -29,7 +29,7 @@ const RULES = {
 /** Returns the ESLint configuration for a file. */
 function configuration(file) {
   // The web UI's scripts share one scope, so other files may use their top-level names.
-  const web = file.startsWith("cli/page/web/");
+  const web = file.startsWith("observe/page/web/");
   const typeChecked = web || file.endsWith(".ts");
   const rules = { ...RULES };
   if (web) rules["no-unused-vars"] = ["error", { ...RULES["no-unused-vars"][1], vars: "local" }];

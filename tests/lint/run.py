@@ -20,7 +20,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 JS_CLIENT = "clients/js"
-WEB_UI = "cli/page/web"
+WEB_UI = "observe/page/web"
 
 SUFFIXES = {".py": "python", ".js": "javascript", ".mjs": "javascript", ".cjs": "javascript",
             ".ts": "javascript", ".sh": "shell", ".bash": "shell", ".bats": "shell"}

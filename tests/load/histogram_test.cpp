@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "load/histogram.hpp"
+#include "cli/bench/load/histogram.hpp"
 
 #include <gtest/gtest.h>
 

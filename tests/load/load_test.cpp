@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // The load against the test's own server, which answers as it is told.
-#include "load/load.hpp"
+#include "cli/bench/load/load.hpp"
 
 #include <gtest/gtest.h>
 

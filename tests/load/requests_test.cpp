@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "load/requests.hpp"
+#include "cli/bench/load/requests.hpp"
 
 #include <gtest/gtest.h>
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/client/codec.hpp"
+#include "messages/protocol/codec.hpp"
 
 namespace raftbus::client {
 

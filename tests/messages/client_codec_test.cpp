@@ -6,9 +6,9 @@
 #include <map>
 #include <msgpack.hpp>
 
-#include "messages/client/codec.hpp"
-#include "messages/client/fields.hpp"
-#include "messages/client/replies.hpp"
+#include "messages/protocol/codec.hpp"
+#include "messages/protocol/fields.hpp"
+#include "messages/protocol/replies.hpp"
 #include "tests/messages/client_bodies.hpp"
 
 namespace raftbus::client {

@@ -2,7 +2,7 @@
 // Requests of sessions, times and transactions as bytes.
 #include <gtest/gtest.h>
 
-#include "messages/client/txn.hpp"
+#include "messages/protocol/txn.hpp"
 #include "tests/messages/client_bodies.hpp"
 
 namespace raftbus::client {

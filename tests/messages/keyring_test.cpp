@@ -2,7 +2,7 @@
 // The keyring refuses what would lock a cluster out, and remembers what must stay ended.
 #include <gtest/gtest.h>
 
-#include "messages/access/key_files.hpp"
+#include "messages/auth/key_files.hpp"
 
 namespace raftbus::auth {
 

@@ -8,9 +8,9 @@
 #include <set>
 #include <sstream>
 
-#include "messages/client/codec.hpp"
-#include "messages/client/fields.hpp"
-#include "messages/client/replies.hpp"
+#include "messages/protocol/codec.hpp"
+#include "messages/protocol/fields.hpp"
+#include "messages/protocol/replies.hpp"
 
 namespace raftbus::client {
 namespace protocol_page_test {

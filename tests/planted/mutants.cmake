@@ -33,9 +33,9 @@ mutate(speaks_then_saves actors/election/election.cpp
 
 # ---- entries
 
-mutate(counts_older_terms actors/leader/leader.cpp
+mutate(counts_older_terms actors/replicator/leader/leader.cpp
     REPLACE [[log_.tail().term_at(replicated) == term_]] BY true)
-mutate(half_is_a_majority actors/leader/quorum.hpp
+mutate(half_is_a_majority actors/replicator/leader/quorum.hpp
     REPLACE [[values.size() / 2]] BY [[(values.size() - 1) / 2]])
 mutate(truncates_matching actors/replicator/follower.cpp
     REPLACE [[if (own == batch.header.term) continue;]])
@@ -44,7 +44,7 @@ mutate(commits_unmatched actors/replicator/follower.cpp
     BY [[log_.commit_to(std::min(leader_commit, log_.last().index));]])
 mutate(applies_uncommitted actors/replicator/raft_log.cpp
     AFTER [[limit =]] REPLACE [[std::min(commit_, durable())]] BY [[durable()]])
-mutate(loss_not_noticed actors/leader/peer_progress.cpp
+mutate(loss_not_noticed actors/replicator/leader/peer_progress.cpp
     REPLACE [[last < sent_before_it_]] BY false)
 mutate(loss_hidden actors/replicator/follower.cpp
     AFTER [[term_, heartbeat.round,]] REPLACE matched_ BY [[log_.last().index]])
@@ -53,12 +53,12 @@ mutate(conflict_repeated actors/replicator/log_tail.cpp
 
 # ---- reads
 
-mutate(no_no_op actors/leader/leader.cpp
+mutate(no_no_op actors/replicator/leader/leader.cpp
     REPLACE [[append({.kind = BatchKind::no_op, .count = 1, .origin = self_});]]
     BY [[no_op_ = LogIndex();]])
-mutate(lease_too_long actors/leader/heartbeat_rounds.cpp
+mutate(lease_too_long actors/replicator/leader/heartbeat_rounds.cpp
     REPLACE [[now < promised_at_ + lease]] BY [[now < promised_at_ + lease * 3]])
-mutate(lease_kept_in_transfer actors/leader/leadership_transfer.cpp
+mutate(lease_kept_in_transfer actors/replicator/leader/leadership_transfer.cpp
     REPLACE [[lease_given_up_ = true;]])
 mutate(promise_of_newer_terms actors/replicator/replicator.cpp
     REPLACE [[!fence.forced]] BY [[raises && !fence.forced]])
@@ -89,7 +89,7 @@ mutate(truncated_time_kept storage/log/recovery.cpp
 
 mutate(full_log_stays_full storage/log/writer.cpp
     REPLACE [[claim == Claim::none]] BY true)
-mutate(room_of_absent_peer actors/leader/leader_proposals.cpp
+mutate(room_of_absent_peer actors/replicator/leader/leader_proposals.cpp
     AFTER [[voter_sets_,]] REPLACE room_of
     BY [[std::function<Room(NodeId)>([&](NodeId node) {
              return node != self_ && fits(peers_.at(node).room) ? Room::enough : room_of(node);
@@ -119,36 +119,36 @@ mutate(sessions_not_flushed storage/kv/layers.cpp
     REPLACE [[parts_.sessions.freeze();]])
 mutate(expiries_not_flushed storage/kv/layers.cpp
     REPLACE [[Expiries::note(std::exchange(*expiries, {}), *table);]])
-mutate(outcome_not_remembered storage/commands/execute.cpp
+mutate(outcome_not_remembered storage/kv/commands/execute.cpp
     REPLACE [[sessions.remember(command.session, command.seq, *outcome)]] BY [[Sessions::Ended()]])
-mutate(expiry_by_local_time actors/leader/leader.cpp
+mutate(expiry_by_local_time actors/replicator/leader/leader.cpp
     AFTER [[header.time =]] REPLACE [[time_.at(context_.now())]] BY [[context_.wall_time()]])
-mutate(no_ticks actors/leader/leader.cpp
+mutate(no_ticks actors/replicator/leader/leader.cpp
     REPLACE [[append({.kind = BatchKind::tick, .count = 1, .origin = self_});]])
-mutate(idle_time_not_logged actors/leader/leader.cpp
+mutate(idle_time_not_logged actors/replicator/leader/leader.cpp
     REPLACE [[TickSchedule::clock_needs_one(log_, time, options_.heartbeat)]] BY false)
-mutate(old_time_kept storage/commands/execute.cpp
+mutate(old_time_kept storage/kv/commands/execute.cpp
     AFTER [[value_crc_, {]] REPLACE [[keys_.expiry_after(command.ttl_ms)]]
     BY [[!command.ttl_ms && target_.find(command.key) ? target_.find(command.key)->expires_at
                                                        : keys_.expiry_after(command.ttl_ms)]])
-mutate(transaction_in_part storage/commands/transaction_execution.cpp
+mutate(transaction_in_part storage/kv/commands/transaction_execution.cpp
     REPLACE [[carry_out((*steps_)[at_], work)]]
     BY [[at_ == 0 && steps_->size() >= 3 ? (reply_->set(revision_), true)
                                          : carry_out((*steps_)[at_], work)]])
 
 # ---- membership
 
-mutate(config_at_commit actors/leader/leader.cpp
+mutate(config_at_commit actors/replicator/leader/leader.cpp
     AFTER [=[[index, configuration] =]=] REPLACE [[log_.configurations().in_force()]]
     BY [[log_.committed_configuration()]])
-mutate(one_majority_of_two actors/leader/quorum.hpp
+mutate(one_majority_of_two actors/replicator/leader/quorum.hpp
     REPLACE [[*std::min_element(reached.begin(), reached.end())]] BY [[reached.front()]])
 mutate(one_set_elects actors/election/vote_tally.hpp
     AFTER [[std::all_of(voter_sets_.begin(),]] REPLACE [[voter_sets_.end()]]
     BY [[voter_sets_.begin() + 1]])
-mutate(change_before_commit actors/leader/reconfiguration.cpp
+mutate(change_before_commit actors/replicator/leader/reconfiguration.cpp
     REPLACE [[log_.commit() >= no_op]] BY true)
-mutate(learner_counted actors/leader/leader.cpp
+mutate(learner_counted actors/replicator/leader/leader.cpp
     REPLACE [[rounds_.configuration_changed();]]
     BY [[rounds_.configuration_changed();
          for (const Member& member : configuration.members)
@@ -158,7 +158,7 @@ mutate(truncated_config_kept actors/replicator/raft_log.cpp
 
 # ---- demoted and rebuilt voters, and other data directories
 
-mutate(demoted_counted actors/leader/leader.cpp
+mutate(demoted_counted actors/replicator/leader/leader.cpp
     REPLACE [[voter_sets_ = configuration.voter_sets();]]
     BY [[const auto counted = std::exchange(voter_sets_, configuration.voter_sets());
          if (!counted.empty() && !configuration.joint())
@@ -185,9 +185,9 @@ mutate(past_skipped actors/state_machine/watch_registry.cpp
     BY [[state.next = reached.revision > applied ? reached.revision : reached.revision.next();]])
 mutate(removed_watch_silent actors/gateway/gateway.cpp
     REPLACE [[if (changed.expelled) watches_.expelled();]])
-mutate(removed_watch_silent actors/gateway/watching/watches.cpp
+mutate(removed_watch_silent actors/gateway/watches/watches.cpp
     REPLACE [[end_all(watch_failures::kLeaderless);]] BY [[return;]])
-mutate(events_not_numbered actors/gateway/watching/watch_news.cpp
+mutate(events_not_numbered actors/gateway/watches/watch_news.cpp
     REPLACE [[++watched.seq]] BY [[watched.seq]])
 
 # ---- machines that sleep, peers that forge, a restore
@@ -199,16 +199,16 @@ mutate(clock_sleeps sim/faults/nemesis_machines.cpp
          after(strike.lasts, [&machine, this] {
              machine.clock().set_rate(cluster_.now(), NodeClock::kTrueRate);
          });]])
-mutate(proposal_not_read actors/leader/leader_proposals.cpp
+mutate(proposal_not_read actors/replicator/leader/leader_proposals.cpp
     REPLACE [[intact && holds_commands(body, propose.count)]]
     BY [[propose.count != 0]])
 mutate(rival_leader_believed actors/replicator/replicator.cpp
     REPLACE [[!known || known == envelope.from.node]] BY true)
-mutate(sessions_outlive_restore storage/commands/execute.cpp
+mutate(sessions_outlive_restore storage/kv/commands/execute.cpp
     REPLACE [[end_all_sessions(parts_);]])
-mutate(restored_too_low actors/leader/leader.cpp
+mutate(restored_too_low actors/replicator/leader/leader.cpp
     REPLACE [[gap_origin(log_.last().index, incarnation.since, gap)]] BY [[LogIndex(log_.last().index)]])
-mutate(recovered_too_low storage/log/sole_survivor.cpp
+mutate(recovered_too_low storage/sole_survivor.cpp
     REPLACE [[gap_origin(plan.end, above) + kIncarnationGap]] BY [[plan.end.next()]])
 
 # ---- addresses
@@ -254,19 +254,19 @@ mutate(sideloaded_not_in_log storage/values/files.cpp
 
 # ---- keys
 
-mutate(gate_forgets_log messages/access/gate.cpp
+mutate(gate_forgets_log messages/auth/gate.cpp
     REPLACE [[needs.inspect();]])
-mutate(range_checked_at_start messages/access/gate.cpp
+mutate(range_checked_at_start messages/auth/gate.cpp
     REPLACE [[needs.read_range(range->start, range->end);]] BY [[needs.read(range->start);]])
-mutate(lagging_node_reads actors/access/access.cpp
+mutate(lagging_node_reads actors/gateway/auth/access.cpp
     REPLACE [[return keys.recent();]] BY [[return true;]])
-mutate(lagging_node_refuses actors/access/access.cpp
+mutate(lagging_node_refuses actors/gateway/auth/access.cpp
     REPLACE [[arrival.released || revoked || crowded]] BY true)
-mutate(lagging_node_writes storage/commands/permission.cpp
+mutate(lagging_node_writes storage/kv/commands/permission.cpp
     REPLACE [[!add_needs(command, needs).met()]] BY false)
-mutate(revoked_session_goes_on storage/commands/permission.cpp
+mutate(revoked_session_goes_on storage/kv/commands/permission.cpp
     REPLACE [[!command.author.name.empty()]] BY [[caller && !command.seq]])
-mutate(session_of_another storage/commands/permission.cpp
+mutate(session_of_another storage/kv/commands/permission.cpp
     REPLACE [[sessions.owner(command.session).value_or(caller.holder) != caller.holder]] BY false)
 mutate(snapshot_without_roles storage/kv/layers.cpp
     REPLACE [[table_.note(std::string(1, auth::Keyring::kSpace), parts_.keyring.encode());]])
@@ -283,11 +283,11 @@ mutate(quotas_not_flushed storage/kv/layers.cpp
     REPLACE [[parts_.note_whole(table_);]])
 mutate(renewal_covers_too_long actors/gateway/renewals.cpp
     REPLACE [[renewal_slack(answer.leases.back().ttl_ms) / 2]] BY [[Duration(1s)]])
-mutate(deleted_range_unnoticed storage/commands/transaction_execution.cpp
+mutate(deleted_range_unnoticed storage/kv/commands/transaction_execution.cpp
     REPLACE [[walked_ > 0]] BY false)
-mutate(deleted_range_not_noted storage/commands/transaction_execution.cpp
+mutate(deleted_range_not_noted storage/kv/commands/transaction_execution.cpp
     REPLACE [[erased_->finish();]])
-mutate(obstacle_ignored storage/commands/execute.cpp
+mutate(obstacle_ignored storage/kv/commands/execute.cpp
     REPLACE [[parts_.quotas.cover(command.key)]] BY false)
 mutate(past_claims_too_much storage/kv/past.cpp
     REPLACE [[begin_at(LogIndex(oldest.revision));]])
@@ -298,10 +298,10 @@ mutate(previous_of_first_step actors/state_machine/watch_registry.cpp
 
 # ---- limits
 
-mutate(renewed_in_request_order storage/commands/store_commands.cpp
+mutate(renewed_in_request_order storage/kv/commands/store_commands.cpp
     AFTER [[std::size_t{0}); if (]] REPLACE [[parts_.version >= kKnowsBounds]] BY false)
-mutate(append_keeps_copies storage/commands/outcome_notes.cpp
+mutate(append_keeps_copies storage/kv/commands/outcome_notes.cpp
     REPLACE [[value.size() > limits_.inline_bytes_max]] BY false)
-mutate(step_pays_first storage/commands/transaction_execution.cpp
+mutate(step_pays_first storage/kv/commands/transaction_execution.cpp
     REPLACE [[if (step.kind == StepKind::scan) return scan(step, work);]]
     BY [[work.spend(Work::kCommand); if (step.kind == StepKind::scan) return scan(step, work);]])

@@ -1,5 +1,5 @@
 # plant.cmake: plants the mutants of mutants.cmake in a copy of a source file.
-#   cmake -DFILE=actors/leader/leader.cpp -DINTO=copy -P plant.cmake
+#   cmake -DFILE=actors/replicator/leader/leader.cpp -DINTO=copy -P plant.cmake
 # The copy holds all of them, each behind a switch (planted.hpp), so one program serves for all.
 #
 # mutate(bug file [AFTER text] REPLACE text [BY text])

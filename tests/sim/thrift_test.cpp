@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/gateway/gateway.hpp"
-#include "messages/client/value_codec.hpp"
+#include "messages/protocol/value_codec.hpp"
 #include "recording/data/recorder.hpp"
 #include "recording/replay.hpp"
 #include "tests/testing/fake_context.hpp"

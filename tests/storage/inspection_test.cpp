@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // The inspection of a node's data directory, sound and damaged: it never changes a byte.
-#include "storage/log/inspection.hpp"
+#include "storage/inspection.hpp"
 
 #include <gtest/gtest.h>
 
@@ -10,10 +10,10 @@
 
 #include "messages/crc32c.hpp"
 #include "storage/disk/posix_disk.hpp"
+#include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "storage/log/format.hpp"
-#include "storage/log/sole_survivor.hpp"
-#include "storage/log/startup.hpp"
-#include "storage/rocksdb/rocksdb_state.hpp"
+#include "storage/sole_survivor.hpp"
+#include "storage/startup.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/temp_directory.hpp"
 

@@ -2,8 +2,8 @@
 // The state at its limits: what one command may cause, and what outlives the keys.
 #include <gtest/gtest.h>
 
+#include "storage/kv/metadata/outcome_codec.hpp"
 #include "storage/kv/past_reads.hpp"
-#include "storage/parts/outcome_codec.hpp"
 #include "tests/testing/replica.hpp"
 
 namespace raftbus {

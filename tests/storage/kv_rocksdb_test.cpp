@@ -8,7 +8,7 @@
 
 #include "sim/sim_base.hpp"
 #include "storage/disk/disk.hpp"
-#include "storage/rocksdb/rocksdb_state.hpp"
+#include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/temp_directory.hpp"
 

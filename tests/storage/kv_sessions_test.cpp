@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "messages/random.hpp"
+#include "storage/kv/metadata/sessions.hpp"
 #include "storage/kv/table.hpp"
-#include "storage/parts/sessions.hpp"
 #include "tests/storage/kv_subject.hpp"
 
 namespace raftbus {

@@ -4,12 +4,12 @@
 #include <gtest/gtest.h>
 
 #include "messages/random.hpp"
-#include "storage/commands/transaction.hpp"
 #include "storage/disk/direct_writes.hpp"
 #include "storage/disk/posix_calls.hpp"
+#include "storage/kv/commands/transaction.hpp"
 #include "storage/kv/records.hpp"
+#include "storage/kv/rocksdb/archive.hpp"
 #include "storage/log/recovery.hpp"
-#include "storage/rocksdb/archive.hpp"
 #include "tests/testing/value_store.hpp"
 
 namespace raftbus {

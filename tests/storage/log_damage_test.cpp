@@ -284,7 +284,7 @@ TEST(WrongFile, segments_missing_exchanged_shortened_or_emptied_are_refused) {
             "header is damaged");
 }
 
-// Compaction leaves such a log, too. storage/log/startup.hpp checks that the state holds the
+// Compaction leaves such a log, too. storage/startup.hpp checks that the state holds the
 // missing entries; the log only says where it begins.
 TEST(WrongFile, a_log_without_its_first_segment_begins_later) {
     LogScene scene(1024);

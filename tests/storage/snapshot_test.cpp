@@ -10,10 +10,10 @@
 
 #include "sim/sim_base.hpp"
 #include "sim/sim_disk.hpp"
+#include "storage/kv/rocksdb/rocksdb_state.hpp"
+#include "storage/kv/rocksdb/snapshot_files.hpp"
 #include "storage/log/log.hpp"
-#include "storage/log/startup.hpp"
-#include "storage/rocksdb/rocksdb_state.hpp"
-#include "storage/rocksdb/snapshot_files.hpp"
+#include "storage/startup.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/temp_directory.hpp"
 

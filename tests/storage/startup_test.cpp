@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "storage/log/startup.hpp"
+#include "storage/startup.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // A state on a failing file system: this program replaces functions of the C library, which fail on
 // demand.
-#include "storage/rocksdb/state_files.hpp"
+#include "storage/kv/rocksdb/state_files.hpp"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@
 #include <cstdio>
 #include <filesystem>
 
-#include "storage/rocksdb/rocksdb_state.hpp"
+#include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/temp_directory.hpp"
 

@@ -8,7 +8,7 @@
 
 #include "messages/crc32c.hpp"
 #include "messages/raft/batch.hpp"
-#include "storage/commands/command.hpp"
+#include "storage/kv/commands/command.hpp"
 
 namespace raftbus::testing {
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "messages/client/value_codec.hpp"
+#include "messages/protocol/value_codec.hpp"
 #include "messages/raft/versions.hpp"
 #include "sim/sim_base.hpp"
-#include "storage/commands/transaction.hpp"
+#include "storage/kv/commands/transaction.hpp"
 #include "tests/testing/commands.hpp"
 
 namespace raftbus::testing {

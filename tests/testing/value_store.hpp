@@ -8,8 +8,8 @@
 
 #include "messages/raft/versions.hpp"
 #include "storage/disk/posix_disk.hpp"
-#include "storage/log/startup.hpp"
-#include "storage/rocksdb/rocksdb_state.hpp"
+#include "storage/kv/rocksdb/rocksdb_state.hpp"
+#include "storage/startup.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/temp_directory.hpp"
 

@@ -2,7 +2,7 @@
 // watch_scene: a gateway with clients that watch. The test plays the state machine and the bus.
 #pragma once
 
-#include "messages/client/route.hpp"
+#include "messages/protocol/route.hpp"
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus::testing {

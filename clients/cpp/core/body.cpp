@@ -7,7 +7,7 @@
 #include <cstring>
 
 #include "messages/check.hpp"
-#include "messages/client/value_codec.hpp"
+#include "messages/protocol/value_codec.hpp"
 
 namespace raftbus::v1 {
 namespace {

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "messages/endpoint.hpp"
-#include "process/curve.hpp"
-#include "process/monitor.hpp"
+#include "os/curve.hpp"
+#include "os/monitor.hpp"
 
 namespace raftbus::v1::detail {
 namespace {

@@ -11,9 +11,9 @@
 
 #include "clients/cpp/core/body.hpp"
 #include "clients/cpp/core/loop.hpp"
-#include "messages/access/key_files.hpp"
-#include "messages/client/parcel.hpp"
-#include "process/resolver.hpp"
+#include "messages/auth/key_files.hpp"
+#include "messages/protocol/parcel.hpp"
+#include "os/resolver.hpp"
 
 namespace raftbus::v1::detail {
 

@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-#include "process/clock.hpp"
+#include "os/clock.hpp"
 
 namespace raftbus::v1::detail {
 

@@ -8,7 +8,7 @@
 #include <mutex>
 
 #include "clients/cpp/src/c_values.hpp"
-#include "process/wakeup.hpp"
+#include "os/wakeup.hpp"
 #include "raftbus/client.hpp"
 
 namespace raftbus::v1::detail {

@@ -3,10 +3,10 @@
 
 #include <cstdlib>
 
-#include "client/endpoints.hpp"
-#include "client/user_files.hpp"
+#include "clients/cpp/core/endpoints.hpp"
+#include "clients/cpp/core/user_files.hpp"
 #include "clients/cpp/src/activities.hpp"
-#include "messages/client/needed_version.hpp"
+#include "messages/protocol/needed_version.hpp"
 
 namespace raftbus::v1 {
 namespace detail {

@@ -6,7 +6,7 @@
 #include <atomic>
 
 #include "clients/cpp/src/threads.hpp"
-#include "process/thread.hpp"
+#include "os/thread.hpp"
 
 namespace raftbus::v1 {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "clients/cpp/core/calls.hpp"
 #include "clients/cpp/src/wire.hpp"
-#include "process/wakeup.hpp"
+#include "os/wakeup.hpp"
 
 namespace raftbus::v1::detail {
 

@@ -11,7 +11,7 @@
 
 #include "clients/cpp/src/c_values.hpp"
 #include "clients/cpp/src/wire.hpp"
-#include "messages/client/value_codec.hpp"
+#include "messages/protocol/value_codec.hpp"
 
 namespace {
 

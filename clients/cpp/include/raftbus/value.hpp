@@ -1,1 +1,1 @@
-../../../../messages/client/value.hpp
+../../../../messages/protocol/value.hpp

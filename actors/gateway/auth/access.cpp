@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "actors/gateway/auth/access.hpp"
+
+#include "actors/options.hpp"
+
+namespace raftbus {
+namespace {
+
+using client::ErrorCode;
+using client::Failure;
+
+constexpr std::uint64_t kHeldMax = 8'192;  // all are taken up in one turn
+constexpr std::uint64_t kHeldBytesMax = 64 << 20;
+// Of keys that are not honoured. They are told so soon, also without a majority.
+constexpr std::uint64_t kStrangersHeldMax = 256;
+constexpr std::uint64_t kStrangerBytesMax = 4 << 20;
+constexpr Duration kStrangerPatience = 1s;
+constexpr std::uint64_t kSecondsPerLine = 60;
+
+}  // namespace
+
+GatewayAccess::GatewayAccess(Context& context, const auth::Founding& founding,
+                             const client::Limits& limits, InFlight& in_flight, Replies& replies)
+    : keys(context, founding),
+      context_(context),
+      limits_(limits),
+      in_flight_(in_flight),
+      replies_(replies) {
+    replies.charge_by([this](auth::Caller caller, std::uint64_t bytes) { charge(caller, bytes); });
+}
+
+auth::Caller GatewayAccess::pass(const Arrival& arrival) {
+    const auth::Caller caller = keys.keyring().by_key(arrival.frame.public_key.view());
+    if (!honours(caller)) {
+        turn_away(arrival, caller);
+        return {};
+    }
+    if (const auto why = arrival.released ? std::nullopt : over_limit(caller, arrival.frame)) {
+        refuse(arrival, {ErrorCode::busy, *why});
+        return {};
+    }
+    const auto* request = std::get_if<client::Request>(&arrival.decoded.outcome);
+    if (request == nullptr) return caller;  // to be told what is wrong with it
+
+    auth::Needs needs(holder(caller).grant);
+    const auth::Certainty certainty = auth::gate(request->operation, limits_, needs);
+    const bool passes_its_watch =
+        client::op_of(request->operation) == client::Op::cancel && account(caller).held > 0;
+    if (!arrival.released && (!needs.met() || !sure_enough(certainty) || passes_its_watch))
+        hold(arrival, caller, arrival.deadline);
+    else if (!needs.met())
+        refuse(arrival, unauthorized(caller, needs.missing()));
+    else
+        return caller;
+    return {};
+}
+
+bool GatewayAccess::sure_enough(auth::Certainty certainty) const {
+    switch (certainty) {
+        case auth::Certainty::none:
+            return true;
+        case auth::Certainty::at_apply:
+            return keys.founded();
+        case auth::Certainty::recent:
+            return keys.recent();
+        case auth::Certainty::confirmed:
+            break;
+    }
+    return false;
+}
+
+void GatewayAccess::turn_away(const Arrival& arrival, auth::Caller caller) {
+    const bool revoked = caller && holder(caller).standing == auth::Standing::revoked;
+    const bool crowded =
+        account(caller).held >= kStrangersHeldMax ||
+        account(caller).held_bytes + arrival.frame.body->size() > kStrangerBytesMax;
+    if (arrival.released || revoked || crowded) return refuse(arrival, unauthorized(caller, {}));
+    hold(arrival, caller, std::min(arrival.deadline, context_.now() + kStrangerPatience));
+}
+
+// ---- limits
+
+std::optional<std::string> GatewayAccess::over_limit(auth::Caller caller,
+                                                     const ClientFrame& frame) {
+    const auth::Holder& who = holder(caller);
+    Account& its = account(caller);
+    const Moment now = context_.now();
+    if (std::exchange(its.granted, who.changed) != who.changed) its.requests = its.bytes = {};
+    const auto too_fast = [&](std::uint64_t limit, const char* of) {
+        return who.name + " is limited to " + std::to_string(limit) + of +
+               " per second on each node: slow down, or ask an admin for more (raftbus keys grant)";
+    };
+    if (who.grant.rate && !its.requests.left(now)) return too_fast(who.grant.rate, " requests");
+    if (who.grant.bytes_per_second && !its.bytes.left(now))
+        return too_fast(who.grant.bytes_per_second, " bytes");
+    if (!in_flight_.within_share(caller))
+        return who.name +
+               " has reached the per-user limit of requests in flight on this node: send fewer at "
+               "once";
+    its.requests.spend(1, who.grant.rate, now);
+    charge(caller, frame.body->size());
+    return std::nullopt;
+}
+
+void GatewayAccess::charge(auth::Caller caller, std::uint64_t bytes) {
+    account(caller).bytes.spend(bytes, holder(caller).grant.bytes_per_second, context_.now());
+}
+
+GatewayAccess::Account& GatewayAccess::account(auth::Caller caller) {
+    if (caller.holder >= accounts_.size()) accounts_.resize(caller.holder + 1);
+    return accounts_[caller.holder];
+}
+
+// ---- held requests
+
+void GatewayAccess::hold(const Arrival& arrival, auth::Caller caller, Moment deadline) {
+    ClientFrame frame = arrival.frame;
+    const std::uint64_t bytes = frame.body->size() + frame.route.size() + arrival.decoded.id.size();
+    if (!auth::within_fair_share(account(caller).held, held_.size(), kHeldMax) ||
+        !auth::within_fair_share(account(caller).held_bytes, held_bytes_, kHeldBytesMax) ||
+        in_flight_.full(frame.route.view(), bytes))
+        return refuse(arrival, {ErrorCode::busy,
+                                "too many requests are waiting for a quorum to confirm their "
+                                "credentials: retry, or use another node"});
+    frame.body = SharedBytes::copy(frame.body->view());  // it shares the memory of a whole burst
+    const RequestKey key = in_flight_.add({.route = frame.route,
+                                           .id = std::string(arrival.decoded.id),
+                                           .op = client::Op::status,  // needs nothing so far
+                                           .bytes = bytes,
+                                           .deadline = deadline,
+                                           .caller = caller,
+                                           .held = true,
+                                           .taken = context_.now()});
+    ++account(caller).held;
+    account(caller).held_bytes += frame.body->size();
+    held_bytes_ += frame.body->size();
+    held_.push_back({key, caller, keys.want_confirmation(), std::move(frame)});
+}
+
+std::optional<GatewayAccess::Released> GatewayAccess::release() {
+    while (!held_.empty() &&
+           (keys.confirmed_since(held_.front().since) || !in_flight_.has(held_.front().key))) {
+        Held first = std::move(held_.front());
+        held_.pop_front();
+        --account(first.caller).held;
+        account(first.caller).held_bytes -= first.frame.body->size();
+        held_bytes_ -= first.frame.body->size();
+        if (const auto request = in_flight_.take(first.key))
+            return Released{std::move(first.frame), request->deadline};
+    }
+    return std::nullopt;
+}
+
+Failure GatewayAccess::expired(const InFlightRequest& request) const {
+    if (!keys.founded())
+        return {ErrorCode::no_leader,
+                "this node has no user list yet, which requires a leader and a release with "
+                "authentication on all nodes; see raftbus status"};
+    const std::string why = refusal(request.caller);
+    return {ErrorCode::no_leader,
+            "this node cannot authorize the request, because no quorum confirmed its user list "
+            "before the deadline" +
+                (why.empty() ? ": ask another node" : "; as far as the node knows, " + why)};
+}
+
+// ---- refusals
+
+Failure GatewayAccess::unauthorized(auth::Caller caller, std::string_view needs) {
+    Failure failure{.code = ErrorCode::unauthorized, .needs = std::string(needs)};
+    if (needs.empty()) {
+        failure.message =
+            honours(caller) ? "the credential was not valid when the request was applied: try again"
+                            : refusal(caller);
+        failure.needs = "valid key";
+        failure.time = context_.wall_time();
+        if (caller && holder(caller).expires && failure.time >= holder(caller).expires)
+            failure.reason = Incident::Reason::key_expired;
+    } else {
+        failure.message = (caller ? holder(caller).name : "a client without a credential") +
+                          " lacks the permission \"" + failure.needs + "\"";
+    }
+    ++refused_;
+    Account& its = account(caller);
+    ++its.unlogged;
+    if (its.lines.left(context_.now())) {
+        its.lines.spend(kSecondsPerLine, 1, context_.now());
+        context_.log(LogLevel::warning,
+                     "refused a request (" + std::to_string(std::exchange(its.unlogged, 0)) +
+                         " since the last message about this user): " + failure.message);
+    }
+    return failure;
+}
+
+void GatewayAccess::refuse(const Arrival& arrival, const Failure& failure) {
+    replies_.refuse(arrival.frame.route, arrival.decoded.id, failure);
+}
+
+}  // namespace raftbus

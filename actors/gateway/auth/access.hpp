@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: MPL-2.0
+// access: decides about each request that comes with a key: it passes, is refused, or is held until
+// a majority has confirmed the keyring (docs/operations/security.md).
+//
+// A refusal is held, too, unless the name is revoked: this node may lag behind the entry that
+// permits the request. Owns: the held requests, the rate limits of names, the count of refusals and
+// their lines in the log. Must not know: how a request is carried out.
+#pragma once
+
+#include "actors/gateway/auth/keys.hpp"
+#include "actors/gateway/requests/replies.hpp"
+#include "messages/auth/budget.hpp"
+#include "messages/auth/gate.hpp"
+
+namespace raftbus {
+
+class GatewayAccess {
+public:
+    GatewayAccess(Context& context, const auth::Founding& founding, const client::Limits& limits,
+                  InFlight& in_flight, Replies& replies);
+
+    GatewayKeys keys;
+
+    struct Arrival {
+        const ClientFrame& frame;
+        const client::Decoded& decoded;
+        Moment deadline;
+        bool released = false;  // it was held, and the keyring is confirmed since
+    };
+    // The caller, if the request passes. Otherwise it was answered, or is held.
+    auth::Caller pass(const Arrival& arrival);
+
+    struct Released {
+        ClientFrame frame;
+        Moment deadline;
+    };
+    // The oldest held request whose confirmation has come. It is no longer in flight.
+    std::optional<Released> release();
+    // The answer to a request that is still held at its deadline.
+    client::Failure expired(const InFlightRequest& request) const;
+
+    // Counts and logs a refusal. `needs`: empty if the key is not honoured.
+    client::Failure unauthorized(auth::Caller caller, std::string_view needs);
+    bool honours(auth::Caller caller) const { return refusal(caller).empty(); }
+    const auth::Holder& holder(auth::Caller caller) const { return keys.keyring().holder(caller); }
+    std::uint64_t refused() const { return refused_; }
+
+private:
+    struct Account {
+        auth::Budget requests, bytes, lines;
+        LogIndex granted;  // the budgets belong to the grant of that entry
+        std::uint64_t held = 0, held_bytes = 0;
+        std::uint64_t unlogged = 0;  // refusals
+        RAFTBUS_STATE(requests, bytes, lines, granted, held, held_bytes, unlogged);
+    };
+    struct Held {
+        RequestKey key;
+        auth::Caller caller;
+        ReadNumber since;
+        ClientFrame frame;
+        RAFTBUS_STATE(key, caller, since, frame);
+    };
+
+    std::string refusal(auth::Caller caller) const {
+        return keys.keyring().refusal(caller, context_.wall_time());
+    }
+    bool sure_enough(auth::Certainty certainty) const;
+    std::optional<std::string> over_limit(auth::Caller caller, const ClientFrame& frame);
+    void charge(auth::Caller caller, std::uint64_t bytes);
+    void turn_away(const Arrival& arrival, auth::Caller caller);
+    void hold(const Arrival& arrival, auth::Caller caller, Moment deadline);
+    void refuse(const Arrival& arrival, const client::Failure& failure);
+    Account& account(auth::Caller caller);
+
+    Context& context_;
+    const client::Limits& limits_;
+    InFlight& in_flight_;
+    Replies& replies_;
+    std::vector<Account> accounts_;  // by the place in the keyring; the first is for strangers
+    std::deque<Held> held_;
+    std::uint64_t held_bytes_ = 0;
+    std::uint64_t refused_ = 0;
+    RAFTBUS_STATE(keys, accounts_, held_, held_bytes_, refused_);
+};
+
+}  // namespace raftbus

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "actors/gateway/auth/keys.hpp"
+
+#include "messages/text.hpp"
+
+namespace raftbus {
+namespace {
+
+// Above the numbers of reads (actors/gateway/reads.cpp), which get the same kind of answer.
+constexpr std::uint64_t kQuestionsFrom = std::uint64_t{1} << 63;
+constexpr std::uint64_t kTicksPerGossip = 10;
+
+}  // namespace
+
+GatewayKeys::GatewayKeys(Context& context, const auth::Founding& founding)
+    : context_(context),
+      founding_(founding),
+      keyring_(auth::provisional_keyring(founding)),
+      confirmations_(ReadNumber(kQuestionsFrom + context.random(kQuestionsFrom / 2))) {}
+
+std::optional<auth::KeyChange> GatewayKeys::to_propose() const {
+    if (!leader_ || (founded() && !recent())) return std::nullopt;
+    if (!founded() || founding_.nodes.serial > keyring_.nodes().serial)
+        return auth::founding_change(founding_);
+    const NodeId self = context_.self().node;
+    if (founding_.endorsed.empty() || keyring_.endorsed(self, founding_.endorsed))
+        return std::nullopt;
+    return auth::KeyChange{auth::Action::endorse, to_text(self), founding_.endorsed};
+}
+
+auth::Keyring GatewayKeys::on(const KeyringChanged& changed) {
+    auth::Keyring before =
+        std::exchange(keyring_, std::move(auth::Keyring::decode(changed.keyring.view()).value()));
+    if (keyring_.nodes().serial >= founding_.nodes.serial) founding_.nodes = keyring_.nodes();
+    confirmations_.applied(changed.index);
+    tell_bus();
+    for (std::size_t i = before.recovered().size();
+         before.changed() && i < keyring_.recovered().size(); ++i)
+        context_.log(LogLevel::warning,
+                     "a majority of the nodes has endorsed a new admin (raftbus keys recover), "
+                     "whose public key is " +
+                         keyring_.recovered()[i]);
+    return before;
+}
+
+void GatewayKeys::on(const NodeKeys& nodes) {
+    if (nodes.serial <= founding_.nodes.serial || nodes.serial >= kIndexEnd) return;
+    founding_.nodes = nodes;
+    tell_bus();
+}
+
+void GatewayKeys::tell_bus() {
+    context_.tell(ActorName::bus,
+                  KeysInForce{SharedBytes::own(keyring_.encode()), founding_.nodes});
+}
+
+void GatewayKeys::on_leader(NodeId leader) {
+    leader_ = leader;
+    ask();
+}
+
+void GatewayKeys::on_peer_up(NodeId peer) {
+    peers_.insert(peer);
+    gossip(peer);
+}
+
+// Every key file has the first ones.
+void GatewayKeys::gossip(NodeId peer) {
+    if (founding_.nodes.serial > 1)
+        context_.send({peer, ActorName::gateway}, NodeKeys{founding_.nodes});
+}
+
+void GatewayKeys::tick() {
+    ask();
+    if (++ticks_ % kTicksPerGossip == 0)
+        for (const NodeId peer : peers_) gossip(peer);
+}
+
+// One question at a time serves all that wait. The next tick replaces one that is lost.
+void GatewayKeys::send_waiting() {
+    if (wanted_ == confirmations_.asked() && wanted_ == confirmations_.confirmed()) ask();
+}
+
+void GatewayKeys::ask() {
+    if (!leader_) return;
+    context_.send({leader_, ActorName::replicator}, ReadIndex{confirmations_.ask(context_.now())});
+}
+
+}  // namespace raftbus

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: MPL-2.0
+// keys: what a gateway knows of the keyring, and how sure it is.
+//
+// Owns: the copy of the keyring; the newest keys of nodes, be they from the key file, the state or
+// a peer; what the node has to propose from its key file. Takes KeyringChanged, NodeKeys,
+// ReadIndexReply; sends ReadIndex, NodeKeys, KeysInForce. Must not know: requests.
+#pragma once
+
+#include <set>
+
+#include "actors/context.hpp"
+#include "actors/gateway/auth/confirmations.hpp"
+#include "messages/auth/key_files.hpp"
+#include "messages/auth/keyring.hpp"
+
+namespace raftbus {
+
+class GatewayKeys {
+public:
+    GatewayKeys(Context& context, const auth::Founding& founding);
+
+    // Until the state has a keyring, it is the one that this node would found.
+    const auth::Keyring& keyring() const { return keyring_; }
+    bool founded() const { return bool(keyring_.changed()); }
+    bool recent() const { return founded() && confirmations_.recent(context_.now()); }
+    // The number to give confirmed_since() for what arrives now. Brings a question forward.
+    ReadNumber want_confirmation() { return wanted_ = confirmations_.asked(); }
+    bool confirmed_since(ReadNumber number) const {
+        return founded() && confirmations_.confirmed() > number;
+    }
+    // What the keyring lacks of this node's key file.
+    std::optional<auth::KeyChange> to_propose() const;
+
+    // Returns the keyring of before.
+    auth::Keyring on(const KeyringChanged& changed);
+    void on(const NodeKeys& nodes);
+    void on(const ReadIndexReply& reply) { confirmations_.answered(reply.read, reply.index); }
+    void on_applied(LogIndex index) { confirmations_.applied(index); }
+    void on_leader(NodeId leader);
+    void on_peer_up(NodeId peer);
+    void on_peer_lost(NodeId peer) { peers_.erase(peer); }
+    // Call it every Confirmations::kEvery.
+    void tick();
+    void send_waiting();
+
+private:
+    void ask();
+    void gossip(NodeId peer);
+    void tell_bus();
+
+    Context& context_;
+    auth::Founding founding_;  // with the newest keys of nodes
+    auth::Keyring keyring_;
+    Confirmations confirmations_;
+    ReadNumber wanted_;  // a later question than this one is
+    NodeId leader_;
+    std::set<NodeId> peers_;  // that are connected
+    std::uint64_t ticks_ = 0;
+    RAFTBUS_STATE(founding_, keyring_, confirmations_, wanted_, leader_, peers_, ticks_);
+};
+
+}  // namespace raftbus

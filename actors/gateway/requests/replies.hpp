@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: MPL-2.0
+// replies: the only way from a gateway back to its clients.
+//
+// Owns: the replies that were made since the last flush, in one buffer that their frames share. A
+// long reply has memory of its own, so it is not copied when the buffer grows. Must not know: what
+// the replies are about.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "actors/context.hpp"
+#include "actors/gateway/requests/in_flight.hpp"
+#include "actors/gateway/requests/request_tally.hpp"
+#include "actors/gateway/requests/unread_replies.hpp"
+#include "messages/protocol/replies.hpp"
+#include "messages/text.hpp"
+
+namespace raftbus {
+
+// About how many bytes a reply has, if it may be long: they are allocated at once.
+inline std::size_t long_bytes(const client::TxnReply& reply) {
+    return reply.answer.reply.size();
+}
+inline std::size_t long_bytes(const client::GetReply& reply) {
+    return reply.answer.item ? reply.answer.item->value.size() : 0;
+}
+inline std::size_t long_bytes(const client::TtlReply& reply) {
+    return long_bytes(reply.get);
+}
+inline std::size_t long_bytes(const client::ScanReply& reply) {
+    constexpr std::size_t item_bytes = 32;  // besides its key and value
+    return reply.answer.bytes_read + reply.answer.items.size() * item_bytes;
+}
+inline std::size_t long_bytes(const client::BackupReply& reply) {
+    return reply.piece.bytes.size();
+}
+template <class Reply>
+std::size_t long_bytes(const Reply&) {
+    return 0;
+}
+
+// The reply to every request that needs the state, from a node whose state cannot be read.
+// `what` is damaged; empty: it is not told.
+client::Failure state_damaged(const std::string& what = {});
+
+class Replies {
+public:
+    Replies(Context& context, InFlight& in_flight, const UnreadLimits& limits)
+        : context_(context), in_flight_(in_flight), unread_(limits) {}
+
+    // Answers the request, which is then no longer in flight. Does nothing if it was answered
+    // before: its deadline may have passed while some part was still working on it.
+    template <class Reply>
+    void give(RequestKey key, const Reply& reply) {
+        const std::optional<InFlightRequest> request = in_flight_.take(key);
+        if constexpr (std::is_same_v<Reply, client::Failure>)
+            if (request && request->internal && on_own_failure_) on_own_failure_(key, reply);
+        if (!request || request->internal) return;
+        const std::string name = request->trace ? to_text(request->request) : std::string();
+        const std::size_t size = append(request->route, {request->id, name}, reply);
+        unread_.given(request->route.view(), size);
+        if (request->caller) charge_(request->caller, size);
+        std::optional<client::ErrorCode> error;
+        if constexpr (std::is_same_v<Reply, client::Failure>) error = reply.code;
+        const Duration took = context_.now() - request->taken;
+        tally_.add(request->held ? std::nullopt : std::optional(request->op), error, took);
+        if (took >= SlowRequest::kLeast && on_slow_)
+            on_slow_({request->request, request->op, request->taken, took});
+        if constexpr (std::is_same_v<Reply, client::Failure>) note_refusal(reply, &*request);
+        if (took >= kSlowFrom) note_slow(*request);
+        if (context_.traced())
+            context_.mark(request->request, "Reply (" + std::to_string(size) + " B)");
+    }
+
+    // Answers a request that was never in flight. `id` as in client::ReplyHead. A long refusal is
+    // dropped if the client has too many unread replies.
+    void refuse(const SharedBytes& route, std::string_view id, const client::Failure& failure);
+
+    // Is told the size of each reply to a client that has a name.
+    using Charge = std::function<void(auth::Caller, std::uint64_t bytes)>;
+    void charge_by(Charge charge) { charge_ = std::move(charge); }
+
+    // Is told when a request of the gateway's own fails. It must not answer requests.
+    using OwnFailure = std::function<void(RequestKey, const client::Failure&)>;
+    void on_own_failure(OwnFailure listener) { on_own_failure_ = std::move(listener); }
+
+    void on_slow(SlowRequest::Listener listener) { on_slow_ = std::move(listener); }
+    const RequestTally& tally() const { return tally_; }
+    // What clients have not read yet.
+    UnreadReplies& unread() { return unread_; }
+    const UnreadReplies& unread() const { return unread_; }
+
+    // Sends the replies made since the last call, if any, as one message to the bus.
+    void flush();
+
+private:
+    struct Frame {
+        SharedBytes route;
+        std::size_t begin;  // of the reply in bytes_; it ends where the next one begins
+        SharedBytes whole;  // a long reply, which has nothing in bytes_
+        RAFTBUS_STATE(route, begin, whole);
+    };
+    static constexpr std::size_t kLong = 16 << 10;  // bytes of a reply that gets its own memory
+
+    // For the journal: a few a second, and each one whose client has asked for its name. `request`:
+    // null if it was refused on arrival.
+    void note_refusal(const client::Failure& failure, const InFlightRequest* request);
+    void note_slow(const InFlightRequest& request);
+    bool worth_a_note(Moment& next, const InFlightRequest* request) const;
+
+    // Returns the reply's size in bytes.
+    template <class Reply>
+    std::size_t append(const SharedBytes& route, const client::ReplyHead& head,
+                       const Reply& reply) {
+        const std::size_t begin = bytes_.size();
+        const std::size_t expected = long_bytes(reply);
+        if (expected < kLong) {
+            client::append_reply(bytes_, head, reply);
+            frames_.push_back({route, begin, {}});
+            return bytes_.size() - begin;
+        }
+        std::string whole;
+        whole.reserve(expected + head.id.size() + kHeadBytes);
+        client::append_reply(whole, head, reply);
+        const std::size_t size = whole.size();
+        frames_.push_back({route, begin, SharedBytes::own(std::move(whole))});
+        return size;
+    }
+    static constexpr std::size_t kHeadBytes = 256;
+
+    Context& context_;
+    InFlight& in_flight_;
+    std::string bytes_;
+    std::vector<Frame> frames_;
+    UnreadReplies unread_;
+    Charge charge_;
+    OwnFailure on_own_failure_;
+    SlowRequest::Listener on_slow_;
+    RequestTally tally_;
+    std::map<client::ErrorCode, Moment> next_refusal_note_;
+    Moment next_slow_note_;
+    RAFTBUS_STATE(bytes_, frames_, unread_, tally_, next_refusal_note_, next_slow_note_);
+};
+
+}  // namespace raftbus

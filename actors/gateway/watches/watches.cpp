@@ -1,0 +1,405 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "actors/gateway/watches/watches.hpp"
+
+#include <algorithm>
+
+#include "actors/gateway/watches/watch_failures.hpp"
+#include "messages/auth/budget.hpp"
+#include "messages/check.hpp"
+#include "messages/protocol/route.hpp"
+
+namespace raftbus {
+namespace {
+
+using client::ErrorCode;
+using client::Failure;
+
+// How often to look after a watch whose client did not ask to be told its progress.
+constexpr Duration kLookAfter = 60s;
+// Watches of one client that continue at the same time after they were left behind: each of them
+// may fill the client's queue again.
+constexpr std::size_t kContinueAtOnce = 8;
+// Bytes of a watch, besides its key, its id and its route, which is stored twice.
+constexpr std::uint64_t kWatchOverhead = 512;
+
+// True if the route has frames that the client or a proxy has added.
+bool proxied(std::string_view route) {
+    std::string_view rest = route.substr(client_of(route).size());
+    const auto next = take_frame(rest);
+    return next && !next->empty();
+}
+
+}  // namespace
+
+GatewayWatches::GatewayWatches(Context& context, const GatewayOptions& options, InFlight& in_flight,
+                               Replies& replies, Timers timers)
+    : context_(context),
+      options_(options),
+      in_flight_(in_flight),
+      replies_(replies),
+      streams_(context, options.streams, *this, timers.retry),
+      progress_timer_(context, timers.progress),
+      more_news_(context, timers.news),
+      leaderless_(context, timers.leaderless) {}
+
+// ---- requests
+
+void GatewayWatches::add(RequestKey key, const client::Watch& watch) {
+    const InFlightRequest* request = in_flight_.find(key);
+    CHECK(request != nullptr);
+    if (const auto failure = refusal(*request, watch)) return replies_.give(key, *failure);
+    const std::string_view route = request->route.view();
+    last_watch_ = last_watch_.next();
+    Client& client = clients_[std::string(route)];
+    client.ids[request->id] = last_watch_;
+    client.heard = context_.now();
+    ++by_connection_[std::string(client_of(route))];
+    Watched& watched = watches_[last_watch_];
+    watched.route = request->route;
+    watched.id = request->id;
+    watched.key = SharedBytes::copy(watch.key);
+    watched.prefix = watch.prefix;
+    watched.only = watch.only;
+    watched.previous = watch.previous;
+    watched.request = key;
+    watched.caller = request->caller;
+    ++by_name_[watched.caller.holder];
+    bytes_ += bytes_of(watched);
+    const auto time_of = [&](std::uint64_t ms) -> Duration {
+        return std::chrono::milliseconds(
+            std::min(ms, static_cast<std::uint64_t>(options_.timeout_max / 1ms)));
+    };
+    if (watch.progress_ms) watched.progress = time_of(*watch.progress_ms);
+    if (watch.keepalive_ms) watched.keepalive = time_of(*watch.keepalive_ms);
+    if (watch.from) watched.from = LogIndex(std::max<std::uint64_t>(*watch.from, 1));
+    watched.from_part = watch.from_part;
+    watched.incarnation = watch.incarnation;
+    watched.spoke = context_.now();
+    unanswered_[key] = last_watch_;
+    schedule(last_watch_, watched);
+    ask(last_watch_, watched, watched.from);
+}
+
+std::optional<Failure> GatewayWatches::refusal(const InFlightRequest& request,
+                                               const client::Watch& watch) {
+    const auto busy = [](std::string why) { return Failure{ErrorCode::busy, std::move(why), {}}; };
+    const std::string_view route = request.route.view();
+    if (expelled_) return busy("this node was removed from the cluster: watch at another one");
+    if (request.id.size() > options_.watch_id_bytes_max)
+        return Failure{ErrorCode::too_large,
+                       "the field 'id' of a WATCH holds " + std::to_string(request.id.size()) +
+                           " bytes; the limit is " + std::to_string(options_.watch_id_bytes_max),
+                       {}};
+    const auto client = clients_.find(route);
+    if (client != clients_.end() && client->second.ids.contains(request.id))
+        return Failure{ErrorCode::bad_request,
+                       "this connection already has a watch with this id: CANCEL it first, or use "
+                       "another id",
+                       {}};
+    const auto connection = by_connection_.find(client_of(route));
+    if (connection != by_connection_.end() && connection->second >= options_.watches_per_client_max)
+        return busy("this connection has " + std::to_string(connection->second) +
+                    " watches, its limit (node option watches-per-client-max): watch a prefix "
+                    "instead of its keys");
+    if (streams_.full(request.route))
+        return busy(
+            "this client has too many unread events: read them before you start another watch");
+    if (watches_.size() >= options_.watches_max && !make_room())
+        return busy("this node has " + std::to_string(watches_.size()) +
+                    " watches, its limit (node option watches-max): watch a prefix instead of its "
+                    "keys, or at another node");
+    if (request.caller && !auth::within_fair_share(by_name_[request.caller.holder], watches_.size(),
+                                                   options_.watches_max))
+        return busy(
+            "this user has reached the per-user limit of watches on this node (node option "
+            "watches-max): watch a prefix instead of its keys");
+    const std::uint64_t bytes =
+        bytes_ + watch.key.size() + request.id.size() + 2 * route.size() + kWatchOverhead;
+    if (bytes > options_.watch_bytes_max)
+        return busy("the watches of this node hold " + std::to_string(bytes_) +
+                    " bytes of keys, ids and routes; the limit is " +
+                    std::to_string(options_.watch_bytes_max) + ": use shorter ones");
+    return std::nullopt;
+}
+
+// Ends a watch so that another may begin: that of the client behind a proxy that has been silent
+// for longest, if that is long enough.
+bool GatewayWatches::make_room() {
+    if (context_.now() < room_again_) return false;
+    auto longest = watches_.end();
+    Moment heard = context_.now() - options_.proxied_silence_scarce;
+    for (auto at = watches_.begin(); at != watches_.end(); ++at) {
+        if (at->second.keepalive || !proxied(at->second.route.view())) continue;
+        const Moment last = last_heard(at->second);
+        if (last >= heard) continue;
+        heard = last;
+        longest = at;
+    }
+    if (longest == watches_.end()) {
+        room_again_ = context_.now() + 1s;
+        return false;
+    }
+    end_silent(longest);
+    return true;
+}
+
+void GatewayWatches::ask(WatchNumber number, const Watched& watched, LogIndex from, LogIndex at) {
+    const InFlightRequest* request = watched.request ? in_flight_.find(*watched.request) : nullptr;
+    context_.tell(ActorName::state_machine,
+                  Watch{number, watched.key, watched.prefix, from, watched.incarnation,
+                        watched.checked, at, watched.only, watched.previous},
+                  context_.cause_for(request ? request->request : RequestId()));
+}
+
+// The reply is queued behind the changes that were told before.
+void GatewayWatches::cancel(RequestKey key) {
+    const InFlightRequest* request = in_flight_.find(key);
+    CHECK(request != nullptr);
+    const auto client = clients_.find(request->route.view());
+    const auto none = [&] {
+        replies_.give(
+            key, Failure{ErrorCode::bad_request, "this connection has no watch with this id", {}});
+    };
+    if (client == clients_.end()) return none();
+    const auto id = client->second.ids.find(request->id);
+    if (id == client->second.ids.end()) return none();
+    const WatchNumber number = id->second;
+    const Watched watched = remove(watches_.find(number));
+    context_.tell(ActorName::state_machine, Unwatch{number});
+    if (watched.request) (void)in_flight_.take(*watched.request);  // one reply answers both
+    (void)in_flight_.take(key);
+    say(watched, client::CancelledReply{});
+}
+
+void GatewayWatches::keep_alive(RequestKey key) {
+    const InFlightRequest* request = in_flight_.find(key);
+    CHECK(request != nullptr);
+    const auto client = clients_.find(request->route.view());
+    replies_.give(key,
+                  client::KeepAliveReply{client == clients_.end() ? 0 : client->second.ids.size()});
+}
+
+void GatewayWatches::heard(std::string_view route) {
+    if (clients_.empty()) return;
+    const auto client = clients_.find(route);
+    if (client != clients_.end()) client->second.heard = context_.now();
+}
+
+Failure GatewayWatches::expired(RequestKey key) {
+    const auto at = unanswered_.find(key);
+    CHECK(at != unanswered_.end(), "a watch is kept until its request is answered");
+    const WatchNumber number = at->second;
+    remove(watches_.find(number));
+    context_.tell(ActorName::state_machine, Unwatch{number});
+    return {ErrorCode::timeout, "this node could not begin the watch in time", {}};
+}
+
+// ---- ends
+
+void GatewayWatches::end(ByNumber::iterator at, const Failure& failure, EndedBy by) {
+    CHECK(at != watches_.end());
+    if (by == EndedBy::gateway) context_.tell(ActorName::state_machine, Unwatch{at->first});
+    const Watched watched = remove(at);
+    if (watched.request) return replies_.give(*watched.request, failure);
+    Failure last = failure;
+    last.seq = watched.seq + 1;
+    say(watched, last);
+}
+
+GatewayWatches::Watched GatewayWatches::remove(ByNumber::iterator at) {
+    CHECK(at != watches_.end());
+    Watched watched = std::move(at->second);
+    due_.erase({watched.due, at->first});
+    if (watched.request) unanswered_.erase(*watched.request);
+    CHECK(bytes_ >= bytes_of(watched));
+    bytes_ -= bytes_of(watched);
+    --by_name_[watched.caller.holder];
+    const auto connection = by_connection_.find(client_of(watched.route.view()));
+    CHECK(connection != by_connection_.end(), "each watch counts for its connection");
+    if (--connection->second == 0) by_connection_.erase(connection);
+    const auto client = clients_.find(watched.route.view());
+    CHECK(client != clients_.end(), "a client is known while it has watches");
+    client->second.ids.erase(watched.id);
+    client->second.left_behind.erase(at->first);
+    if (client->second.ids.empty()) clients_.erase(client);
+    watches_.erase(at);
+    return watched;
+}
+
+void GatewayWatches::stop() {
+    end_all(watch_failures::kStopping);
+}
+
+void GatewayWatches::expelled() {
+    expelled_ = true;
+    end_all(watch_failures::kExpelled);
+}
+
+void GatewayWatches::end_all(std::string_view why) {
+    while (!watches_.empty()) {
+        const auto at = watches_.begin();
+        end(at, over(why, at->second), EndedBy::gateway);
+    }
+    CHECK(bytes_ == 0, "without watches nothing counts for them");
+    CHECK(clients_.empty());
+}
+
+Failure GatewayWatches::over(std::string_view why, const Watched& watched) const {
+    return watch_failures::over(why, told(watched));
+}
+
+std::uint64_t GatewayWatches::bytes_of(const Watched& watched) {
+    return watched.key.size() + watched.id.size() + 2 * watched.route.size() + kWatchOverhead;
+}
+
+void GatewayWatches::end_all(const client::Failure& failure) {
+    while (!watches_.empty()) end(watches_.begin(), failure, EndedBy::gateway);
+}
+
+void GatewayWatches::end_if(const std::function<std::optional<Failure>(const Named&)>& judge) {
+    std::vector<std::pair<WatchNumber, Failure>> ending;
+    for (const auto& [number, watched] : watches_) {
+        if (!watched.caller) continue;
+        if (auto failure =
+                judge({watched.caller, {watched.key.view(), watched.prefix}, told(watched)}))
+            ending.emplace_back(number, *std::move(failure));
+    }
+    for (const auto& [number, failure] : ending)
+        end(watches_.find(number), failure, EndedBy::gateway);
+}
+
+// ---- what became of the messages
+
+void GatewayWatches::on_left(WatchNumber mark) {
+    if (watches_.contains(mark)) context_.tell(ActorName::state_machine, WatchCredit{mark});
+}
+
+void GatewayWatches::on_drained(const SharedBytes& route) {
+    const auto client = clients_.find(route.view());
+    if (client == clients_.end()) return;
+    auto& left_behind = client->second.left_behind;
+    for (std::size_t begun = 0; begun < kContinueAtOnce && !left_behind.empty(); ++begun) {
+        const auto at = watches_.find(*left_behind.begin());
+        CHECK(at != watches_.end());
+        left_behind.erase(left_behind.begin());
+        ask(at->first, at->second, at->second.told.next());
+    }
+}
+
+void GatewayWatches::on_gone(const SharedBytes& route) {
+    for (;;) {
+        const auto client = clients_.find(route.view());
+        if (client == clients_.end()) return;
+        CHECK(!client->second.ids.empty(), "a client without watches is forgotten");
+        const WatchNumber number = client->second.ids.begin()->second;
+        const Watched watched = remove(watches_.find(number));
+        context_.tell(ActorName::state_machine, Unwatch{number});
+        if (watched.request) (void)in_flight_.take(*watched.request);
+    }
+}
+
+void GatewayWatches::on_stuck(const SharedBytes& route) {
+    for (;;) {
+        const auto client = clients_.find(route.view());
+        if (client == clients_.end()) return;
+        const auto at = watches_.find(client->second.ids.begin()->second);
+        end(at, over(watch_failures::kFellBehind, at->second), EndedBy::gateway);
+    }
+}
+
+// ---- signs of life
+
+LogIndex GatewayWatches::told(const Watched& watched) const {
+    return watched.present ? std::max(watched.told, applied_) : watched.told;
+}
+
+Moment GatewayWatches::last_heard(const Watched& watched) const {
+    const auto client = clients_.find(watched.route.view());
+    CHECK(client != clients_.end(), "a client is known while it has watches");
+    return client->second.heard;
+}
+
+// How long the client may be silent.
+Duration GatewayWatches::patience(const Watched& watched) const {
+    if (watched.keepalive) return *watched.keepalive;
+    return proxied(watched.route.view()) ? options_.proxied_silence_max : Duration::max();
+}
+
+bool GatewayWatches::silent(const Watched& watched) const {
+    return context_.now() - last_heard(watched) >= patience(watched);
+}
+
+void GatewayWatches::end_silent(ByNumber::iterator at) {
+    const auto why =
+        at->second.keepalive ? watch_failures::kSilent : watch_failures::kSilentBehindProxy;
+    end(at, over(why, at->second), EndedBy::gateway);
+}
+
+void GatewayWatches::schedule(WatchNumber number, Watched& watched) {
+    const Duration speak = watched.progress.value_or(kLookAfter);
+    Moment due = watched.spoke + speak;
+    if (watched.keepalive) due = std::min(due, last_heard(watched) + *watched.keepalive);
+    watched.due = std::max(due, context_.now() + Duration(1));
+    due_.insert({watched.due, number});
+}
+
+// Clients that did not ask for progress are told it only where watches are scarce: sending shows
+// which connections are gone.
+void GatewayWatches::maybe_speak(WatchNumber number, std::optional<Duration> leader_age) {
+    const auto at = watches_.find(number);
+    CHECK(at != watches_.end(), "what has ended is not looked after");
+    Watched& watched = at->second;
+    if (silent(watched)) return end_silent(at);
+    const Moment now = context_.now();
+    const bool quiet = now - watched.spoke >= watched.progress.value_or(kLookAfter);
+    const bool wanted = watched.progress || watches_.size() > options_.watches_max / 2;
+    if (quiet && !watched.request && wanted && !streams_.full(watched.route)) {
+        client::ProgressReply progress{told(watched), ++watched.seq};
+        if (leader_age) progress.leader_age_ms = *leader_age / 1ms;
+        say(watched, progress);
+    }
+    if (quiet) watched.spoke = now;
+    schedule(number, watched);
+}
+
+void GatewayWatches::on_leader_changed(const LeaderChanged& leader) {
+    leader_ = leader.leader;
+    if (leader_) leaderless_.stop();
+}
+
+void GatewayWatches::on_timer(TimerId id) {
+    if (leaderless_.fired(id)) end_all(watch_failures::kLeaderless);
+    streams_.on_timer(id);
+    if (more_news_.fired(id)) take_news();
+    if (!progress_timer_.fired(id)) return;
+    awaits_report_ = true;
+    context_.tell(ActorName::replicator, AskReport{});
+}
+
+void GatewayWatches::on_report(const ReplicatorReport& report) {
+    if (!std::exchange(awaits_report_, false)) return;
+    const Moment now = context_.now();
+    while (!due_.empty() && due_.begin()->first <= now) {
+        const WatchNumber number = due_.begin()->second;
+        due_.erase(due_.begin());
+        maybe_speak(number, report.leader_age);
+    }
+}
+
+void GatewayWatches::restart_timer() {
+    if (due_.empty()) return;
+    if (!leader_ && !leaderless_.running()) leaderless_.start(options_.watch_leaderless_max);
+    const Moment next = due_.begin()->first;
+    if (awaits_report_ || (progress_timer_.running() && progress_at_ <= next)) return;
+    progress_at_ = next;
+    progress_timer_.start(std::max(next - context_.now(), Duration(0)));
+}
+
+void GatewayWatches::send_waiting() {
+    said_ = 0;
+    if (!news_.empty() && !more_news_.running()) more_news_.start(Duration(0));
+    streams_.send_waiting();
+    restart_timer();
+}
+
+}  // namespace raftbus

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: MPL-2.0
+// watches: WATCH, CANCEL and KEEPALIVE.
+//
+// Owns: the watches of this node's clients, from the request to the end, and the ids by which each
+// client knows its own. Changes come from the state machine; the client decides how fast they are
+// sent (actors/gateway/requests/streams.hpp). If a client is too slow, its watch is left behind: it
+// gets nothing more until the client has read its queue, and then continues in the past, where it
+// was left.
+//
+// A client is known by its route. That it is gone shows when something is sent to it, unless there
+// is a proxy in between. So a client may promise signs of life (`keepalive_ms`): any request with
+// the same route is one. A client behind a proxy that promises none, and sends nothing for a long
+// time, is given up.
+//
+// A node that is cut off, or was removed and never told, has no news. So watches end when no leader
+// is known for a long time, and their clients look elsewhere.
+//
+// Takes Watching, WatchEvents, WatchEnded, OutcomesReady, StreamsTaken, ReplicatorReport; sends
+// Watch, Unwatch, WatchCredit, AskReport. Must not know: where changes come from.
+#pragma once
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <variant>
+
+#include "actors/context.hpp"
+#include "actors/gateway/requests/in_flight.hpp"
+#include "actors/gateway/requests/replies.hpp"
+#include "actors/gateway/requests/streams.hpp"
+#include "actors/options.hpp"
+#include "actors/timer.hpp"
+
+namespace raftbus {
+
+class GatewayWatches final : private ClientStreams::Listener {
+public:
+    struct Timers {
+        TimerId retry, progress, news, leaderless;
+    };
+    GatewayWatches(Context& context, const GatewayOptions& options, InFlight& in_flight,
+                   Replies& replies, Timers timers);
+
+    // These three take a request that is in flight. If a watch is to begin ahead of what this node
+    // has applied, the leader is asked for the newest revision, through the function given to
+    // ask_newest_by(); on_newest() takes the answer.
+    void add(RequestKey key, const client::Watch& watch);
+    void cancel(RequestKey key);
+    void keep_alive(RequestKey key);
+    void ask_newest_by(std::function<void(RequestKey)> ask) { ask_newest_ = std::move(ask); }
+    void on_newest(RequestKey key, LogIndex newest);
+    // A request with that route arrived.
+    void heard(std::string_view route);
+    // The watch did not begin in time. Returns the failure, with which the caller answers.
+    client::Failure expired(RequestKey key);
+
+    // Takes the state machine's messages, in their order; a LogIndex is what is applied. What is
+    // too much for one turn waits, together with all that follows.
+    template <class New>
+    void on_news(const New& news) {
+        if (!news_.empty() || !take(news)) news_.emplace_back(news);
+    }
+    // If too many events wait already, the watches return to the past, and read it at their pace.
+    void on_news(const WatchEvents& events);
+    void on_taken(const StreamsTaken& taken) { streams_.on_taken(taken); }
+    void on_report(const ReplicatorReport& report);
+    void on_leader_changed(const LeaderChanged& leader);
+    void on_timer(TimerId id);
+    void send_waiting();
+
+    // The node is stopping: ends every watch.
+    void stop();
+    // Ends every watch with this failure.
+    void end_all(const client::Failure& failure);
+    // A watch whose client has a name.
+    struct Named {
+        auth::Caller caller;
+        client::Watch asked;  // its key or prefix
+        LogIndex told;
+    };
+    // Ends those for which `judge` returns a failure.
+    void end_if(const std::function<std::optional<client::Failure>(const Named&)>& judge);
+    // This node was removed from the cluster: ends every watch, and refuses new ones.
+    void expelled();
+    // Drops all messages that were not sent yet.
+    void drop() {
+        streams_.drop_all();
+        news_.clear();
+        waiting_events_ = 0;
+        share_ = 0;
+    }
+    // True if nothing is left to be sent.
+    bool idle() const { return streams_.empty(); }
+
+    std::size_t size() const { return watches_.size(); }
+
+private:
+    struct Watched {
+        SharedBytes route;
+        std::string id;  // msgpack, as the client sent it
+        SharedBytes key;
+        bool prefix = false;
+        WatchOnly only = WatchOnly::all;
+        bool previous = false;
+        auth::Caller caller;
+        std::optional<RequestKey> request;  // until the watch has begun
+        std::optional<Duration> progress;   // how often the client wants to be told it
+        std::optional<Duration> keepalive;  // how often the client promised a sign of life
+        LogIndex from;  // as the client asked, or where it was left behind; 0: from now on
+        std::uint64_t from_part = 0;    // changes of that revision that the client has already
+        std::uint64_t incarnation = 0;  // that `from` belongs to; 0: not known
+        bool checked = false;           // `from` was compared with the cluster's newest revision
+        LogIndex newest;                // the cluster's newest revision at that time
+        LogIndex revision;              // of the last change
+        std::uint64_t parts = 0;        // changes of that revision so far
+        std::uint64_t seq = 0;          // of the last message; that the watch has begun is 0
+        LogIndex told;                  // all changes up to here are in the client's queue
+        bool present = false;           // all changes up to applied_ are
+        Moment spoke;                   // when the last message was queued
+        Moment due;                     // its place in due_
+        RAFTBUS_STATE(route, id, key, prefix, only, previous, caller, request, progress, keepalive,
+                      from, from_part, incarnation, checked, newest, revision, parts, seq, told,
+                      present, spoke, due);
+    };
+    using ByNumber = absl::btree_map<WatchNumber, Watched>;
+    struct Client {
+        absl::btree_map<std::string, WatchNumber> ids;
+        absl::btree_set<WatchNumber> left_behind;  // they continue when the queue is empty
+        Moment heard;                              // when its last request arrived
+        RAFTBUS_STATE(ids, left_behind, heard);
+    };
+    struct StringHash {
+        using is_transparent = void;
+        std::size_t operator()(std::string_view text) const {
+            return std::hash<std::string_view>{}(text);
+        }
+    };
+    template <class Value>
+    using ByRoute = std::unordered_map<std::string, Value, StringHash, std::equal_to<>>;
+
+    // ClientStreams::Listener
+    void on_left(WatchNumber mark) override;
+    void on_drained(const SharedBytes& route) override;
+    void on_gone(const SharedBytes& route) override;
+    void on_stuck(const SharedBytes& route) override;
+
+    // False: the rest has to wait for the next turn.
+    bool take(const WatchEvents& events);
+    bool take(const Watching& watching);
+    bool take(const WatchEnded& ended);
+    bool take(LogIndex applied);
+    void take_news();
+    void tell(const WatchEvents& events, const WatchShare& share);
+    std::optional<client::Failure> refusal(const InFlightRequest& request,
+                                           const client::Watch& watch);
+    bool make_room();
+    void ask(WatchNumber number, const Watched& watched, LogIndex from, LogIndex at = {});
+    Duration patience(const Watched& watched) const;
+    bool silent(const Watched& watched) const;
+    void end_silent(ByNumber::iterator at);
+    static std::uint64_t bytes_of(const Watched& watched);
+    client::Failure over(std::string_view why, const Watched& watched) const;
+    void leave_behind(ByNumber::iterator at);
+    void return_to_the_past(const WatchEvents& events);
+    // What the gateway ends, the state machine has to be told.
+    enum class EndedBy : std::uint8_t { gateway, state_machine };
+    void end(ByNumber::iterator at, const client::Failure& failure, EndedBy by);
+    void end_all(std::string_view why);
+    Moment last_heard(const Watched& watched) const;
+    Watched remove(ByNumber::iterator at);
+    LogIndex told(const Watched& watched) const;
+    void schedule(WatchNumber number, Watched& watched);
+    void maybe_speak(WatchNumber number, std::optional<Duration> leader_age);
+    void restart_timer();
+    template <class Reply>
+    void say(const Watched& watched, const Reply& reply, WatchNumber mark = {});
+
+    Context& context_;
+    const GatewayOptions& options_;
+    InFlight& in_flight_;
+    Replies& replies_;
+    ClientStreams streams_;
+    Timer progress_timer_;
+    Moment progress_at_;          // when it fires, if it runs
+    bool awaits_report_ = false;  // it has fired, and the replicator is asked for the leader's age
+    std::deque<std::variant<WatchEvents, Watching, WatchEnded, LogIndex>> news_;
+    std::size_t share_ = 0;             // the next one of the WatchEvents that are being told
+    std::uint64_t said_ = 0;            // events told in this turn
+    std::uint64_t waiting_events_ = 0;  // in news_, counted once for each watch
+    Timer more_news_;                   // the next turn for news_
+    NodeId leader_;                     // 0: none is known
+    Timer leaderless_;                  // runs while watches wait for one
+    ByNumber watches_;
+    ByRoute<Client> clients_;               // those with watches; looked up, never iterated
+    ByRoute<std::uint64_t> by_connection_;  // numbers of watches; looked up, never iterated
+    std::uint64_t bytes_ = 0;               // of keys, ids and routes
+    absl::btree_map<std::uint32_t, std::uint64_t> by_name_;  // numbers of watches
+    std::function<void(RequestKey)> ask_newest_;
+    bool expelled_ = false;
+    Moment room_again_;                                    // when make_room() may search again
+    absl::btree_set<std::pair<Moment, WatchNumber>> due_;  // when to look after each watch
+    absl::btree_map<RequestKey, WatchNumber> unanswered_;  // those that have not begun
+    WatchNumber last_watch_;
+    LogIndex applied_;
+    RAFTBUS_STATE(streams_, progress_timer_, progress_at_, awaits_report_, news_, share_, said_,
+                  waiting_events_, more_news_, leader_, leaderless_, watches_, clients_,
+                  by_connection_, bytes_, by_name_, expelled_, room_again_, due_, unanswered_,
+                  last_watch_, applied_);
+};
+
+template <class Reply>
+void GatewayWatches::say(const Watched& watched, const Reply& reply, WatchNumber mark) {
+    std::string bytes;
+    client::append_reply(bytes, {watched.id, {}}, reply);
+    streams_.add(watched.route, SharedBytes::own(std::move(bytes)), mark);
+}
+
+}  // namespace raftbus

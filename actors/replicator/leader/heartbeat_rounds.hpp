@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: MPL-2.0
+// heartbeat_rounds: the numbered rounds of heartbeats of one leadership, and what a majority's
+// answers to them confirm: that this node still led when the round was sent. A value.
+//
+// Owns: when each round was sent; the reads that wait for one (Raft §8, Diss. §6.4); the time from
+// which a lease counts (Diss. §6.4.1). Must not know: peers, what a majority is.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <vector>
+
+#include "actors/replicator/leader/read_confirmation.hpp"
+#include "messages/types.hpp"
+
+namespace raftbus {
+
+class HeartbeatRounds {
+public:
+    // Begins the next round and returns its number. It serves all reads that have arrived, which
+    // will be answered with this commit index. Without one they wait for a later round.
+    Round begin(Moment now, std::optional<LogIndex> commit);
+    // A majority has answered `round`, and with it all earlier ones. Returns the reads that this
+    // confirms, in order of arrival.
+    std::vector<WaitingRead> confirm(Round round);
+    // A majority has answered `round` and promised to vote for nobody for as long as a lease lasts.
+    void promise(Round round);
+    Round newest() const { return newest_; }
+
+    void add(WaitingRead read) { reads_.add(std::move(read)); }
+    // Some reads wait for a round to begin.
+    bool wanted() const { return reads_.wants_round(); }
+    // The client request that they serve; none if there are several.
+    RequestId request() const { return reads_.request(); }
+    // Returns all reads that wait, to be refused.
+    std::vector<WaitingRead> abandon() { return reads_.abandon(); }
+
+    // A lease of this length has not run out.
+    bool lease_holds(Duration lease, Moment now) const;
+    // There is no lease until a majority of the new configuration has answered.
+    void configuration_changed() { promised_at_ = Moment(); }
+
+private:
+    struct Sent {
+        Round round;
+        Moment when;
+        RAFTBUS_STATE(round, when);
+    };
+    Round newest_;
+    static constexpr std::size_t kUnpromisedMax = 256;
+    std::deque<Sent> unpromised_;  // ascending; of many, only the oldest
+    Moment promised_at_;           // when the newest promised round was sent; 0: none is
+    ReadConfirmation reads_;
+    RAFTBUS_STATE(newest_, unpromised_, promised_at_, reads_);
+};
+
+}  // namespace raftbus

@@ -1,0 +1,496 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "actors/replicator/leader/leader.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "messages/crc32c.hpp"
+#include "messages/text.hpp"
+
+namespace raftbus {
+namespace {
+
+// For how many election timeouts a removed peer is still sent entries, if it does not say that it
+// knows: one that is up needs far less.
+constexpr int kDepartingTimeouts = 10;
+
+}  // namespace
+
+Leader::Leader(Context& context, const RaftOptions& options, RaftLog& log, Term term,
+               const std::map<NodeId, Versions>& speaks, std::map<NodeId, ProposalDedup>& answered)
+    : context_(context),
+      options_(options),
+      self_(context.self().node),
+      term_(term),
+      log_(log),
+      time_(log.cluster_time(), context.wall_time(), context.now()),
+      changes_(context, options, log),
+      no_op_(log.last().index.next()),
+      forming_(options.disk != 0 && unformed(log)),
+      last_at_heartbeat_(no_op_),
+      transfer_(context, options, log, term),
+      digests_(context, term),
+      speaks_(speaks),
+      snapshots_(context, options, term),
+      answered_(answered),
+      throttle_(options.throttle.round_bytes) {}
+
+void Leader::begin(bool voter_nearly_full) {
+    voter_nearly_full_ = voter_nearly_full;
+    follow_configuration();
+    append({.kind = BatchKind::no_op, .count = 1, .origin = self_});
+    start_round();
+}
+
+// After every burst. Each step uses what the steps before it have appended, committed or found out,
+// so that nothing waits for another burst.
+void Leader::drained() {
+    continue_forming();  // before any commit: the first one needs the cluster's id
+    advance_commit();
+    append_waiting();
+    // The members change one step at a time, and each step needs the commit of the last one.
+    continue_reconfiguration();
+    complete_configuration();
+    resign_if_not_voter();
+    // A round gives its reads the commit index of now. A leader that is the only voter confirms it
+    // at once, so this comes before the reads are answered.
+    if (rounds_.wanted() && committed_in_term()) start_round(rounds_.request());
+    confirm_reads();
+    // Answered reads wait for a commit index at their nodes. Entries carry it; a heartbeat does
+    // where none are sent.
+    for (auto& [node, peer] : peers_) {
+        replicate_to(node, peer);
+        send_body_ahead(node, peer);
+        const LogIndex commit = std::min(log_.commit(), peer.match());
+        if (commit > peer.commit_told && peer.commit_wanted > peer.commit_told)
+            heartbeat(node, peer);
+    }
+    snapshots_.drained();                       // after the peers that need one were found
+    forget_departed_peers();                    // after they were sent the commit of their removal
+    transfer_.tell_successor(transfer_view());  // after the last entry that it needs was appended
+}
+
+void Leader::on_heartbeat_timer() {
+    if (!hears_quorum()) {  // another node may lead already: this one does nothing but step down
+        context_.tell(ActorName::election, QuorumLost{term_});
+        return;
+    }
+    for (auto& [node, peer] : peers_) {
+        peer.probe_again();
+        snapshots_.relieve_if_stuck(node, peer, log_.commit());
+    }
+    snapshots_.resend_unanswered(log_.commit());
+    // Before `last_at_heartbeat_` moves on: a peer that is as far as the log was then keeps up.
+    transfer_.yield_to_preferred(transfer_view());
+    last_at_heartbeat_ = log_.last().index;
+    start_round();
+    digests_.ask_if_due(digests_view());
+    // A transfer begins before a tick might be appended: the successor would have to wait for it.
+    transfer_.yield_if_disk_fails(transfer_view());
+    append_tick_if_due();
+    // After what may begin a transfer: so proposals are taken for an interval before the next one.
+    transfer_.give_up_if_late();
+    transfer_.step_down_if_resigning();  // at once if the transfer was just given up
+}
+
+// Neither an operator who asks nor a full disk waits for slow followers.
+LogIndex Leader::compact_to(const Flushed& flushed) {
+    const Moment since = context_.now() - options_.election_timeout_min;
+    if (log_.short_of_space()) return flushed.index;
+    const LogIndex to =
+        flushed.ask ? flushed.index : slow_.compact_to(flushed.index, peers_, since);
+    return std::min(to, snapshots_.holds_log_at().value_or(to));
+}
+
+// ---- entries
+
+void Leader::append(BatchHeader header, SharedBytes body, RequestId request) {
+    header.first = log_.last().index.next();
+    header.term = term_;
+    header.leader = self_;
+    header.time = time_.at(context_.now());
+    Batch batch{header, std::move(body)};
+    snapshots_.log_grew(batch.bytes());
+    if (huge(batch)) last_huge_ = header.last();
+    log_.append(std::move(batch), request);
+}
+
+// Ticks that only keep the log's time fresh never end, so they must not use up the room that is
+// kept for elections.
+void Leader::append_tick_if_due() {
+    const Moment now = context_.now();
+    const WallTime time = time_.at(now);
+    const bool due = ticks_.expiry_needs_one(log_, time, now) ||
+                     (TickSchedule::clock_needs_one(log_, time, options_.heartbeat) &&
+                      room_for(outstanding_bytes() + Batch().bytes(), true) == Room::enough);
+    if (!due || transfer_.under_way() || log_.out_of_space()) return;
+    ticks_.appended(now);
+    append({.kind = BatchKind::tick, .count = 1, .origin = self_});
+}
+
+// Raft §5.3, §5.4.2: only entries of this term are committed by counting, and all earlier ones with
+// them. This node's log counts as far as it is durable, like any other.
+void Leader::advance_commit() {
+    if (forming_ && !log_.configurations().in_force().configuration.cluster) return;
+    const LogIndex replicated =
+        reached_by_quorum(log_.durable(), [](const PeerProgress& peer) { return peer.match(); });
+    if (replicated > log_.commit() && log_.tail().term_at(replicated) == term_)
+        log_.commit_to(replicated);
+}
+
+// ---- replication
+
+namespace {
+
+// The entry that began the newest committed incarnation; 0: it began with the log. That of `raftbus
+// recover` was committed by its only voter, even if a node that has just started cannot tell yet.
+LogIndex incarnated_at(const RaftLog& log) {
+    LogIndex since = log.committed_configuration().configuration.incarnation.since;
+    for (const Configurations::Entry* entry : log.configurations().from(log.commit())) {
+        const Incarnation& incarnation = entry->configuration.incarnation;
+        if (incarnation.cause == Incarnation::Cause::recovered)
+            since = std::max(since, incarnation.since);
+    }
+    return since;
+}
+
+}  // namespace
+
+// A node with an empty log gets the state if the log goes back to an earlier incarnation: after
+// `raftbus recover` its first entries name another cluster, to which the node would belong as soon
+// as it had them.
+void Leader::replicate_to(NodeId node, PeerProgress& peer) {
+    while (peer.connected && (peer.next() <= log_.last().index || peer.probing())) {
+        if (snapshots_.sending_to(node)) return;
+        const bool too_old = peer.next() == LogIndex(1) && incarnated_at(log_);
+        if (too_old || peer.next() < log_.tail().first())
+            return snapshots_.begin(node,
+                                    std::max(incarnated_at(log_), log_.tail().first().previous()));
+        if (peer.huge_batch) {
+            if (!send_huge_batch(node, peer)) return;
+            continue;
+        }
+        const bool in_memory = peer.next() >= log_.tail().first_held();
+        const auto credit = in_memory ? options_.in_flight_bytes_max
+                                      : std::max(options_.catch_up_bytes_max,
+                                                 2 * bytes_to_gain(log_.uncommitted_bytes()));
+        if (!peer.may_send(credit)) return;
+        if (!in_memory && !peer.probing()) return fetch_for(peer);
+        // To find out where the logs meet, nothing is read from the disk: the peer may be gone.
+        offer_entries(node, peer, log_.tail().batches_from(peer.next(), options_.append_bytes_max));
+    }
+}
+
+// Sends those before the first huge one. If that is the peer's next, its body goes first.
+void Leader::offer_entries(NodeId node, PeerProgress& peer, std::vector<Batch> batches) {
+    // The peer may have acknowledged some while they were read from the disk.
+    std::erase_if(batches, [&](const Batch& batch) { return batch.header.last() < peer.next(); });
+    const auto first =
+        std::ranges::find_if(batches, [&](const Batch& batch) { return huge(batch); });
+    if (first == batches.begin() && first != batches.end() && !peer.probing()) {
+        peer.huge_batch = std::move(*first);
+        return;
+    }
+    batches.erase(first, batches.end());
+    send_entries(node, peer, std::move(batches));
+}
+
+// False: its body is still on the way.
+bool Leader::send_huge_batch(NodeId node, PeerProgress& peer) {
+    const BatchHeader header = peer.huge_batch->header;
+    const bool needed = peer.next() <= header.last() && header.first >= log_.tail().first();
+    if (needed && !send_body(node, peer, *peer.huge_batch)) return false;
+    if (needed) send_entries(node, peer, {Batch{header, {}}});
+    peer.huge_batch.reset();
+    peer.body.reset();
+    return true;
+}
+
+// `batches` begin with the one that holds the peer's next index. Without any, this asks only
+// whether the logs match.
+void Leader::send_entries(NodeId node, PeerProgress& peer, std::vector<Batch> batches) {
+    CHECK(batches.empty() || (batches.front().header.first <= peer.next() &&
+                              batches.back().header.last() >= peer.next()),
+          "a peer is sent its next entry, and no gap before it");
+    const LogIndex first = batches.empty() ? peer.next() : batches.front().header.first;
+    const EntryId previous = log_.tail().entry_at(first.previous());
+    const LogIndex last = batches.empty() ? previous.index : batches.back().header.last();
+    std::uint64_t bytes = 0;
+    for (const Batch& batch : batches) bytes += batch.bytes();
+    // A body that went ahead is in the peer's memory, too, but should leave credit for others.
+    if (peer.huge_batch) bytes += options_.in_flight_bytes_max / 4;
+    peer.sent(previous.index, last, bytes);
+    peer.commit_told = std::max(peer.commit_told, std::min(log_.commit(), last));
+    context_.send({node, ActorName::replicator},
+                  AppendEntries{term_, previous, log_.commit(), std::move(batches)},
+                  log_.cause_for(previous.index, last));
+}
+
+// Memory no longer holds what this peer needs next: storage reads it.
+void Leader::fetch_for(PeerProgress& peer) {
+    CHECK(!peer.reading, "one read at a time for each peer");
+    peer.reading = log_.read_for_peer(
+        peer.next(),
+        std::max(options_.catch_up_bytes_max, bytes_to_gain(log_.uncommitted_bytes())));
+}
+
+void Leader::on(const LogRead& read) {
+    for (auto& [node, peer] : peers_) {
+        if (peer.reading != read.request) continue;
+        peer.reading.reset();
+        // While a truncation waits for room, the disk still has the suffix that is no longer valid.
+        const bool valid = std::ranges::all_of(read.batches, [&](const Batch& batch) {
+            return log_.tail().term_at(batch.header.last()) == batch.header.term;
+        });
+        const bool holds_next = valid && !read.batches.empty() &&
+                                read.batches.front().header.first >= log_.tail().first() &&
+                                read.batches.front().header.first <= peer.next() &&
+                                read.batches.back().header.last() >= peer.next();
+        if (holds_next) offer_entries(node, peer, read.batches);
+    }
+}
+
+void Leader::on(const AppendEntriesReply& reply, NodeId from) {
+    const auto found = peers_.find(from);
+    if (found == peers_.end()) return;
+    PeerProgress& peer = found->second;
+    answered_with(from, peer, reply.disk);
+    peer.heard_at(context_.now());
+    peer.room = {reply.nearly_full, reply.room};
+    if (auto* matched = std::get_if<Matched>(&reply.outcome)) {
+        acknowledged(from, peer, matched->index);
+    } else {
+        const Conflict& conflict = std::get<Conflict>(reply.outcome);
+        if (peer.forgot(conflict.rejected)) return lacks_acknowledged(from, peer);
+        peer.conflicted(conflict.rejected, log_.tail().newest_not_after(conflict.hint).index);
+    }
+}
+
+void Leader::on(const InstallSnapshotReply& reply, NodeId from) {
+    const auto found = peers_.find(from);
+    if (found == peers_.end()) return;
+    found->second.heard_at(context_.now());
+    const auto has = snapshots_.on(reply, from);
+    if (!has) return;
+    found->second.probe_from(has->index.next());
+    found->second.snapshot_at = found->second.match();
+    slow_.installed(from, has->index);
+}
+
+void Leader::acknowledged(NodeId node, PeerProgress& peer, LogIndex index) {
+    if (index > peer.match()) peer.advanced = context_.now();
+    if (index <= log_.last().index) return peer.matched(index);
+    context_.log(LogLevel::error, to_text(node) + " acknowledges more than this log holds");
+}
+
+void Leader::connection_changed(NodeId node, bool connected) {
+    const auto peer = peers_.find(node);
+    if (peer == peers_.end()) return;
+    peer->second.connected = connected;
+    peer->second.probe_from_match();
+    snapshots_.connection_changed(node, connected);
+    if (connected) digests_.peer_up(node);
+}
+
+// ---- heartbeats and reads
+
+void Leader::start_round(RequestId request) {
+    // What the log said before an entry of this term was committed may be less than is committed.
+    const auto commit = committed_in_term() ? std::optional(log_.commit()) : std::nullopt;
+    const Round round = rounds_.begin(context_.now(), commit);
+    for (auto& [node, peer] : peers_) {
+        peer.asked(round);
+        heartbeat(node, peer, request);
+    }
+}
+
+void Leader::heartbeat(NodeId node, PeerProgress& peer, RequestId request) {
+    const LogIndex commit = std::min(log_.commit(), peer.match());
+    peer.commit_told = std::max(peer.commit_told, commit);
+    context_.send({node, ActorName::replicator},
+                  Heartbeat{term_, commit, rounds_.newest(), log_.room_wanted()},
+                  context_.cause_for(request));
+}
+
+void Leader::on(const HeartbeatReply& reply, NodeId from) {
+    const auto found = peers_.find(from);
+    if (found == peers_.end() || reply.round > rounds_.newest()) return;
+    PeerProgress& peer = found->second;
+    answered_with(from, peer, reply.disk);
+    peer.heard_at(context_.now());
+    peer.priority = reply.priority;
+    peer.overloaded = reply.overloaded;
+    peer.room = {reply.nearly_full, reply.room};
+    peer.state_damaged = bool(reply.state_wanted);
+    if (options_.lease && reply.promised >= *options_.lease)
+        peer.promised = std::max(peer.promised, reply.round);
+    if (reply.state_wanted) snapshots_.begin_repair(from, reply.state_wanted);
+    if (reply.matched > peer.match()) acknowledged(from, peer, reply.matched);
+    if (peer.answered(reply.round, reply.last)) {
+        context_.log(LogLevel::debug, "resending lost messages to " + to_text(from));
+        peer.probe_from_match();
+    }
+}
+
+Moment Leader::quorum_heard() const {
+    return reached_by_quorum(context_.now(), [](const PeerProgress& peer) { return peer.heard(); });
+}
+
+bool Leader::hears_quorum() const {
+    return context_.now() - quorum_heard() <= options_.election_timeout_min;
+}
+
+void Leader::on(const ReadIndex& read, const Envelope& envelope) {
+    WaitingRead waiting{envelope, read.read, context_.now(), log_.commit()};
+    if (read.mode == ReadMode::lease) {
+        if (!options_.lease) return refuse(waiting, Refusal::unsupported);
+        if (lease_holds()) return answer(waiting);
+    }
+    rounds_.add(std::move(waiting));
+}
+
+void Leader::confirm_reads() {
+    const Round confirmed = reached_by_quorum(
+        rounds_.newest(), [](const PeerProgress& peer) { return peer.round_acked(); });
+    if (options_.lease)
+        rounds_.promise(reached_by_quorum(rounds_.newest(),
+                                          [](const PeerProgress& peer) { return peer.promised; }));
+    for (const WaitingRead& read : rounds_.confirm(confirmed)) answer(read);
+}
+
+void Leader::answer(const WaitingRead& read) {
+    CHECK(read.index >= no_op_, "a leader knows what is committed once its no-op is");
+    if (auto peer = peers_.find(read.asked.from.node); peer != peers_.end())
+        peer->second.commit_wanted = std::max(peer->second.commit_wanted, read.index);
+    const auto took = static_cast<std::uint64_t>((context_.now() - read.arrived).count());
+    context_.reply(read.asked, ReadIndexReply{read.read, read.index, term_, took});
+}
+
+void Leader::refuse(const WaitingRead& read, Refusal why) {
+    context_.reply(read.asked, ReadRefused{read.read, why});
+}
+
+bool Leader::lease_holds() const {
+    return options_.lease && committed_in_term() && !transfer_.lease_given_up() &&
+           rounds_.lease_holds(*options_.lease, context_.now());
+}
+
+void Leader::leave() {
+    for (const WaitingRead& read : rounds_.abandon()) refuse(read, Refusal::not_leader);
+    changes_.leave();
+    for (auto* waiting : {&throttled_, &huge_})
+        while (!waiting->empty()) release_first(*waiting);
+}
+
+// ---- who else should lead
+
+void Leader::on(const TransferLeadership& wish) {
+    transfer_.begin(wish.target, transfer_view());
+}
+
+void Leader::on(const CompareDigestReply& reply, NodeId from) {
+    digests_.on(reply, from, digests_view());
+}
+
+void Leader::state_became_unfit() {
+    transfer_.resign(Incident::state_unfit,
+                     "this node's state is damaged, or differs from the others': handing over",
+                     transfer_view());
+}
+
+void Leader::resign_if_not_voter() {
+    const Configuration& now = log_.configurations().in_force().configuration;
+    if (now.voter(self_) || !changes_.settled(no_op_)) return;
+    transfer_.resign(Incident::no_voter, "this node is no longer a voter: handing over",
+                     transfer_view());
+}
+
+// ---- membership
+
+bool Leader::member(NodeId node) const {
+    return log_.configurations().in_force().configuration.find(node) != nullptr;
+}
+
+void Leader::on(const ChangeMembers& ask, const Envelope& envelope) {
+    const auto next = changes_.on(ask, envelope, members_view());
+    if (!next) return;
+    if (ask.wanted.kind == ChangeKind::skip) append_gap(ask.wanted.above);
+    append_configuration(*next, ask.by);
+}
+
+void Leader::append_gap(LogIndex end) {
+    const LogIndex last = log_.last().index;
+    if (end <= last) return;
+    append({.kind = BatchKind::tick, .count = end.distance_from(last), .origin = self_});
+}
+
+void Leader::continue_reconfiguration() {
+    if (const auto next = changes_.next(members_view())) append_configuration(*next);
+}
+
+// An incarnation whose revisions must be greater than all earlier ones begins after a gap; the
+// cluster's first one only gets an id.
+void Leader::append_configuration(Configuration configuration, const std::string& by) {
+    const Configuration& now = log_.configurations().in_force().configuration;
+    CHECK(configuration.version >= now.version, "the cluster's version never decreases");
+    CHECK(!now.cluster || configuration.cluster == now.cluster, "a cluster keeps its id");
+    CHECK(!now.joint() || !configuration.joint(), "one change at a time");
+    CHECK(!configuration.voter_sets().front().empty(), "the last voter stays");
+    configuration.by = by;
+    configuration.asked = by.empty() ? WallTime() : context_.wall_time();
+    Incarnation& incarnation = configuration.incarnation;
+    if (configuration.version >= 2 && !incarnation.id)
+        incarnation = next_incarnation(context_.random(kIndexEnd), {}, Incarnation::Cause::formed);
+    if (incarnation.id != now.incarnation.id && incarnation.cause != Incarnation::Cause::formed) {
+        const std::uint64_t gap = options_.incarnation_gap;
+        append_gap(gap_origin(log_.last().index, incarnation.since, gap) + gap);
+        incarnation.since = log_.last().index.next();
+    }
+    context_.log(LogLevel::info, "members: " + to_text(configuration));
+    std::string body = encode_configuration(configuration);
+    const std::uint32_t crc = crc32c(body);
+    append({.kind = BatchKind::config, .count = 1, .origin = self_, .body_crc = crc},
+           SharedBytes::own(std::move(body)));
+    follow_configuration();
+}
+
+// A configuration is in force as soon as it is appended. What majorities of the one before have
+// confirmed says nothing about this one's, so the lease ends.
+void Leader::follow_configuration() {
+    forget_demoted(log_.configurations().in_force().configuration);
+    const auto& [index, configuration] = log_.configurations().in_force();
+    voter_sets_ = configuration.voter_sets();
+    rounds_.configuration_changed();
+    for (const Member& member : configuration.everybody()) {
+        if (member.node == self_) continue;
+        departing_.erase(member.node);
+        peers_.try_emplace(member.node, log_.last().index.next(), context_.now());
+    }
+    for (auto& [node, peer] : peers_)
+        if (!member(node) && !departing_.contains(node))
+            departing_[node] = {
+                index, context_.now() + options_.election_timeout_max * kDepartingTimeouts, {}};
+}
+
+// A peer that was removed is sent entries until it knows that its removal is committed, or for some
+// time.
+void Leader::forget_departed_peers() {
+    for (auto left = departing_.begin(); left != departing_.end();) {
+        auto& [node, departing] = *left;
+        PeerProgress& peer = peers_.at(node);
+        peer.commit_wanted = std::max(peer.commit_wanted, departing.final);
+        if (!departing.told_in && peer.commit_told >= departing.final)
+            departing.told_in = rounds_.newest().next();
+        const bool knows = departing.told_in && peer.round_acked() >= departing.told_in;
+        if (knows || context_.now() >= departing.until) {
+            CHECK(!member(node), "a member's progress is never forgotten");
+            snapshots_.forget(node);
+            peers_.erase(node);
+            left = departing_.erase(left);
+        } else {
+            ++left;
+        }
+    }
+}
+
+}  // namespace raftbus

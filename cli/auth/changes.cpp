@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: MPL-2.0
+// changes: the subcommands of `raftbus keys` that change the keyring. Secret keys are made here,
+// and never sent anywhere.
+#include <spdlog/fmt/fmt.h>
+
+#include <span>
+
+#include "cli/auth/actions.hpp"
+#include "os/clock.hpp"
+#include "os/curve.hpp"
+#include "toolkit/client/survey.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/key_files.hpp"
+
+namespace raftbus::cli::keys {
+namespace {
+
+using namespace std::chrono_literals;
+using Existing = SecretFile::Existing;
+
+std::uint64_t milliseconds_in(const Options& options, std::string_view name) {
+    return std::chrono::ceil<std::chrono::milliseconds>(options.duration(name, 1s).value_or(24h))
+        .count();
+}
+
+Value::Map request_for(std::string_view action, std::string_view name) {
+    return {{"op", "CHANGE-KEY"}, {"action", action}, {"name", name}};
+}
+
+// The change that the command line names, with its times.
+Value::Map request_from(const Options& options) {
+    Value::Map request = request_for(options.words[0], options.words[1]);
+    if (options.words[0] == "rotate")
+        request.emplace_back("grace_ms", milliseconds_in(options, "grace"));
+    if (!options.given("expires")) return request;
+    const bool never = options.text("expires") == "never";
+    const std::uint64_t life_ms = never ? 0 : milliseconds_in(options, "expires");
+    if (number_from(options.text("expires")))
+        refuse("--expires", options.text("expires"), "has no unit",
+               "use a value such as 90d, 12h or never");
+    if (!never && life_ms == 0)
+        refuse("--expires", options.text("expires"), "must be more than zero",
+               "use a value such as 90d or never");
+    request.emplace_back("expires_ms", life_ms);
+    return request;
+}
+
+// The same, with a grant: what is not given stays as it is in `now`. Prefixes are replaced
+// together.
+Value::Map grant_from(const Options& options, const Value& now) {
+    Value::Map request = request_from(options);
+    const std::string role = options.text("role", now.empty() ? "app" : now["role"].text());
+    request.emplace_back("role", role);
+    for (const std::string field : {"read", "write"}) {
+        Value::List prefixes =
+            options.lists.empty() && role != "admin" ? now[field].list() : Value::List();
+        if (const auto given = options.lists.find(field); given != options.lists.end())
+            for (const std::string& prefix : given->second) {
+                if (prefix.ends_with('*'))
+                    refuse("--" + field, prefix, "is a prefix, not a pattern",
+                           "omit the *; '' matches every key");
+                prefixes.emplace_back(Blob{prefix});
+            }
+        request.emplace_back(field, std::move(prefixes));
+    }
+    request.emplace_back("rate", options.number("rate").value_or(now["rate"].number()));
+    request.emplace_back(
+        "bytes_per_second",
+        options.bytes("bytes-per-second").value_or(now["bytes_per_second"].number()));
+    return request;
+}
+
+void send(Session& session, const Value::Map& request) {
+    const Value asked(request);
+    try {
+        const Reply reply = session.client->call(request, Effect::writes);
+        session.output.note(
+            fmt::format("{} {}: effective from revision {}", asked["action"].text(),
+                        asked["name"].text().empty() ? "all other users" : asked["name"].text(),
+                        succeeded(reply).body["revision"].number()));
+    } catch (Failure& failure) {
+        if (failure.exit == Exit::unknown)
+            failure.next = "check with raftbus keys show whether the change was applied";
+        throw;
+    }
+}
+
+// Sends a change that brings a new pair into force, and keeps the file that holds it: at `path`, or
+// else on stdout. The file is written first: a key that is in force must not be lost.
+template <class Keys>
+void send_with(Session& session, Value::Map request, const Keys& keys, const std::string& path,
+               Existing existing) {
+    request.emplace_back("public_key", keys.own.public_key);
+    if (path.empty()) {
+        protect_stdout();
+        if (!(session.output.out << file_text(keys) << std::flush))
+            throw Failure(Exit::refused, with_reason("cannot print the key file"),
+                          "nothing was changed");
+        return send(session, request);
+    }
+    const SecretFile file(path, file_text(keys), existing);
+    try {
+        send(session, request);
+    } catch (Failure& failure) {
+        if (failure.exit == Exit::unknown || failure.exit >= Exit::interrupted)
+            failure.next =
+                "if raftbus keys show lists the new public key, the key file is " + file.draft();
+        else
+            file.discard();
+        throw;
+    }
+    file.keep();
+}
+
+void send_client_key(Session& session, Value::Map request, Existing existing) {
+    const Options& options = session.options;
+    if (!options.given("public"))
+        return send_with(session, request,
+                         auth::ClientKey{session.client->key().server, make_key_pair()},
+                         options.text("out"), existing);
+    if (options.given("out"))
+        refuse("--out", options.text("out"),
+               "cannot be used with --public, which generates no secret key");
+    request.emplace_back("public_key", options.text("public"));
+    send(session, request);
+    session.output.out << "server " << session.client->key().server << '\n';
+}
+
+// The file of --node-file, with the keys that all nodes have now.
+auth::NodeKeyFile fresh_node_file(Session& session) {
+    const std::string path = session.options.text("node-file");
+    auth::NodeKeyFile file = node_keys_in(path);
+    const Value keyring = ask_keyring(session);
+    if (public_key_of(file.server_secret) != session.client->key().server)
+        refuse("--node-file", path, "belongs to another cluster");
+    NodeKeys& nodes = file.founding.nodes = {keyring["serial"].number()};
+    for (const Value& node : keyring["nodes"].list())
+        nodes.nodes.push_back(
+            {NodeId(static_cast<NodeId::rep>(node["node"].number())),
+             {std::string(node["public_key"].text()), std::string(node["previous"].text()),
+              WallTime(static_cast<std::int64_t>(node["previous_until_ms"].number()) * 1000)}});
+    // Should the file ever form a cluster again, its admin is one that is honoured today.
+    file.founding.admin = session.client->key().own.public_key;
+    file.founding.endorsed.clear();
+    return file;
+}
+
+// A node that misses a rotation hears of it only from a third one.
+void require_all_nodes(Session& session, NodeId except) {
+    for (const NodeView& view : survey(*session.client, session.client->timeout()))
+        if (!view.status && view.node != except.value)
+            throw Failure(Exit::refused,
+                          fmt::format("node {} would not learn of the new credential: {}",
+                                      view.node, view.reason),
+                          "start that node first; or add --force, and run raftbus keys refresh on "
+                          "its key file before it starts");
+}
+
+}  // namespace
+
+// ---- names
+
+void add(Session& session) {
+    const Options& options = session.options;
+    if (options.lists.empty() && !options.given("role"))
+        throw Failure(Exit::refused, options.words[1] + " would have no permissions",
+                      "give --read PREFIX, --write PREFIX ('' matches every key) or --role");
+    send_client_key(session, grant_from(options, {}), Existing::refused);
+}
+
+void grant(Session& session) {
+    send(session,
+         grant_from(session.options, entry_of(ask_keyring(session), session.options.words[1])));
+    if (!session.options.lists.empty())
+        session.output.note(
+            "these prefixes replace all of the user's previous read and write prefixes");
+}
+
+// Only the name's own file may be replaced.
+void rotate(Session& session) {
+    const Value now = entry_of(ask_keyring(session), session.options.words[1]);
+    const auto old = read_client_key(session.options.text("out"));
+    const bool its_own = old && (old->own.public_key == now["public_key"].text() ||
+                                 old->own.public_key == now["previous"].text());
+    send_client_key(session, request_from(session.options),
+                    its_own ? Existing::replaced : Existing::refused);
+}
+
+void revoke(Session& session) {
+    const std::string& name = session.options.words[1];
+    const Reply members = session.client->call({{"op", "MEMBERS"}}, Effect::reads);
+    for (const Value& member : succeeded(members).body["members"].list())
+        if (member["node"].number() == auth::node_named(name).value)
+            throw Failure(Exit::refused, name + " is a cluster member, and would be disconnected",
+                          "run raftbus members remove first, or replace its credential with "
+                          "raftbus keys rotate");
+    send(session, request_for("revoke", name));
+}
+
+void resume(Session& session) {
+    for (const std::string& name : std::span(session.options.words).subspan(1))
+        send(session, request_for("resume", name));
+}
+
+// ---- nodes
+
+void add_node(Session& session) {
+    auth::NodeKeyFile file = fresh_node_file(session);
+    file.node = auth::node_named(session.options.words[1]);
+    file.own = make_key_pair();
+    send_with(session, request_from(session.options), file, session.options.text("out"),
+              Existing::refused);
+}
+
+void rotate_node(Session& session) {
+    const Options& options = session.options;
+    auth::NodeKeyFile file = fresh_node_file(session);
+    const NodeId node = auth::node_named(options.words[1]);
+    if (std::exchange(file.node, node) != node && !options.given("out"))
+        refuse(
+            "--node-file", options.text("node-file"), "belongs to another node",
+            "pass this node's key file; if that file is lost, add --out FILE to create a new one");
+    // With less, the node may be cut off before it has heard of its new key.
+    if (milliseconds_in(options, "grace") < 5'000)
+        refuse("--grace", options.text("grace"),
+               "is too short for a node to load its new credential", "use at least 5s");
+    if (!options.on("force")) require_all_nodes(session, node);
+    file.own = make_key_pair();
+    // The file must still fit if the log forgets the rotation, by a restore.
+    ++file.founding.nodes.serial;
+    const auto grace_us = static_cast<std::int64_t>(milliseconds_in(options, "grace")) * 1000;
+    for (auto& [other, keys] : file.founding.nodes.nodes)
+        if (other == node)
+            keys = {file.own.public_key, keys.current, WallTime(wall_now().value + grace_us)};
+    send_with(session, request_from(options), file, options.text("out", options.text("node-file")),
+              options.given("out") ? Existing::refused : Existing::replaced);
+    session.output.note(
+        "the node loads its new credential automatically once the file is at its --keys path");
+}
+
+void refresh(Session& session) {
+    if (session.options.given("from")) return refresh_from_file(session);
+    const std::string path = session.options.text("node-file");
+    SecretFile(path, file_text(fresh_node_file(session)), Existing::replaced).keep();
+    session.output.note(path + " now has the current public keys of all nodes; restart its node");
+}
+
+// ---- restores
+
+void revoke_as_in(const auth::Keyring& backup, Session& session) {
+    if (!backup.changed()) return;
+    session.output.note(
+        "the backup's users are not restored, because some may have been revoked since the backup; "
+        "create them again with raftbus keys add");
+    if (!session.client->key()) return;
+    const Value keyring = ask_keyring(session);
+    for (const Value& name : keyring["names"].list()) {
+        if (name["standing"].text() == "revoked" || !backup.ended(name["public_key"].text()))
+            continue;
+        if (name["public_key"].text() == session.client->key().own.public_key)
+            throw Failure(
+                Exit::unauthorized,
+                "this credential was revoked or rotated in the cluster that the backup came from",
+                "form the new cluster with new key files: raftbus keys init DIR");
+        send(session, request_for("revoke", name["name"].text()));
+    }
+}
+
+void suspend_others(Session& session) {
+    if (!session.client->key()) return;
+    send(session, request_for("suspend", ""));
+    session.output.note(
+        "the copies may predate a revocation: repeat every rotation and grant made since then, and "
+        "reactivate the users that are still valid with raftbus keys resume NAME…");
+}
+
+}  // namespace raftbus::cli::keys

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MPL-2.0
+// listing: the subcommands of `raftbus keys` that show the keyring.
+#include <spdlog/fmt/fmt.h>
+
+#include "cli/auth/actions.hpp"
+#include "os/clock.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/suggest.hpp"
+
+namespace raftbus::cli::keys {
+namespace {
+
+WallTime time_in(const Value& ms) {
+    return WallTime(static_cast<std::int64_t>(ms.number()) * 1000);
+}
+
+std::string name_in(const Value& entry) {
+    return entry["name"].empty() ? fmt::format("n{}", entry["node"].number())
+                                 : std::string(entry["name"].text());
+}
+
+Value prefixes_cell(const Value& entry, std::string_view field) {
+    if (entry["role"].text() == "admin" && entry["standing"].text() != "revoked") return "*";
+    std::string text;
+    for (const Value& prefix : entry[field].list())
+        text.append(text.empty() ? "" : " ").append(prefix.text()) += '*';
+    return text.empty() ? Value() : Value(Blob{text});
+}
+
+// What `list` shows of a name or a node.
+Value::Map summary_of(const Value& entry) {
+    const WallTime expires = time_in(entry["expires_at_ms"]);
+    const bool node = entry["name"].empty();
+    std::string_view standing = node ? "active" : entry["standing"].text();
+    if (standing == "active" && expires && expires <= wall_now()) standing = "expired";
+    return {{"name", name_in(entry)},
+            {"role", node ? "node" : entry["role"]},
+            {"standing", standing},
+            {"read", prefixes_cell(entry, "read")},
+            {"write", prefixes_cell(entry, "write")},
+            {"expires", expires ? auth::date_text(expires) : "never"}};
+}
+
+}  // namespace
+
+Value ask_keyring(Session& session) {
+    return succeeded(session.client->call({{"op", "KEYS"}}, Effect::reads)).body;
+}
+
+const Value& entry_of(const Value& keyring, const std::string& name) {
+    std::vector<std::string> names;
+    for (const std::string_view field : {"names", "nodes"})
+        for (const Value& entry : keyring[field].list())
+            if (names.emplace_back(name_in(entry)) == name) return entry;
+    const std::string meant = nearest(name, names);
+    throw Failure(
+        Exit::refused, "there is no user " + in_quotes(name),
+        meant.empty() ? "raftbus keys list shows all users" : "did you mean " + meant + "?");
+}
+
+void list(Session& session) {
+    const Value keyring = ask_keyring(session);
+    if (session.output.format == Format::json)
+        return print_json(session.output,
+                          Value::Map{{"names", keyring["names"]}, {"nodes", keyring["nodes"]}});
+    Records records;
+    for (const auto& [column, cell] : summary_of({})) records.columns.push_back(column);
+    for (const std::string_view field : {"names", "nodes"})
+        for (const Value& entry : keyring[field].list()) {
+            std::vector<Value>& row = records.rows.emplace_back();
+            for (const auto& [column, cell] : summary_of(entry)) row.push_back(cell);
+        }
+    print_list(session.output, records);
+}
+
+void show(Session& session) {
+    const Value keyring = ask_keyring(session);
+    const Value& entry = entry_of(keyring, session.options.words[1]);
+    if (session.output.format == Format::json) return print_json(session.output, entry);
+    Value::Map fields = summary_of(entry);
+    for (const char* const name : {"rate", "bytes_per_second", "revision"})
+        if (entry[std::string_view(name)].number() != 0)
+            fields.emplace_back(name, entry[std::string_view(name)]);
+    fields.emplace_back("public_key", entry["public_key"]);
+    if (const WallTime until = time_in(entry["previous_until_ms"]); until > wall_now())
+        fields.emplace_back("previous", fmt::format("{} until {}", entry["previous"].text(),
+                                                    auth::date_text(until)));
+    std::string text;
+    for (const auto& [name, cell] : fields)
+        text += fmt::format("{}{:<18}{}", text.empty() ? "" : "\n", name, cell_text(cell));
+    print_record(session.output, fields, text);
+}
+
+}  // namespace raftbus::cli::keys

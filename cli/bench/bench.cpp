@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: MPL-2.0
+// bench: how fast a cluster is, as its clients see it.
+#include <fmt/format.h>
+#include <sys/resource.h>
+
+#include <algorithm>
+
+#include "cli/bench/bench_report.hpp"
+#include "cli/bench/load/load.hpp"
+#include "cli/verb.hpp"
+#include "os/clock.hpp"
+#include "os/scheduling.hpp"
+#include "toolkit/client/bulk.hpp"
+#include "toolkit/client/survey.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/interrupt.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using namespace std::chrono_literals;
+using bench::Histogram;
+using bench::LoadOptions;
+
+constexpr std::uint64_t kBenchClientsMax = 20'000;
+constexpr std::uint64_t kInFlightMax = 1 << 20;  // of all clients
+constexpr std::uint64_t kPrepareInFlight = 1'000;
+constexpr std::size_t kBenchPrefixBytesMax = 4'096 - bench::kKeyDigits;
+constexpr auto kBenchSurveyPatience = 2s;
+
+std::uint64_t number_within(const Options& options, std::string_view name, std::uint64_t fallback,
+                            std::uint64_t least, std::uint64_t most) {
+    const std::uint64_t number = options.number(name).value_or(fallback);
+    if (number < least || number > most)
+        refuse(options.find(name)->where, options.find(name)->value,
+               fmt::format("must be from {} to {}", least, most));
+    return number;
+}
+
+std::chrono::milliseconds milliseconds_of(const Options& options, std::string_view name,
+                                          std::chrono::microseconds fallback) {
+    return std::chrono::duration_cast<std::chrono::milliseconds>(
+        options.duration(name, 1s).value_or(fallback));
+}
+
+// The endpoints of the nodes that --to selects, including members that only other nodes know.
+std::vector<std::string> targets(Session& session) {
+    const std::string to = session.options.text("to", "all");
+    if (to == "endpoints") return session.client->endpoints();
+    std::vector<std::string> chosen;
+    for (const NodeView& node : survey(*session.client, kBenchSurveyPatience)) {
+        if (!node.status) continue;
+        const bool leads = (*node.status)["role"].text() == "leader";
+        if (to == "all" || leads == (to == "leader")) chosen.push_back(node.client);
+    }
+    std::erase(chosen, "");
+    if (chosen.empty())
+        throw Failure(Exit::unreachable,
+                      fmt::format("none of the nodes selected by --to {} responds", to),
+                      "check the nodes with `raftbus status`");
+    return chosen;
+}
+
+LoadOptions load_options(const Options& options) {
+    LoadOptions load;
+    load.clients = number_within(options, "clients", 1, 1, kBenchClientsMax);
+    load.in_flight = number_within(options, "in-flight", 1, 1, kInFlightMax);
+    if (load.clients * load.in_flight > kInFlightMax)
+        throw Failure(Exit::refused,
+                      fmt::format("{} clients with {} requests each are too many", load.clients,
+                                  load.in_flight),
+                      fmt::format("use at most {} requests in flight in total", kInFlightMax));
+    load.shape.keys = number_within(options, "keys", load.shape.keys, 1, 10'000'000'000'000);
+    load.shape.value_bytes = options.bytes("value-bytes").value_or(load.shape.value_bytes);
+    load.shape.scan_limit =
+        number_within(options, "scan-limit", load.shape.scan_limit, 1, UINT32_MAX);
+    load.shape.consistency = options.text("consistency");
+    load.shape.prefix = options.text("prefix", "bench/");
+    if (load.shape.prefix.size() > kBenchPrefixBytesMax)
+        throw Failure(Exit::refused,
+                      fmt::format("--prefix is too long: {} bytes", load.shape.prefix.size()),
+                      fmt::format("use at most {} bytes", kBenchPrefixBytesMax));
+    load.seed = options.number("seed").value_or(load.seed);
+    load.rate = static_cast<double>(options.number("rate").value_or(0));
+    const std::string op = options.text("op", "set");
+    const auto reads = static_cast<unsigned>(number_within(options, "reads", 50, 0, 100));
+    if (op == "set") load.mix = {1, 0, 0};
+    if (op == "get") load.mix = {0, 1, 0};
+    if (op == "scan") load.mix = {0, 0, 1};
+    if (op == "mixed") load.mix = {100 - reads, reads, 0};
+    load.count = options.number("count").value_or(0);
+    load.warm_up = milliseconds_of(options, "warm-up", load.count > 0 ? 0s : 1s);
+    if (load.count == 0 || options.given("seconds"))
+        load.time = std::max(milliseconds_of(options, "seconds", 10s), 1ms);
+    return load;
+}
+
+// Each connection needs a file descriptor.
+void allow_descriptors() {
+    rlimit limit{};
+    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+    limit.rlim_cur = limit.rlim_max;
+    ::setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+bench::LoadResult run_load(Session& session, const LoadOptions& options, const std::string& title) {
+    const bool live = session.output.out_terminal;
+    ThreadScheduling scheduling(Scheduling::automatic);  // does not interrupt what is measured
+    scheduling.begin();
+    const auto tick = [&](const Histogram& lately, double seconds) {
+        scheduling.look(steady_now());
+        if (live)
+            session.output.err << "\r\033[K" << title << bench_line(lately, seconds) << std::flush;
+        return interrupt_pending() == 0;
+    };
+    try {
+        bench::LoadResult result = bench::Load(options).run(tick);
+        if (live) session.output.err << "\r\033[K" << std::flush;
+        return result;
+    } catch (const bench::LoadFailed& failed) {
+        if (live) session.output.err << "\n";
+        throw Failure(Exit::unreachable, failed.what(), "check the nodes with `raftbus status`");
+    }
+}
+
+// Writes all keys, so that reads find them.
+void prepare(Session& session, const LoadOptions& options) {
+    LoadOptions fill = options;
+    fill.clients = 1;
+    fill.in_flight = std::min(kPrepareInFlight, options.shape.keys);
+    fill.mix = {1, 0, 0};
+    fill.in_order = true;
+    fill.rate = 0;
+    fill.time = fill.warm_up = 0ms;
+    fill.count = options.shape.keys;
+    const bench::LoadResult result = run_load(session, fill, "writing the keys   ");
+    throw_if_interrupted();
+    if (!result.errors.empty())
+        throw Failure(Exit::not_executed,
+                      fmt::format("{} keys could not be written: {}", result.errors.begin()->second,
+                                  result.errors.begin()->first),
+                      "check the nodes with `raftbus status`");
+}
+
+// Deletes the keys that such a load can write, and no others with their prefix.
+void delete_load_keys(Client& client, const bench::RequestShape& shape) {
+    BulkWriter writer(client, kPrepareInFlight);
+    std::string start = shape.prefix + "0";
+    for (bool more = true; more;) {
+        const Reply page = client.call({{"op", "SCAN"},
+                                        {"start", Blob{start}},
+                                        {"end", Blob{shape.prefix + ":"}},
+                                        {"keys_only", true}},
+                                       Effect::reads);
+        for (const Value& item : succeeded(page).body["items"].list()) {
+            if (bench::is_key_of(shape, item[0].text()))
+                writer.write({{"op", "DELETE"}, {"key", item[0]}});
+            start = std::string(item[0].text()) + '\0';
+        }
+        more = page.body["more"].is_true();
+    }
+    writer.finish();
+}
+
+// Also after Ctrl-C; a second one ends it.
+void clean_up_after_load(Session& session, const bench::RequestShape& shape) {
+    clear_interrupt();
+    try {
+        delete_load_keys(*session.client, shape);
+    } catch (const Failure&) {
+        session.output.err << fmt::format(
+            "keys with the prefix {} may remain; the next benchmark with the same --keys deletes "
+            "them\n",
+            in_quotes(shape.prefix));
+        throw;
+    }
+}
+
+Exit measure_load(Session& session, const LoadOptions& options, bool prepares) {
+    if (prepares) prepare(session, options);
+    const bench::LoadResult result = run_load(session, options, "");
+    if (session.output.format == Format::json)
+        print_json(session.output, bench_json(options, result));
+    else
+        session.output.out << bench_text(options, result, session.output.unicode);
+    session.output.out.flush();
+    throw_if_interrupted("interrupted: the measurement ended early");
+    return result.answered > 0 ? Exit::done : Exit::not_executed;
+}
+
+Exit run_bench(Session& session) {
+    LoadOptions options = load_options(session.options);
+    options.endpoints = targets(session);
+    options.key = session.client->key();
+    watch_interrupts();
+    allow_descriptors();
+    const bool reads = options.mix[1] + options.mix[2] > 0;
+    const bool prepares = reads && session.options.text("prepare", "on") == "on";
+    const bool cleans = (prepares || options.mix[0] > 0) && !session.options.on("keep");
+    Exit exit = Exit::done;
+    try {
+        exit = measure_load(session, options, prepares);
+    } catch (const Failure&) {
+        if (cleans && interrupt_pending() != 0) clean_up_after_load(session, options.shape);
+        throw;
+    }
+    if (cleans && exit == Exit::done) clean_up_after_load(session, options.shape);
+    return exit;
+}
+
+}  // namespace
+
+Verb bench_verb() {
+    return {
+        .name = "bench",
+        .group = "Running",
+        .synopsis = "",
+        .summary = "measure throughput and latency from the client side",
+        .details =
+            "Writes keys named bench/0000000000000 and up, and deletes them afterwards unless the "
+            "cluster has failed. Latency is measured from the time a request is sent. With --rate, "
+            "latency is measured from the time the request was due, so it includes any wait caused "
+            "by a stalled cluster. Ctrl-C stops the benchmark and prints the results so far.",
+        .options =
+            {
+                {.name = "op",
+                 .value = "OP",
+                 .help = "type of request: set, get, mixed or scan (default set)",
+                 .choices = "set|get|mixed|scan"},
+                {.name = "clients", .value = "N", .help = "number of connections (default 1)"},
+                {.name = "in-flight",
+                 .value = "N",
+                 .help = "requests in flight per client (default 1)"},
+                {.name = "value-bytes", .value = "SIZE", .help = "size of each value (default 64)"},
+                {.name = "keys", .value = "N", .help = "number of distinct keys (default 100000)"},
+                {.name = "prefix",
+                 .value = "PREFIX",
+                 .help = "key prefix, which is followed by 13 digits (default bench/)"},
+                {.name = "keep", .value = "", .help = "do not delete the keys afterwards"},
+                {.name = "seconds",
+                 .value = "TIME",
+                 .help = "duration of the measurement (default 10s)"},
+                {.name = "count", .value = "N", .help = "stop after this many requests"},
+                {.name = "warm-up",
+                 .value = "TIME",
+                 .help = "warm-up time before the measurement (default 1s; 0 with --count)"},
+                {.name = "rate",
+                 .value = "N",
+                 .help = "requests per second (default: as many as possible)"},
+                {.name = "reads",
+                 .value = "PERCENT",
+                 .help = "percentage of reads with --op mixed (default 50)"},
+                {.name = "scan-limit", .value = "N", .help = "keys per scan (default 100)"},
+                {.name = "consistency",
+                 .value = "LEVEL",
+                 .help = "read consistency: linearizable, lease or local (default linearizable)",
+                 .choices = "linearizable|lease|local"},
+                {.name = "to",
+                 .value = "NODES",
+                 .help = "target nodes: leader, followers, all (round robin), or endpoints (those "
+                         "in --endpoints) (default all)",
+                 .choices = "leader|followers|all|endpoints"},
+                {.name = "prepare",
+                 .value = "WHEN",
+                 .help = "write all keys before measuring reads (default on)",
+                 .choices = "on|off"},
+                {.name = "seed", .value = "N", .help = "random seed for choosing keys (default 1)"},
+            },
+        .examples = {{{"raftbus bench --in-flight 256",
+                       "measure durable writes with 256 requests in flight"},
+                      {"raftbus bench --op mixed --reads 90 --clients 50 --seconds 30",
+                       "measure nine reads per write"},
+                      {"raftbus bench --op get --rate 20000 -o json",
+                       "measure latency at a fixed request rate"}}},
+        .in_shell = false,
+        .run = run_bench};
+}
+
+}  // namespace raftbus::cli

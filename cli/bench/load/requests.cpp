@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/bench/load/requests.hpp"
+
+#include <charconv>
+
+#include "messages/msgpack/reader.hpp"
+#include "messages/protocol/value_codec.hpp"
+
+namespace raftbus::bench {
+namespace {
+
+// What a template has in the place of its number. msgpack packs such a number as 4 bytes behind
+// that of its type.
+constexpr std::uint64_t kAnyNumber = 0xffffffff;
+constexpr std::string_view kAnyNumberBytes = "\xff\xff\xff\xff";
+
+// Random bytes, which do not compress.
+std::string make_value(std::uint64_t bytes) {
+    std::string value(bytes, '\0');
+    std::uint64_t random = 42;
+    for (char& byte : value) {
+        random = random * 6364136223846793005ULL + 1442695040888963407ULL;
+        byte = static_cast<char>(random >> 56);
+    }
+    return value;
+}
+
+}  // namespace
+
+std::string_view to_string(Op op) {
+    constexpr std::array<std::string_view, kOps> names{"set", "get", "scan"};
+    return names[static_cast<std::size_t>(op)];
+}
+
+bool is_key_of(const RequestShape& shape, std::string_view key) {
+    if (!key.starts_with(shape.prefix) || key.size() != shape.prefix.size() + kKeyDigits)
+        return false;
+    std::uint64_t number = 0;
+    const char* end = key.data() + key.size();
+    return std::from_chars(end - kKeyDigits, end, number).ptr == end && number < shape.keys;
+}
+
+Requests::Requests(const RequestShape& shape)
+    : templates_{make_template(Op::set, shape), make_template(Op::get, shape),
+                 make_template(Op::scan, shape)} {}
+
+Requests::Template Requests::make_template(Op op, const RequestShape& shape) {
+    std::string value;
+    constexpr std::array<const char*, kOps> names{"SET", "GET", "SCAN"};
+    Value::Map fields{{"op", names[static_cast<std::size_t>(op)]}, {"id", kAnyNumber}};
+    if (op == Op::scan) {
+        fields.emplace_back("end", Blob{shape.prefix + ":"});  // after the digits
+        fields.emplace_back("limit", shape.scan_limit);
+    }
+    fields.emplace_back(op == Op::scan ? "start" : "key",
+                        Blob{shape.prefix + std::string(kKeyDigits, '0')});
+    const std::size_t key_end = pack(fields).size();
+    if (op == Op::set) {
+        value = make_value(shape.value_bytes);
+        fields.emplace_back("value", Blob{value});
+    } else if (!shape.consistency.empty()) {
+        fields.emplace_back("consistency", shape.consistency);
+    }
+    Template made{.body = pack(std::move(fields))};
+    made.number_at = made.body.find(kAnyNumberBytes);
+    made.key_at = key_end - kKeyDigits;
+    if (value.size() >= 8) made.value_at = made.body.size() - value.size();
+    return made;
+}
+
+std::string_view Requests::make(Op op, std::uint32_t number, std::uint64_t key) {
+    Template& of = templates_[static_cast<std::size_t>(op)];
+    char* const body = of.body.data();
+    for (std::size_t i = 0; i < 4; ++i)
+        body[of.number_at + i] = static_cast<char>(number >> (24 - 8 * i));
+    for (std::size_t i = kKeyDigits; i-- > 0; key /= 10)
+        body[of.key_at + i] = static_cast<char>('0' + key % 10);
+    if (of.value_at != 0) {
+        ++salt_;
+        for (std::size_t i = 0; i < 8; ++i)
+            body[of.value_at + i] = static_cast<char>(salt_ * 0x9e3779b97f4a7c15 >> (8 * i));
+    }
+    return of.body;
+}
+
+std::optional<ReplyHead> read_reply(std::string_view body) {
+    MsgpackReader reader(body);
+    MsgpackValue map, name, value;
+    if (!reader.enter(map) || map.kind != MsgpackKind::map) return std::nullopt;
+    ReplyHead head;
+    bool numbered = false, judged = false;
+    for (std::uint64_t left = map.number; left > 0; --left) {
+        if (!reader.read(name) || !reader.read(value)) return std::nullopt;
+        if (name.bytes == "ok") {
+            head.ok = value.boolean;
+            judged = true;
+        } else if (name.bytes == "id") {
+            head.number = static_cast<std::uint32_t>(value.number);
+            numbered = value.kind == MsgpackKind::unsigned_integer;
+        } else if (name.bytes == "error") {
+            head.error = value.bytes;
+        }
+        if (head.ok && numbered) return head;  // the result follows, which is not needed
+    }
+    if (!numbered || !judged) return std::nullopt;
+    return head;
+}
+
+}  // namespace raftbus::bench

@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: MPL-2.0
+// status, heartbeat, elect, snapshot: the cluster as seen from outside.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "cli/verb.hpp"
+#include "observe/health/trouble.hpp"
+#include "toolkit/client/survey.hpp"
+#include "toolkit/display.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+std::string node_name(std::uint64_t node) {
+    return fmt::format("n{}", node);
+}
+
+// "1", or "1..2, cluster 1": the versions that the node speaks, and the one that the cluster speaks
+// if it is not the newest of them.
+std::string versions_text(const Value& status) {
+    const std::uint64_t oldest = status["speaks"][0].number();
+    const std::uint64_t newest = status["speaks"][1].number();
+    const std::uint64_t cluster = status["cluster_version"].number();
+    const std::string range =
+        oldest == newest ? fmt::format("{}", newest) : fmt::format("{}..{}", oldest, newest);
+    return cluster == newest ? range : fmt::format("{}, cluster {}", range, cluster);
+}
+
+// What is wrong with the node; empty if nothing is.
+std::string trouble_text(const NodeView& view) {
+    if (!view.status) return view.reason;
+    return fmt::format("{}", fmt::join(troubles_of(*view.status), "; "));
+}
+
+constexpr std::size_t kStatusColumns = 11;
+
+std::vector<Value> status_row(const NodeView& view) {
+    if (!view.status) {
+        std::vector<Value> row{view.node, "unreachable"};
+        row.resize(kStatusColumns);
+        return row;
+    }
+    const Value& s = *view.status;
+    const bool hidden = s["applied"].number() > 0 && s["digest"].text() == "0000000000000000";
+    return {view.node,
+            s["role"],
+            s["term"],
+            s["leader"],
+            s["first"],
+            s["last"],
+            s["commit"],
+            s["applied"],
+            hidden ? Value() : s["keys"],
+            hidden ? Value() : s["digest"],
+            versions_text(s)};
+}
+
+// True if any member leads or hears a leader.
+bool leader_known(const std::vector<NodeView>& views) {
+    return std::any_of(views.begin(), views.end(), [](const NodeView& view) {
+        if (!view.status) return false;
+        const bool* member = std::get_if<bool>(&(*view.status)["member"].data);
+        return (*view.status)["leader"].number() != 0 && (member == nullptr || *member);
+    });
+}
+
+// Those of the cluster, which explain why a node does not do what its options say.
+void note_settings(const Output& output, const std::vector<NodeView>& views) {
+    const auto view =
+        std::ranges::find_if(views, [](const NodeView& one) { return one.status.has_value(); });
+    if (view == views.end()) return;
+    for (const Value& setting : (*view->status)["settings"].list())
+        if (setting["revision"].number() > 0 && setting["value"].number() > 0)
+            output.note(fmt::format("{} is {} on all nodes, set by raftbus config at revision {}",
+                                    setting["name"].text(), setting["value"].number(),
+                                    setting["revision"].number()));
+}
+
+// For a terminal that is too narrow for the whole table. Each node keeps its one line, and numbers
+// and troubles keep all their characters. Boxes go first, then half of the digest, then columns.
+void print_narrow_status(const Output& output, Records records,
+                         const std::vector<std::string>& troubles) {
+    constexpr std::size_t kDigestDigits = 8;
+    const auto column = [&](std::string_view name) {
+        return std::ranges::find(records.columns, name) - records.columns.begin();
+    };
+    if (width_as_text(records) > output.columns)
+        for (auto& row : records.rows)
+            if (Value& digest = row.begin()[column("digest")]; !digest.empty())
+                digest = std::string(digest.text().substr(0, kDigestDigits));
+    for (const std::string_view name : {"first", "commit", "last", "keys", "speaks"}) {
+        if (width_as_text(records) <= output.columns) break;
+        const auto at = column(name);
+        records.columns.erase(records.columns.begin() + at);
+        for (auto& row : records.rows) row.erase(row.begin() + at);
+    }
+    output.out << aligned(records, output.columns);
+    for (std::size_t i = 0; i < troubles.size(); ++i)
+        if (!troubles[i].empty())
+            output.out << node_name(records.rows[i][0].number()) << ": " << troubles[i] << '\n';
+}
+
+void print_status(const Output& output, const std::vector<NodeView>& views) {
+    if (output.list_format() == Format::json) {
+        Value::List items;
+        for (const NodeView& view : views) {
+            items.push_back(view.status ? *view.status
+                                        : Value(Value::Map{{"ok", false},
+                                                           {"node", view.node},
+                                                           {"client", view.client},
+                                                           {"reason", view.reason}}));
+        }
+        return print_json(output, items);
+    }
+    Records records{{"node", "role", "term", "leader", "first", "last", "commit", "applied", "keys",
+                     "digest", "speaks"},
+                    {}};
+    std::vector<std::string> troubles;
+    for (const NodeView& view : views) {
+        records.rows.push_back(status_row(view));
+        troubles.push_back(trouble_text(view));
+    }
+    const bool any = std::any_of(troubles.begin(), troubles.end(),
+                                 [](const std::string& trouble) { return !trouble.empty(); });
+    Records whole = records;
+    if (any) {
+        whole.columns.emplace_back("trouble");
+        for (std::size_t i = 0; i < troubles.size(); ++i)
+            whole.rows[i].push_back(troubles[i].empty() ? Value() : Value(troubles[i]));
+    }
+    const std::size_t borders =
+        output.list_format() == Format::table ? whole.columns.size() + 3 : 0;
+    if (output.columns > 0 && width_as_text(whole) + borders > output.columns)
+        print_narrow_status(output, std::move(records), troubles);
+    else
+        print_list(output, whole);
+    note_settings(output, views);
+}
+
+// While some members know a newer version than the cluster speaks: how long they can go back to
+// their old release. Otherwise empty.
+std::string way_back_text(const std::vector<NodeView>& views) {
+    std::uint64_t spoken = 0;
+    std::map<std::uint64_t, std::uint64_t> newest;  // by node: its own word, or else another's
+    for (const NodeView& view : views) {
+        if (!view.status) continue;
+        spoken = std::max(spoken, (*view.status)["cluster_version"].number());
+        newest[view.node] = (*view.status)["speaks"][1].number();
+        for (const Value& member : (*view.status)["members"].list())
+            if (!member["speaks"].list().empty())
+                newest.emplace(member["node"].number(), member["speaks"][1].number());
+    }
+    std::vector<std::string> old;
+    for (const auto& [node, version] : newest)
+        if (version == spoken) old.push_back(node_name(node));
+    if (old.empty() || old.size() == newest.size()) return {};
+    return fmt::format(
+        "the cluster version is {}: each node can be downgraded to a release that supports this "
+        "version\n"
+        "for a downgrade, the last safe point is before {}{} is upgraded",
+        spoken, old.size() > 1 ? "the last of " : "", fmt::join(old, ", "));
+}
+
+Exit run_status(Session& session) {
+    const auto views =
+        survey(*session.client, std::min<std::chrono::microseconds>(session.client->timeout(), 1s));
+    print_status(session.output, views);
+    if (const std::string way_back = way_back_text(views); !way_back.empty())
+        session.output.note(way_back);
+    if (leader_known(views)) return Exit::done;
+    session.output.note(
+        "no leader: writes and linearizable reads fail until a quorum of voters can reach each "
+        "other;\n"
+        "the server log of each node shows what prevents an election");
+    return Exit::not_executed;
+}
+
+Exit run_heartbeat(Session& session) {
+    const Reply reply = session.client->call({{"op", "HEARTBEAT"}}, Effect::reads);
+    const Value& body = succeeded(reply).body;
+    const std::chrono::microseconds round_trip(body["round_trip_us"].number());
+    print_record(session.output,
+                 {{"leader", body["leader"]},
+                  {"term", body["term"]},
+                  {"round_trip_us", body["round_trip_us"]}},
+                 fmt::format("leader {} term {}, confirmed by a majority in {} ms",
+                             node_name(body["leader"].number()), body["term"].number(),
+                             milliseconds_text(round_trip)));
+    return Exit::done;
+}
+
+Exit run_elect(Session& session) {
+    Value::Map request{{"op", "ELECT"}};
+    if (!session.options.words.empty()) {
+        std::string_view word = session.options.words[0];
+        if (word.starts_with('n')) word.remove_prefix(1);
+        const auto node = number_from(word);
+        if (!node || *node == 0)
+            refuse("elect", session.options.words[0], "is not a node ID",
+                   "use an ID such as 2 or n2");
+        request.emplace_back("node", *node);
+    }
+    const Reply reply = session.client->call(std::move(request), Effect::writes);
+    const Value& body = succeeded(reply).body;
+    print_record(session.output, {{"leader", body["leader"]}, {"term", body["term"]}},
+                 fmt::format("leader {} term {}", node_name(body["leader"].number()),
+                             body["term"].number()));
+    return Exit::done;
+}
+
+Exit run_snapshot(Session& session) {
+    const Reply reply = session.client->call({{"op", "SNAPSHOT"}}, Effect::writes);
+    const Value& body = succeeded(reply).body;
+    print_record(session.output, {{"index", body["index"]}},
+                 fmt::format("flushed the state up to index {}, and compacted the log before it",
+                             body["index"].number()));
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb status_verb() {
+    return {
+        .name = "status",
+        .group = "Cluster",
+        .synopsis = "",
+        .summary = "show each node's role, term, log and state",
+        .details =
+            "Nodes with the same digest at the same applied index have the same state. Nodes that "
+            "do not respond are listed as unreachable. If a node has a problem, an additional "
+            "column, trouble, describes it: for example, the node is unreachable or removed, its "
+            "disk is stalled or full, its state has diverged, or it cannot reach other members. A "
+            "narrow terminal shows fewer columns and lists the problems below the table.\n"
+            "During an upgrade, the output also shows whether nodes can still be downgraded.\n"
+            "Exit codes: 3 no node responds, 4 no responding node knows a leader.",
+        .options = {},
+        .examples = {{{"raftbus status", "show all nodes"},
+                      {"raftbus status -o json | jq '.[] | select(.role==\"leader\").node'",
+                       "print the leader's ID"},
+                      {"watch -n1 raftbus status", "refresh the status every second"}}},
+        .run = run_status};
+}
+
+Verb heartbeat_verb() {
+    return {
+        .name = "heartbeat",
+        .group = "Cluster",
+        .synopsis = "",
+        .summary = "check that the leader can reach a quorum",
+        .details = "",
+        .options = {},
+        .examples = {{{"raftbus heartbeat", "show the leader and the round-trip time to a quorum"},
+                      {"raftbus heartbeat -o json", "print the round-trip time in microseconds"},
+                      {"raftbus heartbeat -t 500ms",
+                       "exit with 0 only if a quorum responds within 500 ms"}}},
+        .run = run_heartbeat};
+}
+
+Verb elect_verb() {
+    return {
+        .name = "elect",
+        .group = "Cluster",
+        .synopsis = "[NODE]",
+        .summary = "make a node start an election now",
+        .details =
+            "Without NODE, the node that receives the request starts the election. Prints the "
+            "resulting leader and term.",
+        .options = {},
+        .examples = {{{"raftbus elect 2", "make n2 the leader"},
+                      {"raftbus elect -e :7258", "start an election on the node at this address"},
+                      {"raftbus elect n1 -o json", "print the leader and term as JSON"}}},
+        .words_max = 1,
+        .words = Words::nodes,
+        .run = run_elect};
+}
+
+Verb snapshot_verb() {
+    return {
+        .name = "snapshot",
+        .group = "Cluster",
+        .synopsis = "",
+        .summary = "flush a node's state to disk and compact its Raft log",
+        .details =
+            "Affects only the node that receives the request. Nodes also take snapshots "
+            "automatically. Use this command to free disk space, or before you copy a node's "
+            "files. A follower that needs a compacted entry receives the whole state instead. To "
+            "create a backup file, use raftbus backup.",
+        .options = {},
+        .examples = {{{"raftbus snapshot -e :7248", "take a snapshot on the node at this address"},
+                      {"raftbus snapshot -o json", "print the snapshot's index as JSON"},
+                      {"raftbus snapshot -t 1min", "allow more time for a large state"}}},
+        .run = run_snapshot};
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/cluster/log_table.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "toolkit/display.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+constexpr std::size_t kValueColumns = 60;  // if the width of the terminal is unknown
+constexpr std::size_t kLeastColumns = 8;   // of a value
+constexpr std::size_t kCellColumns = 32;
+constexpr std::size_t kValue = 3;  // the position of the column "Value"
+constexpr std::string_view kSeparator = " | ";
+
+// The width of each column: that of its heading or of its widest cell.
+std::vector<std::size_t> widths_of(const Output& output, const Records& records) {
+    std::vector<std::size_t> widths;
+    for (const std::string& heading : records.columns) widths.push_back(width(heading));
+    for (const auto& row : records.rows)
+        for (std::size_t i = 0; i < row.size(); ++i)
+            if (const std::size_t taken = width(cell_text(row[i]));
+                output.out_terminal || taken <= kPaddedColumnsMax)
+                widths[i] = std::max(widths[i], taken);
+    return widths;
+}
+
+// The width that the other columns leave for the values on a terminal.
+std::size_t value_columns(const Output& output, const Records& records) {
+    if (output.columns == 0) return kValueColumns;
+    const std::vector<std::size_t> widths = widths_of(output, records);
+    std::size_t taken = 0;
+    for (std::size_t i = 0; i < widths.size(); ++i)
+        if (i != kValue) taken += widths[i] + kSeparator.size();
+    return output.columns - std::min(taken, output.columns);
+}
+
+// Scripts look for the header line, so it is padded only on a terminal, and only if the index or
+// another number is wider than its heading.
+void print_plain(const Output& output, const Records& records) {
+    const std::vector<std::size_t> widths = widths_of(output, records);
+    const auto line = [&](std::vector<std::string> cells) {
+        for (std::size_t i = 0; i + 1 < cells.size(); ++i) cells[i] = padded(cells[i], widths[i]);
+        return fmt::format("{}", fmt::join(cells, kSeparator));
+    };
+    std::string header = fmt::format("{}", fmt::join(records.columns, kSeparator));
+    for (std::size_t i = 0; i < kValue; ++i)
+        if (output.out_terminal && widths[i] > width(records.columns[i]))
+            header = line(records.columns);
+    output.out << output.painted(header, Colour::bold) << '\n';
+    for (const auto& row : records.rows) {
+        std::vector<std::string> cells;
+        for (const Value& cell : row) cells.push_back(cell_text(cell));
+        output.out << line(std::move(cells)) << '\n';
+    }
+}
+
+// The different entries that the logs have at this index.
+std::set<std::string> versions_at(const std::vector<NodeLog>& logs, std::uint64_t index) {
+    std::set<std::string> versions;
+    for (const NodeLog& log : logs) {
+        const auto entry = log.entries.find(index);
+        if (entry == log.entries.end()) continue;
+        versions.insert(
+            fmt::format("{} {}", entry->second["term"].number(), entry_text(entry->second)));
+    }
+    return versions;
+}
+
+std::string cell_of(const NodeLog& log, std::uint64_t index) {
+    const auto entry = log.entries.find(index);
+    if (entry == log.entries.end()) return "";
+    const char* open = index > log.commit ? " (open)" : "";
+    return fmt::format("t{} {}{}", entry->second["term"].number(),
+                       shortened(entry_text(entry->second), kCellColumns), open);
+}
+
+void print_side_by_side_json(const Output& output, const std::vector<NodeLog>& logs) {
+    Value::List nodes;
+    for (const NodeLog& log : logs) {
+        Value::List entries;
+        for (const auto& [index, entry] : log.entries) entries.push_back(entry);
+        nodes.push_back(
+            Value::Map{{"node", log.node}, {"commit", log.commit}, {"entries", entries}});
+    }
+    print_json(output, nodes);
+}
+
+}  // namespace
+
+std::string entry_text(const Value& entry) {
+    const std::string_view kind = entry["kind"].text();
+    if (kind == "set") {
+        return fmt::format("set {} = {}", escaped(entry["key"].text()),
+                           escaped(entry["value"].text()));
+    }
+    if (kind == "delete") return fmt::format("delete {}", escaped(entry["key"].text()));
+    return std::string(kind);
+}
+
+void print_log(const Output& output, std::uint64_t node, const Value::List& entries) {
+    if (output.format == Format::json) {
+        Value::List items;
+        for (const Value& entry : entries) {
+            Value::Map item{{"node", node}};
+            if (const auto* fields = std::get_if<Value::Map>(&entry.data)) {
+                item.insert(item.end(), fields->begin(), fields->end());
+            }
+            items.emplace_back(std::move(item));
+        }
+        return print_json(output, items);
+    }
+    Records records{{"Machine ID", "Index", "Term", "Value", "Leader Id"}, {}};
+    for (const Value& entry : entries)
+        records.rows.push_back({node, entry["index"], entry["term"], "", entry["leader"]});
+    const std::size_t room = value_columns(output, records);
+    const bool too_narrow = room < kLeastColumns;
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+        std::string text = entry_text(entries[i]);
+        if (output.out_terminal)
+            text = shortened(with_unicode_escapes(text), too_narrow ? output.columns : room);
+        records.rows[i][kValue] = std::move(text);
+    }
+    if (output.format == Format::table)
+        output.out << boxed(records, output.unicode, output.columns);
+    else if (too_narrow)
+        output.out << aligned(records, output.columns);
+    else
+        print_plain(output, records);
+}
+
+std::uint64_t print_side_by_side(const Output& output, const std::vector<NodeLog>& logs) {
+    std::set<std::uint64_t> indexes;
+    for (const NodeLog& log : logs) {
+        for (const auto& [index, entry] : log.entries) indexes.insert(index);
+    }
+    Records records{{"index"}, {}};
+    for (const NodeLog& log : logs) records.columns.push_back(fmt::format("n{}", log.node));
+    std::uint64_t differing = 0;
+    for (const std::uint64_t index : indexes) {
+        const bool differs = versions_at(logs, index).size() > 1;
+        differing += differs ? 1 : 0;
+        std::vector<Value> row{fmt::format("{}{}", index, differs ? " !" : "")};
+        for (const NodeLog& log : logs) row.emplace_back(cell_of(log, index));
+        records.rows.push_back(std::move(row));
+    }
+    if (output.format == Format::json)
+        print_side_by_side_json(output, logs);
+    else if (output.list_format() == Format::table)
+        output.out << boxed(records, output.unicode, output.columns);
+    else
+        output.out << aligned(records, output.columns);
+    return differing;
+}
+
+}  // namespace raftbus::cli

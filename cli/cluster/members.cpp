@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: MPL-2.0
+// members: lists the cluster's members, and changes them.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/verb.hpp"
+#include "clients/cpp/core/endpoints.hpp"
+#include "toolkit/display.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+// What a plan needs to know of a member.
+struct Known {
+    std::uint64_t node = 0;
+    bool voter = true;
+    std::string client;
+};
+
+// One request, and the voters after it.
+struct Step {
+    std::string op;  // "ADD"
+    std::uint64_t node = 0;
+    Value::Map request;
+    std::vector<std::uint64_t> voters;
+
+    std::size_t quorum() const { return voters.size() / 2 + 1; }
+    std::string text() const {
+        std::string verb = op;
+        std::transform(verb.begin(), verb.end(), verb.begin(),
+                       [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+        return fmt::format("{} n{}", verb, node);
+    }
+    Value record() const {
+        Value::List list;
+        for (const std::uint64_t voter : voters) list.push_back(voter);
+        return Value::Map{
+            {"op", op}, {"node", node}, {"voters", list}, {"quorum", std::uint64_t(quorum())}};
+    }
+};
+
+std::uint64_t member_from(std::string_view word) {
+    std::string_view digits = word;
+    if (digits.starts_with('n')) digits.remove_prefix(1);
+    const auto node = number_from(digits);
+    if (!node || *node == 0)
+        refuse("members", word, "is not a node ID", "use an ID such as 4 or n4");
+    return *node;
+}
+
+std::string endpoint_from(const std::string& where, const std::string& word) {
+    const auto endpoint = parse_reachable(word);
+    if (!endpoint)
+        refuse(where, word, endpoint.error().message, "use an address such as tcp://10.0.0.4:7239");
+    return endpoint->text();
+}
+
+// The new addresses given to `members update`: one or both.
+Value::Map addresses_from(const Options& options) {
+    Value::Map addresses;
+    for (const std::string_view name : {"peer", "client"})
+        if (const Setting* setting = options.find(name))
+            addresses.emplace_back(std::string(name),
+                                   endpoint_from(setting->where, setting->value));
+    if (addresses.empty())
+        throw Failure(Exit::refused, "members update needs a new address",
+                      "give a new peer address, client address or both: --peer tcp://10.0.0.5:7239 "
+                      "--client tcp://10.0.0.5:7238");
+    return addresses;
+}
+
+void print_members(const Output& output, const Value& reply) {
+    Records records{{"node", "kind", "peer", "client"}, {}};
+    for (const Value& member : reply["members"].list())
+        records.rows.push_back({member["node"], member["kind"], member["peer"], member["client"]});
+    print_list(output, records);
+}
+
+Value ask_members(Session& session) {
+    return succeeded(session.client->call({{"op", "MEMBERS"}}, Effect::reads)).body;
+}
+
+std::vector<Known> known_from(const Value& reply) {
+    std::vector<Known> members;
+    for (const Value& m : reply["members"].list())
+        members.push_back(
+            {m["node"].number(), m["kind"].text() == "voter", std::string(m["client"].text())});
+    return members;
+}
+
+const Known* find(const std::vector<Known>& members, std::uint64_t node) {
+    const auto found = std::ranges::find(members, node, &Known::node);
+    return found == members.end() ? nullptr : &*found;
+}
+
+// Returns the step, and changes `members` to what they are after it.
+Step step(std::vector<Known>& members, const std::string& op, std::uint64_t node,
+          Value::Map more = {}) {
+    Step step{op, node, {{"op", op}, {"node", node}}, {}};
+    step.request.insert(step.request.end(), more.begin(), more.end());
+    if (op == "REMOVE") std::erase_if(members, [&](const Known& m) { return m.node == node; });
+    if (op == "ADD") members.push_back({node, false, {}});
+    for (Known& member : members) {
+        if (op == "PROMOTE" && member.node == node) member.voter = true;
+        if (op == "DEMOTE" && member.node == node) member.voter = false;
+        if (member.voter) step.voters.push_back(member.node);
+    }
+    std::ranges::sort(step.voters);
+    return step;
+}
+
+bool answers(Session& session, const std::string& client) {
+    if (client.empty()) return false;
+    const auto answers =
+        session.client->ask_each({client}, {{"op", "STATUS"}}, session.client->timeout());
+    return answers.front().reply && answers.front().reply->ok();
+}
+
+// OLD is removed only once NEW answers and votes, so the cluster never has fewer voters than
+// before.
+std::vector<Step> plan_replace(Session& session, std::vector<Known> members, std::uint64_t old,
+                               std::uint64_t fresh) {
+    if (old == fresh)
+        refuse("members replace", fmt::format("{0} {0}", old), "a node cannot replace itself",
+               "NEW must be a running learner; `raftbus members` lists the learners");
+    const Known* joined = find(members, fresh);
+    if (joined == nullptr)
+        throw Failure(Exit::refused, fmt::format("n{} is not a member of this cluster", fresh),
+                      fmt::format("start it first: raftbus node --id {} --data DIR --join {} "
+                                  "--learner",
+                                  fresh, session.client->preferred()));
+    if (!answers(session, joined->client))
+        throw Failure(Exit::unreachable,
+                      fmt::format("n{} does not respond at {}; nothing was changed", fresh,
+                                  joined->client.empty() ? "any address known to the cluster"
+                                                         : short_form(joined->client)),
+                      "start it first: a node must be running before it can replace another");
+    std::vector<Step> steps;
+    const bool votes = joined->voter;
+    if (!votes) steps.push_back(step(members, "PROMOTE", fresh));
+    if (find(members, old) != nullptr) steps.push_back(step(members, "REMOVE", old));
+    return steps;
+}
+
+std::vector<Step> plan(Session& session, std::vector<Known> members) {
+    const std::vector<std::string>& words = session.options.words;
+    const auto takes = [&](std::size_t count, std::string_view synopsis) {
+        if (words.size() != count)
+            throw Failure(Exit::refused, fmt::format("members {} expects {}", words[0], synopsis),
+                          "see raftbus members --help");
+    };
+    for (const std::string_view name : {"peer", "client"})
+        if (words[0] != "update" && session.options.given(name))
+            refuse("members", words[0], fmt::format("does not accept --{}", name),
+                   "only members update accepts this option; members add takes the addresses as "
+                   "arguments");
+    if (words[0] == "update") {
+        takes(2, "NODE, and --peer, --client or both");
+        return {step(members, "UPDATE", member_from(words[1]), addresses_from(session.options))};
+    }
+    if (words[0] == "add") {
+        takes(4, "NODE PEER CLIENT");
+        return {step(members, "ADD", member_from(words[1]),
+                     {{"peer", endpoint_from("members add", words[2])},
+                      {"client", endpoint_from("members add", words[3])},
+                      {"learner", session.options.on("learner")}})};
+    }
+    if (words[0] == "demote") {
+        takes(2, "NODE");
+        return {step(members, "DEMOTE", member_from(words[1]),
+                     {{"learner", session.options.on("learner")}})};
+    }
+    if (words[0] == "remove" || words[0] == "promote") {
+        takes(2, "NODE");
+        return {step(members, words[0] == "remove" ? "REMOVE" : "PROMOTE", member_from(words[1]))};
+    }
+    if (words[0] == "replace") {
+        takes(3, "OLD NEW");
+        return plan_replace(session, std::move(members), member_from(words[1]),
+                            member_from(words[2]));
+    }
+    refuse("members", words[0], "is not add, remove, promote, demote, replace or update",
+           "see raftbus members --help");
+}
+
+void print_plan(const Output& output, const std::vector<Step>& steps) {
+    if (output.list_format() == Format::json) {
+        Value::List items;
+        for (const Step& step : steps) items.push_back(step.record());
+        return print_json(output, items);
+    }
+    Records records{{"step", "voters then", "quorum"}, {}};
+    for (const Step& step : steps) {
+        std::string voters;
+        for (const std::uint64_t voter : step.voters)
+            voters += fmt::format("{}n{}", voters.empty() ? "" : ",", voter);
+        records.rows.push_back({step.text(), voters, std::uint64_t(step.quorum())});
+    }
+    print_list(output, records);
+}
+
+Exit run_members(Session& session) {
+    const Value now = ask_members(session);
+    if (session.options.words.empty()) {
+        print_members(session.output, now);
+        return Exit::done;
+    }
+    const std::vector<Step> steps = plan(session, known_from(now));
+    if (session.options.on("dry-run")) {
+        print_plan(session.output, steps);
+        return Exit::done;
+    }
+    Value last = now;
+    for (const Step& step : steps) {
+        last = succeeded(session.client->call(step.request, Effect::writes)).body;
+        session.output.note(step.text() + ": done");
+    }
+    print_members(session.output, last);
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb members_verb() {
+    return {
+        .name = "members",
+        .group = "Cluster",
+        .synopsis =
+            "[add NODE PEER CLIENT | remove NODE | promote NODE | demote NODE | "
+            "replace OLD NEW | update NODE --peer ENDPOINT --client ENDPOINT]",
+        .summary = "list or change the cluster's members",
+        .details =
+            "Without a subcommand, or with list, the command lists the members.\n"
+            "add: add NODE as a learner, and promote it to a voter once it has caught up (unless "
+            "--learner is given). A node that is started with --join adds itself.\n"
+            "remove: remove NODE from the cluster. Its ID cannot be reused.\n"
+            "promote: make a learner a voter, and wait until the change is complete.\n"
+            "demote: make a voter a learner. The node is promoted again once it has caught up "
+            "(unless --learner is given).\n"
+            "replace: promote NEW, which must be a running learner, and then remove OLD.\n"
+            "update: change the addresses of NODE. A node that is restarted with a different "
+            "--peers, --peer or --client reports its new addresses automatically.\n"
+            "Repeating a change that is already in effect succeeds.",
+        .options =
+            {{.name = "peer", .value = "ENDPOINT", .help = "update: the node's new peer address"},
+             {.name = "client",
+              .value = "ENDPOINT",
+              .help = "update: the node's new client address"},
+             {.name = "learner", .value = "", .help = "add, demote: keep the node as a learner"},
+             {.name = "dry-run",
+              .value = "",
+              .help = "show the steps, with the voters and quorum after each, without changing "
+                      "anything"}},
+        .examples = {{{"raftbus members -o json", "list IDs, kinds and addresses as JSON"},
+                      {"raftbus members update 2 --peer tcp://10.0.0.5:7239",
+                       "change the peer address of n2"},
+                      {"raftbus members replace 2 4 --dry-run",
+                       "preview the replacement of n2 by n4"}}},
+        .words_max = 4,
+        .words = Words::changes,
+        .run = run_members};
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: MPL-2.0
+// lease: grants, renews, keeps alive, revokes and lists leases.
+#include <fmt/format.h>
+
+#include <thread>
+
+#include "cli/data/requests.hpp"
+#include "toolkit/interrupt.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+Exit grant_lease(Session& session, const std::string& ttl) {
+    const Value reply =
+        write(session, {{"op", "LEASE"}, {"ttl_ms", ttl_from({ttl, "lease grant"})}});
+    print_record(session.output, {{"lease", reply["lease"]}, {"ttl_ms", reply["ttl_ms"]}},
+                 std::to_string(reply["lease"].number()));
+    return Exit::done;
+}
+
+// Returns its time to live, in milliseconds. A renewal may be repeated like a read.
+std::uint64_t renew_lease(Session& session, std::uint64_t lease) {
+    return succeeded(session.client->call({{"op", "RENEW"}, {"lease", lease}}, Effect::reads))
+        .body["ttl_ms"]
+        .number();
+}
+
+// Ends only by a Failure: the lease is gone, or the user has interrupted.
+Exit keep_lease(Session& session, std::uint64_t lease) {
+    using Clock = std::chrono::steady_clock;
+    constexpr auto kLookForInterrupt = std::chrono::milliseconds(20);
+    std::chrono::milliseconds ttl(renew_lease(session, lease));
+    session.output.note(
+        fmt::format("keeping lease {} alive; press Ctrl-C to let it expire", lease));
+    for (auto next = Clock::now() + ttl / 3;;
+         std::this_thread::sleep_until(std::min(next, Clock::now() + kLookForInterrupt))) {
+        throw_if_interrupted();
+        if (Clock::now() < next) continue;
+        next = Clock::now() + ttl / 3;
+        try {
+            renew_lease(session, lease);
+        } catch (const Failure& failure) {  // leases do not age while there is no leader
+            if (failure.exit != Exit::unreachable && failure.exit != Exit::not_executed &&
+                failure.exit != Exit::unknown)
+                throw;
+            session.output.note(fmt::format("renewal failed, retrying: {}", failure.what()));
+        }
+    }
+}
+
+Exit revoke_lease(Session& session, std::uint64_t lease) {
+    const Value reply = write(session, {{"op", "REVOKE"}, {"lease", lease}});
+    print_record(session.output,
+                 {{"ok", true}, {"revision", reply["revision"]}, {"deleted", reply["deleted"]}},
+                 fmt::format("OK revision {} deleted {}", reply["revision"].number(),
+                             reply["deleted"].number()));
+    return Exit::done;
+}
+
+Exit list_leases(Session& session) {
+    Records records{{"lease", "ttl_ms", "left_ms", "keys"}, {}};
+    for (bool more = true; more;) {
+        const std::uint64_t after = records.rows.empty() ? 0 : records.rows.back()[0].number();
+        const Value reply =
+            succeeded(session.client->call({{"op", "LEASES"}, {"after", after}, {"limit", 10'000}},
+                                           Effect::reads))
+                .body;
+        for (const Value& lease : reply["leases"].list())
+            records.rows.push_back(
+                {lease["lease"], lease["ttl_ms"], lease["left_ms"], lease["keys"]});
+        more = reply["more"].is_true();
+    }
+    print_list(session.output, records);
+    return Exit::done;
+}
+
+Exit run_lease(Session& session) {
+    const auto& words = session.options.words;
+    const std::string action = words.empty() ? "list" : words[0];
+    if (action == "list" && words.size() < 2) return list_leases(session);
+    if (words.size() == 2 && action == "grant") return grant_lease(session, words[1]);
+    if (words.size() != 2 || (action != "renew" && action != "keep-alive" && action != "revoke"))
+        throw Failure(Exit::refused,
+                      "lease expects list, grant TTL, renew ID, keep-alive ID or revoke ID",
+                      "for example: raftbus lease grant 10s");
+    const std::uint64_t lease = positive_from("lease", words[1]);
+    if (action == "revoke") return revoke_lease(session, lease);
+    if (action == "keep-alive") return keep_lease(session, lease);
+    const std::uint64_t ttl_ms = renew_lease(session, lease);
+    print_record(session.output, {{"lease", lease}, {"ttl_ms", ttl_ms}},
+                 fmt::format("OK for {} ms", ttl_ms));
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb lease_verb() {
+    return {
+        .name = "lease",
+        .group = "Data",
+        .synopsis = "[ACTION [TTL|ID]]",
+        .summary = "manage leases, which give many keys one time to live (TTL)",
+        .details =
+            "Actions:\n"
+            "  list            list all leases (default)\n"
+            "  grant TTL       create a lease and print its ID\n"
+            "  renew ID        restart the lease's TTL\n"
+            "  keep-alive ID   renew the lease until Ctrl-C\n"
+            "  revoke ID       end the lease now and delete its keys\n"
+            "Attach a key to a lease with raftbus set --lease ID. Renewing a lease produces no "
+            "watch events.\n"
+            "Exit code 1: the lease has expired or was revoked.",
+        .examples = {{{"id=$(raftbus lease grant 10s)", "create a lease with a TTL of 10 seconds"},
+                      {"raftbus lease keep-alive $id", "keep the lease and its keys alive"},
+                      {"raftbus lease revoke $id", "delete the lease and all its keys"}}},
+        .words_max = 2,
+        .run = run_lease};
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: MPL-2.0
+// get, ttl, scan, count: the reads.
+#include <fmt/format.h>
+
+#include "cli/data/requests.hpp"
+#include "cli/observe/traced_request.hpp"
+#include "cli/runner.hpp"
+#include "cli/verb.hpp"
+#include "messages/protocol/needed_version.hpp"
+#include "toolkit/display.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+constexpr std::uint64_t kScanLimit = 1000;
+
+const OptionSpec kMinRevision{.name = "min-revision",
+                              .value = "N",
+                              .help = "select keys last written at or after revision N"};
+const OptionSpec kMaxRevision{.name = "max-revision",
+                              .value = "N",
+                              .help = "select keys last written at or before revision N"};
+
+// Copies the reply's TTL fields. A node of an older release sends none, and the record then has
+// none either, because null would mean that the key does not expire.
+Value::Map with_ttl_of(const Reply& reply, Value::Map record) {
+    for (const auto& field : std::get<Value::Map>(reply.body.data))
+        if (field.first == "ttl_ms" || field.first == "lease") record.push_back(field);
+    return record;
+}
+
+Exit not_found(const Session& session, const std::string& key) {
+    if (session.output.format == Format::json)
+        print_record(session.output, {{"key", Blob{key}}, {"found", false}}, "");
+    session.output.note(fmt::format("key {} not found", in_quotes(key)));
+    return Exit::answered_no;
+}
+
+// In the shell a newline ends every answer, even on a pipe.
+void print_value(const Session& session, const std::string& key, const Reply& reply) {
+    const Output& output = session.output;
+    const Value& value = reply.body["value"];
+    switch (output.format_given ? output.format : Format::raw) {
+        case Format::raw:
+            if (output.out_terminal && !output.format_given)
+                output.out << with_control_escapes(value.text(), "\t\n");
+            else
+                output.out << value.text();
+            if (output.out_terminal || session.runner.in_shell()) output.out << '\n';
+            return;
+        case Format::text:
+            output.out << escaped(value.text()) << '\n';
+            return;
+        default:
+            print_record(output,
+                         with_ttl_of(reply, {{"key", Blob{key}},
+                                             {"found", true},
+                                             {"value", value},
+                                             {"revision", reply.body["revision"]}}),
+                         "");
+    }
+}
+
+Exit run_get(Session& session) {
+    const std::string& key = session.options.words[0];
+    Value::Map request{{"op", "GET"}, {"key", Blob{key}}};
+    add_view(request, session.options);
+    if (session.output.format == Format::json && !session.options.given("at"))
+        request.emplace_back("with_ttl", true);
+    const Reply reply = session.options.on("trace")
+                            ? traced_request(session, std::move(request), Effect::reads)
+                            : session.client->call(std::move(request), Effect::reads);
+    succeeded(reply);
+    if (!reply.body["found"].is_true()) return not_found(session, key);
+    if (!session.options.on("trace")) print_value(session, key, reply);
+    return Exit::done;
+}
+
+// "59.874s", which --ttl accepts, followed by the lease if there is one.
+std::string ttl_text(const Value& reply) {
+    const std::uint64_t ms = reply["ttl_ms"].number(), lease = reply["lease"].number();
+    if (ms == 0) return "no expiry";
+    return fmt::format("{}.{:03}s{}", ms / 1000, ms % 1000,
+                       lease ? fmt::format(" lease {}", lease) : "");
+}
+
+Exit run_ttl(Session& session) {
+    const std::string& key = session.options.words[0];
+    Value::Map request{{"op", "GET"}, {"key", Blob{key}}, {"with_ttl", true}};
+    add_view(request, session.options);
+    client::add_needed_version(request);
+    const Reply reply = succeeded(session.client->call(std::move(request), Effect::reads));
+    if (!reply.body["found"].is_true()) return not_found(session, key);
+    print_record(session.output, with_ttl_of(reply, {{"key", Blob{key}}, {"found", true}}),
+                 ttl_text(reply.body));
+    return Exit::done;
+}
+
+KeyRange range_in(const Options& options) {
+    return KeyRange::from(options.words.empty() ? std::nullopt : std::optional(options.words[0]),
+                          options);
+}
+
+// What scan and count have in common.
+Value::Map fields_of_range(const Options& options) {
+    Value::Map fields;
+    add_view(fields, options);
+    if (const auto least = options.number("min-revision"))
+        fields.emplace_back("min_revision", *least);
+    if (const auto most = options.number("max-revision"))
+        fields.emplace_back("max_revision", *most);
+    return fields;
+}
+
+void print_items(const Output& output, const Value::List& items, bool keys_only) {
+    if (output.list_format() == Format::text || output.list_format() == Format::raw) {
+        for (const Value& item : items) {
+            output.out << escaped(item[0].text());
+            if (!keys_only) output.out << '\t' << escaped(item[1].text());
+            output.out << '\n';
+        }
+        return;
+    }
+    Records records{{"key", "value", "revision"}, {}};
+    if (keys_only) records.columns = {"key", "revision"};
+    for (const Value& item : items) {
+        if (keys_only)
+            records.rows.push_back({item[0], item[2]});
+        else
+            records.rows.push_back({item[0], item[1], item[2]});
+    }
+    print_list(output, records);
+}
+
+// Explains an empty result if the prefix looks like a glob pattern.
+void hint_if_pattern(const Session& session) {
+    if (session.options.words.empty()) return;
+    const std::string& prefix = session.options.words[0];
+    const std::size_t wildcard = prefix.find_first_of("*?");
+    if (wildcard == std::string::npos) return;
+    session.output.note(fmt::format("{} is a prefix, not a pattern; try {}", in_quotes(prefix),
+                                    in_quotes(prefix.substr(0, wildcard))));
+}
+
+Exit run_scan(Session& session) {
+    const Options& options = session.options;
+    const std::uint64_t limit = options.number("limit").value_or(kScanLimit);
+    Value::Map fields = fields_of_range(options);
+    if (options.on("keys-only")) fields.emplace_back("keys_only", true);
+    if (options.on("reverse")) fields.emplace_back("reverse", true);
+    ScanItems scan(*session.client, range_in(options), std::move(fields), limit);
+    Value::List items;
+    for (; scan.item(); scan.next()) items.push_back(*scan.item());
+    print_items(session.output, items, options.on("keys-only"));
+    if (items.empty()) hint_if_pattern(session);
+    if (scan.more()) {
+        session.output.note(
+            fmt::format("there are more than {} keys; raise --limit to see them", limit));
+    }
+    return Exit::done;
+}
+
+Exit run_count(Session& session) {
+    Value::Map request = fields_of_range(session.options);
+    request.emplace_back("op", "COUNT");
+    range_in(session.options).add_to(request, *session.client);
+    const Value reply = succeeded(session.client->call(std::move(request), Effect::reads)).body;
+    if (reply["count"].number() == 0) hint_if_pattern(session);
+    print_record(session.output, {{"count", reply["count"]}, {"at", reply["at"]}},
+                 std::to_string(reply["count"].number()));
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb get_verb() {
+    return {.name = "get",
+            .group = "Data",
+            .synopsis = "KEY",
+            .summary = "print the value of a key",
+            .details =
+                "Prints the bytes of the value unchanged. On a terminal, adds a newline, and "
+                "escapes control characters unless -o raw is given. "
+                "With -o text, unprintable bytes are escaped. With -o json, the output also has "
+                "the revision and, unless --at is given, the remaining time to live and the "
+                "lease.\n"
+                "Exit code 1: the key does not exist.",
+            .options = {kConsistency, kAt, kTrace},
+            .examples = {{{"raftbus get colour", "print the value"},
+                          {"raftbus get colour -o json",
+                           "print the value with its revision, time to live and lease"},
+                          {"raftbus get colour --consistency local -e :7248",
+                           "read from one node, which may return a stale value"}}},
+            .words_min = 1,
+            .words_max = 1,
+            .words = Words::keys,
+            .run = run_get};
+}
+
+Verb ttl_verb() {
+    return {.name = "ttl",
+            .group = "Data",
+            .synopsis = "KEY",
+            .summary = "print the remaining time to live (TTL) and the lease of a key",
+            .details =
+                "Prints the remaining time in seconds, or \"no expiry\". For a key that is "
+                "attached to a lease, prints the lease's remaining time and its ID. With -o json, "
+                "the fields ttl_ms and lease are null if they do not apply.\n"
+                "Exit code 1: the key does not exist.",
+            .options = {kConsistency},
+            .examples = {{{"raftbus ttl lock", "print the time until the key expires"},
+                          {"raftbus ttl lock -o json", "print the time in milliseconds, as JSON"},
+                          {"raftbus ttl lock --consistency local",
+                           "read from one node, which may miss a recent renewal"}}},
+            .words_min = 1,
+            .words_max = 1,
+            .words = Words::keys,
+            .run = run_ttl};
+}
+
+Verb scan_verb() {
+    return {.name = "scan",
+            .group = "Data",
+            .synopsis = "[PREFIX]",
+            .summary = "list keys in order",
+            .details =
+                "Without PREFIX or a range, lists all keys. Text output has one line per key, with "
+                "a tab between the key and the value. All keys are read at the same revision, "
+                "even if the scan needs several requests.",
+            .options =
+                {kStart,
+                 kEnd,
+                 {.name = "limit", .value = "N", .help = "maximum number of keys (default 1000)"},
+                 {.name = "keys-only", .value = "", .help = "print the keys without their values"},
+                 {.name = "reverse", .value = "", .help = "list the keys in descending order"},
+                 kMinRevision,
+                 kMaxRevision,
+                 kAt,
+                 kConsistency},
+            .examples = {{{"raftbus scan user/", "list all keys with the prefix user/"},
+                          {"raftbus scan --start a --end n --limit 10",
+                           "list the first ten keys of a range"},
+                          {"raftbus scan -o json | jq '.[].key'", "extract the keys in a script"}}},
+            .words_max = 1,
+            .words = Words::keys,
+            .run = run_scan};
+}
+
+Verb count_verb() {
+    return {.name = "count",
+            .group = "Data",
+            .synopsis = "[PREFIX]",
+            .summary = "count keys",
+            .details =
+                "Without PREFIX or a range, counts all keys. The count is exact at one revision, "
+                "and counting does not block writes.",
+            .options = {kStart, kEnd, kMinRevision, kMaxRevision, kAt, kConsistency},
+            .examples = {{{"raftbus count user/", "count the keys with the prefix user/"},
+                          {"raftbus count --min-revision 1044",
+                           "count the keys written since revision 1044"},
+                          {"raftbus count jobs/ --at 1043", "count the keys at revision 1043"}}},
+            .words_max = 1,
+            .words = Words::keys,
+            .run = run_count};
+}
+
+}  // namespace raftbus::cli

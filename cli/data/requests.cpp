@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/data/requests.hpp"
+
+#include "cli/observe/traced_request.hpp"
+#include "messages/protocol/protocol.hpp"
+#include "toolkit/client/cluster_facts.hpp"
+
+namespace raftbus::cli {
+
+const OptionSpec kConsistency{
+    .name = "consistency",
+    .value = "LEVEL",
+    .help = "read consistency: linearizable (default), lease, or local (may be stale)",
+    .choices = "linearizable|lease|local"};
+const OptionSpec kAt{.name = "at",
+                     .value = "REVISION",
+                     .help = "read at this past revision; requires history to be enabled"};
+const OptionSpec kStart{
+    .name = "start", .value = "KEY", .help = "start of the key range (inclusive)"};
+const OptionSpec kEnd{.name = "end", .value = "KEY", .help = "end of the key range (exclusive)"};
+const OptionSpec kNoRetry{.name = "no-retry",
+                          .value = "",
+                          .help = "send the request once, without a session, and do not retry"};
+const OptionSpec kTrace{
+    .name = "trace", .value = "", .help = "show the request's path through the actors and nodes"};
+
+void add_view(Value::Map& request, const Options& options) {
+    if (const Setting* level = options.find("consistency"))
+        request.emplace_back("consistency", level->value);
+    if (const auto at = options.number("at")) request.emplace_back("at", *at);
+}
+
+Value write(Session& session, Value::Map request) {
+    const Effect effect = session.options.on("no-retry") ? Effect::writes : Effect::writes_once;
+    return succeeded(session.options.on("trace")
+                         ? traced_request(session, std::move(request), effect)
+                         : session.client->call(std::move(request), effect))
+        .body;
+}
+
+std::uint64_t ttl_from(const Setting& setting) {
+    const auto ttl = duration_of(setting, std::chrono::seconds(1));
+    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(ttl).count();
+    if (ms <= 0) refuse(setting.where, setting.value, "must be at least 1ms");
+    return static_cast<std::uint64_t>(ms);
+}
+
+std::uint64_t positive_from(std::string_view what, const std::string& word) {
+    const auto number = number_from(word);
+    if (!number || *number == 0) refuse(what, word, "is not a positive integer");
+    return *number;
+}
+
+KeyRange KeyRange::of_prefix(const std::string& prefix) {
+    return {prefix, client::end_of_prefix(prefix), true};
+}
+
+KeyRange KeyRange::from(const std::optional<std::string>& prefix, const Options& options) {
+    const bool ranged = options.given("start") || options.given("end");
+    if (prefix && ranged)
+        throw Failure(Exit::refused, "a prefix and --start or --end cannot be used together",
+                      "give either a prefix or a range");
+    if (!ranged) return of_prefix(prefix.value_or(""));
+    return {options.text("start"),
+            options.given("end") ? std::optional(options.text("end")) : std::nullopt};
+}
+
+void KeyRange::add_to(Value::Map& request, Client& client) const {
+    request.emplace_back(prefix ? "prefix" : "start", Blob{start});
+    if (prefix) return;
+    if (!end && !open_end) open_end = ClusterFacts::of(client).open_end();
+    request.push_back(end ? Value::Map::value_type("end", Blob{*end}) : *open_end);
+}
+
+const Value* ScanItems::item() {
+    constexpr std::uint64_t kPageItems = 10'000;
+    if (at_ < page_["items"].list().size()) return &page_["items"][at_];
+    if (!more_ || left_ == 0) return nullptr;
+    Value::Map request = fields_;
+    request.insert(request.begin(), {{"op", "SCAN"}, {"limit", std::min(left_, kPageItems)}});
+    range_.add_to(request, client_);
+    page_ = succeeded(client_.call(std::move(request), Effect::reads)).body;
+    at_ = 0;
+    const Value::List& items = page_["items"].list();
+    more_ = page_["more"].is_true() && !items.empty();
+    if (items.empty()) return nullptr;
+    left_ -= std::min<std::uint64_t>(left_, items.size());
+    const Value asked(fields_);
+    if (asked["at"].empty() && page_["at"].number() > 0) fields_.emplace_back("at", page_["at"]);
+    range_.prefix = false;
+    if (asked["reverse"].is_true())
+        range_.end = items.back()[0].text();
+    else
+        range_.start = std::string(items.back()[0].text()) + '\0';
+    return &items.front();
+}
+
+}  // namespace raftbus::cli

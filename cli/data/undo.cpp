@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: MPL-2.0
+// undo: reverts the changes of one revision.
+#include <fmt/format.h>
+
+#include <map>
+#include <span>
+
+#include "cli/data/differences.hpp"
+#include "cli/data/requests.hpp"
+#include "messages/protocol/protocol.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/progress.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+// Makes `change.key` hold `change.before` again.
+struct Revert {
+    KeyDifference change;
+    std::uint64_t ttl_ms = 0, lease = 0;  // that the old value had
+};
+
+// Finds what is left to do by the history of each key.
+class UndoPlan {
+public:
+    UndoPlan(Session& session, std::uint64_t revision)
+        : client_(*session.client), revision_(revision) {
+        if (revision == 1) return;
+        std::vector<KeyDifference> changes = differences(session, revision - 1, revision);
+        Progress progress(session.output);
+        for (std::size_t i = 0; i < changes.size(); ++i) {
+            add(std::move(changes[i]));
+            progress.count("checking", i + 1, changes.size(), "keys");
+        }
+    }
+
+    std::vector<Revert> reverts;
+    std::uint64_t reverted = 0;  // keys that an earlier undo has reverted
+
+private:
+    // The key's changes from the revision on, the oldest first. Later ones may be cut short: if
+    // there are more than two, the key cannot be reverted anyway.
+    Value::List events_of(const std::string& key) {
+        constexpr std::uint64_t kFew = 4;
+        const auto ask = [&](Value::Map fields) {
+            fields.insert(fields.begin(), {{"op", "HISTORY"}, {"key", Blob{key}}});
+            return succeeded(client_.call(std::move(fields), Effect::reads)).body;
+        };
+        Value::List events;
+        for (Value page = ask({{"limit", kFew}}); !page["events"].list().empty();) {
+            for (const Value& event : page["events"].list())
+                if (event["revision"].number() >= revision_) events.push_back(event);
+            const std::uint64_t oldest = page["events"].list().back()["revision"].number();
+            if (!page["more"].is_true() || oldest < revision_) break;
+            if (oldest == revision_) {  // the page may have ended within the revision
+                std::erase_if(events, [&](const Value& event) {
+                    return event["revision"].number() == revision_;
+                });
+                page = ask({{"at", revision_}, {"limit", std::uint64_t{client::kTxnPartsMax + 2}}});
+                for (const Value& event : page["events"].list())
+                    if (event["revision"].number() == revision_) events.push_back(event);
+                break;
+            }
+            page = ask({{"at", events.size() > 2 ? revision_ : oldest - 1}, {"limit", kFew}});
+        }
+        std::ranges::reverse(events);
+        return events;
+    }
+
+    // Keys expire at the revision of whichever entry brings the time, before its own changes.
+    void add(KeyDifference change) {
+        const Value::List events = events_of(change.key);
+        auto own = events.begin();
+        const auto later = std::ranges::find_if(
+            events, [&](const Value& event) { return event["revision"].number() > revision_; });
+        if (own != later && is_expiry(*own)) {
+            change.before = Value();
+            ++own;
+        }
+        if (own == later || (change.before.empty() && change.after.empty())) return;
+        if (later == events.end()) {
+            reverts.push_back(
+                {std::move(change), (*own)["prev_ttl_ms"].number(), (*own)["prev_lease"].number()});
+            if (!alive(reverts.back().lease)) reverts.back().lease = 0;
+            return;
+        }
+        const bool is_set = (*later)["event"].text() == "set";
+        const bool reverting = change.before.empty()
+                                   ? !is_set
+                                   : is_set && (*later)["value"].text() == change.before[1].text();
+        if (!reverting || !std::all_of(later + 1, events.end(), is_expiry))
+            throw Failure(
+                Exit::answered_no,
+                fmt::format("key {} was written again after revision {}: nothing was undone",
+                            in_quotes(change.key), revision_),
+                "see its changes with raftbus history, or leave it out with --prefix");
+        ++reverted;
+    }
+
+    static bool is_expiry(const Value& event) { return event["event"].text() == "expire"; }
+
+    bool alive(std::uint64_t lease) {
+        if (lease == 0) return false;
+        const auto [known, fresh] = alive_.try_emplace(lease);
+        if (fresh) {
+            const Reply reply = client_.call({{"op", "LEASES"}, {"lease", lease}}, Effect::reads);
+            known->second = !succeeded(reply).body["leases"].list().empty();
+        }
+        return known->second;
+    }
+
+    Client& client_;
+    const std::uint64_t revision_;
+    std::map<std::uint64_t, bool> alive_;  // by lease
+};
+
+// Returns a transaction of as many reverts as fit, and takes them off the front.
+Value::Map take_transaction(std::span<const Revert>& left) {
+    Value::List conditions, steps;
+    for (std::size_t bytes = 0; !left.empty() && steps.size() < client::kTxnPartsMax / 2;
+         left = left.subspan(1)) {
+        const auto& [one, ttl_ms, lease] = left.front();
+        bytes += 2 * one.key.size() + one.before[1].text().size();
+        if (bytes > kMessageBytesMax / 2 && !steps.empty()) break;
+        conditions.push_back(
+            Value::Map{{"key", Blob{one.key}}, {"revision", one.after[2].number()}});
+        Value::Map step{{"op", one.before.empty() ? "DELETE" : "SET"}, {"key", Blob{one.key}}};
+        if (!one.before.empty()) step.emplace_back("value", one.before[1]);
+        if (lease || ttl_ms) step.emplace_back(lease ? "lease" : "ttl_ms", lease ? lease : ttl_ms);
+        steps.push_back(std::move(step));
+    }
+    return {{"op", "TXN"}, {"if", std::move(conditions)}, {"then", std::move(steps)}};
+}
+
+// Returns the revision of the last transaction.
+std::uint64_t revert_all(Session& session, const UndoPlan& plan, std::uint64_t revision) {
+    std::uint64_t last = 0;
+    for (std::span<const Revert> left = plan.reverts; !left.empty();) {
+        const std::size_t all = plan.reverts.size() + plan.reverted;
+        const std::string so_far =
+            fmt::format("{} of {} keys are reverted", all - left.size(), all);
+        Value reply;
+        try {
+            reply = write(session, take_transaction(left));
+        } catch (const Failure& failure) {
+            throw Failure(
+                failure.exit, failure.what(),
+                fmt::format("{}; remove the cause, and repeat the command to continue", so_far));
+        }
+        if (!reply["succeeded"].is_true())
+            throw Failure(Exit::answered_no, "a key was written during the undo: " + so_far,
+                          fmt::format("raftbus diff {} shows what still differs", revision - 1));
+        last = reply["revision"].number();
+    }
+    return last;
+}
+
+// A key that expires usually belongs to a process, such as the holder of a lock.
+void warn_of_expiring_keys(const Output& output, const UndoPlan& plan) {
+    const auto expires = [](const Revert& revert) {
+        return !revert.change.before.empty() && (revert.ttl_ms > 0 || revert.lease > 0);
+    };
+    const auto first = std::ranges::find_if(plan.reverts, expires);
+    if (first == plan.reverts.end()) return;
+    const auto others = std::count_if(first + 1, plan.reverts.end(), expires);
+    output.note(fmt::format(
+        "warning: restored key {}{} with a TTL or lease. A restored lock stays held until its key "
+        "expires or is deleted, even if the holder has exited.",
+        in_quotes(first->change.key), others > 0 ? fmt::format(" and {} more", others) : ""));
+}
+
+Exit run_undo(Session& session) {
+    const std::uint64_t revision = positive_from("revision", session.options.words[0]);
+    const UndoPlan plan(session, revision);
+    if (plan.reverts.empty() && plan.reverted > 0)
+        throw Failure(Exit::answered_no,
+                      fmt::format("revision {} is already undone: each key was written again with "
+                                  "its earlier value, or has expired",
+                                  revision));
+    if (plan.reverts.empty())
+        throw Failure(
+            Exit::answered_no,
+            fmt::format("revision {} has not written or deleted any matching key", revision),
+            "raftbus history KEY lists the revisions of a key");
+    if (plan.reverted > 0)
+        session.output.note(fmt::format("{} keys are already reverted", plan.reverted));
+    if (session.options.on("dry-run")) {
+        std::vector<KeyDifference> changes;
+        for (const Revert& revert : plan.reverts) changes.push_back(revert.change);
+        print_differences(session.output, changes);
+        return Exit::done;
+    }
+    const std::uint64_t last = revert_all(session, plan, revision);
+    warn_of_expiring_keys(session.output, plan);
+    print_record(session.output,
+                 {{"ok", true}, {"revision", last}, {"undone", std::uint64_t{plan.reverts.size()}}},
+                 fmt::format("OK revision {} undone {}", last, plan.reverts.size()));
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb undo_verb() {
+    return {
+        .name = "undo",
+        .group = "Data",
+        .synopsis = "REVISION",
+        .summary = "revert the changes of one revision",
+        .details =
+            "Writes the earlier values in a new transaction, or in several if they exceed 512 "
+            "keys or 8 MiB. Each key is restored with its lease, if the lease is still alive, or "
+            "with its remaining time to live. Keys that expired at the revision are not restored. "
+            "If the command is interrupted, repeat it to continue. History must be enabled.\n"
+            "Exit code 1: one of the keys was written later, or there is nothing to undo.",
+        .options = {kOnlyPrefix,
+                    {.name = "dry-run",
+                     .value = "",
+                     .help = "show the changes that would be reverted, and write nothing"}},
+        .examples = {{{"raftbus undo 1044", "revert that write"},
+                      {"raftbus undo 1044 --dry-run", "show what the write changed"},
+                      {"raftbus undo 1044 --prefix user/", "restore part of a deleted range"}}},
+        .words_min = 1,
+        .words_max = 1,
+        .run = run_undo};
+}
+
+}  // namespace raftbus::cli

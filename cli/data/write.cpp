@@ -1,0 +1,295 @@
+// SPDX-License-Identifier: MPL-2.0
+// set, delete, increment, append, no-op: the writes.
+#include <fmt/format.h>
+
+#include <charconv>
+#include <iostream>
+
+#include "cli/data/requests.hpp"
+#include "cli/verb.hpp"
+#include "messages/protocol/needed_version.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/progress.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+const OptionSpec kIfRevision{
+    .name = "if-revision",
+    .value = "N",
+    .help = "write only if the key is at this revision; 0 means that the key must not exist"};
+const OptionSpec kIfValue{
+    .name = "if-value", .value = "VALUE", .help = "write only if the key has this value"};
+const OptionSpec kPrevious{
+    .name = "prev", .value = "", .help = "also print the key's previous value"};
+
+// "-" reads stdin, "@file" reads a file, and "@@text" is the value "@text".
+std::string value_from(const std::string& word) {
+    if (word == "-") return read_all(std::cin, kMessageBytesMax);
+    if (!word.starts_with('@')) return word;
+    if (word.starts_with("@@")) return word.substr(1);
+    return read_file(word.substr(1), "the value", kMessageBytesMax,
+                     "a value that begins with @ is a file name; use @@ for a literal @");
+}
+
+void add_conditions(Value::Map& request, const Options& options) {
+    const auto revision = options.number("if-revision");
+    if (revision && options.on("if-absent")) {
+        throw Failure(Exit::refused, "--if-revision and --if-absent cannot be used together",
+                      "--if-absent means --if-revision 0");
+    }
+    if (revision) request.emplace_back("if_revision", *revision);
+    if (options.on("if-absent")) request.emplace_back("if_revision", std::uint64_t(0));
+    if (const Setting* value = options.find("if-value")) {
+        request.emplace_back("if_value", Blob{value_from(value->value)});
+    }
+}
+
+// Prints the reply's fields: as text, the revision and `more`, then the previous value if there is
+// one.
+void print_written(const Session& session, const Value& reply, const std::string& more = {}) {
+    if (session.options.on("trace")) return;
+    Value::Map record = std::get<Value::Map>(reply.data);
+    std::erase_if(record, [](const auto& field) { return field.first == "id"; });
+    std::string line = fmt::format("OK revision {}{}", reply["revision"].number(), more);
+    if (const Value& previous = reply["previous"]; !previous.empty())
+        line += fmt::format("\nwas {} at revision {}", in_quotes(previous["value"].text()),
+                            previous["revision"].number());
+    print_record(session.output, record, line);
+}
+
+// For one key.
+Value::Map write_request(const char* op, const Options& options) {
+    Value::Map request{{"op", op}, {"key", Blob{options.words[0]}}};
+    add_conditions(request, options);
+    if (options.on("prev")) request.emplace_back("prev", true);
+    return request;
+}
+
+Exit run_set(Session& session) {
+    const Options& options = session.options;
+    if (options.on("keep-ttl") &&
+        (options.given("ttl") || options.given("lease") || options.on("sequence")))
+        throw Failure(Exit::refused, "--keep-ttl cannot be used with --ttl, --lease or --sequence",
+                      "--keep-ttl keeps the time to live or lease that an existing key has");
+    Value::Map request = write_request("SET", options);
+    request.emplace_back("value", Blob{value_from(options.words[1])});
+    if (const Setting* ttl = options.find("ttl")) request.emplace_back("ttl_ms", ttl_from(*ttl));
+    if (const auto lease = options.number("lease")) request.emplace_back("lease", *lease);
+    if (options.on("sequence")) request.emplace_back("sequence", true);
+    if (options.on("keep-ttl")) request.emplace_back("keep_ttl", true);
+    client::add_needed_version(request);
+    const Value reply = write(session, std::move(request));
+    print_written(session, reply,
+                  options.on("sequence") ? " key " + escaped(reply["key"].text()) : "");
+    return Exit::done;
+}
+
+// With --batch, each request deletes some of the keys, at a revision of its own.
+Exit delete_range(Session& session) {
+    const Options& options = session.options;
+    const KeyRange range = KeyRange::from(
+        options.given("prefix") ? std::optional(options.text("prefix")) : std::nullopt, options);
+    if (range.start.empty() && options.text("end").empty() && !options.on("all"))
+        throw Failure(Exit::refused, "this would delete every key", "add --all to confirm");
+    Value::Map request{{"op", "DELETE"}};
+    range.add_to(request, *session.client);
+    add_conditions(request, options);
+    if (options.on("prev")) request.emplace_back("prev", true);
+    std::uint64_t deleted = 0, all = 0;
+    if (const auto batch = options.number("batch")) {
+        Value::Map count{{"op", "COUNT"}};
+        range.add_to(count, *session.client);
+        all =
+            succeeded(session.client->call(std::move(count), Effect::reads)).body["count"].number();
+        request.emplace_back("limit", *batch);
+    }
+    Value reply;
+    for (Progress progress(session.output); reply.empty() || reply["more"].is_true();) {
+        reply = write(session, request);
+        deleted += reply["deleted"].number();
+        if (all > 0) progress.count("deleting", deleted, std::max(all, deleted), "keys");
+    }
+    print_written(session,
+                  Value::Map{{"ok", true}, {"revision", reply["revision"]}, {"deleted", deleted}},
+                  fmt::format(" deleted {}", deleted));
+    return deleted > 0 ? Exit::done : Exit::answered_no;
+}
+
+Exit run_delete(Session& session) {
+    const Options& options = session.options;
+    const bool ranged = options.given("prefix") || options.given("start") || options.given("end") ||
+                        options.on("all");
+    if (ranged != options.words.empty() || (!ranged && options.given("batch")))
+        throw Failure(Exit::refused, "delete needs either a KEY or a range of keys",
+                      "for example: raftbus delete colour, or raftbus delete --prefix user/");
+    if (ranged) return delete_range(session);
+    const Value reply = write(session, write_request("DELETE", options));
+    const bool found = reply["found"].is_true();
+    if (found || session.output.format == Format::json) print_written(session, reply);
+    if (found) return Exit::done;
+    session.output.note(fmt::format("key {} not found", in_quotes(options.words[0])));
+    return Exit::answered_no;
+}
+
+Exit run_increment(Session& session) {
+    const std::string word = session.options.words.size() > 1 ? session.options.words[1] : "1";
+    std::int64_t by = 0;
+    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), by);
+    if (error != std::errc() || end != word.data() + word.size())
+        refuse("increment by", word, "is not a 64-bit integer", "use a number such as 5 or -1");
+    Value::Map request = write_request("INCREMENT", session.options);
+    request.emplace_back("by", by);
+    const Value reply = write(session, std::move(request));
+    if (!session.options.on("trace"))
+        print_record(session.output,
+                     {{"ok", true}, {"revision", reply["revision"]}, {"value", reply["value"]}},
+                     reply["value"].text());
+    return Exit::done;
+}
+
+Exit run_append(Session& session) {
+    Value::Map request = write_request("APPEND", session.options);
+    request.emplace_back("value", Blob{value_from(session.options.words[1])});
+    const Value reply = write(session, std::move(request));
+    print_written(session, reply, fmt::format(" size {}", reply["size"].number()));
+    return Exit::done;
+}
+
+Exit run_no_op(Session& session) {
+    print_written(session, write(session, {{"op", "NO-OP"}}));
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb set_verb() {
+    return {
+        .name = "set",
+        .group = "Data",
+        .synopsis = "KEY VALUE",
+        .summary = "set the value of a key",
+        .details =
+            "VALUE is used literally, except that - reads the value from stdin and @FILE reads it "
+            "from a file (write @@ for a leading @). A write that receives no reply is retried "
+            "until the timeout. Retries use a session, so the write is applied at most once.\n"
+            "Exit codes: 1 a condition failed, 4 not executed (safe to retry), 5 timed out (the "
+            "write may or may not have been applied).",
+        .options = {kIfRevision,
+                    {.name = "if-absent",
+                     .value = "",
+                     .help = "write only if the key does not exist"},
+                    kIfValue,
+                    {.name = "ttl",
+                     .value = "TIME",
+                     .help = "delete the key after this time to live, for example 10s or 500ms"},
+                    {.name = "lease",
+                     .value = "ID",
+                     .help = "attach the key to this lease (see raftbus lease)"},
+                    {.name = "keep-ttl",
+                     .value = "",
+                     .help = "keep the key's time to live or lease, which set otherwise removes"},
+                    {.name = "sequence",
+                     .value = "",
+                     .help = "append the 16-digit revision to KEY, and print the resulting key"},
+                    kPrevious,
+                    kNoRetry,
+                    kTrace},
+        .examples = {{{"raftbus set colour red", "write one key"},
+                      {"raftbus set lock me --if-absent --ttl 10s",
+                       "create a key that expires in 10 seconds; exit with 1 if it exists"},
+                      {"raftbus set photo @cat.jpg --trace",
+                       "store a file's contents and show the request's path"}}},
+        .words_min = 2,
+        .words_max = 2,
+        .words = Words::keys,
+        .run = run_set};
+}
+
+Verb delete_verb() {
+    return {.name = "delete",
+            .group = "Data",
+            .synopsis = "[KEY]",
+            .summary = "delete a key or a range of keys",
+            .details =
+                "A range is deleted atomically at one revision, which blocks other requests until "
+                "the deletion is complete. With --batch, the range is deleted in several steps, "
+                "other requests run between the steps, and progress is shown.\n"
+                "Exit code 1: the key was not found, or a condition failed.",
+            .options = {kIfRevision,
+                        kIfValue,
+                        kPrevious,
+                        {.name = "prefix",
+                         .value = "PREFIX",
+                         .help = "delete all keys with this prefix instead of KEY"},
+                        kStart,
+                        kEnd,
+                        {.name = "all", .value = "", .help = "delete every key"},
+                        {.name = "batch",
+                         .value = "N",
+                         .help = "delete a range in batches of N keys, each at its own revision"},
+                        kNoRetry,
+                        kTrace},
+            .examples =
+                {{{"raftbus delete colour", "delete one key"},
+                  {"raftbus delete lock --if-value me", "delete a key only if it has this value"},
+                  {"raftbus delete --prefix cache/", "delete all keys with the prefix cache/"}}},
+            .words_max = 1,
+            .words = Words::keys,
+            .run = run_delete};
+}
+
+Verb increment_verb() {
+    return {.name = "increment",
+            .group = "Data",
+            .synopsis = "KEY [BY]",
+            .summary = "add to an integer value and print the result",
+            .details =
+                "The value must be a decimal 64-bit integer; a missing key counts as 0. BY "
+                "defaults to 1 and may be negative. The key keeps its time to live or lease.",
+            .options = {kIfRevision, kIfValue, kNoRetry, kTrace},
+            .examples = {{{"raftbus increment visits", "add 1"},
+                          {"raftbus increment stock -3", "subtract 3"},
+                          {"raftbus increment ticket -o json",
+                           "print the new value and its revision as JSON"}}},
+            .words_min = 1,
+            .words_max = 2,
+            .words = Words::keys,
+            .run = run_increment};
+}
+
+Verb append_verb() {
+    return {.name = "append",
+            .group = "Data",
+            .synopsis = "KEY VALUE",
+            .summary = "append bytes to a value",
+            .details =
+                "VALUE is interpreted as in raftbus set: - reads stdin and @FILE reads a file. A "
+                "missing key counts as empty. The key keeps its time to live or lease.",
+            .options = {kIfRevision, kIfValue, kNoRetry, kTrace},
+            .examples = {{{"raftbus append guests ,ada", "append to a list"},
+                          {"date | raftbus append visits -", "append a line from stdin"},
+                          {"raftbus append notes @more.txt --if-revision 1043",
+                           "append only if the key is still at this revision"}}},
+            .words_min = 2,
+            .words_max = 2,
+            .words = Words::keys,
+            .run = run_append};
+}
+
+Verb no_op_verb() {
+    return {.name = "no-op",
+            .group = "Data",
+            .synopsis = "",
+            .summary = "commit an empty log entry",
+            .details = "Checks that a quorum currently accepts writes, without changing any key.",
+            .options = {kNoRetry, kTrace},
+            .examples = {{{"raftbus no-op", "check that the cluster accepts writes"},
+                          {"raftbus no-op --trace", "show the path of a minimal write"},
+                          {"raftbus no-op -t 500ms",
+                           "exit with 0 only if the write commits within 500 ms"}}},
+            .run = run_no_op};
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MPL-2.0
+// help, cheat.
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <fstream>
+
+#include "cli/help/help.hpp"
+#include "cli/shell/aliases.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/suggest.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+const Verb& verb_named(const std::string& name) {
+    if (const Verb* verb = find_verb(name)) return *verb;
+    if (const std::string option = without_aliases({name}).front(); option != name)
+        throw Failure(Exit::refused, fmt::format("{} has no help page", name),
+                      fmt::format("raftbus {} means raftbus {}", name, option));
+    const std::string meant = nearest(name, verb_names());
+    throw Failure(Exit::refused, fmt::format("unknown command {}", in_quotes(name)),
+                  meant.empty() ? "run raftbus help to list the commands"
+                                : fmt::format("did you mean {}?", meant));
+}
+
+void write_manual_page(const std::string& folder, const std::string& name,
+                       const std::string& roff) {
+    const std::string path = folder + "/" + name + ".1";
+    errno = 0;
+    if (!(std::ofstream(path) << roff << std::flush))
+        throw Failure(Exit::refused, with_reason("cannot write " + in_quotes(path)),
+                      "--man needs an existing directory");
+}
+
+void write_manual(const std::string& folder, const std::vector<std::string>& words) {
+    if (words.empty()) write_manual_page(folder, "raftbus", manual_overview());
+    for (const std::string& name : words.empty() ? verb_names() : words) {
+        const Verb& verb = verb_named(name);
+        write_manual_page(folder, fmt::format("raftbus-{}", verb.name), manual_for(verb));
+    }
+}
+
+Exit run_help(Session& session) {
+    const auto& words = session.options.words;
+    if (session.options.given("man")) {
+        write_manual(session.options.text("man"), words);
+        return Exit::done;
+    }
+    session.output.out << (words.empty() ? overview() : help_for(verb_named(words[0])));
+    return Exit::done;
+}
+
+Exit run_cheat(Session& session) {
+    const auto& words = session.options.words;
+    if (!words.empty()) {
+        session.output.out << cheat_sheet(verb_named(words[0]));
+        return Exit::done;
+    }
+    bool first = true;
+    for (const Verb& verb : all_verbs()) {
+        session.output.out << (first ? "" : "\n") << cheat_sheet(verb);
+        first = false;
+    }
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb help_verb() {
+    return {.name = "help",
+            .group = "Help",
+            .synopsis = "[COMMAND]",
+            .summary = "list the commands, or describe one",
+            .details = "",
+            .options = {{.name = "man",
+                         .value = "DIR",
+                         .help = "write the help as man pages into this directory"}},
+            .examples = {{{"raftbus help", "list all commands"},
+                          {"raftbus help set", "describe one command"},
+                          {"raftbus set --help", "describe one command, using its --help option"}}},
+            .words_max = 1,
+            .words = Words::verbs,
+            .speaks_to_cluster = false,
+            .run = run_help};
+}
+
+Verb cheat_verb() {
+    return {.name = "cheat",
+            .group = "Help",
+            .synopsis = "[COMMAND]",
+            .summary = "show three examples of each command",
+            .details = "",
+            .options = {},
+            .examples = {{{"raftbus cheat", "show examples of all commands"},
+                          {"raftbus cheat trace", "show examples of one command"},
+                          {"raftbus cheat | less", "browse the examples in a pager"}}},
+            .words_max = 1,
+            .words = Words::verbs,
+            .speaks_to_cluster = false,
+            .run = run_cheat};
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MPL-2.0
+// backup: writes the state of a cluster to one file, and verifies such a file.
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "cli/maintenance/backup_fetch.hpp"
+#include "cli/maintenance/state_copy.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/progress.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+Value::Map record_of(const BackupHead& head) {
+    return {{"cluster", head.cluster},   {"node", head.node},
+            {"revision", head.revision}, {"term", head.term},
+            {"digest", head.digest},     {"time_us", head.time_us},
+            {"made_ms", head.made_ms},   {"size", head.size},
+            {"version", head.version},   {"at", head.at ? head.at : head.revision},
+            {"local", head.local}};
+}
+
+std::string line_of(const BackupHead& head) {
+    return fmt::format("cluster {} up to revision {}, {}, made {}", in_quotes(head.cluster),
+                       head.at ? head.at : head.revision, bytes_text(head.size),
+                       auth::date_text(WallTime(static_cast<std::int64_t>(head.made_ms * 1000))));
+}
+
+Exit verify(Session& session, const std::string& path) {
+    const StateCopy copy = StateCopy::unpacked(session, path);
+    if (copy.head().local) session.output.note("warning: " + local_warning(copy.head()));
+    Value::Map record = record_of(copy.head());
+    record.emplace_back("keys", copy.counts().keys);
+    record.emplace_back("sound", true);
+    print_record(session.output, record,
+                 fmt::format("sound: {}, {} keys", line_of(copy.head()), copy.counts().keys));
+    return Exit::done;
+}
+
+Exit run_backup(Session& session) {
+    const std::string& path = session.options.words[0];
+    if (session.options.on("verify")) return verify(session, path);
+    if (path == "-" && session.output.out_terminal)
+        throw Failure(Exit::refused, "a backup is binary, so it is not written to a terminal",
+                      "name a file, or redirect the output");
+    std::error_code error;
+    if (path != "-" && std::filesystem::exists(path, error) && !session.options.on("force"))
+        throw Failure(Exit::refused, path + " already exists",
+                      "name another file, or replace this one with --force");
+    BackupWriter writer(path, session.output.out);
+    BackupHead kept;
+    if (const auto at =
+            session.options.number("at"))  // only the state tells how far back it reaches
+        kept = StateCopy::fetched(session, *at, &writer).head();
+    else
+        fetch_backup(
+            session, [&](const BackupHead& head) { writer.begin(kept = head); },
+            [&](std::string_view bytes) { writer.add(bytes); });
+    writer.finish();
+    if (path == "-") {
+        session.output.note(line_of(kept));
+        return Exit::done;
+    }
+    Value::Map record = record_of(kept);
+    record.emplace_back("file", path);
+    print_record(session.output, record, fmt::format("{}: {}", path, line_of(kept)));
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb backup_verb() {
+    return {.name = "backup",
+            .group = "Maintenance",
+            .synopsis = "FILE",
+            .summary = "write the whole state, at one revision, to a file",
+            .details =
+                "The backup contains every write that was acknowledged before the command began, "
+                "with leases, quotas, settings and the history, if there is one. The cluster keeps "
+                "serving. Without a quorum, the command prints a warning and backs up the node "
+                "that has applied the most entries.\n"
+                "FILE appears once it is complete and on disk, and only you can read it; - means "
+                "stdout. --verify checks every byte, block and record of an existing backup.",
+            .options = {{.name = "verify",
+                         .value = "",
+                         .help = "check an existing FILE and write nothing"},
+                        {.name = "force", .value = "", .help = "replace FILE if it exists"},
+                        {.name = "at",
+                         .value = "REVISION",
+                         .help = "back up the keys as of this revision; needs a history"},
+                        kBackupConsistency,
+                        kTmpOption},
+            .examples = {{{"raftbus backup monday.rbb", "write a backup"},
+                          {"raftbus backup - | ssh safe 'cat > monday.rbb'",
+                           "store a backup on another machine"},
+                          {"raftbus backup --verify monday.rbb", "check that a backup is intact"}}},
+            .words_min = 1,
+            .words_max = 1,
+            .in_shell = false,
+            .run = run_backup};
+}
+
+}  // namespace raftbus::cli

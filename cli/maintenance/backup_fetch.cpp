@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/maintenance/backup_fetch.hpp"
+
+#include <fmt/format.h>
+
+#include "clients/cpp/core/endpoints.hpp"
+#include "messages/crc32c.hpp"
+#include "os/clock.hpp"
+#include "toolkit/progress.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+// A large state takes time to flush.
+constexpr std::chrono::microseconds kBeginPatience = std::chrono::seconds(60);
+
+// A node that has just answered a linearizable read has applied every acknowledged write. Nullopt:
+// there is no quorum, and the user accepts a local backup.
+std::optional<std::string> current_node(Session& session) {
+    const std::string level = session.options.text("consistency");
+    if (level == "local") return std::nullopt;
+    try {
+        return succeeded(session.client->call({{"op", "SCAN"}, {"start", ""}, {"end", ""}},
+                                              Effect::reads))
+            .endpoint;
+    } catch (const Failure& failure) {
+        if (!level.empty() || (failure.exit != Exit::not_executed && failure.exit != Exit::unknown))
+            throw;
+        session.output.note(fmt::format("no quorum has confirmed a read: {}", failure.what()));
+        return std::nullopt;
+    }
+}
+
+std::string furthest_node(Client& client) {
+    std::optional<Reply> best;
+    for (Answer& answer :
+         client.ask_each(client.endpoints(), {{"op", "STATUS"}}, client.timeout())) {
+        if (!answer.reply || !answer.reply->ok()) continue;
+        const Value& status = answer.reply->body;
+        if (!status["damaged"].text().empty() || !status["diverged"]["index"].empty()) continue;
+        if (!best || status["applied"].number() > best->body["applied"].number())
+            best = std::move(answer.reply);
+    }
+    return best ? best->endpoint
+                : succeeded(client.call({{"op", "STATUS"}}, Effect::reads)).endpoint;
+}
+
+// Without a quorum a node cannot confirm that a key is still valid, and would let the request wait.
+// This asks for a backup that does not exist, which the node refuses at once if it serves the key.
+void expect_key_served(Client& node) {
+    if (!node.key()) return;
+    const char* next =
+        "without a quorum, run the command on the node's host, with --endpoints "
+        "set to the socket of the node's --plain-client";
+    try {
+        const Reply reply = node.call(
+            {{"op", "BACKUP"}, {"backup", kIndexEnd - 1}, {"consistency", "local"}}, Effect::reads);
+        if (reply.error() != "BAD_REQUEST") succeeded(reply);
+    } catch (const Failure& failure) {
+        if (failure.exit != Exit::not_executed && failure.exit != Exit::unknown) throw;
+        throw Failure(failure.exit, failure.what(), next);
+    }
+}
+
+std::string_view checked_bytes(const Value& piece, std::uint64_t offset, std::uint64_t size) {
+    const std::string_view bytes = piece["bytes"].text();
+    if (crc32c(bytes) != piece["crc"].number())
+        throw Failure(Exit::refused, "a piece of the backup was damaged in transit", "try again");
+    if (piece["offset"].number() != offset || (bytes.empty() && offset < size))
+        throw Failure(Exit::refused,
+                      "the node sent a different piece of the backup than was requested",
+                      "use the same release here and on all nodes");
+    return bytes;
+}
+
+BackupHead head_of(const Value& piece, const Value& status, bool local) {
+    return {.cluster = std::string(status["cluster"].text()),
+            .node = status["node"].number(),
+            .revision = piece["revision"].number(),
+            .term = piece["term"].number(),
+            .digest = std::string(piece["digest"].text()),
+            .time_us = piece["time_us"].number(),
+            .made_ms = static_cast<std::uint64_t>(wall_now().value / 1'000),
+            .size = piece["size"].number(),
+            .version = std::string(status["version"].text()),
+            .local = local};
+}
+
+void warn_of_local(const Output& output, const BackupHead& head, const Value& status) {
+    output.note("warning: " + local_warning(head));
+    if (const std::uint64_t last = status["last"].number(); last > head.revision)
+        output.note(
+            fmt::format("the node's log continues to revision {}, but it cannot tell whether those "
+                        "entries were "
+                        "committed; raftbus recover keeps them",
+                        last));
+}
+
+}  // namespace
+
+const OptionSpec kBackupConsistency{
+    .name = "consistency",
+    .value = "LEVEL",
+    .help =
+        "linearizable: fail without a quorum; local: read one node's state, which may be stale "
+        "(default: linearizable, or local with a warning if there is no quorum)",
+    .choices = "linearizable|local"};
+
+void fetch_backup(Session& session, const std::function<void(const BackupHead&)>& begin,
+                  const std::function<void(std::string_view)>& add) {
+    Client& cluster = *session.client;
+    const std::optional<std::string> current = current_node(session);
+    const std::string endpoint = current ? *current : furthest_node(cluster);
+    Client node({endpoint}, cluster.timeout(), cluster.key());
+    const Value status = succeeded(node.call({{"op", "STATUS"}}, Effect::reads)).body;
+    if (!current) expect_key_served(node);
+    Value::Map request{{"op", "BACKUP"}};
+    if (!current) request.emplace_back("consistency", "local");
+    Client patient({endpoint}, std::max(cluster.timeout(), kBeginPatience), cluster.key());
+    Value piece = succeeded(patient.call(request, Effect::writes)).body;
+    request.emplace_back("backup", piece["backup"].number());
+    const BackupHead head = head_of(piece, status, !current);
+    if (head.local) warn_of_local(session.output, head, status);
+    begin(head);
+    Progress progress(session.output);
+    for (std::uint64_t at = 0;;) {
+        const std::string_view bytes = checked_bytes(piece, at, head.size);
+        add(bytes);
+        at += bytes.size();
+        progress.bytes("reading", at, head.size);
+        if (at >= head.size) return;
+        Value::Map more = request;
+        more.emplace_back("offset", at);
+        const Reply next = node.call(std::move(more), Effect::reads);
+        if (next.error() == "BAD_REQUEST")
+            throw Failure(Exit::not_executed,
+                          fmt::format("the node at {} no longer has the backup: it was restarted, "
+                                      "or the backup was not read for too long",
+                                      short_form(endpoint)),
+                          "try again");
+        piece = succeeded(next).body;
+    }
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: MPL-2.0
+// backup_fetch: reads the state of a running cluster, piece by piece.
+//
+// Owns: the choice of the node, also without a quorum, and the transfer. Must not know: what the
+// bytes are used for.
+#pragma once
+
+#include "cli/maintenance/backup_file.hpp"
+#include "cli/verb.hpp"
+
+namespace raftbus::cli {
+
+extern const OptionSpec kBackupConsistency;
+
+// Calls `begin` once, then `add` with the bytes. The state has every write that was acknowledged
+// before the call, unless the head is marked `local`; the user is warned then. Throws Failure.
+void fetch_backup(Session& session, const std::function<void(const BackupHead&)>& begin,
+                  const std::function<void(std::string_view)>& add);
+
+}  // namespace raftbus::cli

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/maintenance/backup_file.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "messages/crc32c.hpp"
+#include "messages/protocol/value_codec.hpp"
+#include "storage/disk/disk.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/input/file_kind.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view kMagic = "RBBACKUP";
+constexpr std::string_view kEndMagic = "RBBKEND.";
+constexpr std::size_t kHeadBytesMax = 64 << 10;
+constexpr std::size_t kPieceBytes = 1 << 20;
+
+std::string le32(std::uint32_t number) {
+    std::string bytes;
+    for (int i = 0; i < 4; ++i) bytes += static_cast<char>(number >> (8 * i));
+    return bytes;
+}
+std::uint32_t from_le32(std::string_view bytes) {
+    std::uint32_t number = 0;
+    for (std::size_t i = 4; i-- > 0;) number = number << 8 | static_cast<std::uint8_t>(bytes[i]);
+    return number;
+}
+
+std::string encode(const BackupHead& head) {
+    const std::string map = pack(Value::Map{{"cluster", head.cluster},
+                                            {"node", head.node},
+                                            {"revision", head.revision},
+                                            {"term", head.term},
+                                            {"digest", head.digest},
+                                            {"time_us", head.time_us},
+                                            {"made_ms", head.made_ms},
+                                            {"size", head.size},
+                                            {"version", head.version},
+                                            {"at", head.at},
+                                            {"local", head.local}});
+    std::string bytes(kMagic);
+    bytes += le32(head.at ? kBackupVersion : kBackupVersion - 1) +
+             le32(static_cast<std::uint32_t>(map.size())) + map;
+    return bytes + le32(crc32c(bytes));
+}
+
+// Reads a file piece by piece. Errors say what is wrong with it.
+class Reader {
+public:
+    explicit Reader(const std::string& path) : file_(Input::of_file(path)) {}
+
+    Result<BackupHead> head() {
+        if (!file_.peek(kMagic.size()).starts_with(kMagic))
+            refuse_file_kind(file_, "a backup", "name a file that raftbus backup has written");
+        std::string bytes = file_.take(kMagic.size() + 8);
+        if (bytes.size() < kMagic.size() + 8)
+            return wrong("it is cut short: its header is incomplete");
+        const std::uint32_t version = from_le32(std::string_view(bytes).substr(8));
+        const std::uint32_t length = from_le32(std::string_view(bytes).substr(12));
+        if (version == 0 || version > kBackupVersion)
+            return wrong(fmt::format("its format is version {}, and this program reads 1 to {}",
+                                     version, kBackupVersion));
+        if (length > kHeadBytesMax) return wrong("its header is damaged");
+        const std::string map = file_.take(length);
+        const std::string crc = file_.take(4);
+        if (map.size() < length || crc.size() < 4)
+            return wrong("it is cut short: its header is incomplete");
+        if (crc32c(bytes + map) != from_le32(crc)) return wrong("its header is damaged");
+        const auto value = unpack(map);
+        if (!value) return wrong("its header is damaged");
+        const auto text = [&](const char* name) { return std::string((*value)[name].text()); };
+        const auto number = [&](const char* name) { return (*value)[name].number(); };
+        head_ = {text("cluster"), number("node"),    number("revision"),         number("term"),
+                 text("digest"),  number("time_us"), number("made_ms"),          number("size"),
+                 text("version"), number("at"),      (*value)["local"].is_true()};
+        left_ = head_.size;
+        return head_;
+    }
+
+    // Empty at the end of the state.
+    Result<std::string> next() {
+        const std::size_t count = std::min<std::uint64_t>(left_, kPieceBytes);
+        std::string bytes = file_.take(count);
+        if (bytes.size() < count)
+            return wrong(fmt::format("it is cut short: {} bytes of the state are missing",
+                                     left_ - bytes.size()));
+        left_ -= count;
+        crc_ = crc32c(bytes, crc_);
+        return bytes;
+    }
+
+    Status end() {
+        const std::string bytes = file_.take(4 + kEndMagic.size() + 1);
+        if (bytes.size() < 4 + kEndMagic.size())
+            return wrong("it is cut short: its end is missing");
+        if (from_le32(bytes) != crc_) return wrong("it is damaged: the checksum differs");
+        if (std::string_view(bytes).substr(4, kEndMagic.size()) != kEndMagic ||
+            bytes.size() > 4 + kEndMagic.size())
+            return wrong("it has data after its end; were two files joined?");
+        return Done{};
+    }
+
+private:
+    Error wrong(const std::string& what) const { return Error{file_.name() + ": " + what}; }
+
+    Input file_;
+    BackupHead head_;
+    std::uint64_t left_ = 0;
+    std::uint32_t crc_ = 0;
+};
+
+}  // namespace
+
+std::string local_warning(const BackupHead& head) {
+    return fmt::format(
+        "this is the local state of node {}, read without a quorum: acknowledged "
+        "writes after revision {} are missing, if there are any",
+        head.node, head.revision);
+}
+
+// ---- writing
+
+BackupWriter::~BackupWriter() {
+    if (!begun_ || to_stdout()) return;
+    file_.close();
+    std::error_code ignored;
+    fs::remove(path_ + ".part", ignored);
+}
+
+void BackupWriter::begin(const BackupHead& head) {
+    if (!to_stdout()) {
+        ::unlink((path_ + ".part").c_str());  // another user may have a leftover open
+        file_ = private_file(path_ + ".part");
+    }
+    begun_ = true;
+    left_ = head.size;
+    write(encode(head));
+}
+
+void BackupWriter::add(std::string_view bytes) {
+    crc_ = crc32c(bytes, crc_);
+    left_ -= std::min<std::uint64_t>(left_, bytes.size());
+    write(bytes);
+}
+
+void BackupWriter::write(std::string_view bytes) {
+    std::ostream& to = to_stdout() ? out_ : file_;
+    if (!to.write(bytes.data(), static_cast<std::streamsize>(bytes.size())))
+        throw Failure(Exit::refused,
+                      with_reason("cannot write " + (to_stdout() ? "the output" : path_)));
+}
+
+void BackupWriter::finish() {
+    CHECK(left_ == 0, "a backup is complete before it is finished");
+    write(le32(crc_) + std::string(kEndMagic));
+    if (to_stdout()) {
+        out_.flush();
+        return;
+    }
+    const std::string part = path_ + ".part";
+    file_.close();
+    const int fd = ::open(part.c_str(), O_RDONLY | O_CLOEXEC);
+    const bool synced = file_ && fd >= 0 && ::fsync(fd) == 0;
+    if (fd >= 0) ::close(fd);
+    if (!synced) throw Failure(Exit::refused, with_reason("cannot write " + part));
+    move_directory(part, path_);
+    begun_ = false;
+    const fs::path parent = fs::absolute(path_).parent_path();
+    sync_directory(parent.string());
+}
+
+// ---- reading
+
+Result<BackupHead> unpack_backup(const std::string& path, DirectoryIntake& into,
+                                 const std::function<void(std::uint64_t, std::uint64_t)>& done) {
+    Reader reader(path);
+    const auto head = reader.head();
+    if (!head) return head;
+    std::uint64_t behind = 0;
+    for (;;) {
+        const auto piece = reader.next();
+        if (!piece) return piece.error();
+        if (piece->empty()) break;
+        if (!into.append(*piece))
+            return Error{"there is no free space in " + into.directory() +
+                         ": name another directory with --tmp"};
+        done(behind += piece->size(), head->size);
+    }
+    if (const Status whole = reader.end(); !whole) return whole.error();
+    if (const Status complete = into.finish(); !complete)
+        return Error{path + ": " + complete.error().message};
+    return head;
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: MPL-2.0
+// backup_file: a backup as a file (docs/reference/formats.md).
+//
+// Owns: the header, the checksums, and the rule that a file under its final name is complete. Must
+// not know: where the bytes come from, what the state's files contain.
+#pragma once
+
+#include <cstdint>
+#include <fstream>
+#include <functional>
+#include <ostream>
+#include <string>
+#include <string_view>
+
+#include "messages/result.hpp"
+#include "storage/kv/rocksdb/snapshot_files.hpp"
+
+namespace raftbus::cli {
+
+struct BackupHead {
+    std::string cluster;
+    std::uint64_t node = 0;      // whose state this is
+    std::uint64_t revision = 0;  // the newest in it
+    std::uint64_t term = 0;      // of that entry
+    std::string digest;          // of the state, hex
+    std::uint64_t time_us = 0;   // the cluster's clock at that entry
+    std::uint64_t made_ms = 0;   // when the backup was made: milliseconds since 1970
+    std::uint64_t size = 0;      // bytes of the state
+    std::string version;         // of the program that made it
+    std::uint64_t at = 0;        // it stands for this earlier revision; 0: for `revision`
+    bool local = false;          // no quorum has confirmed that the node was up to date
+};
+
+// What the user must know about a backup that is `local`.
+std::string local_warning(const BackupHead& head);
+
+// In version 1 the state has no attachments. Only a backup with `at` is of version 3.
+inline constexpr std::uint32_t kBackupVersion = 3;
+
+// Writes the private FILE.part, and renames it once it is complete and durable; "-" is stdout. The
+// destructor removes an unfinished part. Throws Failure.
+class BackupWriter {
+public:
+    // `out` is where "-" writes to.
+    BackupWriter(std::string path, std::ostream& out) : path_(std::move(path)), out_(out) {}
+    ~BackupWriter();
+    BackupWriter(const BackupWriter&) = delete;
+    BackupWriter& operator=(const BackupWriter&) = delete;
+
+    void begin(const BackupHead& head);
+    void add(std::string_view bytes);
+    void finish();
+
+private:
+    bool to_stdout() const { return path_ == "-"; }
+    void write(std::string_view bytes);
+
+    const std::string path_;
+    std::ostream& out_;
+    std::ofstream file_;
+    bool begun_ = false;
+    std::uint64_t left_ = 0;  // of the state
+    std::uint32_t crc_ = 0;
+};
+
+// Unpacks the state's files into an empty directory, and checks everything that can be checked
+// without opening the state. Calls `done` with the bytes unpacked so far and their total.
+// The path "-" means stdin. Throws Failure if the file cannot be read, or is of another kind.
+Result<BackupHead> unpack_backup(const std::string& path, DirectoryIntake& into,
+                                 const std::function<void(std::uint64_t, std::uint64_t)>& done);
+
+}  // namespace raftbus::cli

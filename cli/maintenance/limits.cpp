@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: MPL-2.0
+// quota, config: the limits that are changed while a cluster runs.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "cli/data/requests.hpp"
+#include "node/config/history.hpp"
+#include "toolkit/client/survey.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/progress.hpp"
+#include "toolkit/suggest.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+// ---- quota
+
+Exit list_quotas(Session& session) {
+    const Value reply = succeeded(session.client->call({{"op", "QUOTAS"}}, Effect::reads)).body;
+    const auto limit = [](const Value& most) { return most.number() ? most : Value(); };
+    Records records{{"prefix", "keys", "keys_max", "bytes", "bytes_max"}, {}};
+    for (const Value& quota : reply["quotas"].list())
+        records.rows.push_back({quota["prefix"], quota["keys"], limit(quota["keys_max"]),
+                                quota["bytes"], limit(quota["bytes_max"])});
+    print_list(session.output, records);
+    return Exit::done;
+}
+
+Exit run_quota(Session& session) {
+    const auto& words = session.options.words;
+    const std::uint64_t keys = session.options.number("keys").value_or(0),
+                        bytes = session.options.bytes("bytes").value_or(0);
+    const bool limits = keys || bytes;
+    if (!limits && words.size() == 2 && words[0] == "set")
+        for (const std::string name : {"keys", "bytes"})
+            if (const Setting* zero = session.options.find(name))
+                refuse(zero->where, zero->value, "means no limit, so the quota would limit nothing",
+                       "give a limit of at least 1, or use raftbus quota remove PREFIX");
+    if (!limits && (words.empty() || (words.size() == 1 && words[0] == "list")))
+        return list_quotas(session);
+    if (words.size() != 2 || words[0] != (limits ? "set" : "remove"))
+        throw Failure(
+            Exit::refused,
+            "quota expects list, set PREFIX with --keys or --bytes, or remove PREFIX",
+            "for example: raftbus quota set app/ --bytes 1GiB; the prefix '' means all keys");
+    const Value reply = write(
+        session,
+        {{"op", "QUOTA"}, {"prefix", Blob{words[1]}}, {"keys_max", keys}, {"bytes_max", bytes}});
+    std::string line = fmt::format("OK revision {}", reply["revision"].number());
+    if (limits)
+        line += fmt::format(", holds {} keys and {}", reply["keys"].number(),
+                            bytes_text(reply["bytes"].number()));
+    print_record(session.output,
+                 {{"ok", true},
+                  {"revision", reply["revision"]},
+                  {"keys", reply["keys"]},
+                  {"bytes", reply["bytes"]}},
+                 line);
+    return Exit::done;
+}
+
+// ---- config
+
+Value tuned_value(const Output& output, const Value& setting) {
+    const Tunable* tunable = find_tunable(setting["name"].text());
+    const std::uint64_t value = setting["value"].number();
+    if (output.format == Format::json || !tunable) return value;
+    if (value == 0) return "off";
+    if (tunable->unit == SettingUnit::bytes) return bytes_text(value);
+    if (tunable->unit == SettingUnit::count) return value;
+    return value % 1000 ? fmt::format("{}ms", value) : fmt::format("{}s", value / 1000);
+}
+
+// Nodes that agree on an option share its row.
+Exit list_settings(Session& session) {
+    Records records{{"option", "value", "source", "nodes"}, {}};
+    for (const NodeView& view : survey(*session.client, session.client->timeout())) {
+        if (!view.status) {
+            session.output.note(fmt::format("n{} does not respond: {}", view.node, view.reason));
+            continue;
+        }
+        for (const Value& setting : (*view.status)["settings"].list()) {
+            const std::uint64_t revision = setting["revision"].number();
+            const std::vector<Value> row{
+                setting["name"], tuned_value(session.output, setting),
+                revision ? fmt::format("set at revision {}", revision) : "node's option",
+                fmt::format("n{}", view.node)};
+            const auto same = std::ranges::find_if(records.rows, [&](const auto& other) {
+                return std::equal(row.begin(), row.end() - 1, other.begin());
+            });
+            if (same == records.rows.end())
+                records.rows.push_back(row);
+            else
+                same->back() = fmt::format("{} n{}", same->back().text(), view.node);
+        }
+    }
+    std::ranges::stable_sort(records.rows, {}, [](const auto& row) { return row[0].text(); });
+    print_list(session.output, records);
+    return Exit::done;
+}
+
+// The names of the cluster's settings that are not 0.
+std::set<std::string> nonzero_settings(Session& session) {
+    std::set<std::string> names;
+    for (const NodeView& view : survey(*session.client, session.client->timeout())) {
+        if (!view.status) continue;
+        for (const Value& setting : (*view.status)["settings"].list())
+            if (setting["revision"].number() > 0 && setting["value"].number() > 0)
+                names.emplace(setting["name"].text());
+    }
+    return names;
+}
+
+// The settings that the words name, each with its value; empty to unset it.
+Value::Map settings_from(Session& session, const std::string& name,
+                         const std::optional<std::string>& text) {
+    if (name == "history") {
+        std::vector<Ambiguity> ambiguities;
+        const HistoryLimits limits = history_from({text.value_or("off"), name}, ambiguities);
+        if (!ambiguities.empty())
+            throw Failure(Exit::refused, ambiguities.front().problem, ambiguities.front().next);
+        const auto set_to = [&](std::uint64_t value) { return text ? Value(value) : Value(); };
+        Value::Map all{{"history-time", set_to(limits.time_ms)},
+                       {"history-revisions", set_to(limits.revisions)},
+                       {"history-bytes", set_to(limits.bytes)}};
+        // The history must not be off in between: a limit is set first, and unset last.
+        const std::set<std::string> in_force =
+            text ? std::set<std::string>() : nonzero_settings(session);
+        std::stable_partition(all.begin(), all.end(), [&](const auto& one) {
+            return text ? one.second.number() > 0 : !in_force.contains(one.first);
+        });
+        return all;
+    }
+    const Tunable* tunable = find_tunable(name);
+    if (!tunable) {
+        std::vector<std::string> names{"history"};
+        for (const Tunable& one : kTunables) names.emplace_back(one.name);
+        const std::string meant = nearest(name, names);
+        throw Failure(Exit::refused,
+                      in_quotes(name) + " is not a setting that can be changed at run time",
+                      meant.empty() ? fmt::format("available settings: {}", fmt::join(names, ", "))
+                                    : fmt::format("Did you mean {}?", in_quotes(meant)));
+    }
+    if (!text) return {{name, Value()}};
+    const Setting given{*text, name};
+    if (tunable->least == 0 && switch_from(*text) == false) return {{name, std::uint64_t(0)}};
+    if (tunable->unit == SettingUnit::count) return {{name, count_of(given)}};
+    if (tunable->unit == SettingUnit::bytes) return {{name, bytes_of(given)}};
+    const auto time =
+        std::chrono::ceil<std::chrono::milliseconds>(duration_of(given, std::chrono::seconds(1)));
+    if (number_from(*text))
+        session.output.note(fmt::format("{} {} has no unit, so it counts as seconds", name, *text));
+    return {{name, static_cast<std::uint64_t>(time.count())}};
+}
+
+Exit run_config(Session& session) {
+    const auto& words = session.options.words;
+    if (words.empty() || (words.size() == 1 && words[0] == "list")) return list_settings(session);
+    const bool sets = words.size() == 3 && words[0] == "set";
+    if (!sets && (words.size() != 2 || words[0] != "unset"))
+        throw Failure(Exit::refused, "config expects list, set OPTION VALUE, or unset OPTION",
+                      "for example: raftbus config set history 1h");
+    Value reply;
+    for (const auto& [name, value] :
+         settings_from(session, words[1], sets ? std::optional(words[2]) : std::nullopt))
+        reply = write(session, {{"op", "CONFIG"}, {"name", name}, {"value", value}});
+    print_record(session.output, {{"ok", true}, {"revision", reply["revision"]}},
+                 fmt::format("OK revision {}", reply["revision"].number()));
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb quota_verb() {
+    return {
+        .name = "quota",
+        .group = "Maintenance",
+        .synopsis = "[list|set|remove] [PREFIX]",
+        .summary = "limit the number and size of keys under a prefix",
+        .details =
+            "The size counts both keys and values. A write that would exceed a quota fails with "
+            "QUOTA_EXCEEDED; a write that reduces usage is always allowed. Setting a new quota "
+            "counts the existing keys, which blocks other requests until the count is complete.",
+        .options = {{.name = "keys", .value = "N", .help = "set: maximum number of keys"},
+                    {.name = "bytes",
+                     .value = "SIZE",
+                     .help = "set: maximum total size of keys and values"}},
+        .examples = {{{"raftbus quota set app/ --keys 100000 --bytes 1GiB",
+                       "limit one application"},
+                      {"raftbus quota set '' --bytes 20GiB", "limit the whole store"},
+                      {"raftbus quota", "list quotas and their usage"}}},
+        .words_max = 2,
+        .run = run_quota};
+}
+
+Verb config_verb() {
+    return {.name = "config",
+            .group = "Maintenance",
+            .synopsis = "[list|set|unset] [OPTION [VALUE]]",
+            .summary = "show or change cluster-wide settings at run time",
+            .details =
+                "set overrides a node option on all nodes. The setting is replicated, so it "
+                "survives restarts and applies to nodes that join later. unset reverts each node "
+                "to its local value. list (the default) shows the options that can be changed, "
+                "their effective value on each node, and the source of that value.",
+            .examples = {{{"raftbus config", "show the effective settings"},
+                          {"raftbus config set history 1h", "keep one hour of history"},
+                          {"raftbus config unset value-bytes-max",
+                           "revert each node to its local value"}}},
+            .words_max = 3,
+            .run = run_config};
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: MPL-2.0
+// restore: writes the state of a backup into a cluster.
+#include <fmt/format.h>
+
+#include "cli/auth/actions.hpp"
+#include "cli/maintenance/restore_writer.hpp"
+#include "cli/maintenance/state_copy.hpp"
+#include "cli/migrate/revision_floor.hpp"
+#include "toolkit/client/cluster_facts.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+// Makes the cluster's revisions greater than any that a client of the old cluster can remember.
+// Sessions and watches end with an error that names the restore. An error: the cluster cannot do
+// so.
+Status begin_incarnation(Session& session, std::uint64_t above) {
+    ClusterFacts::settled(*session.client);
+    const Reply reply = moving::incarnate(*session.client, {{"above", above}});
+    if (moving::cannot_incarnate(reply)) return Error{std::string(reply.body["message"].text())};
+    session.output.note(
+        fmt::format("revisions continue from {}", succeeded(reply).body["revision"].number()));
+    return Done{};
+}
+
+constexpr const char* kStartAllNodes =
+    "raising the revisions needs all nodes to have been started with this release (see raftbus "
+    "status)";
+
+Exit begin_after_volumes(Session& session) {
+    if (!session.options.words.empty())
+        throw Failure(Exit::refused, "--volumes takes no FILE",
+                      "raftbus restore --volumes is for nodes that run on restored directories");
+    const std::uint64_t known = session.options.number("above").value_or(0);
+    keys::suspend_others(session);
+    if (const Status begun = begin_incarnation(session, moving::above_for_restore(0, 0, known));
+        !begun)
+        throw Failure(Exit::refused,
+                      fmt::format("{}: {}",
+                                  session.client->key()
+                                      ? "users were suspended, but the revisions were not raised"
+                                      : "nothing was changed",
+                                  begun.error().message),
+                      kStartAllNodes);
+    print_record(session.output, {{"restored", "volumes"}},
+                 "revisions were raised; earlier sessions and watches end with an error that names "
+                 "the restore");
+    return Exit::done;
+}
+
+// The data is complete without this step, so only --above makes it a condition of the restore.
+void raise_revisions_above(Session& session, const StateCopy& copy) {
+    const BackupHead& head = copy.head();
+    const std::optional<std::uint64_t> above = session.options.number("above");
+    const std::uint64_t known = std::max({head.revision, copy.revision(), above.value_or(0)});
+    const Status begun = begin_incarnation(
+        session, moving::above_for_restore(head.revision, head.made_ms * 1'000, known));
+    if (begun) return;
+    if (above)
+        throw Failure(Exit::refused, "no key was written: " + begun.error().message,
+                      kStartAllNodes);
+    session.output.note(
+        "warning: revisions and fencing tokens may be smaller than those of the old cluster: " +
+        begun.error().message);
+}
+
+void print_restored(const Output& output, const moving::Restored& restored,
+                    const moving::RestorePlan& plan, std::uint64_t revision) {
+    print_record(output,
+                 {{"written", restored.written},
+                  {"with_ttl", restored.timed},
+                  {"expired", restored.expired},
+                  {"keys", restored.present},
+                  {"at", revision},
+                  {"leases", std::uint64_t{plan.leases.size()}},
+                  {"quotas", std::uint64_t{plan.quotas.size()}},
+                  {"settings", std::uint64_t{plan.settings.size()}}},
+                 fmt::format("restored {} keys ({} with a time to live or a lease), {} leases, {} "
+                             "quotas and {} settings; the cluster holds {} keys",
+                             restored.written, restored.timed, plan.leases.size(),
+                             plan.quotas.size(), plan.settings.size(), restored.present));
+}
+
+Exit run_restore(Session& session) {
+    const Options& options = session.options;
+    if (options.on("volumes")) return begin_after_volumes(session);
+    if (options.words.empty())
+        throw Failure(Exit::refused, "FILE is missing",
+                      "pass a backup file, for example: raftbus restore monday.rbb");
+    const StateCopy copy = StateCopy::unpacked(session, options.words[0]);
+    const auto plan = moving::RestorePlan::checked(session, copy.view());
+    keys::revoke_as_in(copy.counts().keyring, session);
+    if (!options.on("keep-revisions")) raise_revisions_above(session, copy);
+    if (copy.revision() != copy.head().revision)
+        session.output.note(fmt::format("the keys are those of revision {}", copy.revision()));
+    for (const std::string& warning : copy.warnings()) session.output.note("warning: " + warning);
+    print_restored(session.output, moving::write_restore(session, copy.view(), plan), plan,
+                   copy.revision());
+    return Exit::done;
+}
+
+std::vector<OptionSpec> restore_options() {
+    return {
+        {.name = "force",
+         .value = "",
+         .help =
+             "restore into a cluster that holds keys, and overwrite those that are in the backup"},
+        {.name = "at",
+         .value = "REVISION",
+         .help = "restore the state of this revision: an earlier one needs a history in the "
+                 "backup, a later one needs --archive"},
+        {.name = "archive",
+         .value = "DIR",
+         .help =
+             "also apply the later changes in a node's archive, up to its end, --at or --until"},
+        {.name = "until",
+         .value = "MOMENT",
+         .help = "apply the archive up to this time, for example '2026-12-25 14:02:11'"},
+        {.name = "without",
+         .value = "PARTS",
+         .help = "leave out leases, quotas or settings (separated by commas); without leases, "
+                 "their keys get a time to live"},
+        {.name = "above",
+         .value = "REVISION",
+         .help =
+             "make new revisions greater than this one, such as the highest fencing token in use"},
+        moving::kKeepRevisions,
+        {.name = "volumes",
+         .value = "",
+         .help = "only raise the revisions, after all data directories were restored from copies"},
+        {.name = "window",
+         .value = "N",
+         .help = "number of writes in flight (default 256, at most 1024)"},
+        kTmpOption};
+}
+
+}  // namespace
+
+Verb restore_verb() {
+    return {
+        .name = "restore",
+        .group = "Maintenance",
+        .synopsis = "[FILE]",
+        .summary = "write the state of a backup into an empty cluster",
+        .details =
+            "Restores keys and leases with their remaining time, quotas and settings. Sessions and "
+            "credentials are not restored. Before the first write, the command checks the backup, "
+            "the archive and the cluster's limits, and fails if anything cannot be restored. Keys "
+            "get new revisions above all that the old cluster has used, so fencing tokens never "
+            "decrease. If a restore is interrupted, repeat it with --force. The FILE - means "
+            "stdin.\n"
+            "If all nodes run on data directories that were restored from copies of their volumes, "
+            "run raftbus restore --volumes once before clients connect. It raises the revisions, "
+            "and ends old sessions and watches.",
+        .options = restore_options(),
+        .examples =
+            {{{"raftbus restore monday.rbb -e 10.0.0.1:7238", "restore into a new cluster"},
+              {"raftbus restore --volumes", "continue after all volumes were restored"},
+              {"raftbus restore monday.rbb --archive /var/archive --until '2026-12-25 14:02:11'",
+               "restore the state just before a mistake"}}},
+        .words_min = 0,
+        .words_max = 1,
+        .in_shell = false,
+        .run = run_restore};
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/maintenance/restore_plan.hpp"
+
+#include <fmt/format.h>
+
+#include <set>
+
+#include "cli/auth/actions.hpp"
+#include "cli/data/requests.hpp"
+#include "messages/raft/versions.hpp"
+#include "storage/kv/metadata/command_limits.hpp"
+#include "toolkit/client/cluster_facts.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/interrupt.hpp"
+
+namespace raftbus::cli::moving {
+namespace {
+
+[[noreturn]] void refuse_restore(const std::string& why, const std::string& next) {
+    throw Failure(Exit::refused, why, "nothing was written; " + next);
+}
+
+class RestoreCheck {
+public:
+    RestoreCheck(Session& session, StateView& view)
+        : session_(session), client_(*session.client), view_(view) {}
+
+    RestorePlan run() {
+        choose_parts();
+        expect_empty();
+        const ClusterFacts facts = ClusterFacts::settled(client_);
+        expect_version(facts, kKnowsBounds, plan_.leases.size(), "leases");
+        expect_version(facts, kKnowsLeases, plan_.quotas.size(), "quotas");
+        expect_version(facts, kKnowsLeases, plan_.settings.size(), "settings");
+        check_settings();
+        check_sizes();
+        if (facts.version() >= kKnowsLeases) check_quotas();
+        find_owners();
+        return std::move(plan_);
+    }
+
+private:
+    void choose_parts() {
+        plan_.leases = view_.leases();
+        plan_.quotas = view_.quotas();
+        plan_.settings = view_.settings();
+        for (const std::string& part : split_list(session_.options.text("without"))) {
+            if (part == "leases")
+                plan_.with_leases = false;
+            else if (part == "quotas")
+                plan_.quotas.clear();
+            else if (part == "settings")
+                plan_.settings.clear();
+            else
+                refuse("--without", part, "is not leases, quotas or settings");
+        }
+        if (!plan_.with_leases) plan_.leases.clear();
+    }
+
+    void expect_empty() {
+        const Reply reply =
+            client_.call({{"op", "SCAN"}, {"prefix", ""}, {"keys_only", true}}, Effect::reads);
+        const Value& body = succeeded(reply).body;
+        const std::size_t keys = body["items"].list().size();
+        if (keys == 0 || session_.options.on("force")) return;
+        std::string text = fmt::format("{} key{}", keys, keys == 1 ? "" : "s");
+        if (body["more"].is_true()) {
+            const Reply status = client_.call({{"op", "STATUS"}}, Effect::reads);
+            text = fmt::format("about {} keys", succeeded(status).body["keys"].number());
+        }
+        throw Failure(
+            Exit::refused, fmt::format("the cluster already holds {}", text),
+            "restore into an empty cluster, or use --force to overwrite the keys that are "
+            "in the backup and keep all others");
+    }
+
+    static void expect_version(const ClusterFacts& facts, std::uint64_t needed, std::size_t count,
+                               std::string_view part) {
+        if (count == 0 || facts.version() >= needed) return;
+        refuse_restore(
+            fmt::format("the backup has {}, and restoring them needs cluster version {}, "
+                        "but the cluster has version {}",
+                        part, needed, facts.version()),
+            fmt::format("start all nodes with this release, or use --without {}", part));
+    }
+
+    void check_settings() const {
+        for (const auto& [name, value] : plan_.settings) {
+            const Tunable* tunable = find_tunable(name);
+            if (!tunable || value < tunable->least || value > tunable->most)
+                refuse_restore(
+                    fmt::format("the backup sets {} to {}, which this release does not allow",
+                                in_quotes(name), value),
+                    "use --without settings, and set the others with raftbus config");
+        }
+    }
+
+    void check_sizes() {
+        std::uint64_t key_bytes = 0, value_bytes = 0;
+        std::string longest_key, largest_value;  // keys
+        each_key(view_, "", [&](const StateView::Key& one) {
+            ++plan_.keys;
+            if (one.key.size() > key_bytes) longest_key = one.key;
+            if (one.value.size() > value_bytes) largest_value = one.key;
+            key_bytes = std::max<std::uint64_t>(key_bytes, one.key.size());
+            value_bytes = std::max<std::uint64_t>(value_bytes, one.value.size());
+        });
+        for (const auto& [prefix, limits] : plan_.quotas)
+            if (prefix.size() > key_bytes) key_bytes = (longest_key = prefix).size();
+        check_limit("key-bytes-max", 4 << 10, key_bytes, "the key ", longest_key);
+        check_limit("value-bytes-max", 1 << 20, value_bytes, "the value of ", largest_value);
+    }
+
+    // A limit that the backup sets may be lower than what was written before it was set.
+    void check_limit(const std::string& name, std::uint64_t usual, std::uint64_t needed,
+                     std::string_view what, const std::string& key) {
+        const std::uint64_t limit = ClusterFacts::lowest(client_, name).value_or(usual);
+        if (needed <= limit) return;
+        if (!plan_.settings.contains(name))
+            refuse_restore(
+                fmt::format("{}{} has {} bytes, but the cluster's {} is {}", what,
+                            in_quotes(key.substr(0, 64)), needed, name, limit),
+                fmt::format("raise the limit with: raftbus config set {} {}", name, needed));
+        plan_.limits_meanwhile[name] = needed;
+    }
+
+    void check_quotas() {
+        const Value reply = succeeded(client_.call({{"op", "QUOTAS"}}, Effect::reads)).body;
+        std::size_t quotas = plan_.quotas.size();
+        for (const Value& quota : reply["quotas"].list()) {
+            const std::string prefix(quota["prefix"].text());
+            if (plan_.quotas.contains(prefix)) {
+                plan_.replaced_quotas.push_back(prefix);
+                continue;
+            }
+            ++quotas;
+            check_quota(prefix, quota);
+        }
+        if (quotas > CommandLimits().quotas_max)
+            refuse_restore(
+                fmt::format("the backup and the cluster have {} quotas together, but the "
+                            "limit is {}",
+                            quotas, CommandLimits().quotas_max),
+                "remove some with raftbus quota remove, or use --without quotas");
+    }
+
+    // The keys are written in their order, so the usage on the way counts, and not only the last.
+    void check_quota(const std::string& prefix, const Value& quota) {
+        struct Usage {
+            std::uint64_t now;
+            std::uint64_t peak = 0;  // after a write that has increased it
+            void replace(std::uint64_t before, std::uint64_t after) {
+                now = now - std::min(now, before) + after;
+                if (after > before) peak = std::max(peak, now);
+            }
+        };
+        ScanItems present(client_, KeyRange::of_prefix(prefix), {});
+        Usage keys{quota["keys"].number()}, bytes{quota["bytes"].number()};
+        each_key(view_, prefix, [&](const StateView::Key& one) {
+            while (present.item() && (*present.item())[0].text() < one.key) present.next();
+            const bool there = present.item() && (*present.item())[0].text() == one.key;
+            keys.replace(there, 1);
+            bytes.replace(there ? one.key.size() + (*present.item())[1].text().size() : 0,
+                          one.key.size() + one.value.size());
+        });
+        for (const auto& [unit, total] :
+             {std::pair("keys", keys.peak), std::pair("bytes", bytes.peak)}) {
+            const std::uint64_t most = quota[std::string(unit) + "_max"].number();
+            if (most > 0 && total > most)
+                refuse_restore(
+                    fmt::format("the cluster's quota on {} allows {} {}, but the restore "
+                                "needs {}",
+                                in_quotes(prefix), most, unit, total),
+                    "raise or remove the quota with raftbus quota");
+        }
+    }
+
+    void find_owners() {
+        std::set<std::string> missing;
+        for (const StateView::Lease& lease : plan_.leases)
+            if (!lease.owner.empty()) missing.insert(lease.owner);
+        if (missing.empty() || !client_.key()) return;
+        const Value keyring = keys::ask_keyring(session_);
+        std::uint64_t place = 0;
+        for (const Value& holder : keyring["names"].list()) {
+            const std::string name(holder["name"].text());
+            plan_.owners[name] = ++place;
+            missing.erase(name);
+        }
+        if (missing.empty()) return;
+        session_.output.note(fmt::format(
+            "warning: the cluster does not know these owners of leases, so only admins can renew "
+            "their leases: {}",
+            fmt::join(missing, ", ")));
+    }
+
+    Session& session_;
+    Client& client_;
+    StateView& view_;
+    RestorePlan plan_;
+};
+
+}  // namespace
+
+RestorePlan RestorePlan::checked(Session& session, StateView& view) {
+    return RestoreCheck(session, view).run();
+}
+
+std::uint64_t each_key(StateView& view, std::string_view prefix,
+                       const std::function<void(const StateView::Key&)>& use) {
+    const auto expired = view.each(prefix, [&](const StateView::Key& key) {
+        throw_if_interrupted();
+        use(key);
+        return true;
+    });
+    if (!expired) throw Failure(Exit::refused, expired.error().message, "use another backup");
+    return *expired;
+}
+
+}  // namespace raftbus::cli::moving

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/maintenance/state_copy.hpp"
+
+#include <fmt/format.h>
+
+#include <ctime>
+#include <filesystem>
+
+#include "cli/maintenance/archive_faults.hpp"
+#include "cli/maintenance/backup_fetch.hpp"
+#include "toolkit/progress.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+std::string temporary_parent(const Options& options) {
+    namespace fs = std::filesystem;
+    std::error_code error;
+    const fs::path parent =
+        options.given("tmp") ? fs::path(options.text("tmp")) : fs::temp_directory_path(error);
+    if (error || !fs::is_directory(parent, error))
+        throw Failure(Exit::refused, "there is no directory " + parent.string(),
+                      "name a directory for temporary files with --tmp");
+    return parent;
+}
+
+// "2026-12-25 14:02:11.048", in local time or, with a Z, in UTC; the T of ISO 8601 may stand for
+// the blank.
+std::optional<WallTime> moment_from(const Options& options, std::string_view name) {
+    if (!options.given(name)) return std::nullopt;
+    const std::string text = options.text(name);
+    std::tm date{.tm_isdst = -1};
+    const char* end =
+        ::strptime(text.c_str(), text.find('T') != std::string::npos ? "%FT%T" : "%F %T", &date);
+    std::string_view rest = end ? end : "?";
+    const bool utc = rest.ends_with('Z');
+    rest.remove_suffix(utc);
+    const auto us =
+        rest.empty() ? 0 : number_from((std::string(rest.substr(1)) + "000000").substr(0, 6));
+    if (!us || (!rest.empty() && (!rest.starts_with('.') || rest.size() > 7)))
+        refuse(options.find(name)->where, text, "is not a date and time",
+               "write '2026-12-25 14:02:11' for local time, or 2026-12-25T14:02:11.048Z");
+    return WallTime((utc ? ::timegm(&date) : std::mktime(&date)) * 1'000'000 +
+                    static_cast<std::int64_t>(*us));
+}
+
+}  // namespace
+
+const OptionSpec kTmpOption{
+    .name = "tmp",
+    .value = "DIR",
+    .help = "directory for the unpacked state while the command runs (default TMPDIR, or /tmp)"};
+
+StateCopy::StateCopy(Session& session)
+    : scratch_(std::make_unique<ScratchDirectory>("raftbus", temporary_parent(session.options))),
+      files_(std::make_unique<DirectoryIntake>(scratch_->path + "/state")) {}
+
+StateCopy StateCopy::fetched(Session& session, std::uint64_t at, BackupWriter* also) {
+    StateCopy copy(session);
+    fetch_backup(
+        session,
+        [&](const BackupHead& head) {
+            copy.head_ = head;
+            copy.head_.at = at;
+            if (also) also->begin(copy.head_);
+        },
+        [&](std::string_view bytes) {
+            if (also) also->add(bytes);
+            if (!copy.files_->append(bytes))
+                throw Failure(Exit::refused,
+                              "there is no free space in " + copy.files_->directory(),
+                              "name another directory with --tmp");
+        });
+    if (const Status whole = copy.files_->finish(); !whole)
+        throw Failure(Exit::refused, whole.error().message, "try again");
+    copy.open(session, "the state that the node sent");
+    return copy;
+}
+
+StateCopy StateCopy::unpacked(Session& session, const std::string& path) {
+    StateCopy copy(session);
+    {
+        Progress progress(session.output);
+        const auto head = unpack_backup(path, *copy.files_, [&](auto done, auto all) {
+            progress.bytes("unpacking", done, all);
+        });
+        if (!head)
+            throw Failure(Exit::refused, head.error().message,
+                          "use another copy of the file, or another backup");
+        copy.head_ = *head;
+    }
+    if (copy.head_.local) copy.warnings_.push_back(local_warning(copy.head_));
+    copy.open(session, path);
+    return copy;
+}
+
+void StateCopy::open(Session& session, const std::string& what) {
+    const auto refuse = [&](const std::string& why) {
+        throw Failure(Exit::refused, fmt::format("{}: {}", what, why), "use another backup");
+    };
+    auto archive = KvArchive::open(files_->directory());
+    if (!archive) refuse(archive.error().message);
+    stored_ = std::move(*archive);
+    Progress progress(session.output);
+    const std::uint64_t all = stored_->bytes();
+    const auto damages =
+        stored_->verify([&](std::uint64_t done) { progress.bytes("checking", done, all); });
+    if (!damages.empty()) refuse(fmt::format("{}: {}", damages[0].file, damages[0].what));
+    const auto counts = stored_->count();
+    if (!counts) refuse(counts.error().message);
+    counts_ = *counts;
+    const KvProgress& progress_of = stored_->progress();
+    if (progress_of.applied.index.value != head_.revision ||
+        progress_of.applied.term.value != head_.term ||
+        fmt::format("{:016x}", progress_of.digest) != head_.digest)
+        refuse("its header does not match the state in it");
+    open_view(session.options);
+}
+
+void StateCopy::open_view(const Options& options) {
+    std::optional<std::uint64_t> at = options.number("at");
+    const auto until = moment_from(options, "until");
+    const bool archive = options.given("archive");
+    if (at && until)
+        throw Failure(Exit::refused, "--at and --until cannot be used together",
+                      "pass either a revision or a time");
+    if (until && !archive)
+        throw Failure(Exit::refused, "--until needs --archive",
+                      "only the archive of a node records when keys were changed");
+    if (until && *until < made())
+        throw Failure(Exit::refused, "the backup was made after that time", "use an older backup");
+    if (!at && head_.at && !archive) at = head_.at;
+    if (at > head_.revision && !archive)
+        throw Failure(
+            Exit::refused,
+            fmt::format("the backup ends with revision {}, before {}", head_.revision, *at),
+            "restore reaches later revisions with the --archive of a node");
+    open_view_at(std::min(at.value_or(head_.revision), head_.revision));
+    if (archive && (!at || *at > head_.revision)) apply_archive(options.text("archive"), at, until);
+}
+
+void StateCopy::open_view_at(std::uint64_t revision) {
+    const bool back = revision < head_.revision;
+    auto view =
+        StateView::open(*stored_, made(), back ? std::optional(LogIndex(revision)) : std::nullopt);
+    if (!view && !back) throw Failure(Exit::refused, view.error().message, "use another backup");
+    if (!view)
+        throw Failure(
+            Exit::refused,
+            fmt::format("the state of revision {} cannot go back to {}: {}", head_.revision,
+                        revision, view.error().message),
+            "restore an older backup with the --archive of a node; to keep a history from "
+            "now on, run: raftbus config set history 1h");
+    view_ = std::move(*view);
+    revision_ = revision;
+    if (!back) return;
+    warnings_.push_back(
+        fmt::format("the history records only keys: quotas and settings are those of revision {}",
+                    head_.revision));
+    if (view_->lost_leases())
+        warnings_.push_back(
+            "a history from before cluster version 9 does not record leases: a key that lost its "
+            "lease before that upgrade gets a time to live instead");
+}
+
+void StateCopy::apply_archive(const std::string& directory, std::optional<std::uint64_t> at,
+                              std::optional<WallTime> until) {
+    const KvProgress& progress = stored_->progress();
+    const auto configuration = decode_configuration(progress.configuration.body.view());
+    ArchiveSpan span{configuration ? configuration->incarnation.id : 0,
+                     progress.applied,
+                     progress.clock,
+                     made(),
+                     {},
+                     until};
+    if (at) span.up_to = LogIndex(*at);
+    const Result<ArchiveEnd> end = read_archive(directory, span, *view_);
+    std::string fault;
+    if (!end)
+        fault = end.error().message + archive_copy_fault(directory);
+    else if (!at && !until)
+        fault = unread_archive_file(directory, end->revision);
+    if (!fault.empty())
+        throw Failure(Exit::refused,
+                      fmt::format("the archive in {} cannot be used: {}", directory, fault),
+                      "nothing was written; use the archive of another node or another backup, or "
+                      "name the last revision that you want with --at");
+    revision_ = end->revision.value;
+    warnings_.clear();  // the archive continues a local backup as well as any other
+    if ((!at && !until) || end->by_stop)
+        warnings_.push_back(fmt::format(
+            "the archive ends with revision {} of {}; if the cluster continued without that node, "
+            "restore from the archive of another one",
+            revision_, auth::date_text(end->time)));
+    if (view_->approximate())
+        warnings_.push_back(
+            "an older release wrote part of this archive, and recorded only keys: its changes of "
+            "leases, quotas and settings are missing, and a key that it wrote with a lease gets a "
+            "time to live instead");
+}
+
+}  // namespace raftbus::cli

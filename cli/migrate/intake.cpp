@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/migrate/intake.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "messages/crc32c.hpp"
+#include "messages/protocol/protocol.hpp"
+#include "os/clock.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/interrupt.hpp"
+#include "toolkit/json.hpp"
+#include "toolkit/progress.hpp"
+
+namespace raftbus::cli::moving {
+namespace {
+
+constexpr std::size_t kExamplesMax = 3;
+
+struct SpoolHead {
+    std::uint64_t key_bytes, value_bytes, ttl_ms, expires_at_ms;
+};
+
+std::string spool_directory(const Options& options) {
+    const char* usual = std::getenv("TMPDIR");
+    return options.text("tmp", usual != nullptr && *usual != '\0' ? usual : "/tmp");
+}
+
+// Such a key may have been named by any revision up to now.
+bool looks_like_sequence_key(std::string_view key) {
+    return key.size() > client::kSequenceDigits &&
+           key.find_first_not_of("0123456789", key.size() - client::kSequenceDigits) ==
+               std::string_view::npos;
+}
+
+}  // namespace
+
+std::optional<std::uint64_t> ttl_now_ms(const Pair& pair) {
+    if (pair.expires_at_ms == 0) return pair.ttl_ms;
+    const auto now_ms = static_cast<std::uint64_t>(wall_now().value / 1000);
+    if (pair.expires_at_ms <= now_ms) return std::nullopt;
+    return std::min(pair.expires_at_ms - now_ms, kIndexEnd - 1);
+}
+
+Intake::Intake(const Options& options)
+    : prefix_(options.text("prefix")),
+      directory_(spool_directory(options)),
+      report_path_(options.text("report")),
+      key_bytes_max_(options.bytes("key-bytes-max").value_or(4 << 10)),
+      value_bytes_max_(options.bytes("value-bytes-max").value_or(1 << 20)) {
+    if (const auto ttl = options.duration("ephemeral-ttl", std::chrono::seconds(1)))
+        ephemeral_ttl_ms_ = static_cast<std::uint64_t>((ttl->count() + 999) / 1000);
+    std::string path = directory_ + "/raftbus-import-XXXXXX";
+    const int file = ::mkstemp(path.data());
+    if (file >= 0) spool_.reset(::fdopen(file, "w+b"));
+    if (!spool_) throw_no_room();
+    ::unlink(path.c_str());
+    if (!report_path_.empty()) report_ = private_file(report_path_);
+}
+
+std::string Intake::obstacle(const Pair& pair) const {
+    if (!pair.key.starts_with(prefix_)) return {};
+    if (pair.key.empty()) return "the key is empty";
+    if (pair.key.size() > key_bytes_max_)
+        return fmt::format("the key is longer than {} (--key-bytes-max)",
+                           bytes_text(key_bytes_max_));
+    if (pair.value.size() > value_bytes_max_)
+        return fmt::format("the value is longer than {} (--value-bytes-max)",
+                           bytes_text(value_bytes_max_));
+    return {};
+}
+
+void Intake::take(const Pair& pair) {
+    throw_if_interrupted("interrupted: nothing was written");
+    if (!pair.key.starts_with(prefix_)) return;
+    if (const std::string why = obstacle(pair); !why.empty())
+        return lose(pair.key, "left out: " + why);
+    // An expired key is kept all the same: the name of the input must not depend on the time.
+    if (!ttl_now_ms(pair)) lose(pair.key, "left out: the key has expired");
+    if (looks_like_sequence_key(pair.key)) note_revision(kIncarnationGap);
+    const SpoolHead head{pair.key.size(), pair.value.size(), pair.ttl_ms, pair.expires_at_ms};
+    put({reinterpret_cast<const char*>(&head), sizeof head});
+    put(pair.key);
+    put(pair.value);
+    ++keys_;
+    bytes_ += pair.key.size() + pair.value.size();
+}
+
+void Intake::take_ephemeral(Pair pair, std::string_view kind) {
+    if (ephemeral_ttl_ms_ == 0)
+        return lose(pair.key, fmt::format("left out: {} (--ephemeral-ttl keeps it)", kind));
+    if (obstacle(pair).empty()) lose(pair.key, fmt::format("given a time to live: {}", kind));
+    pair.ttl_ms = ephemeral_ttl_ms_;
+    take(pair);
+}
+
+void Intake::lose(std::string_view key, std::string_view reason) {
+    if (key.starts_with(prefix_)) lose_other(key, reason);
+}
+
+void Intake::lose_other(std::string_view name, std::string_view reason) {
+    throw_if_interrupted("interrupted: nothing was written");
+    auto loss = std::ranges::find(losses_, reason, &Loss::reason);
+    if (loss == losses_.end()) loss = losses_.insert(loss, Loss{std::string(reason)});
+    if (++loss->count <= kExamplesMax) loss->examples.emplace_back(name);
+    if (report_.is_open())
+        report_ << to_json(Value::Map{{"key", Blob{std::string(name)}}, {"reason", reason}})
+                << '\n';
+}
+
+void Intake::close() {
+    if (std::fflush(spool_.get()) != 0) throw_no_room();
+    std::rewind(spool_.get());
+    if (report_.is_open() && !report_.flush())
+        throw Failure(Exit::refused, with_reason("cannot write " + report_path_));
+}
+
+bool Intake::next(Pair& pair) {
+    if (read_back_ == keys_) return false;
+    const auto get = [&](void* into, std::size_t size) {
+        if (std::fread(into, 1, size, spool_.get()) != size)
+            throw Failure(Exit::refused, with_reason("cannot read a file in " + directory_),
+                          "repeat the command, with another directory as --tmp");
+    };
+    SpoolHead head{};
+    get(&head, sizeof head);
+    pair.key.resize(head.key_bytes);
+    pair.value.resize(head.value_bytes);
+    get(pair.key.data(), pair.key.size());
+    get(pair.value.data(), pair.value.size());
+    pair.ttl_ms = head.ttl_ms;
+    pair.expires_at_ms = head.expires_at_ms;
+    ++read_back_;
+    return true;
+}
+
+std::string Intake::name() const {
+    return fmt::format("{}-{}-{:08x}", keys_, bytes_, checksum_);
+}
+
+void Intake::put(std::string_view bytes) {
+    checksum_ = crc32c(bytes, checksum_);
+    if (std::fwrite(bytes.data(), 1, bytes.size(), spool_.get()) != bytes.size()) throw_no_room();
+}
+
+void Intake::throw_no_room() const {
+    throw Failure(Exit::refused, with_reason("cannot write a temporary file in " + directory_),
+                  "the keys are kept there until all are checked; name another directory with "
+                  "--tmp");
+}
+
+}  // namespace raftbus::cli::moving

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/migrate/revision_floor.hpp"
+
+#include <fmt/format.h>
+
+#include "messages/raft/membership.hpp"
+#include "messages/raft/versions.hpp"
+#include "os/clock.hpp"
+#include "toolkit/client/cluster_facts.hpp"
+#include "toolkit/interrupt.hpp"
+
+namespace raftbus::cli::moving {
+namespace {
+
+// How far the target is put ahead of a source whose revisions are above the floor of the clock.
+constexpr std::uint64_t kLeadOfMirror = 1 << 16, kLeadOfImport = 1 << 30;
+
+std::uint64_t floor_of_clock() {
+    return revision_by_clock(wall_now()).value + kIncarnationGap;
+}
+
+}  // namespace
+
+const OptionSpec kKeepRevisions{
+    .name = "keep-revisions",
+    .value = "",
+    .help =
+        "do not raise the cluster's revisions; fencing tokens may fall, and new sequence keys "
+        "may overwrite old ones"};
+
+// An older release added a gap with every restore, so its revisions may be several gaps ahead of
+// the clock. That lead is kept: the result then still grows with the time.
+std::uint64_t above_for_restore(std::uint64_t made_at, std::uint64_t made_us, std::uint64_t known) {
+    const std::uint64_t now = revision_by_clock(wall_now()).value;
+    if (now < kIncarnationGap) return known;  // the clock is not set
+    const std::uint64_t lead = made_at > made_us ? made_at - made_us : 0;
+    const std::uint64_t above =
+        std::max(now, revision_by_clock(WallTime(static_cast<std::int64_t>(made_us))).value) +
+        lead / kIncarnationGap * kIncarnationGap;
+    return known < above + kIncarnationGap ? above : known;
+}
+
+Reply incarnate(Client& cluster, Value::Map fields) {
+    constexpr int kAttemptsMax = 3;
+    fields.emplace(fields.begin(), "op", "INCARNATE");
+    for (int attempt = 1;; ++attempt) {
+        const bool doubtful = attempt > 1;
+        try {
+            Reply reply = cluster.call(fields, Effect::writes);
+            if (doubtful || exit_of(reply.body) == Exit::unknown) succeeded(reply);
+            return reply;
+        } catch (const Failure& failure) {
+            const bool unknown = failure.exit == Exit::unknown;
+            if (interrupt_pending() || (!unknown && !doubtful)) throw;
+            if (unknown && attempt < kAttemptsMax) continue;
+            throw Failure(
+                Exit::unknown,
+                fmt::format("whether the revisions were raised is unknown: {}", failure.what()),
+                "repeat the command; raising them twice does no harm");
+        }
+    }
+}
+
+bool cannot_incarnate(const Reply& reply) {
+    return reply.error() == "BAD_REQUEST" || reply.error() == "UNSUPPORTED";
+}
+
+// A source with small revisions was never restored or mirrored into, and stays below one gap.
+void RevisionFloor::keep_above(std::uint64_t source) {
+    raise(std::max(source, kIncarnationGap), source + kLeadOfMirror);
+}
+
+void RevisionFloor::keep_above_past(std::uint64_t source) {
+    const std::uint64_t wanted = source + kLeadOfImport;
+    raise(source < kIncarnationGap ? kIncarnationGap : std::max(wanted, floor_of_clock()), wanted);
+}
+
+// Unless the target is above `needed`, raises it above `wanted` and the floor of the clock.
+void RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted) {
+    if (warned_ || reached_ > needed) return;
+    const ClusterFacts facts = ClusterFacts::settled(target_);
+    reached(facts.revision());
+    if (reached_ > needed) return;
+    const std::uint64_t above = std::max(wanted, floor_of_clock());
+    std::string remedy = "upgrade all nodes of the target, and repeat the command";
+    // An older cluster can only begin another incarnation, which ends its sessions and watches.
+    const bool skips = facts.version() >= kKnowsBounds;
+    if (skips || (facts.version() >= 2 && target_is_empty())) {
+        const Reply reply = incarnate(
+            target_, {{"above", skips ? above : above - kIncarnationGap}, {"skip_only", skips}});
+        if (cannot_incarnate(reply))
+            remedy = fmt::format("they cannot be raised above {}: {}", above,
+                                 reply.body["message"].text());
+        else if (reply.error() == "UNAUTHORIZED")
+            remedy = "repeat the command once with an admin credential";
+        else
+            return reached(succeeded(reply).body["revision"].number() + 1);
+    }
+    warned_ = true;
+    warn_(fmt::format(
+        "warning: the revisions of the target may be lower than those of the source, so fencing "
+        "tokens may fall and new sequence keys may overwrite old ones; {}",
+        remedy));
+}
+
+bool RevisionFloor::target_is_empty() {
+    const Reply reply = target_.call(
+        {{"op", "SCAN"}, {"prefix", ""}, {"limit", 1}, {"keys_only", true}}, Effect::reads);
+    return reply.error() != "UNAUTHORIZED" && succeeded(reply).body["items"].list().empty();
+}
+
+}  // namespace raftbus::cli::moving

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: MPL-2.0
+// revision_floor: keeps the revisions of a cluster above those of the cluster that its keys come
+// from. Fencing tokens and the names of sequence keys are revisions, so they must never fall.
+//
+// Owns: how far revisions are raised. They continue from the time of day in microseconds plus
+// kIncarnationGap. Time passes faster than revisions are assigned, so that is above the revisions
+// of every earlier copy, known or not. Must not know: what is copied.
+#pragma once
+
+#include <functional>
+
+#include "toolkit/client/client.hpp"
+#include "toolkit/options.hpp"
+
+namespace raftbus::cli::moving {
+
+extern const OptionSpec kKeepRevisions;
+
+// The field `above` of the INCARNATE for a restore. The backup was made at `made_us`, at revision
+// `made_at`; `known` is the highest revision that is known to have been assigned.
+std::uint64_t above_for_restore(std::uint64_t made_at, std::uint64_t made_us, std::uint64_t known);
+
+// Sends INCARNATE with these fields, again if the outcome is unknown. Returns a refusal only if no
+// attempt can have been executed; otherwise throws Failure{unknown}.
+Reply incarnate(Client& cluster, Value::Map fields);
+// Whether the cluster's version, or the range of its revisions, makes that request impossible.
+bool cannot_incarnate(const Reply& reply);
+
+// Raises the revisions of a cluster without disturbing its clients. If the cluster or this client's
+// key does not allow that, the user is warned once. Members throw Failure.
+class RevisionFloor {
+public:
+    // `target` outlives it.
+    RevisionFloor(Client& target, std::function<void(std::string_view)> warn)
+        : target_(target), warn_(std::move(warn)) {}
+
+    // The source is at this revision now.
+    void keep_above(std::uint64_t source);
+    // The source was at this revision at some time, and may have continued since.
+    void keep_above_past(std::uint64_t source);
+    // The target has reached this revision.
+    void reached(std::uint64_t revision) { reached_ = std::max(reached_, revision); }
+
+private:
+    void raise(std::uint64_t needed, std::uint64_t wanted);
+    bool target_is_empty();
+
+    Client& target_;
+    const std::function<void(std::string_view)> warn_;
+    std::uint64_t reached_ = 0;
+    bool warned_ = false;
+};
+
+}  // namespace raftbus::cli::moving

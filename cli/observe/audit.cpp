@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: MPL-2.0
+// audit: who wrote what, and who changed keys and members.
+#include <spdlog/fmt/fmt.h>
+
+#include "cli/verb.hpp"
+#include "storage/audit/files.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/interrupt.hpp"
+#include "toolkit/json.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+AuditRead page_from_node(Client& client, const ReadAudit& query) {
+    const Reply reply = client.call({{"op", "AUDIT"},
+                                     {"from", query.from.value},
+                                     {"offset", query.offset.value_or(0)},
+                                     {"key", Blob{std::string(query.key.view())}},
+                                     {"by", Blob{std::string(query.by.view())}}},
+                                    Effect::reads);
+    const Value& body = succeeded(reply).body;
+    AuditRead page{.next = LogIndex(body["next"].number()),
+                   .applied = LogIndex(body["applied"].number()),
+                   .offset = body["offset"].number()};
+    for (const Value& one : body["records"].list())
+        page.records.push_back({LogIndex(one["revision"].number()),
+                                WallTime(static_cast<std::int64_t>(one["time_ms"].number()) * 1000),
+                                std::string(one["by"].text()), std::string(one["what"].text()),
+                                SharedBytes::copy(one["subject"].text())});
+    return page;
+}
+
+AuditRead page_from_files(const std::string& directory, const ReadAudit& query) {
+    auto page = read_audit_files(directory, query);
+    if (!page)
+        throw Failure(Exit::refused, page.error().message, "pass a node's --audit directory");
+    if (page->next == LogIndex(1) && page->offset == 0)
+        refuse("--audit", directory, "contains no audit files", "pass a node's --audit directory");
+    page->applied =
+        page->next == query.from && page->offset == 0 ? LogIndex() : LogIndex(kIndexEnd);
+    return std::move(*page);
+}
+
+void print_audit(const Output& output, const AuditRecord& record) {
+    if (output.format == Format::json)
+        output.out << to_json(Value::Map{{"revision", record.revision.value},
+                                         {"time_ms", record.time.value / 1000},
+                                         {"by", record.by},
+                                         {"what", record.what},
+                                         {"subject", Blob{std::string(record.subject.view())}}});
+    else
+        output.out << fmt::format("{:>8}  {:<23}  {:<12}  {:<7}  {}", record.revision.value,
+                                  record.time ? auth::date_text(record.time) : "-",
+                                  record.by.empty() ? "-" : escaped(record.by),
+                                  escaped(record.what), escaped(record.subject.view()));
+    output.out << '\n';
+}
+
+// Ends where the audit ended when the command began.
+Exit run_audit(Session& session) {
+    const Options& options = session.options;
+    ReadAudit query{
+        .from = LogIndex(std::max<std::uint64_t>(options.number("since").value_or(1), 1)),
+        .key = SharedBytes::own(options.words.empty() ? "" : options.words[0]),
+        .by = SharedBytes::own(options.text("by")),
+        .offset = 0};
+    bool found = false;
+    for (LogIndex end(kIndexEnd); query.from <= end && session.output.out;) {
+        const AuditRead page = options.given("audit")
+                                   ? page_from_files(options.text("audit"), query)
+                                   : page_from_node(*session.client, query);
+        for (const AuditRecord& record : page.records) print_audit(session.output, record);
+        found = found || !page.records.empty();
+        query.from = page.next;
+        query.offset = page.offset;
+        end = std::min(end, page.applied);
+        throw_if_interrupted();
+    }
+    if (!found) session.output.note("no audit records match");
+    return found ? Exit::done : Exit::answered_no;
+}
+
+}  // namespace
+
+Verb audit_verb() {
+    return {.name = "audit",
+            .group = "Inspection",
+            .synopsis = "[KEY]",
+            .summary = "show the audit log: who changed which key, user or member",
+            .details =
+                "Prints one line per applied change, oldest first: revision, time, user, operation "
+                "and key. Writes have a time and a user only in a secured cluster. Values are "
+                "never shown. The node reads its Raft log and, if it runs with "
+                "--audit, its audit files, which reach further back. A `gap` line marks revisions "
+                "for which the node has no records; another node may have them.",
+            .options = {{"by", "NAME", "show only changes made by this user"},
+                        {"since", "REVISION", "first revision to show (default: the oldest)"},
+                        {"audit", "DIR",
+                         "read a node's audit directory instead of querying the cluster"}},
+            .examples = {{{"raftbus audit config/limit", "show who changed this key"},
+                          {"raftbus audit --by shop --since 5000 -o json",
+                           "print one user's changes as JSON lines"},
+                          {"raftbus audit --audit /var/log/raftbus",
+                           "read the audit files while the cluster is down"}}},
+            .words_max = 1,
+            .words = Words::keys,
+            .offline = [](const Options& options) { return options.given("audit"); },
+            .run = run_audit};
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/observe/checkpoint.hpp"
+
+#include <filesystem>
+
+#include "storage/disk/posix_disk.hpp"
+#include "storage/inspection.hpp"
+#include "storage/kv/rocksdb/rocksdb_state.hpp"
+#include "storage/startup.hpp"
+#include "toolkit/failure.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+Failure unusable(const std::string& why) {
+    return {Exit::refused, "cannot use a copy of the data directory: " + why,
+            "if the node is running, its files may have changed during the copy, so try again; "
+            "TMPDIR needs enough free space for the copy"};
+}
+
+}  // namespace
+
+Checkpoint::Checkpoint(const std::string& directory) try {
+    copy(directory, scratch_.path);
+    if (const Status opened = open(); !opened) throw unusable(opened.error().message);
+} catch (const DiskFailed& failed) {
+    throw unusable(failed.what());
+}
+
+bool Checkpoint::is_in(const std::string& directory) {
+    std::error_code unreadable;
+    return std::filesystem::is_directory(state_path(directory), unreadable);
+}
+
+// The state comes first, so that the log reaches at least as far. Links would not do: a node writes
+// over the files that it has dropped.
+void Checkpoint::copy(const std::string& directory, const std::string& to) try {
+    namespace fs = std::filesystem;
+    if (!is_in(directory))
+        throw Failure(Exit::refused, directory + " is not the data directory of a node",
+                      "pass a data directory with --data");
+    fs::copy(state_path(directory), state_path(to));
+    std::vector<fs::path> files(fs::directory_iterator(directory), {});
+    std::ranges::sort(files);
+    for (const fs::path& file : files) {
+        const std::string name = file.filename();
+        if (name == "identity" || name.starts_with("seg-") || name.starts_with("val-"))
+            fs::copy_file(file, fs::path(to) / name);
+    }
+} catch (const std::filesystem::filesystem_error& failed) {
+    throw unusable(failed.path1().string() + ": " + failed.code().message());
+}
+
+Status Checkpoint::open() {
+    auto disk = open_posix_disk(scratch_.path, {.direct_appends = false});
+    if (!disk) return disk.error();
+    disk_ = std::move(*disk);
+    const auto identity = load_identity(*disk_);
+    if (!identity) return identity.error();
+    if (!*identity) return Error{"it has no identity file"};
+    LogOptions of_log;
+    KvRocksdbOptions of_state;
+    of_log.values = of_state.values =
+        std::make_shared<ValueFiles>(open_posix_value_disk(scratch_.path, disk_.get()),
+                                     of_log.segment_bytes, of_state.layers.values.threshold);
+    auto log = open_log(*disk_, **identity, of_log);
+    if (!log) return log.error();
+    log_ = std::move(*log);
+    auto state = KvRocksdb::open(state_path(scratch_.path), of_state);
+    if (!state) return state.error();
+    state_ = std::move(*state);
+    if (!state_->damage().empty()) return Error{state_->damage()};
+    return bring_together(*log_, *state_);
+}
+
+}  // namespace raftbus::cli

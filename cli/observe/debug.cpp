@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: MPL-2.0
+// debug: all that a bug report needs, in one file; and a summary of such a file.
+#include <fcntl.h>
+#include <fmt/chrono.h>
+
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <thread>
+
+#include "cli/verb.hpp"
+#include "observe/health/diagnosis.hpp"
+#include "storage/disk/posix_calls.hpp"
+#include "toolkit/child.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/json.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+const std::string kBundleFolder = "raftbus-debug";
+
+class Bundle {
+public:
+    explicit Bundle(Session& session)
+        : session_(session), client_(*session.client), top_(scratch_.path + "/" + kBundleFolder) {
+        survey(client_, std::chrono::seconds(1));  // throws what the user needs to hear
+        std::filesystem::create_directory(top_);
+        add_recorders();  // first, since they are being overwritten
+        Looker looker(client_);
+        looker.look(client_.timeout());
+        std::this_thread::sleep_for(std::chrono::milliseconds(1'500));  // some faults have to last
+        const Looks& looks = looker.look(client_.timeout());
+        Value::List nodes;
+        for (const NodeLook& node : looks.back().nodes) nodes.push_back(add_node(node));
+        summary = Value::Map{
+            {"made", fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(std::time(nullptr)))},
+            {"release", RAFTBUS_VERSION},
+            {"diagnosis", diagnose(looks).record()},
+            {"nodes", nodes},
+            {"missing", missing_}};
+        add("summary.json", to_json(summary));
+    }
+
+    void save_as(const std::string& path) const {
+        output_of({"tar", "--force-local", "--owner=0", "--group=0", "-czf",
+                   std::filesystem::absolute(path), "-C", scratch_.path, kBundleFolder});
+    }
+
+    Value summary;
+
+private:
+    void add(const std::string& name, std::string_view content) const {
+        std::ofstream file(top_ / name);
+        if (!(file << content << std::flush))
+            throw Failure(Exit::refused, with_reason("cannot write to " + scratch_.path),
+                          "set TMPDIR to a directory with free space");
+    }
+
+    void add_recorders() try {
+        const Options options = parse_arguments(
+            trace_verb().options, {"last", "60m", "--heartbeats", "-w", top_ / "recorders.rbt"});
+        std::ostringstream notes;  // the file has them, too
+        Output quiet{notes, notes};
+        Session tracing{options, quiet, &client_, session_.runner};
+        trace_verb().run(tracing);
+    } catch (const Failure& failure) {
+        if (failure.exit != Exit::unreachable) throw;
+        missing_.emplace_back(std::string("recorders.rbt: ") + failure.what());
+    }
+
+    Value add_node(const NodeLook& node) {
+        Value::Map record{{"node", node.node}};
+        for (const char* field : {"role", "term", "commit", "applied", "version", "uptime_ms"})
+            record.emplace_back(field, node[field]);
+        if (!node.status) {
+            missing_.emplace_back(
+                fmt::format("{}: {}; attach its server log manually", node.name(), node.reason));
+            return record;
+        }
+        add(node.name() + "-status.json", to_json(*node.status));
+        add_answer(node.name() + "-metrics.txt", {node.vitals.value["metrics"], node.vitals.error});
+        for (const std::string_view ask : {"options", "log", "machine"}) {
+            const NodeAnswer answer =
+                ask_nodes(client_, {node}, {{"ask", ask}}, client_.timeout())[node.node];
+            add_answer(fmt::format("{}-{}.txt", node.name(), ask), answer);
+            if (ask == "log") record.emplace_back("warnings", last_warnings(answer.value.text()));
+        }
+        return record;
+    }
+
+    void add_answer(const std::string& name, const NodeAnswer& answer) {
+        if (answer.error.empty()) return add(name, answer.value.text());
+        missing_.emplace_back(name + ": " + answer.error);
+    }
+
+    static Value last_warnings(std::string_view log) {
+        Value::List lines;
+        for (const std::string& line : split(log, '\n')) {
+            if (line.find("Z level=warning") != std::string::npos ||
+                line.find("Z level=error") != std::string::npos)
+                lines.emplace_back(line);
+            if (lines.size() > 3) lines.erase(lines.begin());
+        }
+        return lines;
+    }
+
+    Session& session_;
+    Client& client_;
+    const ScratchDirectory scratch_{kBundleFolder};
+    const std::filesystem::path top_;
+    Value::List missing_;
+};
+
+Value make_bundle(Session& session, const std::string& path) {
+    if (!posix::Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)))
+        throw Failure(Exit::refused, with_reason("cannot write " + path),
+                      "choose a file that does not exist yet");
+    try {
+        const Bundle bundle(session);
+        bundle.save_as(path);
+        session.output.note(
+            "wrote " + path +
+            ": it contains no values or secrets, but does contain addresses, paths and names");
+        return bundle.summary;
+    } catch (...) {
+        std::remove(path.c_str());
+        throw;
+    }
+}
+
+Value read_bundle(const std::string& path) try {
+    const Result<Value> summary =
+        from_json(output_of({"tar", "--force-local", "--warning=none", "-xzOf", path,
+                             kBundleFolder + "/summary.json"}));
+    if (!summary) throw Failure(Exit::refused, summary.error().message);
+    return *summary;
+} catch (const Failure& failure) {
+    throw Failure(Exit::refused,
+                  fmt::format("cannot read {} as a bundle: {}", path, failure.what()),
+                  "create a bundle with raftbus debug bundle FILE");
+}
+
+void print_bundle(const Output& output, const Value& summary) {
+    if (output.format == Format::json) return print_json(output, summary);
+    output.out << fmt::format("As of {}\n{}\n", cell_text(summary["made"]),
+                              diagnosis_text(summary["diagnosis"]));
+    Records records{{"node", "role", "term", "commit", "applied", "version", "uptime_ms"}, {}};
+    for (const Value& node : summary["nodes"].list()) {
+        std::vector<Value>& row = records.rows.emplace_back();
+        for (const std::string& column : records.columns) row.push_back(node[column]);
+    }
+    print_list(output, records);
+    for (const Value& node : summary["nodes"].list())
+        for (const Value& line : node["warnings"].list())
+            output.out << fmt::format("n{}: {}\n", node["node"].number(), escaped(line.text()));
+    for (const Value& missing : summary["missing"].list())
+        output.out << "missing: " << escaped(missing.text()) << '\n';
+}
+
+Exit run_debug(Session& session) {
+    const std::vector<std::string>& words = session.options.words;
+    if (words[0] != "bundle" && words[0] != "read")
+        refuse("debug", words[0], "is not a subcommand", "use bundle or read");
+    print_bundle(session.output,
+                 words[0] == "read" ? read_bundle(words[1]) : make_bundle(session, words[1]));
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb debug_verb() {
+    return {
+        .name = "debug",
+        .group = "Inspection",
+        .synopsis = "bundle|read FILE",
+        .summary = "create or read a debug bundle for a bug report",
+        .details =
+            "bundle writes a .tar.gz file with each node's status, options, metrics, last 1000 "
+            "server log lines, recorded events and system information. Everything except the "
+            "status requires the node to run with --trace. The bundle lists anything that could "
+            "not be collected. read prints a summary of a bundle.",
+        .options = {},
+        .examples =
+            {{{"raftbus debug bundle report.tar.gz", "collect a bundle right after a problem"},
+              {"raftbus debug read report.tar.gz", "show the diagnosis and the latest warnings"},
+              {"raftbus debug read report.tar.gz -o json", "print the summary as JSON"}}},
+        .words_min = 2,
+        .words_max = 2,
+        .offline = [](const Options& options) { return options.words[0] != "bundle"; },
+        .run = run_debug};
+}
+
+}  // namespace raftbus::cli

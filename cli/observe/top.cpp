@@ -1,0 +1,290 @@
+// SPDX-License-Identifier: MPL-2.0
+// top: how the cluster is, and what its nodes and actors do, again and again.
+#include <fmt/format.h>
+
+#include <cmath>
+#include <thread>
+
+#include "cli/observe/recordings.hpp"
+#include "cli/runner.hpp"
+#include "cli/verb.hpp"
+#include "messages/text.hpp"
+#include "observe/health/diagnosis.hpp"
+#include "observe/health/lag.hpp"
+#include "observe/why/evidence.hpp"
+#include "os/clock.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/interrupt.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct TopTables {
+    const PeerLags& lags;
+    Records nodes{{"node", "role", "term", "lag", "requests", "p99_us", "in_flight", "sync_us",
+                   "cpu", "disk_ms"},
+                  {}};
+    Records actors{{"node", "actor", "messages", "busy", "p50_us", "p99_us", "queued", "wait_us"},
+                   {}};
+    Records peers{{"leader", "peer", "lag", "credit_bytes"}, {}};
+    Records clients{{"node", "client", "in_flight"}, {}};
+    Records slowest{{"node", "request", "took_ms", "ago_s", "what"}, {}};
+
+    Value lag_of(const NodeLook& peer, const Look& now) const {
+        const auto lag = lags.of(peer.node, now);
+        return lag ? Value(*lag) : Value();
+    }
+
+    void add(const NodeLook& node, const Look& before, const Look& now) {
+        const Figures growth = node.since(before.find(node.node));
+        const double seconds = std::chrono::duration<double>(now.at - before.at).count();
+        const auto whole = [&](double figure) {
+            return growth.empty() ? Value() : Value(std::lround(figure));
+        };
+        const std::uint64_t commit = now.leader() ? (*now.leader())["commit"].number() : 0;
+        nodes.rows.push_back(
+            {node.node, node.status ? node["role"] : "down", node["term"],
+             !node.status ? lag_of(node, now)
+             : commit     ? Value(commit - std::min(commit, node["applied"].number()))
+                          : Value(),
+             whole(growth.sum("request_duration_seconds_count") / seconds),
+             whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
+             whole(node.figures.sum("requests_in_flight")),
+             whole(1e6 * growth.quantile("log_sync_duration_seconds", 0.99)),
+             whole(100 * growth.sum("process_cpu_seconds_total") / seconds),
+             whole(1e3 * node.figures.sum("actor_turn_age_seconds", R"(actor="storage")"))});
+        for (std::size_t i = 0; i < kActorCount && !growth.empty(); ++i) {
+            const std::string actor = fmt::format(R"(actor="{}")", to_string(ActorName(i)));
+            actors.rows.push_back(
+                {node.node, to_string(ActorName(i)),
+                 whole(growth.sum("actor_messages_total", actor) / seconds),
+                 whole(100 * growth.sum("actor_handle_duration_seconds_sum", actor) / seconds),
+                 whole(1e6 * growth.quantile("actor_handle_duration_seconds", 0.5, actor)),
+                 whole(1e6 * growth.quantile("actor_handle_duration_seconds", 0.99, actor)),
+                 whole(node.figures.sum("actor_queue_depth", actor)),
+                 whole(1e6 * growth.quantile("actor_queue_duration_seconds", 0.99, actor))});
+        }
+    }
+
+    void add_peers_and_clients(const NodeLook& node, const Look& now) {
+        for (const NodeLook& peer : now.nodes) {
+            if (&node != now.leader() || &peer == &node || node.figures.empty()) continue;
+            const std::string label = fmt::format(R"(peer="{}")", peer.node);
+            peers.rows.push_back({node.node, peer.node, lag_of(peer, now),
+                                  std::lround(node.figures.sum("raft_peer_credit_bytes", label))});
+        }
+        for (const Value& client : node.vitals.value["clients"].list())
+            clients.rows.push_back({node.node, client["client"], client["in_flight"]});
+    }
+
+    // Of the last minute, as far as the journals have them.
+    void add_slowest(const Client& like, const std::vector<NodeView>& views) {
+        constexpr std::size_t kShown = 3;
+        for (const auto& [node, journal] : ask_nodes(like, views, {{"ask", "journal"}}, 1s))
+            for (const Value& entry : journal.value.list())
+                if (const auto clue = clue_from({}, entry, journal.came);
+                    clue && clue->kind == Incident::slow_request && journal.came - clue->at < 1min)
+                    slowest.rows.push_back({node, entry["request"],
+                                            entry["took_us"].number() / 1'000,
+                                            entry["ago_us"].number() / 1'000'000, clue->code});
+        std::ranges::stable_sort(slowest.rows, std::greater(),
+                                 [](const auto& row) { return row[2].number(); });
+        slowest.rows.resize(std::min(slowest.rows.size(), kShown));
+    }
+
+    static Value as_value(const Records& records) {
+        Value::List list;
+        for (const std::vector<Value>& row : records.rows) {
+            Value::Map fields;
+            for (std::size_t i = 0; i < row.size(); ++i)
+                fields.emplace_back(records.columns[i], row[i]);
+            list.emplace_back(std::move(fields));
+        }
+        return list;
+    }
+};
+
+// `only`: empty for all nodes.
+bool is_among(const NodeView& node, const std::vector<NodeView>& only) {
+    return only.empty() || std::ranges::count(only, node.node, &NodeView::node) > 0;
+}
+
+// On a narrow terminal the last columns are left out, so that each row keeps its single line.
+void print_titled(const Output& output, std::size_t columns, std::string_view title,
+                  Records records) {
+    if (records.rows.empty()) return;
+    while (columns > 0 && records.columns.size() > 2 && width_as_text(records) > columns)
+        records.columns.pop_back();
+    output.out << '\n'
+               << output.painted(shortened(title, columns > 0 ? columns : SIZE_MAX), Colour::bold)
+               << '\n'
+               << aligned(records, columns);
+}
+
+void print_tables(const Output& output, std::size_t columns, const TopTables& tables) {
+    print_titled(output, columns, "Nodes (lag: entries, requests: per second, cpu: %)",
+                 tables.nodes);
+    print_titled(output, columns, "Actors (messages: per second, busy: %, queued: messages)",
+                 tables.actors);
+    print_titled(output, columns, "Replication (lag: entries)", tables.peers);
+    print_titled(output, columns, "Busiest connections (in_flight: requests)", tables.clients);
+    print_titled(output, columns, "Slowest requests of the last minute", tables.slowest);
+}
+
+void print_top(const Session& session, const Looks& looks, const PeerLags& lags,
+               const std::vector<NodeView>& only) {
+    TopTables tables{lags};
+    std::vector<NodeView> shown;
+    for (const NodeLook& node : looks.back().nodes) {
+        if (!is_among(node, only)) continue;
+        tables.add(node, looks[looks.size() - 2], looks.back());
+        tables.add_peers_and_clients(node, looks.back());
+        if (!node.figures.empty()) shown.push_back(static_cast<const NodeView&>(node));
+    }
+    tables.add_slowest(*session.client, shown);
+    auto& [columns, rows] = tables.actors;
+    if (const Setting* actor = session.options.find("actor"))
+        std::erase_if(rows, [&](const auto& row) { return row[1].text() != actor->value; });
+    if (const Setting* sort = session.options.find("sort"))
+        std::ranges::stable_sort(rows, std::greater(),
+                                 [by = std::ranges::find(columns, sort->value) - columns.begin()](
+                                     const auto& row) { return row.begin()[by].number(); });
+
+    const Output& output = session.output;
+    const Value diagnosis = diagnose(looks).record();
+    if (output.format == Format::json) {
+        print_json(output, Value::Map{{"diagnosis", diagnosis},
+                                      {"nodes", TopTables::as_value(tables.nodes)},
+                                      {"actors", TopTables::as_value(tables.actors)},
+                                      {"peers", TopTables::as_value(tables.peers)},
+                                      {"clients", TopTables::as_value(tables.clients)},
+                                      {"slowest", TopTables::as_value(tables.slowest)}});
+    } else {
+        if (output.out_terminal && !session.options.given("count")) output.out << "\x1b[H\x1b[J";
+        output.out << diagnosis_text(diagnosis);
+        print_tables(output, session.runner.terminal().columns(), tables);
+    }
+    output.out.flush();
+}
+
+// What the data actors report of themselves: names of docs/operations/monitoring.md.
+constexpr std::pair<std::string_view, std::string_view> kReported[] = {
+    {"storage", "raft_first_index raft_durable_index log_bytes disk_free_bytes"},
+    {"state_machine",
+     "raft_applied_index state_flushed_index keys keys_expiring sessions state_bytes "
+     "value_live_bytes value_file_bytes value_pinned_bytes snapshot_size_bytes "
+     "snapshot_received_bytes"},
+    {"gateway",
+     "clients requests_in_flight requests_in_flight_bytes replies_unread_bytes watches"}};
+
+Exit print_reported(const Session& session, std::string_view actor, std::string_view names,
+                    const std::vector<NodeView>& only) {
+    Looker looker(*session.client);
+    Value::Map states;
+    for (const NodeLook& node : looker.look().back().nodes) {
+        if (!is_among(node, only)) continue;
+        if (node.figures.empty()) {
+            session.output.note(fmt::format("{}: no metrics: {}", node.name(), node.vitals.error));
+            continue;
+        }
+        Value::Map state;
+        for (const std::string& name : split(names, ' '))
+            state.emplace_back(name, std::lround(node.figures.sum(name)));
+        states.emplace_back(node.name(), Value::Map{{std::string(actor), state}});
+    }
+    print_json(session.output, states);
+    return states.empty() ? Exit::unreachable : Exit::done;
+}
+
+// A node's recording ends with the present, so its replay has the actors' members.
+Exit print_states(const Session& session, const std::vector<NodeView>& only) {
+    const std::string actor = session.options.text("actor");
+    if (actor == "bus") refuse("--actor", actor, "has no state to show", "omit --state");
+    for (const auto& [name, reported] : kReported)
+        if (name == actor) return print_reported(session, actor, reported, only);
+    Value::Map states;
+    for (const auto& [whose, recording] : recordings_of_nodes(session)) {
+        if (whose.part != recording::Part::raft) continue;
+        recording::Replay replay(false);
+        if (const auto fault = replay.play(recording.steps, recording::Replay::End::anywhere))
+            throw replay_failure(whose, recording, replay, *fault, {});
+        if (replay.turns() > 0)
+            states.emplace_back(to_text(whose.node), replayed_state(replay, actor));
+    }
+    print_json(session.output, states);
+    return states.empty() ? Exit::unreachable : Exit::done;
+}
+
+Exit run_top(Session& session) {
+    const Options& options = session.options;
+    const Duration every = options.duration("every", 1s).value_or(2s);
+    if (every < 100ms)
+        refuse("--every", options.text("every"), "is too short", "use at least 100ms");
+    std::uint64_t left =
+        options.number("count").value_or(session.output.out_terminal ? UINT64_MAX : 1);
+    std::vector<NodeView> only = survey(*session.client, 1s);
+    only = options.given("node") ? nodes_named(only, options.text("node"), "--node")
+                                 : std::vector<NodeView>();
+    if (options.on("state")) return print_states(session, only);
+    Looker looker(*session.client);
+    PeerLags lags(*session.client);
+    const Looks& looks = looker.look();
+    lags.observe(looks.back());
+    for (; left > 0 && session.output.out; --left) {
+        for (; steady_now() < Moment(looks.back().at + every); throw_if_interrupted())
+            std::this_thread::sleep_for(20ms);
+        lags.observe(looker.look().back());
+        print_top(session, looks, lags, only);
+    }
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb top_verb() {
+    return {.name = "top",
+            .group = "Inspection",
+            .synopsis = "",
+            .summary = "show the cluster's health and the load on its nodes and actors",
+            .details =
+                "The report starts with any problems and their remedies. Nodes must run with "
+                "--trace. The columns are:\n"
+                "  requests, messages   rate per second\n"
+                "  cpu, busy            percentage of time\n"
+                "  lag                  number of log entries behind the leader; - if unknown\n"
+                "  p50_us, p99_us       latency of requests, or of an actor's turns\n"
+                "  sync_us              p99 latency of log syncs\n"
+                "  wait_us              p99 time that a message waits in a mailbox\n"
+                "  disk_ms              duration so far of the current disk operation\n"
+                "Below the tables are the leader's remaining send window for each peer, the "
+                "connections with the most requests in flight, and the slowest requests of the "
+                "last minute, which raftbus trace why slow can explain.",
+            .options = {{.name = "every",
+                         .value = "TIME",
+                         .help = "interval between reports (default 2s)"},
+                        {.name = "count",
+                         .value = "N",
+                         .help = "stop after N reports (default 1; unlimited on a terminal)",
+                         .letter = 'n'},
+                        {.name = "node", .value = "N,…", .help = "show only these nodes"},
+                        {.name = "actor",
+                         .value = "ACTOR",
+                         .help = "show only this actor",
+                         .choices = "election|replicator|storage|state_machine|gateway|bus"},
+                        {.name = "state",
+                         .value = "",
+                         .help = "print the internal state of election and replicator, or of "
+                                 "another --actor, once as JSON"},
+                        {.name = "sort",
+                         .value = "COLUMN",
+                         .help = "sort actors by this column, highest first",
+                         .choices = "messages|busy|p50_us|p99_us|queued|wait_us"}},
+            .examples = {{{"raftbus top", "refresh until Ctrl-C"},
+                          {"raftbus top --sort busy", "find the busiest actor"},
+                          {"raftbus top -n 1 -o json", "print one report as JSON"}}},
+            .run = run_top};
+}
+
+}  // namespace raftbus::cli

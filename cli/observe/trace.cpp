@@ -1,0 +1,370 @@
+// SPDX-License-Identifier: MPL-2.0
+// trace: the messages of all nodes in one order: live, from their recorders, or from a file.
+#include <fmt/format.h>
+
+#include <csignal>
+
+#include "cli/observe/recordings.hpp"
+#include "cli/observe/sink.hpp"
+#include "cli/observe/why.hpp"
+#include "messages/text.hpp"
+#include "observe/trace/draw.hpp"
+#include "observe/trace/source.hpp"
+#include "toolkit/client/survey.hpp"
+#include "toolkit/interrupt.hpp"
+#include "toolkit/suggest.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using namespace std::chrono_literals;
+using Clock = std::chrono::steady_clock;
+
+constexpr std::uint64_t kDefaultCount = 1'000;
+constexpr std::uint64_t kDefaultRate = 2'000;
+constexpr auto kReorderWindow = 100ms;
+constexpr auto kTraceSurveyPatience = 300ms;
+constexpr auto kSurveyEvery = 2s;  // while some member's trace endpoint is unknown
+constexpr Duration kAround = 50ms;
+
+// Sends a query to the nodes that the options name.
+class TracedNodes {
+public:
+    TracedNodes(Session& session, TraceQuery query) : session_(session) {
+        const auto began = Clock::now();
+        // The mark that names a key may be on any node.
+        if (!session.options.given("key")) wanted_ = TraceFilter::from(session.options).nodes();
+        const std::vector<NodeView> views =
+            survey(*session.client, std::min<Duration>(session.client->timeout(), 2s));
+        for (const NodeId node : wanted_)
+            if (std::ranges::count(views, node.value, &NodeView::node) == 0)
+                refuse("--node", to_text(node), "is not a member",
+                       "raftbus members lists the members");
+        if (query.past_us) query.past_us += (Clock::now() - began) / 1us;
+        source.emplace(*session.client, query);
+        connect(views);
+        std::string whys;
+        for (const auto& [node, why] : missing_) {
+            gaps.push_back(trace_gap(node, "not traced: " + why));
+            whys += fmt::format("; n{}: {}", node.value, why);
+        }
+        if (connected.empty())
+            throw Failure(Exit::unreachable, "no node can be traced" + whys,
+                          "check the nodes with raftbus status");
+    }
+
+    void look_for_the_missing() {
+        if (missing_.empty() || Clock::now() < next_survey_) return;
+        next_survey_ = Clock::now() + kSurveyEvery;
+        try {
+            connect(survey(*session_.client, kTraceSurveyPatience));
+        } catch (const Failure& nobody) {  // the cluster may be down for a moment only
+            if (nobody.exit != Exit::unreachable) throw;
+        }
+    }
+
+    std::set<NodeId> connected;
+    std::optional<TraceSource> source;
+    std::vector<OrderedEvent> gaps;  // for the nodes that were missing at first
+
+private:
+    void connect(const std::vector<NodeView>& views) {
+        missing_.clear();
+        for (const NodeView& view : views) {
+            const NodeId node(static_cast<NodeId::rep>(view.node));
+            if (!wanted_.empty() && !wanted_.contains(node)) continue;
+            source->connect(view.trace());
+            if (view.trace().empty())
+                missing_[node] = view.status ? "it runs without --trace" : view.reason;
+            else
+                connected.insert(node);
+        }
+    }
+
+    Session& session_;
+    std::set<NodeId> wanted_;  // empty: all
+    std::map<NodeId, std::string> missing_;
+    Clock::time_point next_survey_ = Clock::now() + kSurveyEvery;
+};
+
+// With --write, for raftbus replay. The events are worth keeping without them.
+void add_recordings(const Session& session, TraceSink& sink) try {
+    if (!sink.file()) return;
+    for (const auto& [whose, recording] : recordings_of_nodes(session))
+        sink.file()->add_steps(whose, recording.build, recording.steps);
+    sink.flush();
+} catch (const Failure& failure) {
+    if (failure.exit != Exit::unreachable) throw;
+    session.output.note(std::string("the file has no recordings: ") + failure.what());
+}
+
+void trace_live(Session& session) {
+    const Options& options = session.options;
+    TraceQuery query = TraceFilter::from(options).query();
+    query.rate = options.number("rate").value_or(options.given("key") ? 0 : kDefaultRate);
+    const auto span = options.duration("for", 1s);
+    TracedNodes nodes(session, query);
+    const bool endless = span || options.given("write");
+    TraceSink sink(session, endless ? UINT64_MAX : kDefaultCount);
+    for (const OrderedEvent& gap : nodes.gaps) sink.add(gap);
+    if (!span && !options.given("count"))
+        session.output.note(
+            fmt::format("stops {}on Ctrl-C; use -n or --for to change this",
+                        endless ? "" : fmt::format("after {} events or ", kDefaultCount)));
+
+    TraceMerge merge(kReorderWindow);
+    const auto deadline = span ? Clock::now() + *span : Clock::time_point::max();
+    while (!sink.full() && Clock::now() < deadline && interrupt_pending() == 0) {
+        nodes.look_for_the_missing();
+        for (TraceEvent& event : nodes.source->receive(50ms))
+            merge.add(std::move(event), Clock::now());
+        for (const OrderedEvent& ordered : merge.take_ready(Clock::now())) sink.add(ordered);
+        sink.flush();
+    }
+    for (const OrderedEvent& ordered : merge.take_all()) sink.add(ordered);
+    sink.finish(query.rate);
+    const int signal = interrupt_pending();  // the usual end of a recording
+    clear_interrupt();
+    add_recordings(session, sink);
+    if (signal != 0) std::raise(signal);
+    throw_if_interrupted();
+}
+
+std::vector<OrderedEvent> recall_events(Session& session, const TraceQuery& query) {
+    TracedNodes nodes(session, query);
+    std::set<NodeId> awaited = nodes.connected;
+    TraceMerge merge(0ms);
+    for (auto heard = Clock::now();
+         !awaited.empty() && Clock::now() < heard + session.client->timeout();) {
+        for (TraceEvent& event : nodes.source->receive(50ms)) {
+            if (!awaited.contains(event.node)) continue;
+            if (event.type == kTraceProgress) awaited.erase(event.node);
+            heard = Clock::now();
+            merge.add(std::move(event), heard);
+        }
+        throw_if_interrupted();
+    }
+    for (const NodeId node : awaited)
+        nodes.gaps.push_back(trace_gap(node, "it did not send all recorded events"));
+    std::vector<OrderedEvent> events = merge.take_all();
+    events.insert(events.begin(), nodes.gaps.begin(), nodes.gaps.end());
+    return events;
+}
+
+void trace_last(Session& session) {
+    Options span;
+    if (session.options.words.size() > 1)
+        span.add("time", {.value = session.options.words[1], .where = "trace last"});
+    TraceQuery query = TraceFilter::from(session.options).query();
+    query.past_us = std::max<std::uint64_t>(span.duration("time", 1s).value_or(5s).count(), 1);
+    const std::vector<OrderedEvent> events = recall_events(session, query);
+    TraceSink sink(session);
+    for (const OrderedEvent& ordered : events) sink.add(ordered);
+    sink.finish();
+    add_recordings(session, sink);
+}
+
+void trace_around(Session& session) {
+    const std::string& name = session.options.words[1];
+    const auto request = request_from_text(name);
+    if (!request)
+        refuse("trace around", name, "is not a request ID", "a request ID looks like n1-7f3a-42");
+    const std::vector<OrderedEvent> events = recall_events(session, {.past_us = kIndexEnd});
+    std::set<std::int64_t> times;
+    for (const OrderedEvent& ordered : events)
+        if (ordered.event.request == *request) times.insert(ordered.event.wall.value);
+    TraceSink sink(session);
+    for (const OrderedEvent& ordered : events) {
+        const TraceEvent& event = ordered.event;
+        const bool near = !times.empty() && event.wall.value >= *times.begin() - kAround.count() &&
+                          event.wall.value <= *times.rbegin() + kAround.count();
+        if (near || event.type == kGapType || event.type == kTraceProgress) sink.add(ordered);
+    }
+    sink.finish();
+    add_recordings(session, sink);
+    if (times.empty())
+        throw Failure(Exit::answered_no, "no node has recorded events for " + name,
+                      "the request is too old, or was sent in a batch under another request's ID");
+}
+
+void trace_read(Session& session) {
+    const std::string& path = session.options.words[1];
+    TraceReader file(path);
+    TraceSink sink(session);
+    for (auto event = file.next(); event && !sink.full(); event = file.next())
+        sink.add({std::move(*event)});
+    if (!sink.full() && file.broke_off())
+        session.output.note(path + " is truncated; the rest cannot be read");
+    sink.finish();
+}
+
+// Times, and the numbers of messages and requests, do not count.
+void trace_diff(Session& session) {
+    struct Side {
+        TraceReader file;
+        TraceFilter filter;
+        std::optional<TraceEvent> next() {
+            std::optional<TraceEvent> event = file.next();
+            while (event && event->type != kGapType && !filter.wants(*event)) event = file.next();
+            return event;
+        }
+    };
+    const Output& output = session.output;
+    const std::vector<std::string>& words = session.options.words;
+    const TraceFilter filter = TraceFilter::from(session.options);
+    Side one{TraceReader(words[1]), filter}, other{TraceReader(words[2]), filter};
+    const auto essence = [](const TraceEvent& e) {
+        return std::tie(e.node, e.kind, e.actor, e.other, e.text);
+    };
+    std::uint64_t same = 0;
+    std::optional<TraceEvent> a, b;
+    while (a = one.next(), b = other.next(), a && b && essence(*a) == essence(*b)) ++same;
+    if (one.file.broke_off() && !a) output.note(words[1] + " is truncated");
+    if (other.file.broke_off() && !b) output.note(words[2] + " is truncated");
+    if (!a && !b && same == 0)
+        throw Failure(Exit::refused, "neither file has an event to compare",
+                      "raftbus trace read FILE shows which events match the filters");
+    if (!a && !b)
+        return print_record(output, {{"same", same}},
+                            fmt::format("all {} events are the same", same));
+    print_record(output,
+                 {{"same", same},
+                  {"a", a ? event_record(*a) : Value()},
+                  {"b", b ? event_record(*b) : Value()}},
+                 fmt::format("< {}\n> {}", a ? event_line(output, *a) : "(the end)",
+                             b ? event_line(output, *b) : "(the end)"));
+    throw Failure(Exit::answered_no, fmt::format("the files differ after {} events", same));
+}
+
+struct TraceAction {
+    std::string_view name, takes;
+    std::string_view without;  // options that make no sense
+    void (*run)(Session&);
+};
+constexpr std::string_view kOnlyNodes =
+    "for rate count view write actor type term key request heartbeats values";
+constexpr TraceAction kTraceActions[] = {
+    {"live", "", "", trace_live},
+    {"record", "", "", trace_live},
+    {"last", "[TIME]", "for rate key values", trace_last},
+    {"around", "REQUEST", "for rate key values", trace_around},
+    {"read", "FILE", "for rate values", trace_read},
+    {"diff", "FILE FILE", "for rate count view write values", trace_diff},
+    {"check", "[FILE]", kOnlyNodes, trace_check},
+    {"why", "leader|term|commit|refused|slow [REQUEST]", kOnlyNodes, trace_why}};
+
+const TraceAction& trace_action(const Options& options) {
+    const std::string name = options.words.empty() ? "live" : options.words[0];
+    std::vector<std::string> names;
+    for (const TraceAction& action : kTraceActions)
+        if (names.emplace_back(action.name) == name) return action;
+    const std::string meant = nearest(name, names);
+    refuse("trace", name, "is not a subcommand",
+           meant.empty() ? "see raftbus trace --help" : "did you mean " + meant + "?");
+}
+
+Exit run_trace(Session& session) {
+    const Options& options = session.options;
+    const TraceAction& action = trace_action(options);
+    const auto wrong = [&](const std::string& what) {
+        return Failure(Exit::refused, fmt::format("trace {} {}", action.name, what),
+                       "see raftbus trace --help");
+    };
+    const std::size_t given = std::max<std::size_t>(options.words.size(), 1) - 1;
+    const std::size_t most = split(action.takes, ' ').size();
+    if (given > most || given + (action.takes.ends_with(']') ? 1 : 0) < most)
+        throw wrong(
+            fmt::format("expects {}", action.takes.empty() ? "no arguments" : action.takes));
+    for (const std::string& name : split(action.without, ' '))
+        if (options.given(name)) throw wrong("does not accept --" + name);
+    if (action.name == "record" && !options.given("write")) throw wrong("needs -w FILE");
+    const std::string view = options.text("view", "text");
+    if (view != "text" && (options.given("write") || session.output.format == Format::json))
+        refuse("--view", view, "cannot be used with -w or -o json");
+    if (view == "path" &&
+        (action.name != "read" || !options.given("request") || options.given("count")))
+        refuse("--view", view, "requires a single request in a trace file",
+               "use raftbus trace read FILE --request ID --view path");
+    if (view == "otlp" && !options.given("request"))
+        refuse("--view", view, "requires a single request", "add --request ID");
+    if (view == "perfetto" && session.output.out_terminal)
+        refuse("--view", view, "is a binary format", "redirect the output: > run.pftrace");
+    action.run(session);
+    return Exit::done;
+}
+
+std::vector<OptionSpec> trace_options() {
+    std::vector<OptionSpec> options = trace_filter_specs();
+    options.insert(
+        options.end(),
+        {{.name = "count",
+          .value = "N",
+          .help = "stop after this many events (live: default 1000)",
+          .letter = 'n'},
+         {.name = "for", .value = "TIME", .help = "stop after this time, for example 10s"},
+         {.name = "rate",
+          .value = "N",
+          .help = "maximum events per second from each node; excess events are only counted "
+                  "(default 2000; unlimited with 0 or with --key)"},
+         {.name = "view",
+          .value = "VIEW",
+          .help = "text, ladder (one column per node), tree (by cause), path (where one --request "
+                  "spent its time), or an export format: mermaid, perfetto, shiviz, otlp",
+          .choices = "text|ladder|tree|path|mermaid|perfetto|shiviz|otlp"},
+         {.name = "values",
+          .value = "",
+          .help =
+              "live: show the keys and values of log entries, which are read with your credential"},
+         {.name = "write",
+          .value = "FILE",
+          .help = "write the events to a new file",
+          .letter = 'w'}});
+    return options;
+}
+
+}  // namespace
+
+Verb trace_verb() {
+    return {
+        .name = "trace",
+        .group = "Inspection",
+        .synopsis = "[SUBCOMMAND]",
+        .summary = "show the messages between the actors of all nodes, in causal order",
+        .details =
+            "Prints one line per event: time, node, actor, direction (-> sent, <- handled, * a "
+            "note by the actor), the other actor, the message, and the request ID. Causes precede "
+            "their effects; unrelated events are ordered by timestamp. Keys and values are shown "
+            "only as sizes, except in the gateway's notes and with --values. Nodes must run with "
+            "--trace.\n"
+            "Housekeeping (heartbeats, status requests, reports, digest checks and the replication "
+            "of tick entries) is hidden "
+            "unless you give --heartbeats, --type, --key or --request.\n"
+            "live (the default): stream events as they happen. The nodes apply all filters except "
+            "--key.\n"
+            "last [TIME]: show the events that running nodes recorded in the last TIME (default "
+            "5s). Recorded events contain only names, terms and causes.\n"
+            "around REQUEST: show recorded events from 50 ms before a request to 50 ms after it.\n"
+            "record -w FILE, read FILE: save a live trace, and display it later "
+            "(docs/operations/tracing.md).\n"
+            "diff FILE FILE: show the first event that differs between two files; exit with 1 if "
+            "there is one.\n"
+            "why leader|term|commit|refused|slow [REQUEST]: explain the chain of causes; exit with "
+            "1 if the root cause is unknown.\n"
+            "check [FILE]: replay the nodes' recordings and check them against a reference model "
+            "of Raft (docs/operations/replay.md).",
+        .options = trace_options(),
+        .examples = {{{"raftbus trace why leader", "explain the last election"},
+                      {"raftbus trace last 1m --type '*Vote*' --view ladder",
+                       "show a recent election as a diagram"},
+                      {"raftbus trace --key colour -o json",
+                       "stream the events for one key as JSON"}}},
+        .words_max = 3,
+        .offline =
+            [](const Options& options) {
+                return options.words.size() > 1 &&
+                       trace_action(options).takes.find("FILE") != std::string_view::npos;
+            },
+        .run = run_trace};
+}
+
+}  // namespace raftbus::cli

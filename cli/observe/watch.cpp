@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: MPL-2.0
+// watch: the changes of a key or a prefix, as they happen.
+#include <fmt/format.h>
+
+#include "cli/verb.hpp"
+#include "toolkit/client/watch_feed.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/json.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+WatchTarget target_from(const Options& options) {
+    const bool prefix = options.given("prefix");
+    if (prefix == !options.words.empty())
+        throw Failure(Exit::refused, "watch needs either a key or --prefix",
+                      "for example: raftbus watch colour, or raftbus watch --prefix user/; "
+                      "--prefix '' watches all keys");
+    if (!prefix && options.words[0].empty())
+        throw Failure(Exit::refused, "the key is empty", "--prefix '' watches all keys");
+    WatchTarget target{prefix ? options.text("prefix") : options.words[0], prefix,
+                       options.number("from")};
+    if (options.on("prev")) target.options.emplace_back("prev", true);
+    if (options.given("only")) target.options.emplace_back("only", options.text("only"));
+    return target;
+}
+
+void print_change(const Output& output, const Value& reply, bool previous) {
+    const bool set = reply["event"].text() == "set";
+    if (output.format == Format::json) {
+        Value::Map record{
+            {"revision", reply["revision"]}, {"event", reply["event"]}, {"key", reply["key"]}};
+        if (set) record.emplace_back("value", reply["value"]);
+        if (previous) record.emplace_back("previous", reply["previous"]);
+        if (!reply["traceparent"].empty()) record.emplace_back("traceparent", reply["traceparent"]);
+        output.out << to_json(record) << '\n';
+    } else {
+        output.out << reply["revision"].number() << '\t' << reply["event"].text() << '\t'
+                   << escaped(reply["key"].text());
+        if (set) output.out << '\t' << escaped(reply["value"].text());
+        if (!reply["previous"].empty())
+            output.out << "\twas " << escaped(reply["previous"]["value"].text());
+        output.out << '\n';
+    }
+    output.out.flush();
+}
+
+Exit run_watch(Session& session) {
+    const std::uint64_t most = session.options.number("count").value_or(UINT64_MAX);
+    WatchFeed feed(*session.client, target_from(session.options),
+                   [&](std::string_view text) { session.output.note(text); });
+    for (std::uint64_t shown = 0; shown < most && session.output.out; ++shown)
+        print_change(session.output, feed.next(WatchFeed::Clock::time_point::max()).value(),
+                     session.options.on("prev"));
+    return Exit::done;
+}
+
+}  // namespace
+
+Verb watch_verb() {
+    return {
+        .name = "watch",
+        .group = "Inspection",
+        .synopsis = "KEY",
+        .summary = "stream the changes to a key or prefix",
+        .details =
+            "Prints one line per change, with tab-separated fields: revision, event (set, delete "
+            "or expire), key and, for a set, value. If a node fails, the watch resumes on another "
+            "node without gaps or duplicates. --from starts at a past revision, which must still "
+            "be in the node's log. The command runs until Ctrl-C, or until it has printed -n "
+            "changes.",
+        .options = {{.name = "prefix",
+                     .value = "PREFIX",
+                     .help = "watch all keys with this prefix instead of KEY; '' for all keys"},
+                    {.name = "from",
+                     .value = "REVISION",
+                     .help = "first revision to show (default: only new changes)"},
+                    {.name = "prev", .value = "", .help = "also show each key's previous value"},
+                    {.name = "only",
+                     .value = "EVENT",
+                     .help = "show only sets, or only deletes and expirations",
+                     .choices = "set|delete"},
+                    {.name = "count",
+                     .value = "N",
+                     .help = "stop after this many changes",
+                     .letter = 'n'}},
+        .examples = {{{"raftbus watch colour", "watch one key"},
+                      {"raftbus watch --prefix user/ -o json | jq .key",
+                       "print the keys that change under a prefix"},
+                      {"raftbus watch --prefix '' --from 1044",
+                       "show all changes since a revision"}}},
+        .words_max = 1,
+        .words = Words::keys,
+        .run = run_watch};
+}
+
+}  // namespace raftbus::cli

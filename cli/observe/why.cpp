@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/observe/why.hpp"
+
+#include <fmt/format.h>
+
+#include <thread>
+
+#include "messages/text.hpp"
+#include "observe/trace/draw.hpp"
+#include "observe/why/chain.hpp"
+#include "os/clock.hpp"
+#include "toolkit/suggest.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+// `twice`: to see what does not move.
+Evidence gather_evidence(const Session& session, bool twice) {
+    const Duration patience = std::min<Duration>(session.client->timeout(), 2s);
+    Looker looker(*session.client);
+    Evidence evidence;
+    evidence.before = evidence.now = looker.look(patience).back();
+    if (evidence.now.nodes.empty()) survey(*session.client, patience);  // throws the reason
+    if (twice) {
+        std::this_thread::sleep_for(500ms);
+        evidence.now = looker.look(patience).back();
+    }
+    const std::vector<NodeView> nodes(evidence.now.nodes.begin(), evidence.now.nodes.end());
+    for (const auto& [node, answer] :
+         ask_nodes(*session.client, nodes, {{"ask", "journal"}}, patience)) {
+        if (answer.error.empty())
+            evidence.add(NodeId(NodeId::rep(node)), answer.value, answer.came);
+        else
+            session.output.note(
+                fmt::format("the journal of n{} is unavailable: {}", node, answer.error));
+    }
+    if (evidence.witnesses.empty())
+        throw Failure(Exit::unreachable, "no node returned its journal",
+                      "the nodes must run with --trace");
+    return evidence;
+}
+
+void print_chain(const Output& output, const Chain& chain) {
+    const Duration wall_ahead = Duration(wall_now().value) - steady_now().time_since_epoch();
+    Value::List links;
+    std::vector<std::string> lines;
+    for (const auto& [at, text, besides] : chain.links) {
+        const WallTime wall(at ? (*at + wall_ahead).time_since_epoch().count() : 0);
+        links.emplace_back(Value::Map{
+            {"wall_us", at ? Value(wall.value) : Value()}, {"text", text}, {"besides", besides}});
+        const std::string time =
+            output.painted(fmt::format("{:12.12}", at ? time_of_day(wall) : ""), Colour::dim);
+        lines.push_back(fmt::format("{} {}{}", time,
+                                    lines.empty()    ? ""
+                                    : besides        ? "and "
+                                    : output.unicode ? "← "
+                                                     : "<- ",
+                                    text));
+    }
+    print_record(output, {{"cause", chain.cause}, {"chain", links}},
+                 fmt::format("{}", fmt::join(lines, "\n")));
+}
+
+}  // namespace
+
+void trace_why(Session& session) {
+    const std::vector<std::string>& words = session.options.words;
+    const std::vector<std::string> questions = {"leader", "term", "commit", "refused", "slow"};
+    const std::string& question = words[1];
+    if (std::ranges::count(questions, question) == 0) {
+        const std::string meant = nearest(question, questions);
+        refuse("trace why", question, "is not a question",
+               meant.empty() ? fmt::format("there are {}", fmt::join(questions, ", "))
+                             : "did you mean " + meant + "?");
+    }
+    const RequestId request =
+        words.size() > 2 ? request_from_text(words[2]).value_or(RequestId()) : RequestId();
+    if (words.size() > 2 && question != "refused" && question != "slow")
+        throw Failure(Exit::refused, fmt::format("trace why {} takes no request", question),
+                      "name a node with --node");
+    if (words.size() > 2 && !request)
+        refuse("trace why", words[2], "is not a request", "it looks like n1-7f3a-42");
+
+    const Evidence evidence = gather_evidence(session, question == "commit");
+    const NodeId node(NodeId::rep(node_from(session.options.text("node"))));
+    if (session.options.given("node") && (!node || !evidence.look_of(node)))
+        refuse("--node", session.options.text("node"), "is not a member",
+               "pass one node ID; raftbus status lists them");
+    const Chain chain = question == "leader"    ? why_leader(evidence, node)
+                        : question == "term"    ? why_term(evidence, node)
+                        : question == "commit"  ? why_commit(evidence, node)
+                        : question == "refused" ? why_refused(evidence, node, request)
+                                                : why_slow(evidence, node, request);
+    print_chain(session.output, chain);
+    if (chain.cause == Chain::kUnknown)
+        throw Failure(Exit::answered_no, "the root cause is unknown");
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: MPL-2.0
+// demo: a cluster to throw away, with the page, and a prompt to break it.
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <csignal>
+#include <filesystem>
+#include <iostream>
+
+#include "cli/runner.hpp"
+#include "cli/shell/line_editor.hpp"
+#include "cli/shell/words.hpp"
+#include "observe/page/client_page.hpp"
+#include "os/thread.hpp"
+#include "storage/disk/posix_calls.hpp"
+#include "toolkit/child.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/interrupt.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Real processes, with the ports that launch/cluster.sh would give them.
+class DemoNodes {
+public:
+    DemoNodes(std::uint64_t size, std::uint64_t port) : port_(port) {
+        for (std::uint64_t node = 1; node <= size; ++node) {
+            endpoints.push_back(address(node, 0));
+            peers_ += fmt::format("{}{}={}", node == 1 ? "" : ",", node, address(node, 1));
+        }
+        for (std::uint64_t node = 1; node <= size; ++node) start(node);
+    }
+
+    void control(const std::string& action, std::uint64_t node) {
+        if (running_.contains(node) && (action == "kill" || !running_.at(node).runs()))
+            running_.erase(node);
+        if (action == "start" && !running_.contains(node)) start(node);
+        if (action != "pause" && action != "resume") return;
+        if (!running_.contains(node))
+            throw Failure(Exit::refused, fmt::format("n{} is not running", node),
+                          fmt::format("start {}", node));
+        running_.at(node).signal(action == "pause" ? SIGSTOP : SIGCONT);
+    }
+
+    const ScratchDirectory directory{"raftbus-demo"};
+    std::vector<std::string> endpoints;
+
+private:
+    std::string address(std::uint64_t node, std::uint64_t offset) const {
+        return fmt::format("tcp://127.0.0.1:{}", port_ + 10 * (node - 1) + offset);
+    }
+
+    // Waits for its answer. The name tells it from another cluster's node at that port.
+    void start(std::uint64_t node) {
+        const std::string data = fmt::format("{}/n{}", directory.path, node), log = data + ".log";
+        const std::string name = std::filesystem::path(directory.path).filename();
+        const posix::Fd file(::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+        std::vector<std::string> command =
+            split(fmt::format(
+                      "node --id {} --cluster {} --peers {} --client {} --trace {} --allow-faults "
+                      "--disk-reserve 0 --segment-bytes 4MiB --log-format text --data",
+                      node, name, peers_, address(node, 0), address(node, 3)),
+                  ' ');
+        command.insert(command.begin(), std::filesystem::read_symlink("/proc/self/exe"));
+        command.push_back(data);
+        Child& child = running_.try_emplace(node, command, file.get(), false).first->second;
+        for (Client client({address(node, 0)}, 1s); child.runs();
+             std::this_thread::sleep_for(20ms)) {
+            const auto reply = client.ask_each(client.endpoints(), {{"op", "STATUS"}}, 1s)[0].reply;
+            if (reply && reply->body["cluster_name"].text() == name) return;
+        }
+        throw Failure(Exit::refused,
+                      fmt::format("n{} failed to start:\n"
+                                  "{}",
+                                  node, read_file(log, "its log", 1 << 20)),
+                      "use --port to choose other ports");
+    }
+
+    const std::uint64_t port_;
+    std::string peers_;
+    std::map<std::uint64_t, Child> running_;
+};
+
+// Gives the page something to show.
+void write_now_and_then(const std::stop_token& stop, const std::vector<std::string>& endpoints) {
+    enter_thread("raftbus-writer");
+    Client client(endpoints, 1s);
+    for (std::uint64_t count = 1; !stop.stop_requested(); ++count) {
+        try {
+            client.call({{"op", "SET"}, {"key", "demo/count"}, {"value", std::to_string(count)}},
+                        Effect::writes_once);
+        } catch (const Failure&) {  // the user has broken the cluster
+        }
+        std::this_thread::sleep_for(500ms);
+    }
+}
+
+void open_in_browser(const Session& session, const std::string& link) try {
+    const Environment& environment = session.runner.environment();
+    if (session.runner.terminal().in && !session.options.on("no-browser") &&
+        (environment("DISPLAY") || environment("WAYLAND_DISPLAY")))
+        output_of({"sh", "-c", R"(xdg-open "$0" >/dev/null 2>&1 &)", link});
+} catch (const Failure&) {  // the link is printed, too
+}
+
+Exit run_demo_line(Session& session, const std::string& line, page::Faults& faults,
+                   const page::ClientPage& page) try {
+    auto words = split_words(line);
+    if (!words) throw Failure(Exit::refused, words.error().message);
+    if (!words->empty() && words->front() == "raftbus") words->erase(words->begin());
+    if (words->empty()) return Exit::done;
+    if (page::Faults::knows(words->front())) {
+        faults.cause(line);
+        session.output.note("done");
+        return Exit::done;
+    }
+    if (words->front() == "page")
+        session.output.out << page.link() << '\n';
+    else if (words->front() == "help" && (words->size() == 1 || page::Faults::knows(words->back())))
+        session.output.out << page::kFaultCommands
+                           << "page                 print a new link to the web UI\n"
+                              "set k v, status, …   run any command of raftbus shell\n"
+                              "quit                 stop the nodes and delete their data\n";
+    else
+        return session.runner.run(*words);
+    return Exit::done;
+} catch (const Failure& failure) {
+    session.output.note(failure.what() + (failure.next.empty() ? "" : "\n" + failure.next));
+    return failure.exit;
+}
+
+// From a pipe, the exit code is that of the first line that failed.
+Exit run_demo_prompt(Session& session, page::Faults& faults, const page::ClientPage& page) {
+    std::optional<LineEditor> editor;
+    if (session.runner.terminal().in)
+        editor.emplace("",
+                       [](const std::string&, std::size_t&) { return std::vector<std::string>(); });
+    Exit exit = Exit::done;
+    while (interrupt_pending() == 0 || (editor && interrupt_pending() == SIGINT)) {
+        clear_interrupt();
+        session.output.out.flush();
+        std::optional<std::string> line = editor ? editor->read("demo> ") : "";
+        if (!line || (!editor && !std::getline(std::cin, *line)) || line == "quit" ||
+            line == "exit")
+            break;
+        const Exit ended = run_demo_line(session, *line, faults, page);
+        if (!editor && exit == Exit::done) exit = ended;
+    }
+    return exit;
+}
+
+Exit run_demo(Session& session) {
+    const std::string word = session.options.words.empty() ? "3" : session.options.words[0];
+    const std::uint64_t size = number_from(word).value_or(0),
+                        port = session.options.number("port").value_or(7338);
+    if (size < 1 || size > 9)
+        refuse("demo", word, "is not a number of nodes", "use a number from 1 to 9");
+    if (port < 1024 || port > 32'000)
+        refuse("--port", std::to_string(port), "must be from 1024 to 32000");
+    watch_signals_to_forward();  // also a terminal that closes leaves no data behind
+    DemoNodes nodes(size, port);
+    Client client(nodes.endpoints, 20s);
+    succeeded(client.call({{"op", "HEARTBEAT"}}, Effect::reads));
+    Client impatient(nodes.endpoints, 5s);
+    page::Faults faults(impatient, std::bind_front(&DemoNodes::control, &nodes));
+    const page::ClientPage page(impatient, {"127.0.0.1", static_cast<std::uint16_t>(port + 2)},
+                                true, &faults);
+    std::jthread writer;
+    if (!session.options.on("idle")) writer = std::jthread(write_now_and_then, nodes.endpoints);
+
+    session.output.out << fmt::format(
+        "Web UI:            {}\n"
+        "From other shells: raftbus -e :{} set colour red\n"
+        "Data and logs:     {}, until you quit\n"
+        "Try kill 2, cut 1|2,3, slow-disk 3, heal; help lists all commands.\n",
+        page.link(), port, nodes.directory.path);
+    open_in_browser(session, page.link());
+    Options of_lines;
+    of_lines.add("endpoints", {fmt::format("{}", fmt::join(nodes.endpoints, ",")), "the demo"});
+    of_lines.add("key-file", {"none", "the demo"});
+    session.runner.enter_shell(of_lines);
+    return run_demo_prompt(session, faults, page);
+}
+
+}  // namespace
+
+Verb demo_verb() {
+    return {.name = "demo",
+            .group = "Running",
+            .synopsis = "[NODES]",
+            .summary = "start a temporary cluster with a web UI and fault injection",
+            .details =
+                "Starts NODES nodes (default 3) in a temporary directory, opens the web UI, and "
+                "writes a key "
+                "twice per second. The prompt accepts kill 2, start 2, pause 2, resume 2, cut "
+                "1|2,3, slow-disk 3, heal, and all commands of raftbus shell. quit or Ctrl-D stops "
+                "the nodes and deletes their data.",
+            .options = {{.name = "port",
+                         .value = "N",
+                         .help = "first port; each node uses a block of 10 ports (default 7338)"},
+                        {.name = "idle", .value = "", .help = "do not generate writes"},
+                        {.name = "no-browser",
+                         .value = "",
+                         .help = "print the link without opening a browser"}},
+            .examples = {{{"raftbus demo", "start three nodes"},
+                          {"raftbus demo 5 --idle", "start five nodes without generated writes"},
+                          {"raftbus demo --port 7438 --no-browser",
+                           "run a second demo on other ports"}}},
+            .words_max = 1,
+            .speaks_to_cluster = false,
+            .in_shell = false,
+            .run = run_demo};
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: MPL-2.0
+// node: runs one node of a cluster.
+#include "cli/runner.hpp"
+#include "cli/verb.hpp"
+#include "node/config/preflight.hpp"
+#include "node/config/printing.hpp"
+#include "node/config/sources.hpp"
+#include "node/options.hpp"
+#include "node/process.hpp"
+#include "storage/disk/disk.hpp"
+#include "storage/disk/posix_calls.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+Exit run_node(Session& session) {
+    if (session.options.on("print-example")) {
+        session.output.out << example_config();
+        return Exit::done;
+    }
+    const auto read_options = [&] {
+        return read_node_options(session.options, session.runner.environment());
+    };
+    const Options options = read_options();
+    if (options.on("print-config")) {
+        for (const std::string& warning : check_node_options(options))
+            session.output.note("raftbus: warning: " + warning);
+        session.output.out << printed_config(options);
+        return Exit::done;
+    }
+    const NodeSettings settings = node_settings(options);
+    refuse_on_first_start(settings.ambiguities, settings.data);
+    try {
+        return run_node_process(options, read_options);
+    } catch (const posix::NotAllowed& refused) {
+        throw Failure(Exit::refused, refused.what(),
+                      "another user, perhaps root, created it; make the node's user the owner of "
+                      "the whole data directory: chown -R USER " +
+                          settings.data);
+    } catch (const DiskFailed& failed) {
+        throw Failure(Exit::fatal, failed.what(), "check the disk before you restart the node");
+    }
+}
+
+}  // namespace
+
+Verb node_verb() {
+    return {
+        .name = "node",
+        .group = "Running",
+        .synopsis = "",
+        .summary = "run one node of a cluster",
+        .details =
+            "Every option can also be set in the environment (RAFTBUS_ID, RAFTBUS_KEY_BYTES_MAX, "
+            "…) or in the --config file. A flag overrides the environment, which overrides the "
+            "file. Use the same --peers on all nodes. After the first start, the node ignores "
+            "changes to --peers, except for its own address.\n"
+            "SIGTERM, SIGQUIT and Ctrl-C make the node transfer leadership and shut down; a second "
+            "signal stops it immediately. SIGUSR1 writes the node's latest events to the server "
+            "log. SIGHUP reopens --log-file, and reloads log-level and slow-request from "
+            "--config.\n"
+            "Exit codes: 0 stopped normally, 2 invalid configuration, 70 disk failure or internal "
+            "error.",
+        .options = node_option_specs(),
+        .examples =
+            {{{"raftbus node --id 1 --data ./raftbus-data/n1 --peers 1=tcp://127.0.0.1:7239",
+               "start a single-node cluster"},
+              {"raftbus node --id 2 --data ./n2 --client tcp://127.0.0.1:7248 --peers "
+               "1=tcp://127.0.0.1:7239,2=tcp://127.0.0.1:7249,3=tcp://127.0.0.1:7259",
+               "start one of three nodes (raftbus demo starts a whole test cluster)"},
+              {"raftbus node --config /etc/raftbus/raftbus.conf --print-config",
+               "show the effective settings and their sources"}}},
+        .speaks_to_cluster = false,
+        .in_shell = false,
+        .run = run_node};
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: MPL-2.0
+// sim: a cluster in virtual time, from a seed.
+#include <fmt/format.h>
+
+#include <iostream>
+#include <random>
+
+#include "cli/runner.hpp"
+#include "cli/shell/line_editor.hpp"
+#include "cli/shell/words.hpp"
+#include "cli/sim/console.hpp"
+#include "cli/sim/run.hpp"
+#include "cli/sim/seeds.hpp"
+#include "cli/sim/settings.hpp"
+#include "os/text_file.hpp"
+#include "toolkit/interrupt.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+// Below a million, so that it is easy to type.
+std::uint64_t draw_seed() {
+    std::random_device device;
+    return std::uniform_int_distribution<std::uint64_t>(1, 999'999)(device);
+}
+
+std::vector<std::string> complete(const std::string& before, std::size_t& start) {
+    start = last_word_start(before);
+    std::vector<std::string> names;
+    if (start > 0) return names;
+    for (const std::string& name : SimConsole::command_names())
+        if (name.starts_with(before)) names.push_back(name);
+    return names;
+}
+
+// Reads the lines of a script from a pipe or a file. A line may end with LF, CRLF or CR.
+class ScriptLines {
+public:
+    explicit ScriptLines(std::streambuf& input) : input_(input) {}
+
+    std::optional<std::string> operator()(const std::string& /*prompt*/) {
+        ++line_number_;
+        std::string line;
+        int c = input_.sbumpc();
+        if (after_carriage_return_ && c == '\n') c = input_.sbumpc();
+        for (; c != EOF && c != '\n' && c != '\r'; c = input_.sbumpc()) {
+            if (c == '\0') fail("contains a NUL byte, as UTF-16 does", "save the script as UTF-8");
+            if (line.size() == kLineBytesMax)
+                fail("is longer than the limit of 8 MiB", "write one command on each line");
+            line += static_cast<char>(c);
+        }
+        throw_if_interrupted();
+        after_carriage_return_ = c == '\r';
+        if (c == EOF && line.empty()) return std::nullopt;
+        if (line.starts_with(kByteOrderMark)) line.erase(0, kByteOrderMark.size());
+        return line;
+    }
+
+private:
+    // The largest value fits, even if each of its bytes is written as \xNN.
+    static constexpr std::size_t kLineBytesMax = 8 << 20;
+
+    [[noreturn]] void fail(std::string_view problem, std::string next) const {
+        throw Failure(Exit::refused, fmt::format("line {} of the script {}", line_number_, problem),
+                      std::move(next));
+    }
+
+    std::streambuf& input_;
+    std::size_t line_number_ = 0;
+    bool after_carriage_return_ = false;  // The next byte may be the LF of a CRLF.
+};
+
+Exit run_console(Session& session, const SimSettings& settings) {
+    watch_interrupts();
+    if (!session.runner.terminal().in)
+        return SimConsole(session, settings, ScriptLines(*std::cin.rdbuf()), false).run();
+    session.output.note(
+        "virtual time advances only while a command runs, such as run 2s or set k v; type help for "
+        "all commands");
+    LineEditor editor({}, complete);
+    const LineSource lines = [&](const std::string& prompt) { return editor.read(prompt); };
+    return SimConsole(session, settings, lines, true).run();
+}
+
+constexpr std::string_view kDetails =
+    "Runs the same actors as `raftbus node` in one thread, with a simulated network, disks, clocks "
+    "and clients. A seed produces the same run on every machine. Invariants are checked after "
+    "every step. At the end, all faults are healed, the cluster must recover, and the client "
+    "history must be linearizable. A failure is printed with the preceding messages and a command "
+    "that reproduces it. --trace prints all messages, and the filter options select among them.\n"
+    "--interactive lets you control the cluster from a prompt or a pipe, by default without faults "
+    "or clients: run 2s, set k v, kill 2, cut 1,2|3, heal, show. Type help for all commands.\n"
+    "Exit codes: 0 passed, 10 an invariant or linearizability was violated, 11 no progress, 12 an "
+    "assertion in an actor failed, 13 the linearizability check was inconclusive, 130 interrupted "
+    "before any failure. With several failures, the order of precedence is 10, 12, 11, 13.";
+
+std::string meanings_of_faults() {
+    std::string text = "\n\nFaults, for --faults and --without:";
+    for (std::size_t f = 0; f < sim::kFaults; ++f) {
+        const auto fault = static_cast<sim::Fault>(f);
+        text += fmt::format("\n  {:<11} {}", to_string(fault), meaning_of(fault));
+    }
+    return text;
+}
+
+Exit run_sim(Session& session) {
+    const bool watched = session.output.out_terminal && session.output.format == Format::text;
+    const SimSettings settings = sim_settings(session.options, draw_seed, watched);
+    if (settings.interactive) return run_console(session, settings);
+    return settings.seeds ? play_seeds(session, settings) : play_seed(session, settings);
+}
+
+}  // namespace
+
+Verb sim_verb() {
+    static const std::string details = std::string(kDetails) + meanings_of_faults();
+    return {.name = "sim",
+            .group = "Running",
+            .synopsis = "",
+            .summary = "simulate a cluster in virtual time, with faults chosen by a seed",
+            .details = details,
+            .options = sim_option_specs(),
+            .examples = {{{"raftbus sim", "run a random seed"},
+                          {"raftbus sim --seeds 1..1000 --nodes 5", "search for a failure"},
+                          {"raftbus sim --interactive --nodes 3",
+                           "control the cluster from a prompt"}}},
+            .speaks_to_cluster = false,
+            .in_shell = false,
+            .run = run_sim};
+}
+
+}  // namespace raftbus::cli

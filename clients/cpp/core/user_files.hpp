@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: MPL-2.0
+// user_files: where the command line and the library look for the user's settings and key.
+//
+// Owns: these paths, and their order. Must not know: what a key may do.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "messages/auth/key_files.hpp"
+
+namespace raftbus::cli {
+
+// Returns the value of an environment variable, or nothing if the variable is not set.
+using Environment = std::function<std::optional<std::string>(const std::string&)>;
+
+// ~/.config/raftbus/NAME; empty if there is no home.
+std::string config_path(const Environment& environment, const std::string& name);
+
+// Replaces a leading `~` by the home directory. Returns any other path unchanged, and every path if
+// HOME is not set.
+std::string expand_home(const std::string& path, const Environment& environment);
+
+// The first of: `given`, RAFTBUS_KEY, ~/.config/raftbus/keys/HOST:PORT of the endpoint, and
+// ~/.config/raftbus/key. The path `none`, or no file, means no key.
+Result<auth::ClientKey> client_key_for(const std::string& given, const Environment& environment,
+                                       const std::string& endpoint);
+
+}  // namespace raftbus::cli

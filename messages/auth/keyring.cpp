@@ -1,0 +1,350 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "messages/auth/keyring.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <ctime>
+
+#include "messages/msgpack/fields.hpp"
+
+namespace raftbus::auth {
+namespace {
+
+constexpr std::size_t kNameBytesMax = 64;
+constexpr std::size_t kPrefixesMax = 256;
+constexpr std::size_t kRetiredMax = 1'024;  // the first one, and the newest
+constexpr std::uint64_t kLifeMsMax = std::uint64_t{100} * 366 * 24 * 3600 * 1000;
+
+template <class T>
+std::string packed(const T& value) {
+    EncodedMessage out;
+    wire::Packer(out).put(value);
+    return std::move(out.head);
+}
+
+bool is_name(std::string_view name) {
+    constexpr std::string_view kLetters =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
+    return !name.empty() && name.size() <= kNameBytesMax && name.front() != '-' &&
+           name.find_first_not_of(kLetters) == std::string_view::npos;
+}
+
+// 0 for no time at all, so that no clock decides about it.
+WallTime later(WallTime now, std::uint64_t ms) {
+    return WallTime(ms ? now.value + static_cast<std::int64_t>(ms) * 1000 : 0);
+}
+
+bool is_lasting_admin(const Holder& holder) {
+    return holder.grant.role == Role::admin && holder.standing == Standing::active &&
+           !holder.expires;
+}
+
+Holder new_admin(std::string name, std::string key) {
+    return {.name = std::move(name), .keys = {std::move(key)}, .grant = {Role::admin}};
+}
+
+void suspend(Holder& holder) {
+    if (holder.standing == Standing::active) holder.standing = Standing::suspended;
+}
+
+}  // namespace
+
+// ---- words and forms
+
+std::string_view to_string(Standing standing) {
+    constexpr std::array<std::string_view, 3> kNames = {"active", "suspended", "revoked"};
+    return kNames.at(static_cast<std::size_t>(standing));
+}
+
+std::string_view to_string(Action action) {
+    constexpr std::array<std::string_view, 8> kNames = {"add",     "grant",  "rotate", "revoke",
+                                                        "suspend", "resume", "found",  "endorse"};
+    return kNames.at(static_cast<std::size_t>(action));
+}
+
+NodeId node_named(std::string_view name) {
+    if (!name.starts_with('n')) return {};
+    NodeId node;
+    const char* const end = name.data() + name.size();
+    return std::from_chars(name.data() + 1, end, node.value).ptr == end ? node : NodeId();
+}
+
+std::string date_text(WallTime time) {
+    const auto seconds = static_cast<std::time_t>(time.value / 1'000'000);
+    std::tm date{};
+    gmtime_r(&seconds, &date);
+    std::array<char, 40> text{};
+    return {text.data(), std::strftime(text.data(), text.size(), "%F %T UTC", &date)};
+}
+
+std::string fault_in(const KeyChange& change) {
+    using enum Action;
+    const Action action = change.action;
+    const Grant& given = change.grant;
+    if (action > endorse || given.role > Role::admin) return "unknown action or role";
+    if (action == suspend) return change.name.empty() ? "" : "suspend does not accept a user name";
+    if (!is_name(change.name))
+        return "a user name must have 1 to 64 letters, digits and . _ - @, and must not begin with "
+               "-";
+    if ((action == add || action == rotate || action >= found) && !is_key(change.key))
+        return "a public key must be 40 characters of Z85, as zmq_curve_keypair writes them";
+    if (std::max(change.life_ms.value_or(0), change.grace_ms) > kLifeMsMax)
+        return "a duration must not exceed 100 years";
+    if (given.read.size() + given.write.size() > kPrefixesMax)
+        return "a user may have at most 256 prefixes";
+    if (given.role == Role::watcher && !given.write.empty())
+        return "a watcher cannot write: use the role app";
+    if (given.role == Role::admin && given.read.size() + given.write.size() > 0)
+        return "an admin can read and write every key, so prefixes are not allowed";
+    if (node_named(change.name) &&
+        (action == grant || action == resume || change.life_ms || given != Grant()))
+        return change.name +
+               " is a node, which has a credential but no role, permissions or expiry";
+    return {};
+}
+
+std::string encode_change(const KeyChange& change) {
+    return packed(change);
+}
+
+Result<KeyChange> decode_change(std::string_view bytes) {
+    KeyChange change;
+    if (auto wrong = wire::unpack(bytes, {}, {}, [&](auto& in) { in.get(change); })) return *wrong;
+    if (std::string fault = fault_in(change); !fault.empty()) return Error{std::move(fault)};
+    return change;
+}
+
+std::string describe(const KeyChange& change) {
+    if (change.action == Action::found) return "keys from a node's key file";
+    if (change.action == Action::suspend) return "suspend all other users";
+    if (change.action == Action::endorse)
+        return change.name + " endorses " + change.key + " as the key of a new admin";
+    std::string text = std::string(to_string(change.action)) + " " + change.name;
+    if (change.action <= Action::grant && !node_named(change.name)) {
+        const Grant& grant = change.grant;
+        text += ": " + std::string(to_string(grant.role));
+        for (const std::string& one : grant.read) text += ", read " + one + "*";
+        for (const std::string& one : grant.write) text += ", write " + one + "*";
+        if (grant.rate) text += ", " + std::to_string(grant.rate) + " requests/s";
+        if (grant.bytes_per_second) text += ", " + std::to_string(grant.bytes_per_second) + " B/s";
+    }
+    if (change.action == Action::rotate)
+        text += ", grace " + std::to_string(change.grace_ms / 1000) + " s";
+    if (change.life_ms)
+        text += *change.life_ms ? ", expires in " + std::to_string(*change.life_ms / 1000) + " s"
+                                : ", never expires";
+    return text;
+}
+
+Result<Keyring> Keyring::decode(std::string_view bytes) {
+    Content content;
+    if (auto wrong = wire::unpack(bytes, {}, {}, [&](auto& in) { in.get(content); })) return *wrong;
+    for (const Holder& holder : content.holders)
+        if (holder.grant.role > Role::admin || holder.standing > Standing::revoked)
+            return Error{"unknown role or user status"};
+    Keyring keyring;
+    keyring.take(std::move(content));
+    return keyring;
+}
+
+std::string Keyring::encode() const {
+    return packed(content_);
+}
+
+// ---- who calls
+
+void Keyring::take(Content content) {
+    content_ = std::move(content);
+    by_key_.clear();
+    by_name_.clear();
+    std::uint32_t place = 0;
+    for (const Holder& holder : holders()) {
+        const PublicKeys& keys = holder.keys;
+        by_name_[holder.name] = by_key_[keys.current] = {++place, keys.rotations};
+        if (!keys.previous.empty()) by_key_[keys.previous] = {place, keys.rotations - 1};
+    }
+}
+
+Caller Keyring::by_key(std::string_view key) const {
+    const auto found = by_key_.find(key);
+    return found == by_key_.end() ? Caller() : found->second;
+}
+
+Caller Keyring::by_name(std::string_view name, std::uint32_t rotations) const {
+    const auto found = by_name_.find(name);
+    return found == by_name_.end() ? Caller() : Caller{found->second.holder, rotations};
+}
+
+std::string Keyring::refusal(Caller caller, WallTime now) const {
+    if (!caller || caller.holder > holders().size())
+        return "this credential is unknown to the cluster: an admin can create one with raftbus "
+               "keys add";
+    const Holder& who = holder(caller);
+    const auto its_key = [&](const std::string& what) {
+        return "the credential of " + who.name + what;
+    };
+    if (who.standing == Standing::revoked)
+        return its_key(" was revoked: ask an admin to create a new user");
+    if (who.standing == Standing::suspended)
+        return its_key(
+            " is suspended after a restore or recovery: an admin can reactivate it with raftbus "
+            "keys resume");
+    const bool in_grace = caller.rotations + 1 == who.keys.rotations && who.keys.previous_until &&
+                          now < who.keys.previous_until;
+    if (caller.rotations != who.keys.rotations && !in_grace)
+        return its_key(" was rotated, and its grace period has ended: use the new key file");
+    if (who.expires && now >= who.expires)
+        return its_key(" expired at " + date_text(who.expires) + ", and the node's clock reads " +
+                       date_text(now) +
+                       ": an admin can renew it with raftbus keys grant --expires");
+    return {};
+}
+
+bool Keyring::ended(std::string_view key) const {
+    if (const Caller caller = by_key(key))
+        return holder(caller).standing == Standing::revoked || holder(caller).keys.current != key;
+    return std::ranges::count(content_.retired, key) > 0;
+}
+
+bool Keyring::endorsed(NodeId node, std::string_view key) const {
+    return by_key(key) || std::ranges::count(content_.recovered, key) > 0 ||
+           std::ranges::count(content_.endorsements, NodeKey{node, {std::string(key)}}) > 0;
+}
+
+// ---- changes
+
+Result<bool> Keyring::apply(const KeyChange& wanted, const Occasion& occasion) {
+    Content next = content_;
+    if (const Status done = change(next, wanted, occasion); !done) return done.error();
+    if (next == content_) return false;
+    if (wanted.action != Action::suspend && std::ranges::none_of(next.holders, is_lasting_admin))
+        return Error{
+            "the cluster needs an active admin without an expiry: add or resume another one first"};
+    if (wanted.action <= Action::grant &&
+        packed(next).size() > std::max(kBytesMax, encode().size()))
+        return Error{"the keyring is full, at 1 MiB: use fewer users, or shorter prefixes"};
+    next.changed = occasion.index;
+    if (next.nodes != nodes()) next.nodes.serial = std::max(next.nodes.serial, nodes().serial + 1);
+    for (std::size_t i = 0; i < next.holders.size(); ++i)
+        if (i >= holders().size() || next.holders[i] != holders()[i])
+            next.holders[i].changed = occasion.index;
+    take(std::move(next));
+    return true;
+}
+
+Status Keyring::change(Content& next, const KeyChange& change, const Occasion& occasion) const {
+    if (bool(occasion.by) == (change.action >= Action::found))
+        return Error{
+            "nodes can only create the initial user list and endorse an admin; other changes "
+            "require an admin"};
+    if (change.action == Action::found) {
+        if (next.holders.empty()) next.holders.push_back(new_admin(change.name, change.key));
+        if (change.nodes.serial > next.nodes.serial) next.nodes = change.nodes;
+    } else if (change.action == Action::endorse) {
+        endorse(next, change, occasion);
+    } else if (change.action == Action::suspend) {
+        for (Holder& other : next.holders)
+            if (other.name != holder(occasion.by).name) suspend(other);
+    } else {
+        return node_named(change.name) ? change_node(next.nodes, change, occasion)
+                                       : change_name(next, change, occasion);
+    }
+    return Done{};
+}
+
+Status Keyring::change_name(Content& next, const KeyChange& change,
+                            const Occasion& occasion) const {
+    const Caller known = by_name(change.name);
+    if (!known && change.action != Action::add)
+        return Error{"there is no user " + change.name + ": raftbus keys list shows all"};
+    Holder& who =
+        known ? next.holders[known.holder - 1] : next.holders.emplace_back(Holder{change.name});
+    if (change.action == Action::revoke) {
+        who.standing = Standing::revoked;
+        who.grant = {who.grant.role};
+        return Done{};
+    }
+    if (who.standing == Standing::revoked)
+        return Error{who.name +
+                     " was revoked, and user names cannot be reused: choose another name"};
+    if (known && change.action == Action::add) {
+        if (who.keys.current == change.key && who.grant == change.grant) return Done{};
+        return Error{
+            who.name +
+            " already exists: use raftbus keys grant or raftbus keys rotate to change the user"};
+    }
+    if (change.life_ms) who.expires = later(occasion.time, *change.life_ms);
+    if (change.action == Action::resume) who.standing = Standing::active;
+    if (change.action <= Action::grant) who.grant = change.grant;
+    if (change.action == Action::rotate && who.keys.current != change.key &&
+        (who.grant.role == Role::admin || known.holder == 1)) {
+        if (next.retired.size() == kRetiredMax) next.retired.erase(next.retired.begin() + 1);
+        next.retired.push_back(who.keys.current);
+    }
+    if (change.action == Action::add || change.action == Action::rotate)
+        return give_key(who.keys, change, occasion.time);
+    return Done{};
+}
+
+Status Keyring::change_node(NodeKeys& next, const KeyChange& change,
+                            const Occasion& occasion) const {
+    const NodeId node = node_named(change.name);
+    auto known = std::ranges::find(next.nodes, node, &NodeKey::node);
+    if (known == next.nodes.end()) {
+        if (change.action != Action::add)
+            return Error{change.name + " has no credential: see raftbus keys list"};
+        known = next.nodes.insert(known, {node});
+    } else if (change.action == Action::add && known->keys.current != change.key) {
+        return Error{change.name +
+                     " already has a credential: replace it with raftbus keys rotate"};
+    }
+    if (change.action != Action::revoke) return give_key(known->keys, change, occasion.time);
+    if (std::ranges::count(occasion.voters, node) > 0)
+        return Error{change.name + " is a voter, and would be cut off: remove it first"};
+    next.nodes.erase(known);
+    return Done{};
+}
+
+Status Keyring::give_key(PublicKeys& keys, const KeyChange& change, WallTime now) const {
+    if (keys.current == change.key) {
+        if (change.action == Action::rotate)
+            keys.previous_until = std::min(keys.previous_until, later(now, change.grace_ms));
+        return Done{};
+    }
+    const auto has_it = [&](const NodeKey& node) {
+        return node.keys.current == change.key || node.keys.previous == change.key;
+    };
+    if (by_key(change.key) || ended(change.key) || std::ranges::any_of(nodes().nodes, has_it))
+        return Error{"that public key has already been used: generate a new key pair"};
+    if (keys.current.empty())
+        keys.current = change.key;
+    else
+        keys = {change.key, keys.current, later(now, change.grace_ms), keys.rotations + 1};
+    return Done{};
+}
+
+void Keyring::endorse(Content& next, const KeyChange& change, const Occasion& occasion) const {
+    const NodeId node = node_named(change.name);
+    if (endorsed(node, change.key)) return;
+    std::erase_if(next.endorsements, [&](const NodeKey& one) { return one.node == node; });
+    next.endorsements.push_back({node, {change.key}});
+    const auto votes = std::ranges::count_if(occasion.voters, [&](NodeId voter) {
+        return std::ranges::count(next.endorsements, NodeKey{voter, {change.key}}) > 0;
+    });
+    if (2 * votes <= std::ssize(occasion.voters)) return;
+    std::string name = "recovered-" + std::to_string(occasion.index.value);
+    while (by_name(name)) name += '-';
+    next.holders.push_back(new_admin(name, change.key));
+    next.recovered.push_back(change.key);
+    next.endorsements.clear();
+}
+
+void Keyring::suspend_all_but_admins(LogIndex index) {
+    if (!changed()) return;
+    content_.changed = index;
+    for (Holder& holder : content_.holders)
+        if (holder.grant.role != Role::admin) suspend(holder);
+}
+
+}  // namespace raftbus::auth

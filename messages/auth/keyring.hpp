@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: MPL-2.0
+// keyring: the names that a cluster knows, each with its public key and its grant, and the public
+// keys of the nodes. Part of the replicated state: only commands change it.
+//
+// Owns: its bytes, which changes are valid, and whether a key is honoured. A name is never removed,
+// so that a revoked one cannot be given out again. Pure. Must not know: any secret key.
+#pragma once
+
+#include <map>
+
+#include "messages/auth/messages.hpp"
+#include "messages/auth/roles.hpp"
+#include "messages/result.hpp"
+
+namespace raftbus::auth {
+
+// Suspended: the cluster went back in time, and may have forgotten that the name was revoked.
+enum class Standing : std::uint8_t { active, suspended, revoked };
+std::string_view to_string(Standing standing);
+
+struct Holder {
+    std::string name;
+    PublicKeys keys;
+    Grant grant;
+    WallTime expires;  // 0: never
+    Standing standing = Standing::active;
+    LogIndex changed;  // last
+    RAFTBUS_FIELDS(Holder, name, keys, grant, expires, standing, changed);
+};
+
+// A name, and which of its keys it used.
+struct Caller {
+    std::uint32_t holder = 0;     // its place in the keyring, from 1; 0: it has no name
+    std::uint32_t rotations = 0;  // when that key was the current one
+    explicit operator bool() const { return holder != 0; }
+    RAFTBUS_STATE(holder, rotations);
+};
+
+enum class Action : std::uint8_t {
+    add,
+    grant,
+    rotate,
+    revoke,
+    suspend,  // all names except that of the sender
+    resume,
+    // Nodes propose these two, from their key files:
+    found,    // the first admin, unless there is a keyring; the keys of nodes, if they are newer
+    endorse,  // a key that becomes an admin's once a majority of the voters has endorsed it
+};
+std::string_view to_string(Action action);
+
+struct KeyChange {
+    Action action = Action::add;
+    std::string name;                      // "alice"; or a node, "n4"
+    std::string key;                       // add, rotate, found, endorse
+    Grant grant;                           // add, grant
+    std::optional<std::uint64_t> life_ms;  // add, grant, rotate; 0: for ever; nullopt: unchanged
+    std::uint64_t grace_ms = 0;            // rotate: how long the old key is still honoured
+    NodeKeys nodes;                        // found
+    RAFTBUS_FIELDS(KeyChange, action, name, key, grant, life_ms, grace_ms, nodes);
+};
+
+// What is wrong with the change in any keyring; empty: nothing.
+std::string fault_in(const KeyChange& change);
+std::string encode_change(const KeyChange& change);
+Result<KeyChange> decode_change(std::string_view bytes);
+// "add alice: app, read app/*", for the audit.
+std::string describe(const KeyChange& change);
+
+// 32 bytes in Z85 (rfc.zeromq.org/spec/32).
+inline bool is_key(std::string_view text) {
+    constexpr std::string_view kDigits =
+        "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#";
+    constexpr std::size_t kLength = 40, kGroup = 5;
+    if (text.size() != kLength || text.find_first_not_of(kDigits) != std::string_view::npos)
+        return false;
+    for (std::size_t at = 0; at < kLength; at += kGroup) {
+        std::uint64_t word = 0;
+        for (const char c : text.substr(at, kGroup)) word = word * kDigits.size() + kDigits.find(c);
+        if (word > UINT32_MAX) return false;
+    }
+    return true;
+}
+
+// The node that "n4" names; 0 for other names.
+NodeId node_named(std::string_view name);
+// "2026-12-25 09:30:00 UTC"
+std::string date_text(WallTime time);
+
+class Keyring {
+public:
+    static constexpr char kSpace = 'r';  // the name of its note in the state
+    static constexpr std::size_t kBytesMax = 1 << 20;
+
+    static Result<Keyring> decode(std::string_view bytes);
+    std::string encode() const;
+
+    // The index of the last change; 0: the cluster has no keyring.
+    LogIndex changed() const { return content_.changed; }
+    const std::vector<Holder>& holders() const { return content_.holders; }
+    const NodeKeys& nodes() const { return content_.nodes; }
+    // Keys that became admins' by endorsement, oldest first.
+    const std::vector<std::string>& recovered() const { return content_.recovered; }
+
+    // False if the key, or the name, is unknown.
+    Caller by_key(std::string_view key) const;
+    Caller by_name(std::string_view name, std::uint32_t rotations = 0) const;
+    const Holder& holder(Caller caller) const { return holders().at(caller.holder - 1); }
+    // Why the caller may do nothing at that time, and the next step; empty: it is honoured.
+    std::string refusal(Caller caller, WallTime now) const;
+    // True if the key is known to be revoked, or replaced by another.
+    bool ended(std::string_view key) const;
+    // True if the node need not endorse the key, or not again.
+    bool endorsed(NodeId node, std::string_view key) const;
+
+    struct Occasion {
+        LogIndex index;
+        WallTime time;
+        Caller by;
+        std::vector<NodeId> voters;
+    };
+    // False: it was so already. After an error nothing has changed.
+    Result<bool> apply(const KeyChange& change, const Occasion& occasion);
+    // The cluster was recovered from one survivor.
+    void suspend_all_but_admins(LogIndex index);
+
+private:
+    struct Content {
+        LogIndex changed;
+        std::vector<Holder> holders;
+        NodeKeys nodes;
+        std::vector<NodeKey> endorsements;   // at most one of each node
+        std::vector<std::string> recovered;  // endorsed keys that have become admins'
+        std::vector<std::string> retired;    // earlier keys of admins, which key files may name
+        RAFTBUS_FIELDS(Content, changed, holders, nodes, endorsements, recovered, retired);
+    };
+
+    Status change(Content& next, const KeyChange& change, const Occasion& occasion) const;
+    Status change_name(Content& next, const KeyChange& change, const Occasion& occasion) const;
+    Status change_node(NodeKeys& next, const KeyChange& change, const Occasion& occasion) const;
+    void endorse(Content& next, const KeyChange& change, const Occasion& occasion) const;
+    Status give_key(PublicKeys& keys, const KeyChange& change, WallTime now) const;
+    void take(Content content);
+
+    Content content_;
+    std::map<std::string, Caller, std::less<>> by_key_, by_name_;
+    RAFTBUS_STATE(content_, by_key_, by_name_);
+};
+
+}  // namespace raftbus::auth

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: MPL-2.0
+// answers: what a node answers its clients, as plain structs, most of them views.
+// Must not know: msgpack (replies.hpp encodes them).
+#pragma once
+
+#include "messages/protocol/protocol.hpp"
+
+namespace raftbus::client {
+
+struct WriteReply {
+    std::uint64_t revision = 0;
+    std::optional<bool> found;  // DELETE only
+};
+struct SessionReply {
+    std::uint64_t session = 0;
+};
+struct TxnReply {
+    const Transacted& answer;
+};
+struct GetReply {
+    const GetAnswer& answer;
+    std::optional<LogIndex> applied;  // local reads only
+    LogIndex at = {};                 // the revision that was read
+};
+struct TtlReply {
+    GetReply get;
+    KeyTtl ttl;
+};
+struct ScanReply {
+    const ScanAnswer& answer;
+    std::optional<LogIndex> applied;  // local reads only
+    LogIndex at = {};                 // the revision that was read
+};
+struct CountReply {
+    const CountAnswer& answer;
+    std::optional<LogIndex> applied;  // local reads only
+};
+struct HistoryReply {
+    const HistoryAnswer& answer;
+};
+// Of LeaseForm::renewed_one only if that lease lives.
+struct LeasesReply {
+    const LeaseAnswer& answer;
+};
+struct QuotasReply {
+    const QuotaAnswer& answer;
+};
+struct HeartbeatReply {
+    NodeId leader;
+    Term term;
+    std::uint64_t round_trip_us = 0;
+};
+struct ElectReply {
+    NodeId leader;
+    Term term;
+};
+
+struct SnapshotReply {
+    LogIndex index;  // flushed up to here, and the log compacted if possible
+};
+
+struct BackupReply {
+    const BackupPiece& piece;
+};
+
+struct KeysReply {
+    const auth::Keyring& keyring;
+};
+struct AuditReply {
+    const AuditRead& page;
+};
+struct MemberInfo {
+    Member member;
+    std::string trace;                     // ZeroMQ endpoint; empty: none, or not known
+    std::uint32_t oldest = 0, newest = 0;  // wire versions that it speaks; 0: not known here
+};
+struct MembersReply {
+    const std::vector<MemberInfo>& members;
+};
+struct StatusReply {
+    NodeId node;
+    std::string_view cluster;
+    std::string_view role;
+    Term term;
+    NodeId leader;
+    LogIndex first, last, commit, applied;
+    std::uint64_t digest = 0;
+    const std::vector<MemberInfo>& members;
+    std::string_view version;
+    std::uint64_t uptime_ms = 0;
+    std::string_view client;
+    std::string_view trace;
+    bool storage_answers = true;
+    bool storage_full = false;  // no room on the disk for the log
+    std::uint64_t keys = 0;
+    bool member = true;
+    bool kept_out = false;  // not removed: the cluster knows it by another data directory
+    std::optional<Divergence> diverged;
+    std::string_view damaged;  // the part of the state that cannot be read; empty: none is known
+    // Requests in flight on this node, and their bytes; bytes of replies that clients have not read
+    // yet.
+    std::uint64_t in_flight = 0, in_flight_bytes = 0, unread_bytes = 0;
+    std::uint64_t clients = 0, clients_refused = 0;  // connections
+    std::uint32_t cluster_version = 1;               // that the cluster speaks
+    std::uint32_t oldest = 1, newest = 1;            // wire versions that this node speaks
+    std::uint64_t longest_turn_us = 0;               // of the main thread, in processor time
+    std::string_view longest_turn;                   // what the thread did
+    std::uint64_t most_work = 0;  // of the state machine in one burst (storage/kv/work.hpp)
+    ValueUsage values;
+    std::vector<UnreachablePeer> unreachable;  // members that this node cannot reach
+    std::string_view cluster_name;             // as files and peers know the cluster
+    std::uint64_t incarnation = 0;             // of the cluster; 0: it has none
+    std::string_view security = {};            // "keys", "transition", "loopback" or "insecure"
+    std::uint64_t unauthorized = 0;  // requests that were refused as such, since the start
+    std::uint64_t behind = 0;        // entries that are known to be committed, and not applied here
+    StateCounts counts = {};
+    std::vector<SettingValue> settings = {};  // in force on this node
+};
+
+// A watch has begun: every change after the revision will be reported.
+struct WatchingReply {
+    LogIndex revision;
+    std::uint64_t incarnation = 0;  // 0: the cluster speaks version 1, which has none
+};
+// `seq`: its place in the stream, from 1, the first answer not counted.
+struct WatchEventReply {
+    const WatchEvent& event;
+    bool more = false;       // another change of the same revision follows
+    std::uint64_t part = 0;  // its place among those of its revision in this stream, from 0
+    std::uint64_t seq = 1;
+};
+struct ProgressReply {
+    LogIndex revision;  // every change up to it was reported
+    std::uint64_t seq = 1;
+    std::optional<std::uint64_t> leader_age_ms = {};  // nullopt: this node has heard of no leader
+};
+struct CancelledReply {};
+struct KeepAliveReply {
+    std::uint64_t watches = 0;  // of this route
+};
+struct IncarnateReply {
+    std::uint64_t incarnation = 0;
+    LogIndex revision;  // with which it began
+};
+
+struct LogEntry {
+    LogIndex index;
+    Term term;
+    NodeId leader;
+    std::string_view kind;                  // "set", "delete", "no-op", "config", "session", …
+    std::optional<std::string_view> key;    // set, delete
+    std::optional<std::string_view> value;  // set
+};
+struct LogReply {
+    const std::vector<LogEntry>& entries;
+    LogIndex first, last;  // of the whole log
+    bool more = false;     // entries are left between the last one here and `last`
+};
+
+}  // namespace raftbus::client

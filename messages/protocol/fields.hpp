@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: MPL-2.0
+// fields: the fields of one client request, found but not yet interpreted.
+//
+// Owns: the names of all fields, the walk over the map, and the checks of a field's type. The first
+// error is kept; after it, fields may read as empty. Must not know: which op has which fields.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "messages/msgpack/reader.hpp"
+#include "messages/protocol/protocol.hpp"
+
+namespace raftbus::client {
+
+enum class Field : std::uint8_t {
+    op,
+    id,
+    timeout_ms,
+    trace,
+    session,
+    seq,
+    key,
+    value,
+    if_revision,
+    if_value,
+    ttl_ms,
+    consistency,
+    prefix,
+    start,
+    end,
+    limit,
+    keys_only,
+    from,
+    node,
+    peer,
+    client,
+    learner,
+    progress_ms,
+    backup,
+    offset,
+    needs_version,
+    from_part,
+    incarnation,
+    keepalive_ms,
+    above,
+    disk,
+    action,
+    name,
+    public_key,
+    role,
+    read,
+    write,
+    expires_ms,
+    grace_ms,
+    rate,
+    bytes_per_second,
+    by,
+    traceparent,
+    at,
+    prev,
+    lease,
+    leases,
+    sequence,
+    ephemeral,
+    reverse,
+    min_revision,
+    max_revision,
+    only,
+    after,
+    keys_max,
+    bytes_max,
+    no_end,
+    left_ms,
+    owner,
+    skip_only,
+    with_ttl,
+    keep_ttl,
+};
+inline constexpr std::size_t kFieldCount = 62;
+std::string_view to_string(Field field);
+
+class Fields {
+public:
+    // Reads a body, which must outlive this. failure() says what is wrong with it.
+    explicit Fields(std::string_view body);
+
+    // The first error; nullopt: none so far.
+    const std::optional<Failure>& failure() const { return failure_; }
+    // Keeps the failure unless there is one already.
+    void fail(ErrorCode code, std::string message);
+
+    // The id's msgpack bytes, also if it is nil; empty if there is none.
+    std::string_view id() const;
+    // True if the field is there and not nil.
+    bool has(Field field) const {
+        return places_[static_cast<std::size_t>(field)] != 0 && find(field) != nullptr;
+    }
+
+    // Bytes of at most `bytes_max`, given as bin or str; fails with too_large beyond it.
+    std::optional<std::string_view> bytes(Field field, std::uint64_t bytes_max);
+    std::optional<std::uint64_t> number(Field field);
+    std::optional<std::int64_t> integer(Field field);
+    // An array of at most `most` unsigned integers; empty if the field is missing.
+    std::vector<std::uint64_t> numbers(Field field, std::size_t most);
+    std::optional<bool> boolean(Field field);
+    std::optional<std::string_view> text(Field field);
+    // An array of such bytes; empty if the field is missing.
+    std::vector<std::string> list(Field field, std::uint64_t bytes_max);
+
+private:
+    void walk(std::string_view body);
+    const MsgpackValue* given(Field field) const;
+    const MsgpackValue* find(Field field) const;
+    void keep(Field field, const MsgpackValue& value);
+    void mistyped(Field field, std::string_view expected, const MsgpackValue& value);
+
+    static constexpr std::size_t kFew = 6;  // most requests have no more fields
+
+    // For each field the place of its value, from 1; 0: the field is missing.
+    std::array<std::uint8_t, kFieldCount> places_{};
+    std::array<MsgpackValue, kFew> values_;  // the first of them
+    std::vector<MsgpackValue> more_;         // and the rest
+    std::size_t given_ = 0;
+    std::optional<Failure> failure_;
+};
+
+}  // namespace raftbus::client

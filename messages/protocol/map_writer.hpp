@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: MPL-2.0
+// map_writer: writes the msgpack maps that replies are made of. For the sources of replies.hpp.
+#pragma once
+
+#include <msgpack/pack.hpp>
+
+#include "messages/msgpack/sink.hpp"
+#include "messages/protocol/replies.hpp"
+#include "messages/text.hpp"
+
+namespace raftbus::client::maps {
+
+struct Binary {
+    std::string_view bytes;
+};
+struct Nil {};
+struct Milliseconds {  // since 1970
+    WallTime of;
+};
+struct Prefixes {
+    const std::vector<std::string>& all;
+};
+struct Versions {  // [oldest, newest]; an empty array if they are not known
+    std::uint64_t oldest, newest;
+};
+
+// Writes one map, whose size has to be known before its first field. `out` has it once this is
+// gone.
+class MapWriter {
+public:
+    MapWriter(std::string& out, std::uint32_t size) : sink_(out), packer_(sink_) {
+        packer_.pack_map(size);
+    }
+    // Writes pairs of a map whose head is written elsewhere.
+    explicit MapWriter(std::string& out) : sink_(out), packer_(sink_) {}
+    // A reply with `fields` fields of its own.
+    MapWriter(std::string& out, const ReplyHead& head, bool ok, std::uint32_t fields)
+        : MapWriter(out, fields + 1 + !head.id.empty() + !head.request.empty()) {
+        field("ok", ok);
+        if (!head.id.empty()) raw("id", head.id);
+        if (!head.request.empty()) field("request", head.request);
+    }
+    MapWriter(const MapWriter&) = delete;
+    MapWriter& operator=(const MapWriter&) = delete;
+
+    template <class Value>
+    [[gnu::always_inline]] MapWriter& field(std::string_view name, const Value& value) {
+        write_name(name);
+        write(value);
+        return *this;
+    }
+    MapWriter& raw(std::string_view name, std::string_view msgpack) {
+        write_name(name);
+        sink_.write(msgpack.data(), msgpack.size());
+        return *this;
+    }
+
+    // The caller appends its `size` elements to `out` next.
+    void array(std::string_view name, std::size_t size) {
+        write_name(name);
+        packer_.pack_array(static_cast<std::uint32_t>(size));
+        sink_.flushed();
+    }
+    // Pairs that are encoded already.
+    void pairs(std::string_view msgpack) { sink_.write(msgpack.data(), msgpack.size()); }
+
+    void write(bool value) { value ? packer_.pack_true() : packer_.pack_false(); }
+    void write(std::uint64_t value) { packer_.pack_uint64(value); }
+    template <class Tag, class Rep>
+    void write(Strong<Tag, Rep> value) {
+        packer_.pack_uint64(value.value);
+    }
+    void write(const Versions& versions) {
+        packer_.pack_array(versions.newest ? 2 : 0);
+        if (!versions.newest) return;
+        write(versions.oldest);
+        write(versions.newest);
+    }
+    void write(const Divergence& diverged) {
+        MapWriter(sink_.flushed(), 4)
+            .field("index", diverged.index)
+            .field("digest", std::string_view(hex(diverged.digest)))
+            .field("expected", std::string_view(hex(diverged.expected)))
+            .field("by_majority", diverged.by_majority);
+    }
+    void write(const UnreachablePeer& peer) {
+        MapWriter(sink_.flushed(), 2)
+            .field("node", peer.peer)
+            .field("reason", std::string_view(peer.why));
+    }
+    void write(Nil) { packer_.pack_nil(); }
+    void write(std::string_view value) {
+        const auto size = static_cast<std::uint32_t>(value.size());
+        packer_.pack_str(size).pack_str_body(value.data(), size);
+    }
+    void write(Binary value) {
+        const auto size = static_cast<std::uint32_t>(value.bytes.size());
+        packer_.pack_bin(size).pack_bin_body(value.bytes.data(), size);
+    }
+    void write(const std::optional<std::string_view>& bytes) {
+        bytes ? write(Binary{*bytes}) : write(Nil{});
+    }
+    void write(const Item& item) {
+        packer_.pack_array(3);
+        write(Binary{item.key.view()});
+        write(Binary{item.value.view()});
+        write(item.revision);
+    }
+    void write(const MemberInfo& info) {
+        MapWriter(sink_.flushed(), 8)
+            .field("node", info.member.node)
+            .field("kind", std::string_view(info.member.voter ? "voter" : "learner"))
+            .field("peer", std::string_view(info.member.peer))
+            .field("client", std::string_view(info.member.client))
+            .field("trace", std::string_view(info.trace))
+            .field("promote", info.member.promote)
+            .field("speaks", Versions{info.oldest, info.newest})
+            .field("bound", info.member.disk != 0);
+    }
+    void write(const LogEntry& entry) {
+        MapWriter(sink_.flushed(), 6)
+            .field("index", entry.index)
+            .field("term", entry.term)
+            .field("leader", entry.leader)
+            .field("kind", entry.kind)
+            .field("key", entry.key)
+            .field("value", entry.value);
+    }
+    void write(const Quota& quota) {
+        MapWriter(sink_.flushed(), 5)
+            .field("prefix", Binary{quota.prefix.view()})
+            .field("keys_max", quota.keys_max)
+            .field("bytes_max", quota.bytes_max)
+            .field("keys", quota.keys)
+            .field("bytes", quota.bytes);
+    }
+    void write(const SettingValue& setting) {
+        MapWriter(sink_.flushed(), 4)
+            .field("name", std::string_view(setting.name))
+            .field("value", setting.value)
+            .field("source", std::string_view(setting.revision ? "cluster" : "node"))
+            .field("revision", setting.revision);
+    }
+    // Nothing, unless it was asked for.
+    MapWriter& field(const Previous& previous) {
+        if (!previous.asked) return *this;
+        if (!previous.revision) return field("previous", Nil{});
+        write(std::string_view("previous"));
+        MapWriter(sink_.flushed(), 2)
+            .field("value", Binary{previous.value})
+            .field("revision", previous.revision);
+        return *this;
+    }
+    void write(Milliseconds time) { packer_.pack_int64(time.of.value / 1000); }
+    void write(Prefixes prefixes) {
+        packer_.pack_array(static_cast<std::uint32_t>(prefixes.all.size()));
+        for (const std::string& prefix : prefixes.all) write(Binary{prefix});
+    }
+    MapWriter& fields_of(const PublicKeys& keys) {
+        return field("public_key", std::string_view(keys.current))
+            .field("previous", std::string_view(keys.previous))
+            .field("previous_until_ms", Milliseconds{keys.previous_until});
+    }
+    void write(const NodeKey& node) {
+        MapWriter(sink_.flushed(), 4).field("node", node.node).fields_of(node.keys);
+    }
+    void write(const auth::Holder& holder) {
+        MapWriter(sink_.flushed(), 12)
+            .field("name", std::string_view(holder.name))
+            .field("standing", to_string(holder.standing))
+            .field("role", to_string(holder.grant.role))
+            .field("read", Prefixes{holder.grant.read})
+            .field("write", Prefixes{holder.grant.write})
+            .field("rate", holder.grant.rate)
+            .field("bytes_per_second", holder.grant.bytes_per_second)
+            .field("expires_at_ms", Milliseconds{holder.expires})
+            .field("revision", holder.changed)
+            .fields_of(holder.keys);
+    }
+    void write(const AuditRecord& record) {
+        MapWriter(sink_.flushed(), 5)
+            .field("revision", record.revision)
+            .field("time_ms", Milliseconds{record.time})
+            .field("by", std::string_view(record.by))
+            .field("what", std::string_view(record.what))
+            .field("subject", Binary{record.subject.view()});
+    }
+    template <class Element>
+    void write(const std::vector<Element>& elements) {
+        packer_.pack_array(static_cast<std::uint32_t>(elements.size()));
+        for (const Element& element : elements) write(element);
+    }
+
+private:
+    // A literal: once this is inlined, its bytes are copied without a call.
+    [[gnu::always_inline]] void write_name(std::string_view name) {
+        constexpr std::size_t kFixStrMax = 31;
+        if (name.size() > kFixStrMax) return write(name);
+        const auto head = static_cast<char>(0xa0 | name.size());
+        sink_.write(&head, 1);
+        sink_.write(name.data(), name.size());
+    }
+
+    MsgpackSink sink_;
+    msgpack::packer<MsgpackSink> packer_;
+};
+
+}  // namespace raftbus::client::maps

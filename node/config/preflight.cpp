@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/config/preflight.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+
+#include "bus/peers/endpoint.hpp"
+#include "node/config/sources.hpp"
+#include "node/config/table.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/key_files.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+// A host name may resolve to a loopback address, so only the node can judge it.
+void check_unauthenticated_bind(const std::string& address) {
+    const auto endpoint = parse_endpoint(address);
+    if (!endpoint || endpoint->kind == HostKind::name || is_loopback(address)) return;
+    throw Failure(Exit::refused,
+                  fmt::format("the node would refuse to bind {} without authentication", address),
+                  "start the node with --keys, or bind 127.0.0.1, or pass --insecure-bind if the "
+                  "network is trusted");
+}
+
+void check_binds(const NodeSettings& settings) {
+    if (settings.insecure_bind) return;
+    check_unauthenticated_bind(settings.plain_client);
+    if (!settings.keys.empty()) return;
+    for (const std::string& address :
+         {configured_peer_bind(settings), settings.client_bind, settings.trace_bind})
+        check_unauthenticated_bind(address);
+}
+
+void check_directories(const Options& options) {
+    for (const node_config::Row& row : node_config::kRows) {
+        const auto* path = std::get_if<node_config::Path>(&row.kind);
+        const Setting* setting = options.find(row.name);
+        if (path == nullptr || path->placeholder != "DIR" || setting == nullptr) continue;
+        std::error_code error;
+        const auto status = std::filesystem::status(setting->value, error);
+        if (exists(status) && !is_directory(status))
+            refuse(setting->where, setting->value, "is not a directory");
+    }
+}
+
+}  // namespace
+
+std::vector<std::string> check_node_options(const Options& options) {
+    const NodeSettings settings = partial_node_settings(options);
+    refuse_on_first_start(settings.ambiguities, settings.data);
+    check_binds(settings);
+    check_directories(options);
+    std::vector<std::string> warnings;
+    for (const Ambiguity& ambiguity : settings.ambiguities) warnings.push_back(ambiguity.warning());
+    if (settings.keys.empty()) return warnings;
+    if (::access(settings.keys.c_str(), R_OK) != 0 && errno == EACCES)
+        warnings.push_back(settings.keys + " was not checked, because this user cannot read it");
+    else if (options.given(node_config::Name("id").text))
+        keys_of_node(settings.keys, settings.id);
+    else
+        node_keys_in(settings.keys);
+    return warnings;
+}
+
+}  // namespace raftbus::cli

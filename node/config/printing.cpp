@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/config/printing.hpp"
+
+#include <fmt/format.h>
+
+#include <cctype>
+#include <utility>
+
+#include "node/config/table.hpp"
+#include "toolkit/parsing/config_file.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+constexpr std::string_view kExampleIntroduction =
+    R"(# Configuration of one raftbus node: raftbus node --config /etc/raftbus/raftbus.conf
+# `raftbus node --print-example` generates this file.
+#
+# Every option of `raftbus node` can be set here as name = value. A flag overrides the environment
+# (RAFTBUS_ID, RAFTBUS_KEY_BYTES_MAX, …), which overrides this file. To check the effective settings
+# and see their sources, run:
+#   raftbus node --config FILE --print-config
+# Durations: 50ms, 5s, 1m30s. Sizes: 4096, 64KiB, 1.5GiB.
+)";
+
+std::string as_comment_lines(std::string_view text) {
+    constexpr std::size_t kColumns = 100;
+    std::string lines, line = "#";
+    for (const std::string& word : split(text, ' ')) {
+        if (line.size() + 1 + word.size() > kColumns) lines += std::exchange(line, "#") + '\n';
+        line += ' ' + word;
+    }
+    return lines + line + '\n';
+}
+
+std::string_view how_to_change(node_config::Change change) {
+    switch (change) {
+        case node_config::Change::reload:
+            return "SIGHUP reloads this option.";
+        case node_config::Change::config:
+            return "`raftbus config set` overrides this option on all nodes.";
+        case node_config::Change::restart:
+            break;
+    }
+    return {};
+}
+
+}  // namespace
+
+std::string printed_config(const Options& options) {
+    std::string text;
+    for (const node_config::Row& row : node_config::kRows) {
+        if (const Setting* setting = options.find(row.name))
+            text += fmt::format("{} = {}  # {}\n", row.name, as_config_value(setting->value),
+                                setting->where);
+        else
+            text += fmt::format("# {} =  # {}\n", row.name, help_text(row));
+    }
+    return text;
+}
+
+std::string example_config() {
+    std::string text(kExampleIntroduction);
+    for (const node_config::Row& row : node_config::kRows) {
+        if (!row.section.empty()) text += fmt::format("\n# --- {}\n", row.section);
+        std::string help = help_text(row);
+        help[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(help[0])));
+        text += '\n' + as_comment_lines(
+                           fmt::format("{}. {} {}", help, row.note, how_to_change(row.change)));
+        text += fmt::format("{}{} = {}\n", row.enabled ? "" : "# ", row.name,
+                            row.example.empty() ? default_text(row) : std::string(row.example));
+    }
+    return text;
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: MPL-2.0
+// printing: writes configuration files: the effective settings, and the commented example.
+#pragma once
+
+#include <string>
+
+#include "toolkit/options.hpp"
+
+namespace raftbus::cli {
+
+// Returns every option with its value and source, as a configuration file.
+std::string printed_config(const Options& options);
+
+// Returns the content of launch/raftbus.conf.example.
+std::string example_config();
+
+}  // namespace raftbus::cli

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/config/sources.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "clients/cpp/core/user_files.hpp"
+#include "node/config/table.hpp"
+#include "os/text_file.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/parsing/config_file.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+bool path_exists(const std::string& path) {
+    std::error_code error;
+    return std::filesystem::exists(path, error);
+}
+
+// A directory that this user may not search counts as initialized, for --print-config.
+bool has_started_before(const std::string& data) {
+    std::error_code error;
+    return !data.empty() && (std::filesystem::exists(data + "/identity", error) || error);
+}
+
+void add_config_file(Options& options, const Setting& config, const Environment& environment) {
+    const std::string path =
+        path_exists(config.value) ? config.value : expand_home(config.value, environment);
+    const std::string bytes =
+        read_file(path, "the configuration", kTextFileBytesMax,
+                  config.where + " must be a file with lines of the form name = value");
+    if (bytes.size() <= kTextFileBytesMax)
+        return add_file(options, node_option_specs(), path, bytes);
+    const Ambiguity too_large{fmt::format("cannot read all of {}: {}", path, kTextFileTooLarge),
+                              "using only its beginning", "shorten the file, or check the path"};
+    options.ambiguities.push_back(too_large);
+    try {
+        add_file(options, node_option_specs(), path, bytes);
+    } catch (const Failure&) {
+        throw Failure(Exit::refused, too_large.problem, too_large.next);
+    }
+}
+
+// Returns why a path is probably not the one that its author meant; empty if it is plausible.
+std::string_view doubt_about_path(const std::string& path) {
+    if (path.empty()) return {};
+    const std::string word = to_lower_case(path);
+    for (const char* other : {"none", "null", "disabled", "enabled", "stderr", "stdout", "-"})
+        if (word == other) return "is a path, not a keyword";
+    if (switch_from(word) && !number_from(word)) return "is a path, not a switch";
+    if (path.starts_with('~')) return "begins with a ~ that is not this user's home directory";
+    if (const std::size_t at = path.find('$');
+        at != std::string::npos && !path_exists(path.substr(0, path.find('/', at))))
+        return "contains a variable, which raftbus does not expand";
+    if (path.find_first_of("\"'=") == 0 || path.find_last_of("\"';,") == path.size() - 1)
+        return "begins or ends with a stray quote or punctuation mark";
+    return {};
+}
+
+// If an older release has created a file under the verbatim text, the node must keep using it:
+// otherwise the node would start without its data.
+void resolve_path(Options& options, std::string_view name, const Environment& environment) {
+    const Setting* found = options.find(name);
+    if (found == nullptr) return;
+    if (name == node_config::Name("key-file").text && found->value == "none") return;
+    Setting setting = *found;
+    const std::string meant = expand_home(setting.value, environment);
+    if (meant != setting.verbatim && path_exists(setting.verbatim)) {
+        options.ambiguities.push_back(
+            {fmt::format("{} means {}, but its literal text is the existing path {}", setting.where,
+                         excerpt_of(meant),
+                         excerpt_of(std::filesystem::absolute(setting.verbatim).string())),
+             "using the literal name", "stop the node, and rename that path to the intended one"});
+        setting.value = setting.verbatim;
+    } else {
+        if (const std::string_view doubt = doubt_about_path(meant); !doubt.empty())
+            options.ambiguities.push_back(
+                {fmt::format("{} {}: {}", setting.where, excerpt_of(meant), doubt),
+                 "using the path as it is written",
+                 "write the full path, or remove the option to use its default"});
+        setting.value = meant;
+    }
+    options.replace(name, std::move(setting));
+}
+
+// An older release may have stored the cluster's name with its quotes, and a name cannot change.
+void resolve_cluster_name(Options& options, const std::string& data) {
+    const std::string_view name = node_config::Name("cluster").text;
+    const Setting* found = options.find(name);
+    if (found == nullptr || found->value == found->verbatim) return;
+    const Result<std::string> identity = read_text_file(data + "/identity");
+    if (identity && identity->find("cluster=" + found->verbatim + '\n') != std::string::npos)
+        options.replace(name, {found->verbatim, found->where, found->verbatim});
+}
+
+}  // namespace
+
+Options read_node_options(Options flags, const Environment& environment) {
+    Options options = std::move(flags);
+    add_environment(options, node_option_specs(), environment);
+    if (const Setting* config = options.find("config"))
+        add_config_file(options, Setting(*config), environment);
+    for (const node_config::Row& row : node_config::kRows)
+        if (std::holds_alternative<node_config::Path>(row.kind))
+            resolve_path(options, row.name, environment);
+    const std::string data = options.text(node_config::Name("data").text);
+    resolve_cluster_name(options, data);
+    // An ambiguity may be the cause of other errors, such as a missing option, so it comes first.
+    refuse_on_first_start(options.ambiguities, data);
+    return options;
+}
+
+void refuse_on_first_start(const std::vector<Ambiguity>& ambiguities, const std::string& data) {
+    if (!ambiguities.empty() && !has_started_before(data))
+        throw Failure(Exit::refused, ambiguities.front().problem, ambiguities.front().next);
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,352 @@
+// SPDX-License-Identifier: MPL-2.0
+// table: the options of `raftbus node`, one row for each.
+//
+// Parsing, range checks, the help, the reference page and the example file follow from these rows.
+// Rules that involve several options are in node/options.cpp.
+#pragma once
+
+#include <algorithm>
+
+#include "node/config/parsers.hpp"
+#include "node/config/row.hpp"
+
+namespace raftbus::cli::node_config {
+
+// A recording has to fit into the queues of the trace port.
+inline constexpr std::uint64_t kRecordingBytesMax = 256 << 20;
+
+inline constexpr Row kRows[] = {
+    {.name = "id",
+     .kind = Custom{"N", read_id},
+     .help = "this node's ID: its number in --peers, or an unused number with --join",
+     .example = "1",
+     .enabled = true,
+     .section = "identity"},
+    {.name = "data",
+     .kind = Path{RAFTBUS_AT(data), "DIR"},
+     .help = "directory for this node's Raft log and state; created if missing",
+     .example = "/var/lib/raftbus",
+     .enabled = true},
+    {.name = "peers",
+     .kind = Custom{"N=ENDPOINT,…", read_peers},
+     .help = "IDs and peer addresses of all nodes of a new cluster; use the same list on every "
+             "node. After the first start, only a change to this node's own address has an effect",
+     .example = "1=tcp://127.0.0.1:7239,2=tcp://127.0.0.1:7249,3=tcp://127.0.0.1:7259",
+     .enabled = true,
+     .note = "Use ports below 32768, outside the ephemeral range."},
+    {.name = "join",
+     .kind = Address{RAFTBUS_AT(join)},
+     .help = "client address of a node in the cluster to join; ignored once this node has joined",
+     .example = "tcp://127.0.0.1:7238"},
+    {.name = "learner",
+     .kind = Switch{RAFTBUS_AT(learner)},
+     .help = "with --join: remain a non-voting learner"},
+    {.name = "expect-existing",
+     .kind = Switch{RAFTBUS_AT(expect_existing)},
+     .help = "refuse to start if the data directory is empty; set this after the first start"},
+    {.name = "cluster",
+     .kind = Custom{.placeholder = "NAME", .read = read_cluster, .free_text = true},
+     .help = "cluster name, without spaces (default: derived from --peers)",
+     .example = "production",
+     .note = "Nodes reject peers from other clusters."},
+    {.name = "client",
+     .kind = Address{RAFTBUS_AT(client)},
+     .help = "advertised client address (default tcp://127.0.0.1:7238 for node 1; the port "
+             "increases by 10 per ID)",
+     .example = "tcp://127.0.0.1:7238",
+     .enabled = true,
+     .section = "addresses"},
+    {.name = "trace",
+     .kind = Address{RAFTBUS_AT(trace)},
+     .help = "advertised trace address, used by raftbus trace, top, log-level, debug and page "
+             "(default: disabled)",
+     .example = "tcp://127.0.0.1:7241",
+     .enabled = true},
+    {.name = "peer",
+     .kind = Address{RAFTBUS_AT(peer)},
+     .help = "without --peers: advertised peer address (default tcp://127.0.0.1:7239 for node 1; "
+             "the port increases by 10 per ID); with --peers: same as --peer-bind",
+     .example = "tcp://127.0.0.1:7239"},
+    {.name = "peer-bind",
+     .kind = Address{RAFTBUS_AT(peer_bind)},
+     .help = "address to listen on for peers (default: the advertised peer address)",
+     .example = "tcp://0.0.0.0:7239"},
+    {.name = "client-bind",
+     .kind = Address{RAFTBUS_AT(client_bind)},
+     .help = "address to listen on for clients (default: --client)",
+     .example = "tcp://0.0.0.0:7238"},
+    {.name = "trace-bind",
+     .kind = Address{RAFTBUS_AT(trace_bind)},
+     .help = "address to listen on for traces (default: --trace)",
+     .example = "tcp://0.0.0.0:7241"},
+    {.name = "http",
+     .kind = Custom{"HOST:PORT", read_http},
+     .help = "loopback address for the web UI, /metrics, /livez, /readyz and /status (default: "
+             "disabled)",
+     .example = "127.0.0.1:7240",
+     .note = "See docs/operations/monitoring.md."},
+    {.name = "keys",
+     .kind = Path{RAFTBUS_AT(keys), "FILE"},
+     .help = "this node's key file from raftbus keys init; enables encryption and authentication "
+             "on the peer, client and trace ports",
+     .example = "/etc/raftbus/node.key",
+     .section = "encryption, authentication and auditing (docs/operations/security.md)"},
+    {.name = "key-file",
+     .kind = Path{RAFTBUS_AT(join_key), "FILE"},
+     .help = "with --keys and --join: an operator's key file, which authorizes the join (default "
+             "RAFTBUS_KEY)",
+     .example = "/etc/raftbus/operator.key"},
+    {.name = "peer-encryption",
+     .kind = Custom{"STEP", read_peer_encryption, "allow|prefer|require"},
+     .help = "with --keys: encryption of peer connections. To secure a running cluster, restart "
+             "all nodes with allow, then prefer, then require (default require)",
+     .example = "require"},
+    {.name = "plain-client",
+     .kind = Custom{"ENDPOINT", read_plain_client},
+     .help = "additional client address without authentication, which permits everything except "
+             "credential management: ipc://PATH, or tcp:// while clients migrate to credentials",
+     .example = "ipc:///run/raftbus/socket"},
+    {.name = "insecure-bind",
+     .kind = Switch{RAFTBUS_AT(insecure_bind)},
+     .help = "allow listening on non-loopback addresses without encryption or authentication"},
+    {.name = "audit",
+     .kind = Path{RAFTBUS_AT(audit.directory), "DIR"},
+     .help = "directory for audit files, which record who changed what and outlast log compaction "
+             "(default: disabled)",
+     .example = "/var/lib/raftbus-audit"},
+    {.name = "audit-bytes-max",
+     .kind = Size{RAFTBUS_AT(audit.bytes_max), 4 << 10},
+     .help = "maximum total size of the audit files; the oldest are deleted first"},
+    {.name = "audit-keep",
+     .kind = Retention{RAFTBUS_AT(audit.keep)},
+     .help = "how long to keep audit files, for example 90d (default: unlimited)",
+     .example = "90d"},
+    {.name = "history",
+     .kind = Custom{"LIMITS", read_history},
+     .help =
+         "how much history to keep for reads at past revisions: a time (1h), a number of revisions "
+         "(100000), a memory size (512MiB), or a comma-separated combination (default off)",
+     .change = Change::config,
+     .example = "off",
+     .section = "history and archive"},
+    {.name = "archive",
+     .kind = Path{RAFTBUS_AT(archive.directory), "DIR"},
+     .help = "directory for an archive of all changes, used for point-in-time restore (default: "
+             "disabled)",
+     .example = "/var/lib/raftbus-archive"},
+    {.name = "archive-keep",
+     .kind = Retention{RAFTBUS_AT(archive.keep)},
+     .help = "how long to keep archive files, for example 30d (default: unlimited)",
+     .example = "30d"},
+    {.name = "heartbeat",
+     .kind = Time{RAFTBUS_AT(raft.heartbeat)},
+     .help = "interval between the leader's heartbeats; must be less than half of the minimum "
+             "election timeout",
+     .section = "elections"},
+    {.name = "election-timeout",
+     .kind = Custom{"MIN-MAX", read_election_timeout, {}, show_election_timeout},
+     .help = "time without contact from the leader after which a follower starts an election, "
+             "chosen randomly from this range"},
+    {.name = "lease-duration",
+     .kind = Custom{"TIME", read_lease_duration},
+     .help = "duration of leader leases, which enable lease reads; set it on all nodes or on none "
+             "(default: disabled)",
+     .example = "250ms",
+     .note = "The maximum is the minimum election timeout, reduced by the clock drift. A leader "
+             "lease is valid only while a quorum honours it."},
+    {.name = "clock-drift",
+     .kind = Custom{"PERCENT", read_clock_drift, {}, show_clock_drift},
+     .help = "with leader leases: maximum clock drift of a node, in percent"},
+    {.name = "fast-failover",
+     .kind = OnOff{RAFTBUS_AT(raft.fast_failover)},
+     .help = "start an election as soon as the connection to the leader breaks (default {}; off "
+             "with leader leases)",
+     .note = "It cannot be used together with leader leases."},
+    {.name = "priority",
+     .kind = Custom{"N", read_priority, {}, show_priority},
+     .help = "leader priority; a leader transfers leadership to a node with a higher priority once "
+             "that node has been healthy for 10 election timeouts"},
+    {.name = "key-bytes-max",
+     .kind = Size{RAFTBUS_AT(gateway.key_bytes_max), 1},
+     .help = "maximum size of a key",
+     .change = Change::config,
+     .section = "limits; a request that exceeds a limit fails with an error that names the limit"},
+    {.name = "value-bytes-max",
+     .kind = Size{RAFTBUS_AT(gateway.value_bytes_max)},
+     .help = "maximum size of a value",
+     .change = Change::config},
+    {.name = "requests-max",
+     .kind = Count{RAFTBUS_AT(gateway.requests_max), 1},
+     .help = "maximum number of requests in flight from all clients",
+     .change = Change::config},
+    {.name = "requests-per-client-max",
+     .kind = Count{RAFTBUS_AT(gateway.requests_per_client_max), 1},
+     .help = "maximum number of requests in flight per connection",
+     .change = Change::config},
+    {.name = "requests-bytes-max",
+     .kind = Size{RAFTBUS_AT(gateway.bytes_max), 1},
+     .help = "maximum total size of requests in flight"},
+    {.name = "unread-bytes-max",
+     .kind = Size{RAFTBUS_AT(gateway.unread_bytes_max), 1},
+     .help = "maximum total size of replies that clients have not yet read"},
+    {.name = "unread-bytes-per-client-max",
+     .kind = Size{RAFTBUS_AT(gateway.unread_bytes_per_client_max), 1},
+     .help = "maximum size of unread replies per connection"},
+    {.name = "connections-max",
+     .kind = Count{RAFTBUS_AT(connections_max), 1},
+     .help = "maximum number of client connections",
+     .note = "Each connection needs a file descriptor (LimitNOFILE in the service file)."},
+    {.name = "connections-per-address-max",
+     .kind = Count{RAFTBUS_AT(connections_per_address_max)},
+     .help = "maximum number of client connections from one IP address; 0 means unlimited (default "
+             "{}, without --keys 0)"},
+    {.name = "handshakes-per-second",
+     .kind = Count{RAFTBUS_AT(handshakes_per_second)},
+     .help = "maximum new client connections per second from one IP address; all addresses "
+             "together may make twice as many; 0 means unlimited (default {}, without --keys 0)"},
+    {.name = "watches-max",
+     .kind = Count{RAFTBUS_AT(gateway.watches_max), 1},
+     .help = "maximum number of watches from all clients",
+     .change = Change::config},
+    {.name = "watches-per-client-max",
+     .kind = Count{RAFTBUS_AT(gateway.watches_per_client_max), 1},
+     .help = "maximum number of watches per connection",
+     .change = Change::config},
+    {.name = "batch-bytes-max",
+     .kind = Size{RAFTBUS_AT(gateway.batch_bytes_max), 1, 15 << 20},
+     .help = "maximum size of a batch of commands",
+     .change = Change::config},
+    {.name = "scan-items-max",
+     .kind = Count{RAFTBUS_AT(gateway.scan_items_max), 1},
+     .help = "maximum number of items in a SCAN reply",
+     .change = Change::config},
+    {.name = "flush-bytes",
+     .kind = Size{RAFTBUS_AT(state.flush_bytes), 1},
+     .help = "flush the state to disk when this much changed data is in memory",
+     .section = "storage"},
+    {.name = "flush-entries",
+     .kind = Count{RAFTBUS_AT(state.replay_entries), 1},
+     .help = "flush the state to disk after this many applied log entries"},
+    {.name = "segment-bytes",
+     .kind = Size{RAFTBUS_AT(log.segment_bytes), 64 << 10, 4ULL << 30},
+     .help = "size of one Raft log segment file",
+     .note = "Segments are preallocated."},
+    {.name = "log-keep-bytes",
+     .kind = Size{RAFTBUS_AT(log.keep_bytes)},
+     .help = "size of the Raft log to retain after a flush, so that lagging followers do not need "
+             "a snapshot"},
+    {.name = "log-keep-entries",
+     .kind = Count{RAFTBUS_AT(log.keep_entries)},
+     .help = "number of log entries to retain after a flush; the lower of this limit and "
+             "--log-keep-bytes applies"},
+    {.name = "value-in-log",
+     .kind = Size{RAFTBUS_AT(state.values.threshold)},
+     .help = "minimum size of a large value, which stays in its log segment instead of being "
+             "copied into the state; 0 disables this"},
+    {.name = "value-cache-bytes",
+     .kind = Size{RAFTBUS_AT(state.values.cache_bytes)},
+     .help = "size of the cache for recently written or read large values"},
+    {.name = "value-index-bytes",
+     .kind = Size{RAFTBUS_AT(state.values.index_bytes_max)},
+     .help = "memory for the index of large values; when the index is full, large values are "
+             "stored like small ones"},
+    {.name = "collect-rate",
+     .kind = Size{RAFTBUS_AT(state.values.collect_rate), 1},
+     .help = "bytes per second that garbage collection may copy, in addition to twice the clients' "
+             "write rate",
+     .change = Change::config},
+    {.name = "log-writes",
+     .kind = Custom{"HOW", read_log_writes, "direct|cached", show_log_writes},
+     .help = "how to write the Raft log: direct bypasses the page cache where possible, and cached "
+             "uses it"},
+    {.name = "disk-reserve",
+     .kind = Size{RAFTBUS_AT(disk.reserve_bytes)},
+     .help = "disk space to reserve so that a full disk stops only writes; 4/3 of --flush-bytes is "
+             "enough"},
+    {.name = "snapshot-rate",
+     .kind = Size{RAFTBUS_AT(raft.snapshot_bytes_per_second), 64 << 10},
+     .help = "maximum bytes per second for sending snapshots to followers"},
+    {.name = "write-throttle",
+     .kind = OnOff{RAFTBUS_AT(raft.throttle.enabled)},
+     .help = "halve the rate of heavy large-value writes while a follower or garbage collection is "
+             "behind"},
+    {.name = "storage-stall",
+     .kind = Time{RAFTBUS_AT(raft.storage_stall)},
+     .help = "how long a leader waits for a stalled disk before it transfers leadership"},
+    {.name = "spin",
+     .kind = Time{RAFTBUS_AT(threads.spin), 1us, 100ms},
+     .help = "how long idle threads poll before they sleep; reduces latency but uses more CPU",
+     .note = "Useful values are about one round trip, 50us to 500us.",
+     .section = "CPUs"},
+    {.name = "scheduling",
+     .kind = Custom{"HOW", read_scheduling, "auto|batch|normal"},
+     .help = "thread scheduling policy: batch (waking threads do not preempt others, which "
+             "increases batching), normal, or auto (batch unless other processes delay the "
+             "threads) (default auto)",
+     .example = "auto",
+     .note = "The policy makes no difference if each thread has its own CPU."},
+    {.name = "cpus",
+     .kind = Custom{"N,N,…", read_cpus},
+     .help = "CPUs to pin the main, storage and network threads to, in that order (default: any)",
+     .example = "2,3,4"},
+    {.name = "log-level",
+     .kind = Choice{RAFTBUS_AT(log_level), "LEVEL", "debug|info|warning|error"},
+     .help = "minimum level of the server log: debug, info, warning or error",
+     .change = Change::reload,
+     .section = "server log and debugging"},
+    {.name = "log-format",
+     .kind = Choice{RAFTBUS_AT(log_format), "FORMAT", "auto|text|logfmt|json"},
+     .help =
+         "server log format: text, logfmt or json (default: text on a terminal, otherwise logfmt)"},
+    {.name = "log-file",
+     .kind = Path{RAFTBUS_AT(log_file), "FILE"},
+     .help = "append the server log to this file instead of stderr; SIGHUP reopens the file",
+     .example = "/var/log/raftbus/node.log"},
+    {.name = "slow-request",
+     .kind = Time{RAFTBUS_AT(slow_request)},
+     .help = "log requests that take at least this long (minimum 1ms), with their path; 0 disables "
+             "this",
+     .change = Change::reload},
+    {.name = "recording-bytes",
+     .kind = Size{RAFTBUS_AT(recording_bytes), 0, kRecordingBytesMax},
+     .help = "memory for recording the actors' recent activity for raftbus replay; 0 disables "
+             "recording"},
+    {.name = "record-values",
+     .kind = Size{RAFTBUS_AT(record_values)},
+     .help = "record all actors from startup, including keys and values, in values.rbt in the data "
+             "directory, up to this size; for raftbus replay; 0 disables this"},
+    {.name = "allow-faults",
+     .kind = Switch{RAFTBUS_AT(allow_faults)},
+     .help = "allow trace clients to inject network and disk faults, as raftbus demo does",
+     .note = "Use it only for demonstrations."},
+};
+
+// The name of an option in the table. Any other name is a compile-time error.
+struct Name {
+    consteval Name(const char* name) : text(name) {
+        if (std::ranges::count(kRows, text, &Row::name) != 1) throw "no option has this name";
+    }
+    std::string_view text;
+};
+
+// CONFIG knows the three limits of `history` as history-time, history-revisions and history-bytes.
+constexpr bool is_setting_of(const Row& row, const Tunable& tunable) {
+    if (row.name == "history") return tunable.name.starts_with("history-");
+    return row.name == tunable.name &&
+           std::holds_alternative<Size>(row.kind) == (tunable.unit == SettingUnit::bytes);
+}
+
+constexpr bool rows_match_tunables() {
+    std::size_t matched = 0;
+    for (const Row& row : kRows) {
+        std::size_t settings = 0;
+        for (const Tunable& tunable : kTunables) settings += is_setting_of(row, tunable) ? 1 : 0;
+        if ((settings > 0) != (row.change == Change::config)) return false;
+        matched += settings;
+    }
+    return matched == std::size(kTunables);
+}
+static_assert(rows_match_tunables(),
+              "the rows with Change::config must be those of kTunables in messages/settings.hpp");
+
+}  // namespace raftbus::cli::node_config

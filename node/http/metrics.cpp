@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: MPL-2.0
+// metrics: every metric of a node, with its help. docs/operations/monitoring.md repeats them, and a
+// test compares.
+#include <ctime>
+#include <filesystem>
+#include <fstream>
+#include <semaphore>
+
+#include "bus/open_files.hpp"
+#include "messages/text.hpp"
+#include "node/http/exposition.hpp"
+#include "node/http/paths.hpp"
+#include "observe/health/trouble.hpp"
+#include "os/clock.hpp"
+
+namespace raftbus::cli::http {
+namespace {
+
+std::string peer_label(NodeId peer) {
+    return fmt::format(R"(peer="{}")", peer.value);
+}
+
+struct StatusMetric {
+    std::string_view field, name, help;
+};
+constexpr StatusMetric kStatusMetrics[] = {
+    {"term", "raft_term", "Current Raft term."},
+    {"leader", "raft_leader", "ID of the leader, or 0 if no leader is known."},
+    {"first", "raft_first_index", "Index of the oldest log entry."},
+    {"last", "raft_last_index", "Index of the newest log entry."},
+    {"commit", "raft_commit_index", "Index of the newest committed log entry."},
+    {"applied", "raft_applied_index", "Index of the newest applied log entry."},
+    {"behind", "raft_behind_entries", "Committed entries not yet applied on this node."},
+    {"cluster_version", "cluster_version", "Current cluster version."},
+    {"keys", "keys", "Estimated number of keys in the store."},
+    {"log_bytes", "log_bytes", "Size of the Raft log files in bytes."},
+    {"large_value_bytes", "value_live_bytes", "Size of live large values in bytes."},
+    {"value_file_bytes", "value_file_bytes", "Size of large-value files, including garbage."},
+    {"value_pinned_bytes", "value_pinned_bytes",
+     "Bytes retained only for a snapshot, backup or read."},
+    {"in_flight", "requests_in_flight", "Requests accepted but not yet answered."},
+    {"in_flight_bytes", "requests_in_flight_bytes", "Size of the requests in flight in bytes."},
+    {"unread_bytes", "replies_unread_bytes", "Bytes of large replies not yet read by clients."},
+    {"clients", "clients", "Number of open client connections."},
+    {"clients_refused", "clients_refused_total", "Number of refused client connections."},
+};
+
+void add_status(Exposition& out, const Value& status) {
+    out.family("node_info", "Node ID and security mode as labels; always 1.")
+        .sample(1, fmt::format(R"(node="{}",security="{}")", status["node"].number(),
+                               status["security"].text()));
+    out.family("check_passing", "1 if the /readyz check passes, otherwise 0.");
+    for (const auto& [name, fault] : readiness_of(status))
+        out.sample(fault.empty(), fmt::format(R"(check="{}")", name));
+    out.family("raft_role", "1 for this node's current role, otherwise 0.");
+    for (const std::string_view role : {"leader", "follower", "candidate", "learner"})
+        out.sample(role == status["role"].text(), fmt::format(R"(role="{}")", role));
+    for (const auto& [field, name, help] : kStatusMetrics)
+        out.family(name, help).sample(status[field].number());
+
+    int voters = 0, reachable = 0;
+    for (const Value& member : status["members"].list()) {
+        if (member["kind"].text() != "voter") continue;
+        ++voters;
+        reachable += std::ranges::none_of(status["unreachable"].list(), [&](const Value& peer) {
+            return peer["node"] == member["node"];
+        });
+    }
+    out.family("raft_voters", "Number of voters.").sample(voters);
+    out.family("raft_voters_reachable", "Voters that this node can reach, including itself.")
+        .sample(reachable);
+}
+
+void add_gateway(Exposition& out, const GatewayReport& report, std::uint64_t last) {
+    out.family("raft_leader_changes_total", "Number of terms in which this node saw a leader.");
+    for (std::size_t why = 0; why < report.leader_changes.size(); ++why)
+        out.sample(report.leader_changes[why],
+                   fmt::format(R"(reason="{}")", kLeaderLossNames[why]));
+    out.family("raft_durable_index", "Index of the newest entry synced to this node's disk.")
+        .sample(report.end.durable.value);
+    out.family("raft_peer_match_index", "Leader only: highest index replicated to the peer.");
+    for (const auto& [peer, match, credit] : report.followers)
+        out.sample(match.value, peer_label(peer));
+    out.family("raft_peer_lag_entries", "Leader only: entries that the peer has not acknowledged.");
+    for (const auto& [peer, match, credit] : report.followers)
+        out.sample(last - match.value, peer_label(peer));
+    out.family("raft_peer_credit_bytes", "Leader only: remaining send window for the peer.");
+    for (const auto& [peer, match, credit] : report.followers) out.sample(credit, peer_label(peer));
+    out.family("watches", "Number of open watches on this node.").sample(report.watches);
+    out.family("request_duration_seconds", "Time from accepting a request to sending its reply.");
+    for (const auto& [op, code, times] : report.requests)
+        out.sample(times, fmt::format(R"(op="{}",code="{}")", op, code));
+}
+
+void add_state(Exposition& out, const StateCounts& counts) {
+    out.family("sessions", "Number of open sessions in the cluster.").sample(counts.sessions);
+    out.family("keys_expiring", "Number of keys with a time to live, including held locks.")
+        .sample(counts.expiring);
+    out.family("state_flushed_index", "Index of the newest entry flushed to the state files.")
+        .sample(counts.flushed.value);
+    out.family("snapshot_size_bytes",
+               "Size of the snapshot being received, or 0 if there is no transfer.")
+        .sample(counts.snapshot_bytes);
+    out.family("snapshot_received_bytes", "Bytes of the current snapshot received so far.")
+        .sample(counts.snapshot_received);
+}
+
+void add_peers(Exposition& out, const Vitals& vitals) {
+    const auto each = [&](const char* name, const char* help, std::uint64_t PeerTraffic::*field) {
+        out.family(name, help);
+        for (const auto& [peer, traffic] : vitals.peers)
+            out.sample(traffic.*field, peer_label(peer));
+    };
+    each("peer_sent_messages_total", "Messages sent to the peer.", &PeerTraffic::messages);
+    each("peer_sent_frames_total", "ZeroMQ frames sent to the peer.", &PeerTraffic::frames);
+    each("peer_sent_bytes_total", "Message bytes sent to the peer.", &PeerTraffic::bytes);
+    each("peer_dropped_messages_total",
+         "Messages dropped because the peer was disconnected or its queue was full.",
+         &PeerTraffic::dropped);
+    each("peer_connections_total", "Connections established to the peer.",
+         &PeerTraffic::connections);
+    each("peer_heard_messages_total", "Messages accepted from the peer.", &PeerTraffic::heard);
+}
+
+void add_bus(Exposition& out, const BusCounts& counts) {
+    out.family("peer_received_messages_total", "Messages received from all peers, by outcome.");
+    out.sample(counts.peer_received, R"(outcome="taken")");
+    out.sample(counts.peer_refused, R"(outcome="refused")");
+    out.sample(counts.peer_malformed, R"(outcome="malformed")");
+    out.family("replies_dropped_total",
+               "Replies dropped because the client had disconnected or was not reading.")
+        .sample(counts.client_unsent);
+}
+
+void add_actors(Exposition& out, const NodeMeters& meters) {
+    std::map<std::string, const ActorMeters*> actors;
+    for (std::size_t i = 0; i < kActorCount; ++i)
+        actors[fmt::format(R"(actor="{}")", to_string(ActorName(i)))] = &meters.of(ActorName(i));
+    out.family("actor_queue_depth", "Number of messages in the actor's mailbox.");
+    for (const auto& [label, actor] : actors) out.sample(actor->queued.load(), label);
+    out.family("actor_queue_duration_seconds", "Time that messages waited in the actor's mailbox.");
+    for (const auto& [label, actor] : actors) out.sample(actor->waits.read(), label);
+    out.family("actor_handle_duration_seconds", "Duration of the actor's turns.");
+    for (const auto& [label, actor] : actors) out.sample(actor->turns.read(), label);
+    out.family("actor_turn_age_seconds", "Age of the actor's current turn, or 0 between turns.");
+    for (const auto& [label, actor] : actors) {
+        const Moment since = actor->turn_since.load();
+        out.sample(since == Moment() ? 0 : seconds_of(steady_now() - since), label);
+    }
+    out.family("actor_messages_total", "Messages handled by the actor.");
+    for (const auto& [label, actor] : actors)
+        for (MessageType type = 0; type < kMessageCount; ++type)
+            if (const std::uint64_t count = actor->handled[type].value())
+                out.sample(count, fmt::format(R"({},type="{}")", label, name_of(type)));
+}
+
+// Files may go away meanwhile.
+std::uint64_t bytes_in_directory(const std::string& directory) {
+    std::uint64_t bytes = 0;
+    std::error_code error, gone;
+    for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
+         at.increment(error))
+        if (const std::uint64_t size = at->file_size(gone); !gone) bytes += size;
+    return bytes;
+}
+
+void add_disk(Exposition& out, const Observed& observed) {
+    out.family("log_sync_duration_seconds", "Time to write and sync a batch of log entries.")
+        .sample(observed.syncs.read());
+    // A file system that hangs must leave threads for the probes.
+    static std::counting_semaphore<> at_the_disk(4);
+    if (!at_the_disk.try_acquire()) return;
+    out.family("state_bytes", "Size of the state files in bytes.")
+        .sample(bytes_in_directory(observed.data + "/state"));
+    std::error_code error;
+    const std::filesystem::space_info space = std::filesystem::space(observed.data, error);
+    at_the_disk.release();
+    if (error) return;
+    out.family("disk_free_bytes", "Free space on the data directory's file system.")
+        .sample(space.available);
+    out.family("disk_size_bytes", "Size of the data directory's file system.")
+        .sample(space.capacity);
+}
+
+// The number in a line of /proc/self/status.
+std::uint64_t process_figure(std::string_view name) {
+    std::ifstream lines("/proc/self/status");
+    std::uint64_t figure = 0;
+    for (std::string word; lines >> word;)
+        if (word == name && lines >> figure) break;
+    return figure;
+}
+
+void add_process(Exposition& out) {
+    out.family("build_info", "Release version as a label; always 1.")
+        .sample(1, "version=\"" RAFTBUS_VERSION "\"");
+    out.family("clock_seconds", "This node's wall clock as Unix time.")
+        .sample(seconds_of(Duration(wall_now().value)));
+    out.family("process_cpu_seconds_total", "User and system CPU time in seconds.")
+        .sample(static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
+    out.family("process_resident_memory_bytes", "Resident memory in bytes.")
+        .sample(process_figure("VmRSS:") << 10);
+    out.family("process_threads", "Threads.").sample(process_figure("Threads:"));
+    out.family("process_open_fds", "Number of open file descriptors.")
+        .sample(std::min(open_files(), open_files_limit()));
+    out.family("process_max_fds", "Maximum number of open file descriptors.")
+        .sample(open_files_limit());
+}
+
+}  // namespace
+
+std::string metrics_text(const Observed& observed, const Vitals* vitals) {
+    Exposition out;
+    out.family("live", "1 if the actors responded to this scrape, otherwise 0.")
+        .sample(vitals != nullptr);
+    if (vitals) {
+        const Value status = status_in(vitals);
+        add_status(out, status);
+        add_gateway(out, vitals->gateway, status["last"].number());
+        add_state(out, vitals->gateway.counts);
+        add_peers(out, *vitals);
+    }
+    add_bus(out, observed.node.counts());
+    add_actors(out, observed.node.meters());
+    add_disk(out, observed);
+    add_process(out);
+    return std::move(out.text);
+}
+
+}  // namespace raftbus::cli::http

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/http/paths.hpp"
+
+#include <fmt/format.h>
+
+#include "messages/protocol/value_codec.hpp"
+#include "observe/health/trouble.hpp"
+#include "toolkit/json.hpp"
+
+namespace raftbus::cli::http {
+namespace {
+
+constexpr const char* kIndex =
+    "/                web UI\n"
+    "/metrics         Prometheus metrics\n"
+    "/livez           200 if this node's actors respond\n"
+    "/readyz?verbose  200 if this node can serve clients; lists each check\n"
+    "/status          this node's STATUS reply as JSON\n";
+
+// In the form of Kubernetes's own probes.
+Response verdict_of(const std::vector<HealthCheck>& checks, bool verbose) {
+    Response response;
+    for (const auto& [name, fault] : checks) {
+        if (!fault.empty()) {
+            response.status = 503;
+            response.body += fmt::format("[-]{} failed: {}\n", name, fault);
+        } else if (verbose) {
+            response.body += fmt::format("[+]{} ok\n", name);
+        }
+    }
+    if (response.status == 200) response.body += "ok\n";
+    return response;
+}
+
+}  // namespace
+
+Value status_in(const Vitals* vitals) {
+    return vitals ? Value(unpack(vitals->gateway.status.view()).value()) : Value();
+}
+
+Response answer_path(const Observed& observed, const Request& request) {
+    if (request.post) return {405, "this port is read-only: use GET\n"};
+    const std::string_view path = request.path;
+    if (path != "/metrics" && path != "/livez" && path != "/readyz" && path != "/status")
+        return {404, kIndex};
+    const auto vitals = observed.node.vitals(std::chrono::seconds(1));
+    const Value status = status_in(vitals.get());
+    if (path == "/metrics")
+        return {200, metrics_text(observed, vitals.get()),
+                "text/plain; version=0.0.4; charset=utf-8"};
+    if (vitals && path == "/status") return {200, to_json(status) + "\n", "application/json"};
+    std::vector<HealthCheck> checks;
+    if (vitals && path == "/readyz") checks = readiness_of(status);
+    checks.insert(checks.begin(), {"actors", vitals ? "" : "no answer within a second"});
+    return verdict_of(checks, request.query.starts_with("verbose"));
+}
+
+}  // namespace raftbus::cli::http

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: MPL-2.0
+// paths: what a node's HTTP port answers (docs/operations/monitoring.md). Called by the port's
+// threads.
+//
+// Must not know: any key or value of the store.
+#pragma once
+
+#include "bus/node.hpp"
+#include "messages/protocol/value.hpp"
+#include "observe/page/server.hpp"
+
+namespace raftbus::cli::http {
+
+struct Observed {
+    Node& node;
+    const TimeMeter& syncs;  // of its log
+    std::string data;        // its directory
+};
+
+// Waits up to a second for the node's main thread.
+Response answer_path(const Observed& observed, const Request& request);
+
+// `vitals` is null if the main thread does not answer.
+Value status_in(const Vitals* vitals);
+std::string metrics_text(const Observed& observed, const Vitals* vitals);
+
+}  // namespace raftbus::cli::http

@@ -1,0 +1,359 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/inspector.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "messages/protocol/value_codec.hpp"
+#include "messages/text.hpp"
+#include "node/config/printing.hpp"
+#include "observe/trace/file.hpp"
+#include "os/clock.hpp"
+#include "os/thread.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/ids.hpp"
+#include "toolkit/json.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+constexpr std::size_t kQuestionsMax = 64;
+// The port's queues are bounded in events, so an event has to be small.
+constexpr std::size_t kAnswerPieceBytes = 1'024;
+constexpr Duration kSyncDelayMax = std::chrono::seconds(10);
+
+void publish_answer(TraceOutlet& outlet, NodeId node, std::uint64_t query, std::string_view json) {
+    TraceEvent piece{.node = node, .sequence = 1, .type = std::string(kTraceAnswer)};
+    for (; !json.empty(); json.remove_prefix(piece.text.size()), ++piece.sequence) {
+        std::size_t size = kAnswerPieceBytes;
+        while (size < json.size() && (json[size] & 0xc0) == 0x80) ++size;  // inside a character
+        piece.text = json.substr(0, size);
+        outlet.publish(query, piece);
+    }
+    outlet.publish(query, {.node = node,
+                           .sequence = piece.sequence,
+                           .wall = wall_now(),
+                           .type = std::string(kTraceProgress)});
+}
+
+bool may_commit(std::string_view type) {
+    return type.starts_with("AppendEntries") || type == "Appended" || type == "Heartbeat";
+}
+
+Value vitals_answer(const http::Observed& observed) {
+    const auto vitals = observed.node.vitals(std::chrono::seconds(1));
+    Value::List terms, clients;
+    if (vitals) {
+        for (const Term term : vitals->gateway.end.terms) terms.emplace_back(term.value);
+        for (const auto& [client, requests] : vitals->gateway.busiest)
+            clients.emplace_back(
+                Value::Map{{"client", fmt::format("{:08x}", client)}, {"in_flight", requests}});
+    }
+    return Value::Map{{"metrics", http::metrics_text(observed, vitals.get())},
+                      {"terms", terms},
+                      {"clients", clients},
+                      {"status", http::status_in(vitals.get())}};
+}
+
+// Times are counted back from now, so that the asker needs no clock of this node.
+Value journal_answer(const Journal& journal) {
+    const std::vector<Journal::Entry> entries = journal.all();
+    const Moment now = steady_now();
+    Value::List list;
+    for (const auto& [when, incident, text] : entries) {
+        Value::List voters;
+        for (const NodeId voter : incident.voters) voters.emplace_back(std::uint64_t{voter.value});
+        list.emplace_back(Value::Map{{"kind", kIncidentNames[incident.kind]},
+                                     {"ago_us", (now - when).count()},
+                                     {"term", incident.term.value},
+                                     {"other", std::uint64_t{incident.other.value}},
+                                     {"took_us", std::chrono::abs(incident.took).count()},
+                                     {"request", incident.request ? to_text(incident.request) : ""},
+                                     {"code", incident.code},
+                                     {"reason", kIncidentReasonNames[std::size_t(incident.reason)]},
+                                     {"voters", voters},
+                                     {"text", text}});
+    }
+    return list;
+}
+
+}  // namespace
+
+Inspector::Inspector(const Options& options, ReadOptions reread, NodeLogger& log)
+    : settings_(node_settings(options)),
+      options_(options),
+      reread_(std::move(reread)),
+      log_(log),
+      slow_from_(settings_.slow_request),
+      raft_(settings_.recording_bytes / 6),
+      storage_(settings_.recording_bytes / 12),
+      gateway_(settings_.recording_bytes / 4 * 3) {
+    sem_init(&work_, 0, 0);
+}
+
+std::jthread Inspector::start(const http::Observed& observed) {
+    journal_ = &observed.node.journal();
+    auto outlet = observed.node.take_questions(std::bind_front(&Inspector::on_question, this));
+    return std::jthread([this, observed, outlet = std::move(outlet)](const std::stop_token& stop) {
+        enter_thread("raftbus-inspect");
+        const std::stop_callback wake(stop, [this] { sem_post(&work_); });
+        for (; !stop.stop_requested(); sem_wait(&work_)) work(observed, *outlet);
+    });
+}
+
+recording::Tape* Inspector::tape(recording::Part part) {
+    if (!settings_.record_values) return ring_of(part);
+    if (!values_)
+        values_.emplace(settings_.id, settings_.data, settings_.record_values,
+                        std::bind_front(&Inspector::ring_of, this), *log_.logger());
+    return &values_->tape(part);
+}
+
+// The state machine needs none: it is replayed from its checkpoint and the log.
+recording::Tape* Inspector::ring_of(recording::Part part) {
+    using enum recording::Part;
+    if (!settings_.recording_bytes || part == state_machine) return nullptr;
+    return part == raft ? &raft_ : part == storage ? &storage_ : &gateway_;
+}
+
+// ---- in other threads
+
+bool Inspector::on_question(const TraceQuery& query) {
+    const std::scoped_lock lock(mutex_);
+    if (questions_.size() >= kQuestionsMax) return false;
+    questions_.push_back(query);
+    sem_post(&work_);
+    return true;
+}
+
+void Inspector::on_slow(const SlowRequest& request) {
+    if (const Duration from = slow_from_; from == Duration() || request.took < from) return;
+    const Moment now = request.taken + request.took;
+    if (now < next_slow_line_) {
+        ++slow_unsaid_;
+        return;
+    }
+    next_slow_line_ = now + std::chrono::seconds(1);
+    const std::scoped_lock lock(mutex_);
+    slow_.emplace(request, std::exchange(slow_unsaid_, 0));
+    sem_post(&work_);
+}
+
+void Inspector::sync(Log& log) {
+    const Moment began = steady_now();
+    std::this_thread::sleep_for(sync_delay_.load());
+    log.sync();
+    const Duration took = steady_now() - began;
+    syncs_.add(took);
+    if (took >= kSlowFrom)
+        journal_->add(began + took, {.kind = Incident::slow_sync, .took = took}, {});
+}
+
+void Inspector::reload_soon() noexcept {
+    reload_ = true;
+    sem_post(&work_);
+}
+
+void Inspector::dump_soon() noexcept {
+    dump_ = true;
+    sem_post(&work_);
+}
+
+void Inspector::dump_crash() noexcept {
+    constexpr timespec kPause{0, 5'000'000};
+    crashed_ = true;
+    sem_post(&work_);
+    for (int pauses = 0; crashed_ && pauses < 400; ++pauses) nanosleep(&kPause, nullptr);
+}
+
+// ---- in its thread
+
+void Inspector::work(const http::Observed& observed, TraceOutlet& outlet) {
+    if (crashed_) {
+        dump(observed.node, "crash");
+        crashed_ = false;
+    }
+    if (dump_.exchange(false)) {
+        dump(observed.node, "dump");  // first: it may be the log that hangs
+        observed.node.log_recent();
+    }
+    if (reload_.exchange(false)) reload();
+    std::unique_lock lock(mutex_);
+    const auto slow = std::exchange(slow_, {});
+    const TraceQuery query = questions_.empty() ? TraceQuery() : questions_.front();
+    if (query.id) questions_.pop_front();
+    lock.unlock();
+
+    if (slow) {
+        const SlowRequest& request = slow->first;
+        const Recorded meanwhile = observed.node.recorded([&](const FlightEvent& event) {
+            return event.when >= request.taken && event.when <= request.taken + request.took;
+        });
+        log_.logger()->warn(
+            "n{}.gateway: slow request {}: {} took {} ms: {}{}", settings_.id.value,
+            to_text(request.request), client::kOpNames[static_cast<std::size_t>(request.op)],
+            milliseconds_text(request.took), slow_path(request, meanwhile.events),
+            slow->second ? fmt::format(" (and {} more since the last line)", slow->second) : "");
+    }
+    if (!query.id) return;
+    Value::Map reply;
+    try {
+        const Result<Value> question = from_json(query.question);
+        reply = {{"answer", answer(observed, question ? *question : Value())}};
+    } catch (const Failure& refused) {
+        reply = {{"error", refused.what() + (refused.next.empty() ? "" : ": " + refused.next)}};
+    } catch (const std::exception& failed) {
+        reply = {{"error", failed.what()}};
+    }
+    publish_answer(outlet, settings_.id, query.id, to_json(reply));
+}
+
+Value Inspector::answer(const http::Observed& observed, const Value& question) {
+    const std::string_view ask = question["ask"].text();
+    if (ask == "vitals") return vitals_answer(observed);
+    if (ask == "options") return printed_config(options_);
+    if (ask == "journal") return journal_answer(*journal_);
+    if (ask == "recording") {
+        if (!settings_.recording_bytes)
+            throw Failure(Exit::refused, "it runs with --recording-bytes 0");
+        return Value::Map{{"build", build_id()},
+                          {"steps", Blob{raft_.steps()}},
+                          {"storage", Blob{storage_.steps()}}};
+    }
+    if (ask == "log") return log_.end();
+    if (ask == "machine") return machine_facts(settings_.data);
+    if (ask == "log-level") {
+        if (question["level"].empty()) return log_.levels();
+        log_.set_level(std::string(question["level"].text()), question["actor"].text());
+        log_.logger()->info("the log level is now {}", log_.levels());
+        return log_.levels();
+    }
+    if (ask != "faults") throw Failure(Exit::refused, "it does not support this query");
+    cause_faults(observed.node, question);
+    return true;
+}
+
+void Inspector::cause_faults(Node& node, const Value& faults) {
+    if (!settings_.allow_faults) throw Failure(Exit::refused, "it runs without --allow-faults");
+    log_.logger()->warn("injecting faults on request: {}", to_json(faults));
+    if (!faults["deaf_to"].empty()) node.drop_messages_of(faults["deaf_to"].number());
+    if (!faults["sync_us"].empty())
+        sync_delay_ =
+            Duration(std::min<std::uint64_t>(faults["sync_us"].number(), kSyncDelayMax.count()));
+}
+
+void Inspector::dump(const Node& node, const std::string& name) try {
+    if (values_) values_->flush();
+    const std::string path = settings_.data + "/" + name + ".rbt";
+    const std::string with_values = settings_.data + "/" + name + "-gateway.rbt";
+    const auto raft = raft_.pieces(), storage = storage_.pieces(), gateway = gateway_.pieces();
+    const auto add = [&](TraceWriter& file, recording::Part part, const auto& pieces) {
+        for (const SharedBytes& piece : pieces)
+            if (!piece.empty()) file.add_steps({settings_.id, part}, build_id(), piece.view());
+        file.flush();
+    };
+    const Recorded recorded =
+        node.recorded([](const FlightEvent& event) { return event.kind <= FlightKind::handled; });
+    const Duration wall_ahead = Duration(wall_now().value) - steady_now().time_since_epoch();
+    std::filesystem::remove(path);
+    std::filesystem::remove(with_values);
+    TraceWriter file(path);
+    add(file, recording::Part::raft, raft);  // first, in case time or room runs out
+    add(file, recording::Part::storage, storage);
+    std::uint64_t sequence = 0;
+    for (const FlightEvent& event : recorded.events)
+        file.add(recalled(settings_.id, ++sequence, event, wall_ahead));
+    file.flush();
+    if (settings_.recording_bytes) {
+        TraceWriter second(with_values);
+        add(second, recording::Part::gateway, gateway);
+    }
+    log_.logger()->warn("wrote the recording to {}{}; see raftbus replay --help", path,
+                        settings_.recording_bytes
+                            ? ", and the recording with keys and values to " + with_values
+                            : "");
+    log_.logger()->flush();
+} catch (const std::exception& failed) {
+    log_.logger()->error("cannot write the recording: {}", failed.what());
+}
+
+void Inspector::reload() try {
+    const Options fresh = reread_();
+    const NodeSettings settings = node_settings(fresh);
+    log_.set_level(settings.log_level);
+    slow_from_ = settings.slow_request;
+    for (const Ambiguity& ambiguity : settings.ambiguities)
+        log_.logger()->warn("{}", ambiguity.warning());
+    Options in_force;
+    for (const OptionSpec& spec : node_option_specs()) {
+        const bool reloadable = is_reloadable(spec.name);
+        if (const Setting* setting = (reloadable ? fresh : options_).find(spec.name))
+            in_force.add(spec.name, *setting);
+        if (fresh.text(spec.name) == options_.text(spec.name)) continue;
+        if (reloadable)
+            log_.logger()->info("{} is now {}", spec.name, fresh.text(spec.name, "the default"));
+        else
+            log_.logger()->warn("{} has changed; restart the node to apply it", spec.name);
+    }
+    options_ = std::move(in_force);
+} catch (const std::exception& wrong) {
+    log_.logger()->error("the configuration was not reloaded: {}", wrong.what());
+}
+
+// From the reply backwards. Only the first request of a batch gives its name to the messages.
+std::string slow_path(const SlowRequest& request, std::span<const FlightEvent> events) {
+    constexpr std::size_t kStepsMax = 16;
+    const NodeId self = request.request.node;
+    std::deque<std::string> steps;
+    std::optional<MessageId> cause;
+    bool committed = false;  // the cause of an Apply is just the last message of its burst
+    for (auto event = events.rbegin(); event != events.rend() && steps.size() < kStepsMax;
+         ++event) {
+        const bool sent = event->kind == FlightKind::sent;
+        if (event->kind > FlightKind::handled) {
+            if (event->actor == ActorName::gateway && !cause) cause.emplace();  // its deadline
+            continue;
+        }
+        if (sent && event->other.node == self) continue;
+        const MessageId id{sent ? Address{self, event->actor} : event->other, event->number};
+        const bool on_chain = committed ? !sent && may_commit(name_of(event->type))
+                              : cause   ? id == *cause
+                                        : !sent && event->actor == ActorName::gateway;
+        if (on_chain) {
+            cause = event->cause;
+            committed = name_of(event->type) == "Apply";
+        }
+        if (!on_chain && event->request != request.request) continue;
+        steps.push_front(fmt::format("{} {} {}", milliseconds_text(event->when - request.taken),
+                                     to_string(event->actor), name_of(event->type)));
+        if (event->other.node != self)
+            steps.front() += (sent ? " to " : " from ") + to_text(event->other.node);
+    }
+    return steps.empty() ? "no messages were recorded for it"
+                         : fmt::format("{}", fmt::join(steps, ", "));
+}
+
+std::string machine_facts(const std::string& directory) {
+    const auto [major, minor, patch] = zmq::version();
+    std::string facts = fmt::format("raftbus {}, libzmq {}.{}.{}, {} CPUs\n", RAFTBUS_VERSION,
+                                    major, minor, patch, std::thread::hardware_concurrency());
+    std::error_code ignored;
+    const std::string path = std::filesystem::weakly_canonical(directory, ignored).string() + "/";
+    std::ifstream mounts("/proc/self/mounts");
+    facts += "\n== the file systems down to " + path + "\n";
+    for (std::string device, at, rest; mounts >> device >> at && std::getline(mounts, rest);)
+        if (at == "/" || path.starts_with(at + "/"))
+            facts += fmt::format("{} {}{}\n", device, at, rest);
+    for (const char* name :
+         {"/proc/version", "/etc/os-release", "/proc/loadavg", "/proc/pressure/cpu",
+          "/proc/pressure/io", "/proc/meminfo", "/proc/diskstats", "/proc/self/limits",
+          "/proc/self/status", "/proc/self/io"})
+        if (std::ifstream file(name); file)
+            facts += fmt::format("\n== {}\n{}", name, read_all(file, 64 << 10));
+    return facts;
+}
+
+}  // namespace raftbus::cli

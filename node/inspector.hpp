@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: MPL-2.0
+// inspector: the thread that talks about a node, so that its actors need not.
+//
+// Owns: the answers to questions at the trace port (docs/reference/formats.md), the lines about
+// slow requests, dumps of the recorders, and the settings that can change at run time. Must not
+// know: any key or value. The gateway's recording holds them, so it goes to the data directory
+// only.
+#pragma once
+
+#include <semaphore.h>
+
+#include <deque>
+#include <thread>
+
+#include "actors/gateway/requests/request_tally.hpp"
+#include "node/black_box.hpp"
+#include "node/http/paths.hpp"
+#include "node/logger.hpp"
+#include "node/process.hpp"
+#include "node/value_recording.hpp"
+
+namespace raftbus::cli {
+
+// Outlives the node, whose actors call it.
+class Inspector {
+public:
+    Inspector(const Options& options, ReadOptions reread, NodeLogger& log);
+    Inspector(Inspector&&) = delete;
+    ~Inspector() { sem_destroy(&work_); }
+
+    // Works until the result is destroyed, which must happen before the node is.
+    [[nodiscard]] std::jthread start(const http::Observed& observed);
+
+    // Null if that part is not recorded. Call it once the data directory is locked. Throws Failure.
+    recording::Tape* tape(recording::Part part);
+    // For the gateway.
+    void on_slow(const SlowRequest& request);
+    // For the storage actor: syncs, and measures that.
+    void sync(Log& log);
+    const TimeMeter& syncs() const { return syncs_; }
+    // Has the configuration read anew. Safe in signal handlers.
+    void reload_soon() noexcept;
+    // Has the recorders written to the log, and to dump.rbt in the data directory. Likewise.
+    void dump_soon() noexcept;
+    // Has them written to crash.rbt, and waits for that, two seconds at most. Likewise.
+    void dump_crash() noexcept;
+
+private:
+    bool on_question(const TraceQuery& query);
+    void work(const http::Observed& observed, TraceOutlet& outlet);
+    Value answer(const http::Observed& observed, const Value& question);
+    void cause_faults(Node& node, const Value& faults);
+    void reload();
+    void dump(const Node& node, const std::string& name);
+    recording::Tape* ring_of(recording::Part part);
+
+    const NodeSettings settings_;  // as at the start
+    Options options_;              // in force
+    const ReadOptions reread_;
+    NodeLogger& log_;
+    TimeMeter syncs_;
+    std::atomic<Duration> slow_from_, sync_delay_{Duration()};
+    BlackBox raft_, storage_, gateway_;
+    std::optional<ValueRecording> values_;
+    Journal* journal_ = nullptr;  // from the start on
+    std::atomic<bool> reload_{false}, dump_{false}, crashed_{false};
+    Moment next_slow_line_;  // these two belong to the gateway's thread
+    std::uint64_t slow_unsaid_ = 0;
+    sem_t work_{};
+    std::mutex mutex_;  // of what follows
+    std::deque<TraceQuery> questions_;
+    std::optional<std::pair<SlowRequest, std::uint64_t>> slow_;  // and how many were left out
+};
+
+// "0.0 replicator Propose, 0.1 storage Append, 201.3 replicator Appended, …": the messages that led
+// to the reply on this node, each with the milliseconds since the request was taken. `events`: the
+// recorded ones of that time.
+std::string slow_path(const SlowRequest& request, std::span<const FlightEvent> events);
+
+// The kernel, processors, memory, limits, and the file system of `directory`, as text.
+std::string machine_facts(const std::string& directory);
+
+}  // namespace raftbus::cli

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/join.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "clients/cpp/core/endpoints.hpp"
+#include "messages/raft/membership.hpp"
+#include "toolkit/client/client.hpp"
+#include "toolkit/ids.hpp"
+#include "toolkit/key_files.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto kJoinPatience = 10s;
+
+class Joining {
+public:
+    Joining(Disk& disk, const NodeSettings& settings, const std::optional<Identity>& begun,
+            spdlog::logger& log)
+        : disk_(disk),
+          settings_(settings),
+          begun_(begun),
+          log_(log),
+          client_({settings.join}, kJoinPatience,
+                  settings.keys.empty()
+                      ? auth::ClientKey()
+                      : find_client_key(settings.join_key, process_environment(), settings.join)),
+          self_{settings.id, false, settings.peer, reachable(settings.client, settings.peer)} {}
+
+    Identity run() {
+        Identity identity{cluster(), settings_.id, members(), true};
+        identity.disk = begun_ && begun_->disk ? begun_->disk : draw_id();
+        identity.members.push_back(self_);
+        save(identity);
+        // If the node was added by hand, as a voter or a learner, that is kept.
+        const Value reply = awaited_ ? ask({{"op", "MEMBERS"}}, Effect::reads) : add();
+        identity.members.clear();
+        for (const Value& member : reply["members"].list())
+            identity.members.push_back(member_from(member));
+        identity.joining = false;
+        save(identity);
+        log_.info("node {} joined cluster \"{}\" as a learner{}", settings_.id.value,
+                  identity.cluster,
+                  settings_.learner ? "" : ", and becomes a voter once it has caught up");
+        return identity;
+    }
+
+private:
+    [[noreturn]] void fail(Exit exit, const std::string& what, std::string next) const {
+        throw Failure(exit,
+                      fmt::format("node {} cannot join at {}: {}", settings_.id.value,
+                                  short_form(settings_.join), what),
+                      std::move(next));
+    }
+
+    Value ask(Value::Map request, Effect effect) {
+        try {
+            return client_.call(std::move(request), effect).body;
+        } catch (const Failure& failure) {
+            if (failure.exit == Exit::interrupted || failure.exit == Exit::terminated) throw;
+            if (failure.exit == Exit::unauthorized)
+                fail(failure.exit, failure.what(),
+                     "to join a secured cluster, pass --keys with a key file from raftbus keys "
+                     "add, and --key-file with an operator's key file");
+            fail(failure.exit, failure.what(),
+                 "--join needs the client address of a running node; retry with the same command "
+                 "line");
+        }
+    }
+
+    std::string cluster() {
+        const Value status = ask({{"op", "STATUS"}}, Effect::reads);
+        if (status["error"].text() == "UNAUTHORIZED")
+            fail(Exit::unauthorized, std::string(status["message"].text()), "");
+        const std::string cluster(cluster_name(status));
+        formed_ = status["cluster"].text() != cluster;
+        if (!status["ok"].is_true() || cluster.empty())
+            fail(Exit::refused, "that is not a raftbus node", "give the client address of a node");
+        if (settings_.cluster && *settings_.cluster != cluster)
+            fail(Exit::refused, fmt::format("it belongs to cluster \"{}\"", cluster),
+                 "correct or omit --cluster");
+        if (begun_ && begun_->cluster != cluster)
+            fail(Exit::refused,
+                 fmt::format("it belongs to cluster \"{}\", but {} belongs to \"{}\"", cluster,
+                             settings_.data, begun_->cluster),
+                 "use an empty --data directory");
+        return cluster;
+    }
+
+    std::vector<Member> members() {
+        const Value reply = ask({{"op", "MEMBERS"}}, Effect::reads);
+        std::vector<Member> members;
+        for (const Value& item : reply["members"].list()) {
+            Member member = member_from(item);
+            // Added by hand and never heard: no node relies on anything that it said.
+            const bool awaited = formed_ && !item["bound"].is_true();
+            if (member.node != settings_.id) {
+                members.push_back(std::move(member));
+            } else if (awaited && member.peer == self_.peer) {
+                awaited_ = item["client"].text() == self_.client;
+            } else if (!begun_ || member.peer != self_.peer) {
+                fail(Exit::refused,
+                     fmt::format("ID {} is taken by the node at {}", settings_.id.value,
+                                 short_form(member.peer)),
+                     "choose another --id; a node that has lost its data also needs a new ID to "
+                     "join");
+            }
+        }
+        return members;
+    }
+
+    Member member_from(const Value& item) const {
+        Member member{NodeId(static_cast<std::uint32_t>(item["node"].number())),
+                      item["kind"].text() == "voter", std::string(item["peer"].text())};
+        if (!member.node || !endpoint_fault(member.peer).empty())
+            fail(Exit::refused, "its list of members is malformed",
+                 "use the same release on all nodes");
+        return member;
+    }
+
+    Value add() {
+        const Value reply = ask({{"op", "ADD"},
+                                 {"node", std::uint64_t(settings_.id.value)},
+                                 {"peer", self_.peer},
+                                 {"client", self_.client},
+                                 {"learner", settings_.learner}},
+                                Effect::writes);
+        if (reply["ok"].is_true()) return reply;
+        const std::string message(reply["message"].text());
+        if (reply["executed"].text() != "no")
+            fail(Exit::unknown, message, "retry with the same command line");
+        if (!begun_) forget_identity(disk_);
+        fail(exit_of(reply), message, "");
+    }
+
+    void save(Identity& identity) {
+        std::ranges::sort(identity.members, {}, &Member::node);
+        if (!save_identity(disk_, identity))
+            throw Failure(Exit::refused,
+                          fmt::format("not enough disk space for {}", settings_.data),
+                          "free some space");
+    }
+
+    Disk& disk_;
+    const NodeSettings& settings_;
+    const std::optional<Identity>& begun_;
+    spdlog::logger& log_;
+    Client client_;
+    const Member self_;
+    bool formed_ = false;   // the cluster knows its members by their data directories
+    bool awaited_ = false;  // this node is already a member, and was never heard
+};
+
+}  // namespace
+
+Identity join_cluster(Disk& disk, const NodeSettings& settings,
+                      const std::optional<Identity>& begun, spdlog::logger& log) {
+    return Joining(disk, settings, begun, log).run();
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/options.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <deque>
+
+#include "clients/cpp/core/endpoints.hpp"
+#include "node/config/table.hpp"
+#include "toolkit/failure.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using OptionName = node_config::Name;
+
+bool is_given(const Options& options, OptionName name) {
+    return options.given(name.text);
+}
+
+// Where the setting came from, or how it would be given.
+std::string where_of(const Options& options, std::string_view name) {
+    const Setting* setting = options.find(name);
+    return setting != nullptr ? setting->where : fmt::format("--{}", name);
+}
+
+[[noreturn]] void refuse_option(const Options& options, OptionName name, const std::string& reason,
+                                std::string next = {}) {
+    refuse(where_of(options, name.text), options.text(name.text), reason, std::move(next));
+}
+
+// Options that the reason names may come from a file or the environment: then it says so.
+void refuse_fault(const Options& options, std::optional<OptionFault> fault) {
+    if (!fault) return;
+    for (const std::string_view name : fault->options) {
+        const std::string flag = fmt::format("--{}", name);
+        const std::size_t at = fault->reason.find(flag);
+        if (at != std::string::npos)
+            fault->reason.replace(at, flag.size(), where_of(options, name));
+    }
+    const auto given = std::ranges::find_if(
+        fault->options, [&](std::string_view name) { return options.given(name); });
+    const std::string_view name = given != fault->options.end() ? *given : fault->options.back();
+    refuse(where_of(options, name), options.text(name), fault->reason, std::string(fault->next));
+}
+
+[[noreturn]] void refuse_missing(OptionName name, std::string next) {
+    throw Failure(Exit::refused, fmt::format("--{} is missing", name.text), std::move(next));
+}
+
+// Other processes connect to this address, so it must not be a wildcard.
+void require_reachable(const Options& options, OptionName name, const std::string& address) {
+    if (address.empty()) return;
+    if (const auto endpoint = parse_reachable(address); !endpoint)
+        refuse_option(options, name, endpoint.error().message,
+                      fmt::format("use an address such as --{} tcp://127.0.0.1:PORT", name.text));
+}
+
+void check_identity(const Options& options, const NodeSettings& settings) {
+    if (!settings.id) refuse_missing("id", "give this node's ID from --peers: --id 1");
+    if (settings.data.empty())
+        refuse_missing(
+            "data", fmt::format("give a directory for the node's data: --data ./raftbus-data/n{}",
+                                settings.id.value));
+    if (!settings.members.empty() &&
+        std::ranges::count(settings.members, settings.id, &Member::node) == 0)
+        refuse_option(options, "peers",
+                      fmt::format("node {} ({}) is not in the list", settings.id.value,
+                                  where_of(options, OptionName("id").text)),
+                      "the list must contain every node, including this one");
+}
+
+// An advertised address is also the address to listen on, unless its --…-bind is given.
+void complete_addresses(const Options& options, NodeSettings& settings) {
+    if (settings.client.empty()) settings.client = default_client(settings.id);
+    if (settings.client.empty())
+        refuse_missing("client", "give the client address: --client tcp://127.0.0.1:7238");
+    const auto complete = [&](OptionName name, const std::string& advertised, std::string& bind) {
+        if (bind.empty())
+            bind = advertised;
+        else
+            require_reachable(options, name, advertised);
+    };
+    complete("peer", settings.peer, settings.peer_bind);
+    complete("client", settings.client, settings.client_bind);
+    complete("trace", settings.trace, settings.trace_bind);
+    if (settings.trace.empty()) settings.trace = settings.trace_bind;
+}
+
+void check_distinct_ports(const Options& options, const NodeSettings& settings) {
+    constexpr const char* kNext = "use a different port for each";
+    if (settings.trace_bind == settings.client_bind)
+        refuse_option(options, "trace", "is the same address as --client", kNext);
+    if (settings.plain_client == settings.client_bind)
+        refuse_option(options, "plain-client", "is the same address as --client", kNext);
+    const std::string peer = configured_peer_bind(settings);
+    if (peer == settings.client_bind)
+        refuse_option(options, "client", "is the same as this node's peer address", kNext);
+    if (!peer.empty() && peer == settings.trace_bind)
+        refuse_option(options, "trace", "is the same as this node's peer address", kNext);
+}
+
+void complete_join(const Options& options, NodeSettings& settings) {
+    if (settings.join.empty()) {
+        if (settings.learner)
+            refuse_option(
+                options, "learner", "needs --join",
+                "give the client address of a node in the cluster: --join tcp://HOST:PORT");
+        return;
+    }
+    if (is_given(options, "peers")) {
+        refuse_option(options, "join", "cannot be used together with --peers",
+                      "--peers is only for the nodes that form a new cluster");
+    }
+    require_reachable(options, "join", settings.join);
+    if (settings.peer.empty()) settings.peer = default_peer(settings.id);
+    if (settings.peer.empty())
+        refuse_missing("peer",
+                       "give the address at which the other nodes reach this one: --peer "
+                       "tcp://127.0.0.1:7269");
+    if (settings.peer_bind.empty()) settings.peer_bind = settings.peer;
+    if (parse_endpoint(settings.peer)->kind == HostKind::any)
+        refuse_option(options, "peer",
+                      "is not an address at which the other nodes can reach this one",
+                      "use an address such as --peer tcp://10.0.0.4:7239; set the listen address "
+                      "with --peer-bind");
+}
+
+void complete_security(const Options& options, NodeSettings& settings) {
+    if (!settings.keys.empty()) return;
+    if (is_given(options, "keys")) refuse_option(options, "keys", "must be the path of a key file");
+    if (is_given(options, "key-file") && settings.join.empty())
+        refuse_option(options, "key-file",
+                      "is only used with --join, and does not secure this node",
+                      "pass the node's own key file with --keys");
+    if (is_given(options, "peer-encryption"))
+        refuse_option(options, "peer-encryption", "needs --keys",
+                      "create key files with raftbus keys init");
+    if (!is_given(options, "connections-per-address-max")) settings.connections_per_address_max = 0;
+    if (!is_given(options, "handshakes-per-second")) settings.handshakes_per_second = 0;
+}
+
+// Copies the values that several actors need, and checks the actors' own preconditions.
+void complete_actors(const Options& options, NodeSettings& settings) {
+    if (settings.raft.lease && !is_given(options, "fast-failover"))
+        settings.raft.fast_failover = false;
+    settings.gateway.leases = settings.raft.lease.has_value();
+    settings.gateway.history = settings.state.history;
+    settings.gateway.collect_rate = settings.state.values.collect_rate;
+    refuse_fault(options, fault_in(settings.raft));
+    refuse_fault(options, fault_in(settings.gateway));
+    refuse_fault(options, fault_in(settings.state));
+    refuse_fault(options, fault_in(settings.log));
+    settings.state.values.fit(settings.log.segment_bytes, settings.state.flush_bytes);
+}
+
+NodeSettings read_rows(const Options& options) {
+    NodeSettings settings;
+    settings.ambiguities = options.ambiguities;
+    for (const node_config::Row& row : node_config::kRows)
+        if (const Setting* setting = options.find(row.name)) read_row(row, *setting, settings);
+    return settings;
+}
+
+NodeSettings apply_rules(const Options& options, NodeSettings settings) {
+    check_identity(options, settings);
+    complete_addresses(options, settings);
+    check_distinct_ports(options, settings);
+    complete_join(options, settings);
+    complete_security(options, settings);
+    complete_actors(options, settings);
+    return settings;
+}
+
+}  // namespace
+
+const std::vector<OptionSpec>& node_option_specs() {
+    static std::deque<std::string> help_texts;  // The specs refer to these texts.
+    static const std::vector<OptionSpec> specs = [] {
+        std::vector<OptionSpec> all;
+        for (const node_config::Row& row : node_config::kRows)
+            all.push_back(spec_for(row, help_texts.emplace_back(help_text(row))));
+        all.push_back(
+            {.name = "config",
+             .value = "FILE",
+             .help = "configuration file that sets any of these options as name = value lines",
+             .from_surroundings = true});
+        all.push_back(
+            {.name = "print-config",
+             .help =
+                 "check the configuration, print the value and source of every option, and exit"});
+        all.push_back(
+            {.name = "print-example",
+             .help = "print an example configuration file that describes every option, and exit"});
+        return all;
+    }();
+    return specs;
+}
+
+bool is_reloadable(std::string_view name) {
+    const auto* row = std::ranges::find(node_config::kRows, name, &node_config::Row::name);
+    return row != std::end(node_config::kRows) && row->change == node_config::Change::reload;
+}
+
+std::string default_client(NodeId id) {
+    const std::uint64_t port = kClientPort + kPortStride * (id.value - 1);
+    return port > UINT16_MAX ? std::string{}
+                             : Endpoint{"127.0.0.1", static_cast<std::uint16_t>(port)}.text();
+}
+
+std::string default_peer(NodeId id) {
+    const auto client = parse_endpoint(default_client(id));
+    return client ? Endpoint{client->host, static_cast<std::uint16_t>(client->port + 1)}.text()
+                  : std::string{};
+}
+
+std::string configured_peer_bind(const NodeSettings& settings) {
+    const auto self = std::ranges::find(settings.members, settings.id, &Member::node);
+    return settings.peer_bind.empty() && self != settings.members.end() ? self->peer
+                                                                        : settings.peer_bind;
+}
+
+NodeSettings node_settings(const Options& options) {
+    return apply_rules(options, read_rows(options));
+}
+
+NodeSettings partial_node_settings(const Options& options) {
+    NodeSettings settings = read_rows(options);
+    if (!settings.id) settings.id = settings.members.empty() ? NodeId(1) : settings.members[0].node;
+    if (settings.data.empty()) settings.data = "DIR";
+    return apply_rules(options, std::move(settings));
+}
+
+std::string derived_cluster(const std::vector<Member>& members) {
+    std::uint64_t hash = 0xcbf29ce484222325;  // FNV-1a
+    for (const Member& member : members) {
+        for (const char c : fmt::format("{}={},", member.node.value, member.peer)) {
+            hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+        }
+    }
+    return fmt::format("{:016x}", hash);
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: MPL-2.0
+// options: the settings of `raftbus node`, and whether they make sense.
+//
+// Owns: the rules that involve several options. config/table.hpp declares each option, and the
+// initial values of NodeSettings are the defaults. Must not know: files, sockets, how a node is put
+// together.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "actors/options.hpp"
+#include "bus/config.hpp"
+#include "messages/endpoint.hpp"
+#include "os/thread_options.hpp"
+#include "storage/audit/changes.hpp"
+#include "storage/disk/posix_disk.hpp"
+#include "storage/kv/layers.hpp"
+#include "storage/log/log.hpp"
+#include "toolkit/options.hpp"
+
+namespace raftbus::cli {
+
+struct NodeSettings {
+    NodeId id;
+    std::string data;                    // directory
+    std::vector<Member> members;         // as --peers says; empty: not given
+    std::optional<std::string> cluster;  // as --cluster says
+    std::string join;                    // a node's endpoint for clients; empty: not given
+    bool learner = false;                // joins, and remains a learner
+    bool expect_existing = false;        // the data directory must not be empty
+    // Where others reach this node, and where it listens; the same unless --…-bind is given.
+    std::string peer;       // empty: as in `members`; never empty with `join`
+    std::string peer_bind;  // empty: as `peer`
+    std::string client;
+    std::string client_bind;
+    std::string trace;  // empty: no trace
+    std::string trace_bind;
+    bool insecure_bind = false;
+    std::string keys;  // path of this node's key file; empty: it runs without keys
+    PeerEncryption peer_encryption = PeerEncryption::require;
+    std::string plain_client;  // empty: none
+    std::string join_key;      // path of an operator's key file; empty: found as by other commands
+    // Of one address; 0: no limit. Without keys there is none unless it is given.
+    std::uint64_t connections_per_address_max = 2'500;
+    std::uint64_t handshakes_per_second = 1'000;
+    AuditOptions audit;
+    AuditOptions archive{
+        .bytes_max = UINT64_MAX, .name = std::string(kArchiveName), .checksums = true};
+    RaftOptions raft;  // without members
+    std::uint64_t connections_max = ClientPortOptions().connections_max;
+    GatewayOptions gateway;  // only limits and leases
+    KvLayersOptions state;
+    LogOptions log;  // without the identity
+    PosixDiskOptions disk{.reserve_bytes = 64 << 20};
+    ThreadOptions threads;
+    std::string log_level = "info";
+    std::string log_format = "auto";
+    std::string log_file;  // empty: stderr
+    std::optional<Endpoint> http;
+    Duration slow_request{};                   // 0: none are logged
+    std::uint64_t recording_bytes = 48 << 20;  // of all rings; 0: there are none
+    std::uint64_t record_values = 0;           // bytes of values.rbt; 0: there is no such file
+    bool allow_faults = false;
+    std::vector<Ambiguity> ambiguities;  // of all sources and values
+};
+
+// Their help texts name the defaults.
+const std::vector<OptionSpec>& node_option_specs();
+
+// True if SIGHUP applies a new value of this option.
+bool is_reloadable(std::string_view name);
+
+// Where node `id` of a cluster on one machine listens, with ports from 7238 and 7239 up; empty if
+// there is no such port.
+inline constexpr std::uint64_t kPortStride = 10;
+std::string default_client(NodeId id);
+std::string default_peer(NodeId id);
+
+// Throws Failure{refused} with the option, its value, the reason and the next step.
+NodeSettings node_settings(const Options& options);
+
+// Like node_settings(), but substitutes a missing --id or --data. A file that several nodes share
+// may leave those two to the command line.
+NodeSettings partial_node_settings(const Options& options);
+
+// Returns the address to listen on for peers; empty if only the data directory has it.
+std::string configured_peer_bind(const NodeSettings& settings);
+
+// What --http says, if it is given. Throws Failure{refused}.
+std::optional<Endpoint> http_endpoint(const Options& options);
+
+// "1=tcp://10.0.0.1:7239,2=…" in the order of the ids. `where` is for messages.
+std::vector<Member> parse_peers(const std::string& where, const std::string& text);
+
+// The cluster's name if none is given: 16 hex digits of a hash of the members' ids and addresses.
+std::string derived_cluster(const std::vector<Member>& members);
+
+}  // namespace raftbus::cli

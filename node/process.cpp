@@ -1,0 +1,496 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/process.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <random>
+
+#include "actors/gateway/gateway.hpp"
+#include "actors/storage/storage_actor.hpp"
+#include "bus/node.hpp"
+#include "bus/open_files.hpp"
+#include "clients/cpp/core/endpoints.hpp"
+#include "node/http/paths.hpp"
+#include "node/join.hpp"
+#include "node/logger.hpp"
+#include "node/memory_budget.hpp"
+#include "node/sd_notify.hpp"
+#include "node/signals.hpp"
+#include "node/test_hooks.hpp"
+#include "node/trails.hpp"
+#include "observe/page/gatherer.hpp"
+#include "observe/page/site.hpp"
+#include "os/scheduling.hpp"
+#include "recording/data/recorder.hpp"
+#include "recording/recorder.hpp"
+#include "storage/disk/posix_disk.hpp"
+#include "storage/kv/rocksdb/rocksdb_state.hpp"
+#include "storage/log/identity.hpp"
+#include "storage/log/log.hpp"
+#include "storage/log/own_address.hpp"
+#include "storage/startup.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/ids.hpp"
+#include "toolkit/key_files.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+template <class T>
+T opened(Result<T> result) {
+    if (!result) throw Failure(Exit::refused, result.error().message);
+    return std::move(*result);
+}
+
+// How many tables of the state are kept open.
+std::uint64_t tables_open_max(std::uint64_t files_max) {
+    constexpr std::uint64_t kPart = 6, kLeast = 20, kMost = 256;
+    return std::clamp(files_max / kPart, kLeast, kMost);
+}
+
+// Connections to the port for peers, besides those of the members; and to the port for traces.
+std::uint64_t other_connections_max() {
+    constexpr std::uint64_t kPart = 32, kLeast = 8, kMost = 4'096;
+    return std::clamp(open_files_limit() / kPart, kLeast, kMost);
+}
+
+// Clients get the open files that are left. Call it once the log and the state are open.
+ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
+                              spdlog::logger& log) {
+    constexpr std::uint64_t kSockets = 72;  // of the bus and its mailboxes: an eventfd each
+    constexpr std::uint64_t kOfMember = 6;  // its link, and its connections
+    constexpr std::uint64_t kReserve = 32;  // segments, snapshots, backups, new links
+    const std::uint64_t limit = open_files_limit();
+    const std::uint64_t used =
+        open_files() + kSockets + kOfMember * members + 2 * other_connections_max() +
+        (settings.http ? http::Server::kFilesMax + page::Gatherer::files_max(members) : 0);
+    const ClientFiles files =
+        share_files(limit, used, tables_open_max(limit) + kReserve, settings.connections_max);
+    if (files.connections < settings.connections_max)
+        log.warn(
+            "open files are limited to {}, and the node itself needs {}, so it serves at most {} "
+            "clients instead of {} (--connections-max); raise the limit with ulimit -n, or "
+            "LimitNOFILE in the service file",
+            limit, used + tables_open_max(limit) + kReserve, files.connections,
+            settings.connections_max);
+    return files;
+}
+
+bool same_peers(const std::vector<Member>& a, const std::vector<Member>& b) {
+    return std::ranges::is_permutation(a, b, [](const Member& x, const Member& y) {
+        return x.node == y.node && x.peer == y.peer;
+    });
+}
+
+// Whose directory it is. nullopt if it is new, or if it has only the traces of a first start that
+// failed, because of a wrong --peers or a port that was taken, and the settings have changed since.
+std::optional<Identity> known_identity(Disk& disk, const NodeSettings& settings,
+                                       spdlog::logger& log, bool& set_up_again) {
+    std::optional<Identity> known = opened(load_identity(disk));
+    if (!known) return known;
+    const bool corrected =
+        known->node != settings.id || !settings.join.empty() ||
+        (settings.cluster && *settings.cluster != known->cluster) ||
+        (!settings.members.empty() && !same_peers(settings.members, known->members));
+    if (!corrected || !never_took_part(disk, *known)) return known;
+    log.info(
+        "{} was initialized before, but its node never took part in a cluster; initializing it "
+        "again",
+        settings.data);
+    forget_first_start(disk);
+    set_up_again = true;
+    return std::nullopt;
+}
+
+// What the directory already says, or what the first start writes there.
+Identity identity_for(Disk& disk, const NodeSettings& settings,
+                      const std::optional<KeyOptions>& keys, spdlog::logger& log) {
+    bool set_up_again = false;
+    const std::optional<Identity> known = known_identity(disk, settings, log, set_up_again);
+    if (!known && settings.expect_existing && !set_up_again)
+        throw Failure(
+            Exit::refused,
+            fmt::format("{} is empty, but --expect-existing means that node {} has run before",
+                        settings.data, settings.id.value),
+            fmt::format("restore the directory; if its data is lost, run raftbus repair {} --node "
+                        "{}; for a first start, omit --expect-existing",
+                        settings.data, settings.id.value));
+    const bool belongs = known && known->node == settings.id;
+    if (!settings.join.empty() && (!known || (known->joining && belongs)))
+        return join_cluster(disk, settings, known, log);
+    if (!known) {
+        if (settings.members.empty()) {
+            throw Failure(
+                Exit::refused, "--peers is missing",
+                fmt::format("{} is new: list all nodes with --peers {}=tcp://127.0.0.1:7239,…, or "
+                            "join a running cluster with --join tcp://127.0.0.1:7238",
+                            settings.data, settings.id.value));
+        }
+        Identity fresh{settings.cluster.value_or(keys ? keys->file.cluster
+                                                      : derived_cluster(settings.members)),
+                       settings.id, settings.members};
+        fresh.disk = draw_id();
+        if (!save_identity(disk, fresh)) {
+            throw Failure(Exit::refused, fmt::format("not enough disk space for {}", settings.data),
+                          "free some space");
+        }
+        return fresh;
+    }
+    if (known->node != settings.id) {
+        throw Failure(
+            Exit::refused,
+            fmt::format("{} belongs to node {} of cluster {}, but --id is {}", settings.data,
+                        known->node.value, known->cluster, settings.id.value),
+            "correct either --data or --id");
+    }
+    if (known->joining) {
+        throw Failure(Exit::refused,
+                      fmt::format("node {} has not finished joining cluster {}", known->node.value,
+                                  known->cluster),
+                      "start it with --join again, or empty " + settings.data);
+    }
+    if (settings.cluster && *settings.cluster != known->cluster) {
+        throw Failure(Exit::refused,
+                      fmt::format("{} belongs to cluster {}, but --cluster is {}", settings.data,
+                                  known->cluster, *settings.cluster),
+                      "correct either --data or --cluster");
+    }
+    return *known;
+}
+
+// Everything that the actors use. It outlives them.
+struct Parts {
+    std::unique_ptr<Disk> disk;
+    Identity identity;
+    OwnAddress address;
+    std::unique_ptr<recording::DataRecorder> recorder;
+    std::unique_ptr<Log> log;
+    std::unique_ptr<KvState> state;
+    RaftOptions raft;
+    GatewayOptions gateway;
+    std::optional<KeyOptions> keys;
+    std::optional<AuditFiles> audit, archive;
+};
+
+std::string first_peer_endpoint(const Identity& identity) {
+    for (const Member& member : identity.members) {
+        if (member.node == identity.node) return member.peer;
+    }
+    throw Failure(Exit::refused, "the data directory's list of members does not include this node");
+}
+
+// True if the log or the state has ever had this node at that address. An uncommitted entry counts:
+// the leader that wrote it knew the address.
+bool was_known_at(const Parts& parts, const OwnAddress& address) {
+    std::vector<StoredConfiguration> stored = parts.log->recovered().configurations;
+    stored.push_back(parts.state->configuration());
+    return std::ranges::any_of(stored, [&](const StoredConfiguration& one) {
+        const auto configuration = decode_configuration(one.index ? one.body.view() : "");
+        const Member* self = configuration ? configuration->find(parts.identity.node) : nullptr;
+        return self && self->peer == address.at && self->client == address.client;
+    });
+}
+
+// Where this node is reached, from the command line now and at the last start.
+OwnAddress own_address(const Parts& parts, const NodeSettings& settings, spdlog::logger& log) {
+    const NodeId self = parts.identity.node;
+    const std::string first = first_peer_endpoint(parts.identity);
+    const auto listed = std::ranges::find(settings.members, self, &Member::node);
+    OwnAddress before = load_own_address(*parts.disk);
+    if (before.at.empty())
+        before = {.listed = first,
+                  .peer = settings.join.empty() ? settings.peer : first,
+                  .client = {},
+                  .at = first};
+    if (before.news && was_known_at(parts, before)) before.news = false;
+    const std::string at_peer = listed == settings.members.end() ? "" : listed->peer;
+    OwnAddress now = follow_command_line(before, at_peer, settings.peer, {});
+    now = follow_command_line(now, {}, {}, reachable(settings.client, now.at));
+    if (now.news)
+        log.info(
+            "this node has moved: its peer address is {}, and its client address is {}; updating "
+            "the cluster",
+            now.at, now.client);
+    return now;
+}
+
+// Called once the ports are bound: a start that fails changes nothing.
+void remember(const Parts& parts, const NodeSettings& settings) {
+    if (parts.address == load_own_address(*parts.disk)) return;
+    if (!save_own_address(*parts.disk, parts.address))
+        throw Failure(Exit::refused, fmt::format("not enough disk space for {}", settings.data),
+                      "free some space");
+}
+
+// Distinguishes this process from the node's earlier ones in request ids; below 2^16.
+std::uint64_t draw_life() {
+    std::random_device device;
+    return std::uniform_int_distribution<std::uint64_t>(1, UINT16_MAX)(device);
+}
+
+// A cluster never goes back to an older version, so neither may its data.
+void refuse_newer_data(const Parts& parts, const std::string& data) {
+    std::vector<StoredConfiguration> stored = parts.log->recovered().configurations;
+    stored.push_back(parts.state->configuration());
+    const Versions& own = parts.raft.versions;
+    for (const StoredConfiguration& one : stored) {
+        if (!one.index) continue;
+        const auto configuration = decode_configuration(one.body.view());
+        if (!configuration || configuration->version <= own.newest) continue;
+        throw Failure(
+            Exit::refused,
+            fmt::format("{} belongs to a cluster at version {}, but this release supports {}", data,
+                        configuration->version, to_text(own)),
+            "install a newer release; the cluster version cannot be lowered");
+    }
+}
+
+// Gives an id to a directory that an older release made without one.
+void give_id(Disk& disk, Identity& identity, const std::string& data) {
+    if (identity.disk) return;
+    identity.disk = draw_id();
+    if (!save_identity(disk, identity))
+        throw Failure(Exit::refused, fmt::format("not enough disk space for {}", data),
+                      "free some space");
+}
+
+std::optional<KeyOptions> keys_for(const NodeSettings& settings) {
+    if (settings.keys.empty()) return std::nullopt;
+    const auth::NodeKeyFile file = keys_of_node(settings.keys, settings.id);
+    return KeyOptions{settings.keys, file, auth::provisional_keyring(file.founding),
+                      settings.peer_encryption};
+}
+
+std::optional<AuditFiles> open_trail(const AuditOptions& options, const Parts& parts,
+                                     spdlog::logger& log) {
+    if (options.directory.empty()) return std::nullopt;
+    AuditFiles files = opened(AuditFiles::open(
+        options,
+        fmt::format("node {} of cluster {}", parts.identity.node.value, parts.identity.cluster)));
+    const LogIndex end = std::max(parts.log->recovered().last.index, parts.identity.rejoin_at);
+    if (const std::string aside = opened(files.set_aside_beyond(end)); !aside.empty())
+        log.warn(
+            "the {} extends beyond revision {}, where this node's data ends; moved those files to "
+            "{}",
+            options.name, end.value, aside);
+    return files;
+}
+
+// The state knows what has changed since the key file was written.
+void open_security(Parts& parts, const NodeSettings& settings, spdlog::logger& log) {
+    const auth::Keyring& keyring = parts.state->keyring();
+    if (parts.keys) {
+        auth::Founding& founding = parts.keys->file.founding;
+        if (keyring.changed()) parts.keys->keyring = keyring;
+        if (keyring.nodes().serial >= founding.nodes.serial) founding.nodes = keyring.nodes();
+        parts.gateway.keys = founding;
+    } else if (keyring.changed()) {
+        log.warn(
+            "this cluster uses authentication, but this node runs without --keys and serves its "
+            "data to any client that can reach it");
+    }
+    parts.audit = open_trail(settings.audit, parts, log);
+    parts.archive = open_trail(settings.archive, parts, log);
+}
+
+void open_state(Parts& parts, const NodeSettings& settings, std::shared_ptr<ValueFiles> values,
+                spdlog::logger& log) {
+    KvRocksdbOptions state_options;
+    state_options.values = parts.recorder->witnessed(std::move(values));
+    state_options.open_files_max = static_cast<int>(tables_open_max(open_files_limit()));
+    state_options.layers = settings.state;
+    state_options.make_room = [disk = parts.disk.get()](bool start) {
+        return disk->release_reserve(start);
+    };
+    state_options.failed = [&log](const std::string& what) {
+        log.error("fatal: {}. Check the disk before you restart the node", what);
+        log.flush();
+        std::_Exit(static_cast<int>(Exit::fatal));
+    };
+    state_options.wrap_base = [&](auto base) { return parts.recorder->witnessed(base); };
+    parts.recorder->open_state(
+        [&] { parts.state = opened(KvRocksdb::open(settings.data + "/state", state_options)); });
+}
+
+Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::logger& log) {
+    Parts parts;
+    parts.keys = keys_for(settings);
+    parts.disk = opened(open_posix_disk(settings.data, settings.disk));
+    parts.identity = identity_for(*parts.disk, settings, parts.keys, log);
+    give_id(*parts.disk, parts.identity, settings.data);
+    LogOptions log_options = settings.log;
+    log_options.align_bodies = settings.disk.direct_appends;
+    log_options.values =
+        std::make_shared<ValueFiles>(open_posix_value_disk(settings.data, parts.disk.get()),
+                                     settings.log.segment_bytes, settings.state.values.threshold);
+    parts.log = opened(open_log(*parts.disk, parts.identity, log_options));
+    parts.recorder =
+        std::make_unique<recording::DataRecorder>(std::bind_front(&Inspector::tape, &inspector));
+    open_state(parts, settings, log_options.values, log);
+    parts.disk->hold_reserve();  // again, as far as there is room
+    parts.state = with_faults(std::move(parts.state), log);
+    if (const Status together = bring_together(*parts.log, *parts.state); !together)
+        throw Failure(Exit::refused, settings.data + ": " + together.error().message);
+    parts.address = own_address(parts, settings, log);
+    parts.raft = settings.raft;
+    parts.raft.members = parts.identity.members;
+    parts.raft.rejoin_at = parts.identity.rejoin_at;
+    parts.raft.versions = spoken_versions(log);
+    if (parts.raft.versions.newest >= kKnowsDisks) parts.raft.disk = parts.identity.disk;
+    refuse_newer_data(parts, settings.data);
+    parts.gateway = settings.gateway;
+    parts.gateway.cluster = parts.identity.cluster;
+    parts.gateway.version = RAFTBUS_VERSION;
+    parts.gateway.versions = parts.raft.versions;
+    parts.gateway.client = reachable(settings.client, parts.address.at);
+    parts.gateway.trace = reachable(settings.trace, parts.address.at);
+    parts.gateway.life = draw_life();
+    if (parts.address.news)
+        parts.gateway.moved =
+            Member{.node = settings.id, .peer = parts.address.at, .client = parts.address.client};
+    open_security(parts, settings, log);
+    return parts;
+}
+
+NodeConfig config_for(const NodeSettings& settings, const Parts& parts,
+                      std::shared_ptr<spdlog::logger> log) {
+    NodeConfig config;
+    config.id = settings.id;
+    config.cluster = parts.identity.cluster;
+    config.members = parts.identity.members;
+    for (Member& member : config.members)
+        if (member.node == settings.id) member.peer = parts.address.at;
+    config.moved = parts.address.news;
+    config.listed = settings.members;
+    config.versions = parts.raft.versions;
+    config.disk = parts.raft.disk;
+    config.peer_bind = settings.peer_bind.empty() ? parts.address.at : settings.peer_bind;
+    config.client_bind = settings.client_bind;
+    config.trace_bind = settings.trace_bind;
+    config.insecure_bind = settings.insecure_bind;
+    config.plain_client_bind = settings.plain_client;
+    config.keys = parts.keys;
+    config.client_port.connections_per_address_max = settings.connections_per_address_max;
+    config.client_port.handshakes_per_second = settings.handshakes_per_second;
+    fit_to_memory(config.client_port);
+    config.threads = settings.threads;
+    const ClientFiles files = files_for_clients(settings, parts.identity.members.size(), *log);
+    config.client_port.connections_max = files.connections;
+    config.client_port.accepted_max = files.accepted;
+    config.peer_connections_max = 2 * parts.identity.members.size() + other_connections_max();
+    config.trace_connections_max = other_connections_max();
+    config.life = parts.gateway.life;
+    config.logger = std::move(log);
+    return config;
+}
+
+std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts,
+                                  const NodeSettings& settings, Inspector& inspector,
+                                  recording::Recorder& recorder) {
+    const RecoveredLog& recovered = parts.log->recovered();
+    recording::DataRecorder& data = *parts.recorder;
+    recording::MachineOptions machine{settings.state, recovered.last};
+    machine.answer_bytes_max = fitted_to_memory(machine.answer_bytes_max);
+    switch (name) {
+        case ActorName::election:
+            return recorder.make_election(context, recovered.hard_state);
+        case ActorName::replicator:
+            return recorder.make_replicator(context, recovered, parts.state->applied().index,
+                                            parts.state->clock(), parts.state->configuration());
+        case ActorName::storage: {
+            auto storage = data.make_storage(context, *parts.log);
+            data.storage().sync_by(std::bind_front(&Inspector::sync, &inspector));
+            return storage;
+        }
+        case ActorName::state_machine:
+            return data.make_state_machine(context, *parts.state, machine,
+                                           parts.audit ? &*parts.audit : nullptr,
+                                           parts.archive ? &*parts.archive : nullptr);
+        case ActorName::gateway: {
+            auto gateway = data.make_gateway(context, parts.gateway);
+            data.gateway().on_slow_request(std::bind_front(&Inspector::on_slow, &inspector));
+            return gateway;
+        }
+        case ActorName::bus:
+            break;
+    }
+    CHECK(false, "the bus makes itself");
+    return nullptr;
+}
+
+void log_start(spdlog::logger& log, const Parts& parts, const std::string& data) {
+    const RecoveredLog& recovered = parts.log->recovered();
+    const bool empty = recovered.last.index < parts.log->first();
+    log.info("{}: term {}, log {}, state at {}{}", data, recovered.hard_state.term.value,
+             empty ? "empty"
+                   : fmt::format("{} to {}", parts.log->first().value, recovered.last.index.value),
+             parts.state->applied().index.value,
+             recovered.torn_bytes == 0 ? std::string{}
+                                       : fmt::format(", truncated {} bytes of an unfinished write",
+                                                     recovered.torn_bytes));
+}
+
+// Until the node has stopped. False: it has failed.
+bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& settings,
+                       const Parts& parts, spdlog::logger& log) {
+    const http::Observed observed{node, inspector.syncs(), settings.data};
+    const std::jthread inspecting = inspector.start(observed);
+    page::Feed feed;
+    page::Site site(feed, {.mode = parts.keys ? "locked" : "node"});
+    std::optional<page::Gatherer> gatherer;
+    std::optional<http::Server> port;
+    if (settings.http && !parts.keys)
+        gatherer.emplace(feed, std::vector{reachable(node.client_endpoint(), "tcp://127.0.0.1:1")});
+    if (settings.http)
+        port.emplace(*settings.http, [&](const http::Request& request) {
+            return site.has(request) ? site.answer(request) : http::answer_path(observed, request);
+        });
+    remember(parts, settings);
+    const NodeSignals signals(node, inspector);
+    log_start(log, parts, settings.data);
+    node.start();
+    sd_notify("READY=1");
+    const bool clean = node.wait();
+    sd_notify("STOPPING=1");
+    return clean;
+}
+
+}  // namespace
+
+Exit run_node_process(const Options& options, const ReadOptions& reread) {
+    const NodeSettings settings = fitted_to_memory(node_settings(options), options);
+    survive_signals();
+    if (!settings.log_file.empty()) log_to_file(settings.log_file);
+    NodeLogger logger(settings.log_level, settings.log_format);
+    const std::shared_ptr<spdlog::logger>& log = logger.logger();
+    for (const Ambiguity& ambiguity : settings.ambiguities) log->warn("{}", ambiguity.warning());
+    Inspector inspector(options, reread, logger);
+    raise_open_files();
+    if (!ThreadScheduling(settings.threads.scheduling).begin())
+        log->warn(
+            "this process is not allowed to use SCHED_BATCH; using the default scheduling policy");
+    Parts parts = open_parts(settings, inspector, *log);
+    NodeConfig config = config_for(settings, parts, log);
+    config.on_fatal = [&](const std::string&) {
+        inspector.dump_crash();
+        std::_Exit(static_cast<int>(Exit::fatal));
+    };
+    recording::Recorder recorder(inspector.tape(recording::Part::raft), parts.raft);
+    parts.gateway.security = config.security();
+    auto node = opened(Node::open(config, [&](ActorName name, Context& context) {
+        return make_actor(name, context, parts, settings, inspector, recorder);
+    }));
+    const bool clean = run_until_stopped(*node, inspector, settings, parts, *log);
+    const bool caught_up = clean && parts.log->last() == parts.state->applied();
+    if (clean)
+        finish_trails(parts.recorder->state_machine(), parts.audit, parts.archive, caught_up, *log);
+    node.reset();
+    if (!clean) return Exit::fatal;
+    parts.log->seal();
+    parts.log->note_applied(parts.state->applied());
+    log->info("stopped");
+    return Exit::done;
+}
+
+}  // namespace raftbus::cli

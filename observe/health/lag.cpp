@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "observe/health/lag.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace raftbus::cli {
+namespace {
+
+std::uint64_t peer_figure(const NodeLook& leader, std::string_view name, std::uint64_t peer) {
+    return static_cast<std::uint64_t>(leader.figures.sum(name, fmt::format(R"(peer="{}")", peer)));
+}
+
+}  // namespace
+
+void PeerLags::observe(const Look& look) {
+    const NodeLook* leader = look.leader();
+    bool unmatched = false;
+    for (const NodeLook& node : look.nodes) {
+        const std::uint64_t match =
+            leader ? peer_figure(*leader, "raft_peer_match_index", node.node) : 0;
+        if (node.status)
+            held_[node.node] = std::max(match, node["commit"].number());
+        else if (match > 0)
+            held_[node.node] = match;
+        else
+            unmatched = true;
+    }
+    if (leader && unmatched && std::exchange(searched_term_, look.term()) != look.term())
+        observe_previous_leader(*leader);
+}
+
+// A leader holds every entry that it has created. A binary search finds the last entry before the
+// current term. It ends early if the entry is compacted, or if the credential may not read the log.
+void PeerLags::observe_previous_leader(const NodeLook& leader) {
+    std::uint64_t low = std::max<std::uint64_t>(leader["first"].number(), 1);
+    std::uint64_t high = leader["last"].number();
+    while (low <= high) {
+        const std::uint64_t index = low + (high - low) / 2;
+        const std::vector<Answer> answers = client_.ask_each(
+            {leader.client}, {{"op", "LOG"}, {"from", index}, {"limit", std::uint64_t{1}}},
+            std::chrono::seconds(1));
+        if (!answers[0].reply || answers[0].reply->body["entries"].list().empty()) return;
+        const Value& entry = answers[0].reply->body["entries"].list().front();
+        if (entry["term"].number() >= leader["term"].number()) {
+            high = index - 1;
+            continue;
+        }
+        std::uint64_t& held = held_[entry["leader"].number()];
+        held = std::max(held, index);
+        low = index + 1;
+    }
+}
+
+std::optional<std::uint64_t> PeerLags::of(std::uint64_t peer, const Look& look) const {
+    const NodeLook* leader = look.leader();
+    if (leader == nullptr) return std::nullopt;
+    if (peer_figure(*leader, "raft_peer_match_index", peer) > 0)
+        return peer_figure(*leader, "raft_peer_lag_entries", peer);
+    const auto held = held_.find(peer);
+    if (held == held_.end()) return std::nullopt;
+    const std::uint64_t last = (*leader)["last"].number();
+    return last - std::min(last, held->second);
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "observe/health/look.hpp"
+
+#include <set>
+
+#include "clients/cpp/core/endpoints.hpp"
+#include "os/clock.hpp"
+#include "toolkit/interrupt.hpp"
+
+namespace raftbus::cli {
+
+const Value& NodeLook::operator[](std::string_view field) const {
+    static const Value none;
+    return status ? (*status)[field] : none;
+}
+
+Figures NodeLook::since(const NodeLook* before) const {
+    Figures growth;
+    if (before && before->figures.sum("live") > 0 && figures.sum("live") > 0 &&
+        (*before)["uptime_ms"].number() <= (*this)["uptime_ms"].number())
+        growth.add_growth(before->figures, figures);
+    return growth;
+}
+
+const NodeLook* Look::find(std::uint64_t node) const {
+    const auto found = std::ranges::find(nodes, node, &NodeView::node);
+    return found != nodes.end() && found->status ? &*found : nullptr;
+}
+
+const NodeLook* Look::leader() const {
+    const NodeLook* leader = nullptr;
+    for (const NodeLook& node : nodes)
+        if (node["role"].text() == "leader" &&
+            (!leader || (*leader)["term"].number() < node["term"].number()))
+            leader = &node;
+    return leader;
+}
+
+std::uint64_t Look::term() const {
+    std::uint64_t term = 0;
+    for (const NodeLook& node : nodes) term = std::max(term, node["term"].number());
+    return term;
+}
+
+void Looks::add(Look look) {
+    push_back(std::move(look));
+    while (size() > 2 && back().at - front().at > std::chrono::seconds(10)) pop_front();
+}
+
+const Look* Looks::before(Duration least) const {
+    for (auto look = rbegin(); look != rend(); ++look)
+        if (back().at - look->at >= least) return &*look;
+    return nullptr;
+}
+
+const Looks& Looker::look(Duration patience) {
+    Look look{.at = steady_now().time_since_epoch()};
+    std::set<std::string> endpoints(like_.endpoints().begin(), like_.endpoints().end());
+    for (NodeView& member : members_) {
+        if (!member.kind.empty() && known_.contains(member.node))
+            endpoints.insert(known_[member.node].client);
+        member.status.reset();
+        member.reason = "no answer";
+        member.refused = false;
+    }
+    std::map<std::uint64_t, NodeAnswer> answers;
+    try {
+        Client client({endpoints.begin(), endpoints.end()}, patience, like_.key(), like_.context());
+        members_ = survey(client, patience);
+        answers = ask_nodes(like_, members_, {{"ask", "vitals"}}, patience);
+    } catch (const std::exception& failure) {  // also of libzmq, when files run out
+        throw_if_interrupted();
+        look.trouble = failure.what();
+    }
+    for (const NodeView& member : members_) {
+        const NodeAnswer& vitals =
+            answers.try_emplace(member.node, NodeAnswer{.error = look.trouble}).first->second;
+        look.nodes.push_back({member, Figures(vitals.value["metrics"].text()), vitals});
+    }
+    ask_the_silent(look, patience / 4);
+    looks_.add(std::move(look));
+    return looks_;
+}
+
+// A node that has all the clients it can take is not dead.
+void Looker::ask_the_silent(Look& look, Duration patience) try {
+    for (const NodeLook& node : look.nodes) {
+        if (node.status) known_[node.node] = static_cast<const NodeView&>(node);
+        for (const Value& member : node["members"].list())
+            if (const std::string client = reachable(member["client"].text(), node.client);
+                parse_reachable(client))
+                known_.try_emplace(
+                    member["node"].number(),
+                    NodeView{.node = member["node"].number(), .client = client, .status = member});
+    }
+    std::vector<NodeView> silent;
+    for (const NodeLook& node : look.nodes)
+        if (!node.status && known_.contains(node.node)) silent.push_back(known_[node.node]);
+    if (silent.empty()) return;
+    auto answers = ask_nodes(like_, silent, {{"ask", "vitals"}}, patience);
+    for (NodeLook& node : look.nodes) {
+        const NodeAnswer& vitals = answers[node.node];
+        if (vitals.value["status"].empty()) continue;
+        node.status = vitals.value["status"];
+        node.figures = Figures(vitals.value["metrics"].text());
+        node.vitals = vitals;
+    }
+} catch (const std::exception&) {  // they stay silent
+    throw_if_interrupted();
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: MPL-2.0
+// look: a whole cluster at one moment, and over the last ten seconds.
+//
+// Owns: asking, and remembering members that no longer answer. Must not know: what is good or bad.
+#pragma once
+
+#include <deque>
+
+#include "observe/health/figures.hpp"
+#include "observe/health/questions.hpp"
+
+namespace raftbus::cli {
+
+// With both `status` and `reason`, it answers only at its trace port.
+struct NodeLook : NodeView {
+    Figures figures = {};  // empty: `vitals.error` says why
+    NodeAnswer vitals = {};
+
+    // A field of its STATUS; empty if it does not answer.
+    const Value& operator[](std::string_view field) const;
+    std::string name() const { return "n" + std::to_string(node); }
+    // How its counters have grown since then; nothing if that is not known.
+    Figures since(const NodeLook* before) const;
+};
+
+struct Look {
+    Duration at{};  // by a clock that never jumps
+    std::vector<NodeLook> nodes;
+    std::string trouble;  // why nobody answers
+
+    // Null if it did not answer.
+    const NodeLook* find(std::uint64_t node) const;
+    // The one of the highest term; null if no node says that it leads.
+    const NodeLook* leader() const;
+    std::uint64_t term() const;
+};
+
+// The oldest first.
+struct Looks : std::deque<Look> {
+    void add(Look look);
+    // The newest one that is at least that much older than the last; null if there is none.
+    const Look* before(Duration least) const;
+};
+
+class Looker {
+public:
+    // Uses the endpoints, key and context of `like`, which outlives it.
+    explicit Looker(const Client& like) : like_(like) {}
+
+    // Adds a look. Each silent port costs up to `patience`. Throws Failure only when interrupted.
+    const Looks& look(Duration patience = std::chrono::seconds(1));
+
+private:
+    void ask_the_silent(Look& look, Duration patience);
+
+    const Client& like_;
+    std::vector<NodeView> members_;
+    std::map<std::uint64_t, NodeView> known_;  // each member as it last answered, or was described
+    Looks looks_;
+};
+
+}  // namespace raftbus::cli

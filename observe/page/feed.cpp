@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "observe/page/feed.hpp"
+
+#include <fmt/format.h>
+
+#include "messages/text.hpp"
+#include "observe/health/diagnosis.hpp"
+#include "os/clock.hpp"
+#include "toolkit/json.hpp"
+#include "toolkit/options.hpp"
+
+namespace raftbus::cli::page {
+namespace {
+
+constexpr Duration kKept = std::chrono::seconds(60);
+
+Value node_record(const NodeLook& node) {
+    Value::Map record{{"node", node.node},
+                      {"kind", node.kind},
+                      {"client", node.client},
+                      {"peer", node.peer},
+                      {"role", node.status ? node["role"] : "down"},
+                      {"terms", node.vitals.value["terms"]}};
+    for (const char* field : {"term", "leader", "version", "clients", "keys"})
+        record.emplace_back(field, node[field]);
+    // The figures are of the same moment as the terms.
+    const bool measured = node.figures.sum("live") > 0;
+    for (const char* field : {"last", "durable", "commit", "applied"})
+        record.emplace_back(
+            field,
+            measured ? Value(node.figures.sum(fmt::format("raft_{}_index", field))) : node[field]);
+    if (!measured) return record;
+    for (const char* name : {"sessions", "watches", "keys_expiring"})
+        record.emplace_back(name, node.figures.sum(name));
+    record.emplace_back("disk_age",
+                        node.figures.sum("actor_turn_age_seconds", R"(actor="storage")"));
+    return record;
+}
+
+// Without STATUS, which the page itself asks for.
+Value load_record(const Looks& looks) {
+    const Look* before = looks.before(Duration(1));
+    Figures growth;
+    for (const NodeLook& node : looks.back().nodes)
+        growth.add_growth({}, node.since(before ? before->find(node.node) : nullptr));
+    if (!before || growth.empty()) return {};
+    growth.drop(R"(op="STATUS")");
+    const std::chrono::duration<double> took = looks.back().at - before->at;
+    return Value::Map{{"rate", growth.sum("request_duration_seconds_count") / took.count()},
+                      {"p50", growth.quantile("request_duration_seconds", 0.5)},
+                      {"p99", growth.quantile("request_duration_seconds", 0.99)}};
+}
+
+// As web/timeline.js reads it.
+Value event_row(const TraceEvent& event) {
+    const auto name = [](const MessageId& id) {
+        return id ? fmt::format("{}#{}", to_text(id.sender), id.number) : "";
+    };
+    return Value::List{event.wall.value,
+                       static_cast<int>(event.kind),
+                       to_text(Address{event.node, event.actor}),
+                       to_text(event.other),
+                       name(event.message),
+                       name(event.cause),
+                       event.text};
+}
+
+}  // namespace
+
+bool tells_of_elections(std::string_view type) {
+    constexpr std::string_view kTypes[] = {
+        "PreVote",          "PreVoteReply",   "RequestVote",
+        "RequestVoteReply", "TimeoutNow",     "TransferLeadership",
+        "Campaign",         "Fence",          "Fenced",
+        "SaveHardState",    "HardStateSaved", "TermSaved",
+        "TermSeen",         "Lead",           "LeaderChanged",
+        "QuorumLost",       "PeerUp",         "PeerLost"};
+    return std::ranges::count(kTypes, type) > 0;
+}
+
+void Feed::add(WallTime at, const Looks& looks, const Happenings& happenings) {
+    Value::List nodes, events, news;
+    for (const NodeLook& node : looks.back().nodes) nodes.push_back(node_record(node));
+    for (const TraceEvent& event : happenings.events) events.push_back(event_row(event));
+    for (const auto& [when, text] : happenings.news)
+        news.emplace_back(Value::List{when.value, text});
+    const std::string json = to_json(Value::Map{{"at", at.value},
+                                                {"diagnosis", diagnose(looks).record()},
+                                                {"nodes", nodes},
+                                                {"load", load_record(looks)},
+                                                {"events", events},
+                                                {"not_shown", happenings.not_shown},
+                                                {"news", news}});
+    const auto id = static_cast<std::uint64_t>(steady_now().time_since_epoch().count());
+    auto frame = std::make_shared<const std::string>(fmt::format("id: {}\ndata: {}\n\n", id, json));
+    const std::scoped_lock lock(mutex_);
+    frames_[id] = std::move(frame);
+    if (frames_.size() > kKept / kFrameEvery) frames_.erase(frames_.begin());
+}
+
+std::string Feed::after(std::string_view id) {
+    std::unique_lock lock(mutex_);
+    if (!is_read()) asked_.notify_all();
+    read_until_ = steady_now() + kKept;
+    // An id that is not among them is too old, or of a process before this one.
+    const auto known = frames_.find(number_from(id).value_or(0));
+    const decltype(frames_) fresh(known == frames_.end() ? frames_.begin() : std::next(known),
+                                  frames_.end());
+    std::string text =
+        fmt::format("retry: {}\n\n", frames_.empty() ? 100 : milliseconds_of(kFrameEvery));
+    lock.unlock();
+    for (const auto& [_, frame] : fresh) text += *frame;
+    return text;
+}
+
+bool Feed::is_read() const {
+    return steady_now() < read_until_.load();
+}
+
+bool Feed::wait_for_a_reader(const std::stop_token& stop) {
+    std::unique_lock lock(mutex_);
+    frames_.clear();
+    return asked_.wait(lock, stop, [this] { return is_read(); }) && !stop.stop_requested();
+}
+
+void Feed::pause(const std::stop_token& stop, Duration time) {
+    std::unique_lock lock(mutex_);
+    asked_.wait_for(lock, stop, time, [] { return false; });
+}
+
+}  // namespace raftbus::cli::page

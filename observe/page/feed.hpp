@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: MPL-2.0
+// feed: the last frames for the page, as server-sent events. Thread-safe.
+//
+// Owns: what a frame holds, and that it is made once for any number of readers. Each reader gets
+// the frames that are new to it and comes again, so none keeps a thread. Must not know: whether the
+// cluster is real.
+#pragma once
+
+#include <condition_variable>
+#include <stop_token>
+
+#include "messages/trace.hpp"
+#include "observe/health/look.hpp"
+
+namespace raftbus::cli::page {
+
+inline constexpr Duration kFrameEvery = std::chrono::milliseconds(500);
+
+// What has happened since the last frame. All times are by one clock.
+struct Happenings {
+    std::vector<TraceEvent> events;
+    std::uint64_t not_shown = 0;  // further events
+    std::vector<std::pair<WallTime, std::string>> news;
+};
+
+// True for the messages that explain a change of leader, which a load must not crowd out.
+bool tells_of_elections(std::string_view type);
+
+class Feed {
+public:
+    // `at`: of the last look.
+    void add(WallTime at, const Looks& looks, const Happenings& happenings);
+    // The frames after the one with that id; without one, those of the last minute.
+    std::string after(std::string_view id);
+
+    // True if somebody has asked for frames within the last minute.
+    bool is_read() const;
+    // Forgets all frames, and waits for that. False if it is stopped first.
+    bool wait_for_a_reader(const std::stop_token& stop);
+    // Sleeps that long, or until it is stopped.
+    void pause(const std::stop_token& stop, Duration time);
+
+private:
+    mutable std::mutex mutex_;
+    std::condition_variable_any asked_;
+    std::atomic<Moment> read_until_{Moment()};
+    std::map<std::uint64_t, std::shared_ptr<const std::string>> frames_;  // by id
+};
+
+}  // namespace raftbus::cli::page

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "observe/page/gatherer.hpp"
+
+#include "messages/text.hpp"
+#include "observe/trace/source.hpp"
+#include "os/clock.hpp"
+#include "os/thread.hpp"
+
+namespace raftbus::cli::page {
+namespace {
+
+// The events of elections, or all others: each has a rate of its own.
+class Tap {
+public:
+    Tap(const Client& like, bool elections) : like_(like), query_(query(elections)) {}
+
+    void drain(const Look& look, Happenings& into) {
+        if (!source_ || std::exchange(refused_, false)) source_.emplace(like_, query_);
+        for (const NodeLook& node : look.nodes) {
+            if (node.figures.empty()) continue;
+            source_->connect(node.trace());
+            streams_[node.node].clock_ahead = node.vitals.clock_ahead;
+        }
+        for (TraceEvent& event : source_->receive({})) {
+            Stream& stream = streams_[event.node.value];
+            if (event.type == kTraceProgress) {
+                refused_ |= !event.text.empty();
+                if (std::exchange(stream.refusal, event.text) != event.text && !event.text.empty())
+                    into.news.emplace_back(
+                        wall_now(), to_text(event.node) + " shows no messages: " + event.text);
+            }
+            if (event.type == kTraceProgress && event.sequence == 1) stream.counted = 0;  // anew
+            ++stream.counted;
+            event.wall.value -= stream.clock_ahead.count();
+            if (event.type != kTraceProgress)
+                into.events.push_back(std::move(event));
+            else if (event.sequence > stream.counted)
+                into.not_shown += event.sequence - std::exchange(stream.counted, event.sequence);
+        }
+    }
+
+private:
+    struct Stream {
+        std::uint64_t counted = 0;  // events, shown or not
+        Duration clock_ahead{};
+        std::string refusal;
+    };
+
+    static TraceQuery query(bool elections) {
+        TraceQuery query{.rate = 200};
+        for (MessageType type = 0; type < kMessageCount; ++type) {
+            const std::string_view name = name_of(type);
+            const bool of_looking = name.ends_with("Report") || name == "ClientsConnected";
+            if (tells_of_elections(name) == elections && !of_looking)
+                query.types.emplace_back(name);
+        }
+        return query;
+    }
+
+    const Client& like_;
+    const TraceQuery query_;
+    std::optional<TraceSource> source_;
+    bool refused_ = false;
+    std::map<std::uint64_t, Stream> streams_;
+};
+
+}  // namespace
+
+Gatherer::Gatherer(Feed& feed, std::vector<std::string> endpoints, auth::ClientKey key)
+    : feed_(feed),
+      client_(std::move(endpoints), kFrameEvery, std::move(key), started_context()),
+      thread_([this](const std::stop_token& stop) {
+          enter_thread("raftbus-page");
+          while (feed_.wait_for_a_reader(stop)) {
+              try {
+                  gather(stop);
+              } catch (const std::exception&) {  // a revoked key, no files: the next look says so
+                  feed_.pause(stop, kFrameEvery);
+              }
+          }
+      }) {}
+
+void Gatherer::gather(const std::stop_token& stop) {
+    Looker looker(client_);
+    Tap elections(client_, true), others(client_, false);
+    while (feed_.is_read() && !stop.stop_requested()) {
+        const Moment next = steady_now() + kFrameEvery;
+        const WallTime at = wall_now();
+        const Looks& looks = looker.look();
+        Happenings happenings;
+        elections.drain(looks.back(), happenings);
+        others.drain(looks.back(), happenings);
+        feed_.add(at, looks, happenings);
+        feed_.pause(stop, next - steady_now());
+    }
+}
+
+}  // namespace raftbus::cli::page

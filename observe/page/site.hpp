@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: MPL-2.0
+// site: the page's paths, and who may use them (docs/operations/web-ui.md). Thread-safe.
+//
+// Owns: the tokens. Must not know: what is in the frames, or what a call does.
+#pragma once
+
+#include "observe/page/feed.hpp"
+#include "observe/page/server.hpp"
+
+namespace raftbus::cli::page {
+
+// The files of web/ as one. The build makes it.
+extern const std::string_view kHtml;
+
+struct Offer {
+    std::string_view mode;  // "node"; "locked": a node with keys; "client"; "sim"
+    bool writes = false, faults = false;
+    // Answers the page's requests, or throws Failure. If there is one, all but the HTML needs a
+    // token.
+    std::function<Value(const Value&)> call = {};
+};
+
+class Site {
+public:
+    Site(Feed& feed, Offer offer);
+
+    bool has(const http::Request& request) const;
+    http::Response answer(const http::Request& request);
+    // For the end of a link, after '#'. It lets one browser tab in, and is then replaced.
+    std::string ticket() const;
+
+private:
+    http::Response enter(std::string_view ticket);
+
+    Feed& feed_;
+    const Offer offer_;
+    const std::string token_;  // of the tabs that were let in
+    mutable std::mutex mutex_;
+    std::string ticket_;
+};
+
+}  // namespace raftbus::cli::page

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: MPL-2.0
+// diagram: messages between nodes as a sequence diagram: a column per node, a line per message that
+// arrived, the earliest at the top.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "messages/trace.hpp"
+#include "toolkit/output.hpp"
+
+namespace raftbus::cli {
+
+// What a line of the diagram begins with.
+using TimeText = std::function<std::string(const TraceEvent&)>;
+
+// Draws the events in which a node handled another node's message, in their order. Nodes without
+// such a message have no column. Empty if there are no such events.
+std::string draw_diagram(const Output& output, const std::vector<TraceEvent>& events,
+                         const TimeText& time);
+
+}  // namespace raftbus::cli

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "observe/why/evidence.hpp"
+
+#include <cstdlib>
+
+#include "messages/text.hpp"
+#include "toolkit/display.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+bool is_such(const Clue& clue, NodeId node, Evidence::Kinds kinds, const Evidence::Test& test) {
+    return (!node || clue.node == node) && std::ranges::count(kinds, clue.kind) > 0 &&
+           (!test || test(clue));
+}
+
+Duration time_in(const Value& microseconds) {
+    return Duration(std::min(microseconds.number(), kIndexEnd));
+}
+
+// Releases before cluster version 9 send no codes. Their wording no longer changes, so the codes
+// are read from the text, here and nowhere else.
+void read_codes_from_text(Clue& clue) {
+    const std::string& text = clue.text;
+    const auto says = [&](std::string_view words) { return text.find(words) != text.npos; };
+    if (clue.kind == Incident::refused || clue.kind == Incident::slow_request)
+        clue.code = text.substr(0, text.find_first_of(":,"));
+    if (clue.code == "DAMAGED" || (clue.code == "BUSY" && says("this node's state differs")))
+        clue.reason = Incident::Reason::state_wrong;
+    if (clue.code == "UNAUTHORIZED" && says(" expired at "))
+        clue.reason = Incident::Reason::key_expired;
+    if (clue.kind != Incident::elected) return;
+    for (std::size_t at = text.find(" n"); at != text.npos; at = text.find(" n", at + 1))
+        if (const auto voter = std::strtoul(text.c_str() + at + 2, nullptr, 10))
+            clue.voters.emplace_back(NodeId::rep(voter));
+}
+
+}  // namespace
+
+std::optional<Clue> clue_from(NodeId node, const Value& entry, Moment came) {
+    const auto* kind = std::ranges::find(kIncidentNames, entry["kind"].text());
+    if (kind == std::end(kIncidentNames)) return std::nullopt;
+    Clue clue{{Incident::Kind(kind - kIncidentNames), Term(entry["term"].number()),
+               NodeId(NodeId::rep(entry["other"].number())), time_in(entry["took_us"]),
+               request_from_text(entry["request"].text()).value_or(RequestId()),
+               escaped(entry["code"].text())},
+              node,
+              came - time_in(entry["ago_us"]),
+              escaped(entry["text"].text())};
+    const auto* reason = std::ranges::find(kIncidentReasonNames, entry["reason"].text());
+    if (reason != std::end(kIncidentReasonNames))
+        clue.reason = Incident::Reason(reason - kIncidentReasonNames);
+    for (const Value& voter : entry["voters"].list())
+        clue.voters.emplace_back(NodeId::rep(voter.number()));
+    if (entry["code"] == Value()) read_codes_from_text(clue);
+    return clue;
+}
+
+void Evidence::add(NodeId node, const Value& journal, Moment came) {
+    witnesses.insert(node);
+    for (const Value& entry : journal.list())
+        if (auto clue = clue_from(node, entry, came)) clues.push_back(*std::move(clue));
+    std::ranges::stable_sort(clues, {}, &Clue::at);
+}
+
+const Clue* Evidence::last(NodeId node, Kinds kinds, Moment until, const Test& test) const {
+    for (auto clue = clues.rbegin(); clue != clues.rend(); ++clue)
+        if (clue->at <= until && is_such(*clue, node, kinds, test)) return &*clue;
+    return nullptr;
+}
+
+const Clue* Evidence::first(NodeId node, Kinds kinds, Moment from, const Test& test) const {
+    for (const Clue& clue : clues)
+        if (clue.at >= from && is_such(clue, node, kinds, test)) return &clue;
+    return nullptr;
+}
+
+bool Evidence::witnessed(NodeId node, Moment at) const {
+    return last(node, {Incident::started}, at) != nullptr;
+}
+
+bool Evidence::disconnected(NodeId node, Moment from, Moment to) const {
+    const auto of_it = [&](const Clue& clue) { return clue.other == node; };
+    const Clue* back = first({}, {Incident::peer_up}, from, of_it);
+    return (!back || back->at >= to) && std::ranges::any_of(witnesses, [&](NodeId peer) {
+               const Clue* link = last(peer, {Incident::peer_up, Incident::peer_lost}, from, of_it);
+               return peer != node && witnessed(peer, from) &&
+                      (!link || link->kind == Incident::peer_lost);
+           });
+}
+
+const NodeLook* Evidence::look_of(NodeId node) const {
+    const auto found = std::ranges::find(now.nodes, node, id_of);
+    return found == now.nodes.end() ? nullptr : &*found;
+}
+
+NodeId Evidence::leader() const {
+    return now.leader() ? id_of(*now.leader()) : NodeId();
+}
+
+std::vector<NodeId> Evidence::voters() const {
+    std::vector<NodeId> voters;
+    for (const NodeLook& node : now.nodes)
+        if (node.kind == "voter") voters.push_back(id_of(node));
+    return voters;
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: MPL-2.0
+// leaders: why a node leads, and why a term began.
+#include <fmt/format.h>
+
+#include "messages/reminder.hpp"
+#include "messages/text.hpp"
+#include "observe/why/chain.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Journals of two nodes agree only this well, and a stall is noticed within it.
+constexpr Duration kJournalsApart = 100ms;
+// From the handover of a leader that is told to stop to the end of its process, usually.
+constexpr Duration kStopsWithin = 1s;
+
+Evidence::Test in_term(Term term) {
+    return [term](const Clue& clue) { return clue.term == term; };
+}
+
+// What the leader noted in the turn in which it began to hand over.
+bool explain_resignation(const Evidence& evidence, const Clue& handing, Chain& chain) {
+    const Clue* reason =
+        evidence.last(handing.node,
+                      {Incident::prefers, Incident::disk_hangs, Incident::disk_full,
+                       Incident::state_unfit, Incident::no_voter},
+                      handing.at, [&](const Clue& clue) { return clue.at == handing.at; });
+    if (!reason) return false;
+    const std::string name = to_text(handing.node);
+    switch (reason->kind) {
+        case Incident::prefers:
+            return chain.end("priority", reason->at,
+                             fmt::format("{} has a higher --priority than {}, and was healthy",
+                                         to_text(reason->other), name));
+        case Incident::disk_hangs:
+            return chain.end("disk-hangs", reason->at,
+                             fmt::format("the disk of {} did not answer", name));
+        case Incident::disk_full:
+            return chain.end("disk-full", reason->at, fmt::format("the disk of {} was full", name));
+        case Incident::state_unfit:
+            return chain.end(
+                "state-wrong", reason->at,
+                fmt::format("the state of {} was damaged, or differed from the others'", name));
+        default:
+            return chain.end("members", reason->at, name + " was removed or demoted");
+    }
+}
+
+// `told`: a TimeoutNow. `asked`: an operator's request in the same term; may be null.
+void explain_handover(const Evidence& evidence, const Clue& told, const Clue* asked, Chain& chain) {
+    const std::string name = to_text(told.other);
+    chain.add(told.at, fmt::format("{} handed over to {}", name, to_text(told.node)));
+    const Clue* handing =
+        evidence.last(told.other, {Incident::hands_over}, Moment::max(), in_term(told.term));
+    if (handing && explain_resignation(evidence, *handing, chain)) return;
+    if (asked) {
+        chain.end("operator", asked->at,
+                  fmt::format("an operator asked {} to lead (raftbus elect)", to_text(told.node)));
+    } else if (!handing && explain_absence(evidence, told.other, told.at + kStopsWithin, chain)) {
+        chain.links.push_back({{}, "a leader hands over when it is told to stop", true});
+    } else {
+        chain.add({}, fmt::format("no journal records the reason: see the server log of {}", name));
+    }
+}
+
+// Both ends ran. Whether the leader's messages still arrived tells which way was cut.
+void explain_cut(const Evidence& evidence, const Clue& loss, Chain& chain) {
+    const NodeId leader = loss.other;
+    const std::string name = to_text(leader);
+    const Clue* stepped_down =
+        evidence.last(leader, {Incident::quorum_lost}, Moment::max(), in_term(loss.term));
+    const Clue* silent =
+        loss.kind == Incident::leader_silent
+            ? &loss
+            : evidence.last({}, {Incident::leader_silent}, Moment::max(), in_term(loss.term));
+    const bool heard_on = stepped_down && silent && silent->took > 0s &&
+                          silent->began() > stepped_down->at - stepped_down->took / 2;
+    if (stepped_down && (heard_on || !silent)) {
+        if (stepped_down != &loss)
+            chain.add(stepped_down->at,
+                      fmt::format("{} had stepped down: no quorum responded for {}", name,
+                                  lasting_text(stepped_down->took)));
+        const std::vector<NodeId> voters = evidence.voters();
+        Chain causes;
+        const auto absent = std::ranges::count_if(voters, [&](NodeId voter) {
+            return voter != leader &&
+                   explain_absence(evidence, voter, stepped_down->at, causes, stepped_down->took);
+        });
+        const bool all_seen =
+            std::ranges::count_if(
+                voters, [&](NodeId voter) { return evidence.witnessed(voter, stepped_down->at); }) +
+                absent >=
+            std::ssize(voters);
+        if (2 * absent < std::ssize(voters) && !all_seen) {
+            causes.end(Chain::kUnknown, {},
+                       "the state of the other voters is unknown, because some have no journal for "
+                       "that time");
+        } else if (2 * absent < std::ssize(voters)) {
+            causes.end(heard_on ? "cut-one-way" : "cut", stepped_down->began(),
+                       fmt::format("the other voters were running{}, but a network fault kept "
+                                   "their replies from {}",
+                                   heard_on ? " and heard it" : "", name));
+        }
+        chain.end_with_all(causes);
+    } else {
+        chain.end("cut", {},
+                  fmt::format("{} kept running, but a network fault blocked its messages", name));
+    }
+}
+
+const Clue* campaign_of(const Evidence& evidence, NodeId node, Term term) {
+    return evidence.last(node, {Incident::campaigns, Incident::campaigns_at_once}, Moment::max(),
+                         in_term(term));
+}
+
+void explain_term(const Evidence& evidence, NodeId candidate, Term term, Chain& chain) {
+    if (const Clue* campaign = campaign_of(evidence, candidate, term))
+        return explain_campaign(evidence, *campaign, chain);
+    const Clue* loss = evidence.last(
+        {}, {Incident::leader_disconnected, Incident::leader_silent, Incident::quorum_lost},
+        Moment::max(), in_term(Term(term.value - 1)));
+    if (loss) return explain_loss(evidence, *loss, chain);
+    chain.add(
+        {}, fmt::format("no journal records how term {} began: its node is down, or has restarted",
+                        term.value));
+}
+
+void explain_no_leader(const Evidence& evidence, NodeId node, Chain& chain) {
+    const Moment now(evidence.now.at);
+    const std::vector<NodeId> voters = evidence.voters();
+    const auto answers = [&](NodeId voter) { return evidence.look_of(voter)->status.has_value(); };
+    if (const auto there = std::ranges::count_if(voters, answers);
+        2 * there <= std::ssize(voters)) {
+        chain.add({}, fmt::format("no quorum: only {} of {} voters respond", there, voters.size()));
+        Chain causes;
+        for (const NodeId voter : voters)
+            if (!answers(voter)) explain_absence(evidence, voter, now, causes);
+        return chain.end_with_all(causes);
+    }
+    const Clue* led = evidence.last(node, {Incident::elected, Incident::follows});
+    const auto since = [&](const Clue& clue) { return !led || clue.at >= led->at; };
+    if (const Clue* said = evidence.last(node, {Incident::leaderless}, now, since))
+        chain.add(said->at, fmt::format("{} says: {}", to_text(said->node), said->text));
+    if (const Clue* loss = evidence.last(
+            node, {Incident::leader_disconnected, Incident::leader_silent, Incident::quorum_lost},
+            now, since))
+        explain_loss(evidence, *loss, chain);
+}
+
+}  // namespace
+
+bool explain_absence(const Evidence& evidence, NodeId node, Moment at, Chain& chain,
+                     Duration least) {
+    const std::string name = to_text(node);
+    const auto covers = [&](const Clue& clue) {
+        return clue.took >= least && clue.began() <= at && at <= clue.at + kJournalsApart;
+    };
+    if (const Clue* stall = evidence.last(node, {Incident::stalled}, Moment::max(), covers))
+        return chain.end(
+            "stalled", stall->began(),
+            fmt::format(
+                "{} did not run for up to {}: it was paused or starved, or its machine slept", name,
+                lasting_text(stall->took)));
+    // That it has ended since says nothing about that time, unless its peers missed it then.
+    const Moment now(evidence.now.at);
+    if (const Clue* start = evidence.first(node, {Incident::started}, at))
+        return evidence.disconnected(node, std::min(at, start->at - kJournalsApart),
+                                     start->at - kJournalsApart) &&
+               chain.end("restarted", {},
+                         fmt::format("the process of {} had ended, and was started again {} later",
+                                     name, lasting_text(start->at - at)));
+    const NodeLook* look = evidence.look_of(node);
+    if (!look || look->status) return false;
+    if (look->refused)
+        return (at >= now || evidence.disconnected(node, at, Moment::max())) &&
+               chain.end(
+                   "down", {},
+                   fmt::format("the process of {} has ended: its port refuses connections", name));
+    return now - at < 1min && chain.end("unreachable", {},
+                                        fmt::format("{} does not answer now either ({}): it is "
+                                                    "paused, or its machine hangs or is cut off",
+                                                    name, look->reason));
+}
+
+void explain_loss(const Evidence& evidence, const Clue& loss, Chain& chain) {
+    const std::string name = to_text(loss.node), leader = to_text(loss.other);
+    if (loss.kind == Incident::leader_disconnected)
+        chain.add(loss.at,
+                  fmt::format("the connection of {} to its leader {} broke", name, leader));
+    else if (loss.kind == Incident::quorum_lost)
+        chain.add(loss.at, fmt::format("{} stepped down: no quorum responded for {}", name,
+                                       lasting_text(loss.took)));
+    else
+        chain.add(loss.at,
+                  fmt::format("{} stopped receiving heartbeats from its leader {}", name, leader));
+    const Duration least = loss.took > 0s ? loss.took * 3 / 4 : 1s;
+    for (const NodeId node : {loss.other, loss.node})
+        if (explain_absence(evidence, node, loss.at, chain, least)) return;
+    const Clue* handing =
+        evidence.last(loss.other, {Incident::hands_over}, loss.at, in_term(loss.term));
+    if (handing && loss.at - handing->at < 10s && explain_resignation(evidence, *handing, chain))
+        return;
+    if (evidence.witnessed(loss.other, loss.at)) return explain_cut(evidence, loss, chain);
+    chain.add({}, fmt::format("the cause is unknown: {} has no journal for that time", leader));
+}
+
+void explain_campaign(const Evidence& evidence, const Clue& campaign, Chain& chain) {
+    const NodeId node = campaign.node;
+    const bool forced = campaign.kind == Incident::campaigns_at_once;
+    chain.add(
+        campaign.at,
+        fmt::format("{} campaigned in term {}, {}", to_text(node), campaign.term.value,
+                    forced ? "without a pre-vote" : "after a majority had agreed in a pre-vote"));
+    const Evidence::Test just_before = in_term(Term(campaign.term.value - 1));
+    const Clue* asked = evidence.last(
+        node, {Incident::asked_to_lead}, campaign.at,
+        [&](const Clue& clue) { return campaign.at - clue.at < 10s && just_before(clue); });
+    if (const Clue* told =
+            evidence.last(node, {Incident::told_to_campaign}, campaign.at, just_before);
+        told && forced)
+        return explain_handover(evidence, *told, asked, chain);
+    if (asked && forced) {
+        chain.end("operator", asked->at,
+                  fmt::format("an operator asked {} to lead (raftbus elect)", to_text(node)));
+        return;
+    }
+    // The last leader that anybody knew of before. This node may have restarted since.
+    const Clue* led = evidence.last({}, {Incident::elected, Incident::follows}, campaign.at,
+                                    [&](const Clue& clue) { return clue.term < campaign.term; });
+    const auto since = [&](const Clue& clue) {
+        return led && clue.term >= led->term && clue.term < campaign.term;
+    };
+    const Evidence::Kinds losses = {Incident::leader_disconnected, Incident::leader_silent,
+                                    Incident::quorum_lost};
+    const Clue* loss = evidence.last(node, losses, campaign.at, since);
+    if (!loss) loss = evidence.last({}, losses, campaign.at + kJournalsApart, since);
+    if (const Clue* wait = evidence.last(node, {Incident::lease_awaited}, campaign.at, since))
+        chain.add(
+            wait->at,
+            fmt::format(
+                "before that, {} waited for the end of a lease that it had promised: up to {}",
+                to_text(node), lasting_text(wait->took)));
+    if (loss) return explain_loss(evidence, *loss, chain);
+    if (const Clue* start = evidence.last(node, {Incident::started}, campaign.at); start && !led)
+        chain.end("start", start->at,
+                  fmt::format("{} had started, and found no leader", to_text(node)));
+    else
+        chain.add({}, "no journal records what happened to the previous leader");
+}
+
+Chain why_leader(const Evidence& evidence, NodeId node) {
+    Chain chain;
+    const NodeId leader = evidence.leader();
+    const Clue* elected = evidence.last(node ? node : leader, {Incident::elected});
+    const NodeLook* look = evidence.look_of(node);
+    if (leader && look && look->status && (*look)["leader"].number() == 0) {
+        chain.add({}, fmt::format("{} knows no leader, although {} leads", to_text(node),
+                                  to_text(leader)));
+        explain_no_leader(evidence, node, chain);
+    } else if (node && node != leader && elected) {
+        chain.add(elected->at, fmt::format("{} does not lead now. It was last elected in term {}",
+                                           to_text(node), elected->term.value));
+        explain_term(evidence, node, elected->term, chain);
+    } else if (!leader) {
+        chain.add({}, "no node leads");
+        explain_no_leader(evidence, node, chain);
+    } else {
+        const Term term((*evidence.now.leader())["term"].number());
+        elected = evidence.last(leader, {Incident::elected}, Moment::max(), in_term(term));
+        std::string by;
+        for (const NodeId voter : elected ? elected->voters : std::vector<NodeId>())
+            by += (by.empty() ? "elected by " : ", ") + to_text(voter);
+        chain.add(elected ? std::optional(elected->at) : std::nullopt,
+                  fmt::format("{} leads term {}: {}", to_text(leader), term.value,
+                              by.empty() ? "it was elected" : by));
+        explain_term(evidence, leader, term, chain);
+    }
+    return chain;
+}
+
+Chain why_term(const Evidence& evidence, NodeId node) {
+    Chain chain;
+    const Term term(node ? (*evidence.look_of(node))["term"].number() : evidence.now.term());
+    if (node && explain_absence(evidence, node, Moment(evidence.now.at), chain)) return chain;
+    chain.add({},
+              fmt::format("{} is in term {}", node ? to_text(node) : "the cluster", term.value));
+    if (term.value < evidence.now.term())
+        chain.end(
+            "cut", {},
+            fmt::format("no message of the newer term {} has reached it", evidence.now.term()));
+    else if (term)
+        explain_term(evidence, {}, term, chain);
+    else
+        explain_no_leader(evidence, node, chain);
+    return chain;
+}
+
+}  // namespace raftbus::cli

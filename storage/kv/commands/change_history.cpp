@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/kv/commands/change_history.hpp"
+
+#include <algorithm>
+
+#include "messages/check.hpp"
+#include "storage/kv/commands/command_body.hpp"
+#include "storage/kv/commands/transaction.hpp"
+
+namespace raftbus {
+namespace {
+
+using Kind = OutcomeNote::Kind;
+
+// Numbers the groups of changes, and passes on those that are wanted.
+class GroupFilter {
+public:
+    GroupFilter(ChangeSink& sink, const ChangePosition& from, const ContinueAt& continue_at)
+        : sink_(sink), from_(from), continue_at_(continue_at) {}
+
+    // Begins the next group of the revision. Returns the sink, or null if the group is not wanted.
+    ChangeSink* next_group(LogIndex revision) {
+        if (stopped_) return nullptr;
+        if (next_.revision != revision) next_ = {revision};
+        const ChangePosition here = next_;
+        ++next_.group;
+        if (here < from_) return nullptr;
+        if (!continue_at_ || continue_at_(here)) return &sink_;
+        stopped_ = here;
+        return nullptr;
+    }
+    const std::optional<ChangePosition>& stopped() const { return stopped_; }
+
+private:
+    ChangeSink& sink_;
+    const ChangePosition from_;
+    const ContinueAt& continue_at_;
+    ChangePosition next_;
+    std::optional<ChangePosition> stopped_;
+};
+
+// One command, and the notes on it: none if it simply did what it says.
+class NotedCommand {
+public:
+    NotedCommand(const Command& command, LogIndex revision, std::span<const OutcomeNote> notes,
+                 const OutcomeNotes& all_notes, GroupFilter& groups)
+        : command_(command),
+          revision_(revision),
+          notes_(notes),
+          all_notes_(all_notes),
+          groups_(groups) {}
+
+    void tell() {
+        if (!notes_.empty() && notes_.back().kind == Kind::nothing) return;
+        if (command_.kind == CommandKind::set) tell(KeyEvent::set, command_.key, command_.value);
+        if (command_.kind == CommandKind::erase) tell(KeyEvent::erase, command_.key);
+        if (command_.kind == CommandKind::transaction) tell_transaction();
+        if (command_.kind == CommandKind::revoke) tell_erased(0);
+    }
+
+private:
+    void tell_transaction() {
+        const Result<Transaction> transaction = read_transaction(command_.value);
+        CHECK(transaction.ok(), "a body hands out what can be read");
+        const bool noted = !notes_.empty() && notes_.back().kind == Kind::transaction;
+        const OutcomeNote note = noted ? notes_.back() : OutcomeNote();
+        std::uint32_t place = 0, erases = 0;
+        for (const TransactionStep& step :
+             note.otherwise ? transaction->otherwise : transaction->then) {
+            if (step.kind == StepKind::set && step.sequence)
+                tell(KeyEvent::set, sequence_key(step.key, revision_.value), step.value);
+            else if (step.kind == StepKind::set)
+                tell(KeyEvent::set, step.key, step.value);
+            else if (step.kind == StepKind::erase &&
+                     !std::ranges::binary_search(note.missed, erases++))
+                tell(KeyEvent::erase, step.key);
+            else if (step.kind == StepKind::erase_range)
+                tell_erased(place);
+            else if (const OutcomeNote* detail = take_detail(place))
+                tell(KeyEvent::set, step.key, all_notes_.computed(*detail));
+            ++place;
+        }
+    }
+
+    void tell_erased(std::uint32_t step) {
+        while (const OutcomeNote* detail = take_detail(step))
+            if (ChangeSink* sink = groups_.next_group(revision_))
+                ErasedKeys::each(*detail, [&](std::string_view key) {
+                    sink->on_change(
+                        {KeyEvent::erase, key, {}, revision_.value, command_.traceparent});
+                });
+    }
+
+    // Null if the step has no more.
+    const OutcomeNote* take_detail(std::uint32_t step) {
+        if (taken_ == notes_.size()) return nullptr;
+        const OutcomeNote& note = notes_[taken_];
+        if (note.kind != Kind::detail || note.step != step) return nullptr;
+        ++taken_;
+        return &note;
+    }
+
+    // `value` is nullopt if it is no longer kept.
+    void tell(KeyEvent event, std::string_view key,
+              std::optional<std::string_view> value = std::string_view()) {
+        if (ChangeSink* sink = groups_.next_group(revision_))
+            sink->on_change({.event = event,
+                             .key = key,
+                             .value = value.value_or(""),
+                             .revision = revision_.value,
+                             .traceparent = command_.traceparent,
+                             .value_lost = !value});
+    }
+
+    const Command& command_;
+    const LogIndex revision_;
+    const std::span<const OutcomeNote> notes_;
+    const OutcomeNotes& all_notes_;
+    GroupFilter& groups_;
+    std::size_t taken_ = 0;  // details
+};
+
+}  // namespace
+
+ChangePosition tell_changes(const Batch& batch, const OutcomeNotes& outcome_notes, ChangeSink& sink,
+                            const ChangePosition& from, const ContinueAt& continue_at) {
+    const BatchHeader& header = batch.header;
+    CHECK(header.first >= outcome_notes.first(), "the notes on this batch are complete");
+    GroupFilter groups(sink, from, continue_at);
+    const std::vector<OutcomeNote> notes = outcome_notes.between(header.first, header.last());
+    auto note = notes.begin();
+    for (; note != notes.end() && note->kind == Kind::expired; ++note)
+        if (ChangeSink* wanted = groups.next_group(header.first))
+            wanted->on_change({KeyEvent::expire, note->key, {}, header.first.value});
+    CommandBody body(batch.body.view());
+    const LogIndex end = header.kind == BatchKind::commands ? header.end() : header.first;
+    for (LogIndex index = header.first; index < end && !groups.stopped(); index = index.next()) {
+        const std::optional<Command> command = body.next();
+        const auto its_own = note;
+        while (note != notes.end() && note->index == index.value) ++note;
+        if (command && index >= from.revision)
+            NotedCommand(*command, index, {its_own, note}, outcome_notes, groups).tell();
+    }
+    return groups.stopped().value_or(ChangePosition{header.end()});
+}
+
+}  // namespace raftbus

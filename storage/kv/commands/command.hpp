@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MPL-2.0
+// command: a client's write inside a batch body. A body is `count` msgpack arrays, one after the
+// other. The gateway that took the requests packs it once; every state machine decodes it.
+//
+// Owns: the commands and their bytes. Must not know: who sends them.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "messages/result.hpp"
+#include "messages/types.hpp"
+
+namespace raftbus {
+
+enum class CommandKind : std::uint8_t {
+    set = 1,
+    erase = 2,
+    no_op = 3,
+    session = 4,      // opens a session; Sessions::fresh_id() gives its id
+    transaction = 5,  // its value says which (storage/kv/commands/transaction.hpp)
+    keys = 6,         // its value is a change of the keyring (messages/auth/keyring.hpp)
+    // Since kKnowsLeases. The value of each is numbers, see pack_numbers().
+    lease = 7,     // grants one of `ttl_ms`; with a number, also opens a session of that life
+    renew = 8,     // the leases
+    revoke = 9,    // the lease
+    quota = 10,    // on the prefix `key`: its keys and bytes
+    setting = 11,  // of the name `key`: its value, or none
+};
+
+std::string pack_numbers(std::span<const std::uint64_t> numbers);
+// Nullopt unless the bytes are such numbers, each below 2^53.
+std::optional<std::vector<std::uint64_t>> unpack_numbers(std::string_view bytes);
+
+inline constexpr std::size_t kSummedOnceFrom = 4 << 10;
+
+// The client that sent a command.
+struct Author {
+    std::string_view name;        // empty: it has no key, or the node itself made the command
+    std::uint32_t rotations = 0;  // tells which of the name's keys it used
+    std::uint64_t time_ms = 0;    // by the wall clock of the node that took the request
+
+    WallTime time() const { return WallTime(static_cast<std::int64_t>(time_ms) * 1000); }
+    bool operator==(const Author&) const = default;
+};
+
+// Views into a body, or into memory that the caller keeps alive.
+struct Command {
+    CommandKind kind = CommandKind::no_op;
+    std::string_view key;
+    std::string_view value;
+    // Conditions: the key's revision is this one (0: the key is absent); its value is this one.
+    std::optional<std::uint64_t> if_revision;
+    std::optional<std::string_view> if_value;
+    // set: the key expires after this time; 0: never. session: it ends after this time without use.
+    std::uint64_t ttl_ms = 0;
+    std::uint64_t session = 0;  // that the write belongs to, if it has a seq
+    std::uint64_t seq = 0;      // the write's number in the session, from 1; 0: it has no session
+    // set: the CRC32C of a value of kSummedOnceFrom bytes or more, so that no state sums it again.
+    std::optional<std::uint32_t> value_crc = {};
+    Author author = {};
+    std::string_view traceparent = {};  // for the watchers of what it changes; empty: none
+    bool operator==(const Command&) const = default;
+};
+
+// True for a lease with three numbers: its id, its remaining ms and its owner. Since kKnowsBounds.
+inline bool restores_lease(const Command& command) {
+    return command.kind == CommandKind::lease && unpack_numbers(command.value).value().size() == 3;
+}
+
+// Returns why the log cannot hold the command, or null if the command is valid.
+const char* validate(const Command& command);
+
+// Appends the command, which must be valid, to `body`. Allocates nothing but what the string needs
+// to grow. Returns where its value ends in the body, if it has one.
+std::size_t append_command(std::string& body, const Command& command);
+
+// Walks over a body without copying.
+class CommandReader {
+public:
+    explicit CommandReader(std::string_view body) : rest_(body) {}
+    bool done() const { return rest_.empty(); }
+    // The next command. An error if the bytes are not one.
+    Result<Command> next();
+
+private:
+    std::string_view rest_;
+};
+
+}  // namespace raftbus

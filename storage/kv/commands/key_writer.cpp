@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/kv/commands/key_writer.hpp"
+
+#include "messages/raft/versions.hpp"
+
+namespace raftbus {
+
+void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t crc,
+                    Lifetime lifetime) {
+    Change change{KeyEvent::set, key, value, revision_, traceparent_};
+    if (looks_up(key)) replace(change, target.find(key), value.size());
+    target.set(key, value, crc, revision_, lifetime.expires_at);
+    parts.expiries.set(key, lifetime.expires_at);
+    parts.leases.bind(key, lifetime.lease);
+    if (!changes_) return;
+    change.lease = lifetime.lease;
+    if (lifetime.lease) change.ttl_ms = parts.leases.find(lifetime.lease)->ttl_ms;
+    if (const std::int64_t left_us = lifetime.expires_at.value - parts.progress.clock.value;
+        lifetime.expires_at)
+        change.ttl_ms =
+            static_cast<std::uint64_t>(std::max<std::int64_t>(1, (left_us + 999) / 1'000));
+    changes_->on_change(change);
+}
+
+void KeyWriter::erase(std::string_view key, KeyEvent event) {
+    parts.deletions.add(key, key, revision_);
+    remove(key, event);
+}
+
+void KeyWriter::remove(std::string_view key, KeyEvent event) {
+    Change change{event, key, {}, revision_, traceparent_};
+    if (looks_up(key)) replace(change, target.find(key), std::nullopt);
+    target.erase(key);
+    parts.expiries.set(key, WallTime());
+    parts.leases.bind(key, 0);
+    if (changes_) changes_->on_change(change);
+}
+
+// `size`: of what takes the place of `old`.
+void KeyWriter::replace(Change& change, std::optional<KvFound> old, Quotas::Size size) {
+    parts.quotas.count(change.key, old ? Quotas::Size(old->size()) : std::nullopt, size);
+    if (!parts.past.wants(change.key)) return;
+    Past::Leased leased;
+    if (const std::uint64_t id = parts.leases.of(change.key)) {
+        const Leases::Lease& lease = *parts.leases.find(id);
+        old.value().expires_at = lease.expires_at;
+        if (parts.version >= kKnowsBounds)  // older releases cannot read such a record
+            leased = {id, lease.ttl_ms, lease.owner, parts.sessions.owner(id).has_value()};
+    }
+    before_ =
+        parts.past.add({change.key, revision_, change.event, parts.progress.clock, old, leased})
+            .before;
+    change.before = &before_;
+}
+
+}  // namespace raftbus

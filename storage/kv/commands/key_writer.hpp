@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: MPL-2.0
+// key_writer: the one way by which commands change keys.
+//
+// Owns: that every change reaches all that keep track of keys: expiries, leases, quotas, deletions,
+// the past, and the listener. Must not know: why a key changes, where keys are stored.
+#pragma once
+
+#include <span>
+
+#include "storage/kv/metadata/parts.hpp"
+#include "storage/kv/work.hpp"
+
+namespace raftbus {
+
+// The keys and values that commands work on.
+class CommandTarget {
+public:
+    // Nullopt if the key is not there. The view is valid until the next call of any member.
+    virtual std::optional<KvFound> find(std::string_view key) = 0;
+    // True: the next find() of the key has its value. False: not yet; ask again in a later turn.
+    virtual bool fetch(std::string_view key) = 0;
+    // This value will be needed soon. It may come along with one that fetch() has to wait for.
+    virtual void fetch_along(std::string_view key) = 0;
+    // Stores the value, whatever was there before. `crc` is the value's CRC32C.
+    virtual void set(std::string_view key, std::string_view value, std::uint32_t crc,
+                     std::uint64_t revision, WallTime expires_at) = 0;
+    // Removes the key, which must be there.
+    virtual void erase(std::string_view key) = 0;
+    // Reads as far as the query allows, or the work reaches. In the latter case the answer says
+    // `more`: ask for the rest. Nullopt: not done yet; ask again in a later turn.
+    virtual std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) = 0;
+    // These keys will be asked for next. Only makes them faster to find.
+    virtual void expect(std::span<const std::string_view> keys) = 0;
+
+protected:
+    ~CommandTarget() = default;
+};
+
+// How long a key lives: until a time, as long as a lease, or, with neither, for ever.
+struct Lifetime {
+    WallTime expires_at;
+    std::uint64_t lease = 0;
+};
+
+class KeyWriter {
+public:
+    KeyWriter(CommandTarget& on, KvParts& of) : target(on), parts(of) {}
+
+    CommandTarget& target;
+    KvParts& parts;
+
+    // Null: to nobody.
+    void tell_to(ChangeSink* changes) { changes_ = changes; }
+    // The next changes are of this revision, and of a request with that trace context.
+    void begin(std::uint64_t revision, std::string_view traceparent = {}) {
+        revision_ = revision;
+        traceparent_ = traceparent;
+    }
+    std::uint64_t revision() const { return revision_; }
+    // `ttl_ms` from now; 0: never.
+    WallTime expiry_after(std::uint64_t ttl_ms) const {
+        const Duration ttl = std::chrono::milliseconds(ttl_ms);
+        return ttl_ms ? WallTime(parts.progress.clock.value + ttl.count()) : WallTime();
+    }
+
+    // Comes before each change. False: what the key holds has to be kept, and has not come yet; ask
+    // again in a later turn.
+    bool ready(std::string_view key, Work& work) {
+        if (!looks_up(key)) return true;
+        work.spend(Work::kFind);
+        return !parts.past.wants(key) || target.fetch(key);
+    }
+    // `crc` is the value's CRC32C. A key that nothing keeps track of is not looked up.
+    void set(std::string_view key, std::string_view value, std::uint32_t crc, Lifetime lifetime);
+    // The key is there.
+    void erase(std::string_view key, KeyEvent event);
+    // The same for one of a range, all of which the caller adds to the deletions at once.
+    void erase_in_range(std::string_view key) { remove(key, KeyEvent::erase); }
+    // Reports a change that the caller has made to a lease, a quota or a setting.
+    void tell(PartChange::Kind kind, std::span<const std::uint64_t> numbers,
+              std::string_view name = {}) const {
+        if (changes_) changes_->on_part({kind, revision_, numbers, name});
+    }
+
+private:
+    bool looks_up(std::string_view key) const {
+        return parts.past.wants(key) || parts.quotas.cover(key);
+    }
+    void remove(std::string_view key, KeyEvent event);
+    void replace(Change& change, std::optional<KvFound> old, Quotas::Size size);
+
+    ChangeSink* changes_ = nullptr;
+    std::uint64_t revision_ = 0;
+    std::string_view traceparent_;
+    std::optional<KvFound> before_;  // of the last change, in the past's memory
+};
+
+// A command that may take several turns. Until it is done, nobody else may change anything.
+class CommandExecution {
+public:
+    virtual ~CommandExecution() = default;
+    // Nullopt: not done yet.
+    virtual std::optional<CommandOutcome> go_on(Work& work) = 0;
+};
+
+// Walks over the keys of a range, part by part, without their values.
+class RangeWalk {
+public:
+    static constexpr std::uint64_t kPartKeys = 256;
+
+    explicit RangeWalk(const KeyInterval& keys) : rest_(keys.query()) {
+        rest_.keys_only = rest_.count_values = true;
+    }
+    bool done() const { return done_; }
+    // The next keys, at most `most` of them. Nullopt: ask again in a later turn.
+    std::optional<ScanAnswer> next(CommandTarget& target, Work& work,
+                                   std::uint64_t most = kPartKeys) {
+        if (!work.left()) return std::nullopt;
+        rest_.limit = std::min(most, kPartKeys);
+        std::optional<ScanAnswer> part = target.read(rest_, work);
+        if (!part) return part;
+        done_ = !part->more;
+        if (!done_) move_past(rest_, part->items.at(part->items.size() - 1).key.view());
+        return part;
+    }
+
+private:
+    ScanQuery rest_;
+    bool done_ = false;
+};
+
+}  // namespace raftbus

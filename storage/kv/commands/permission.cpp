@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/kv/commands/permission.hpp"
+
+#include "messages/auth/gate.hpp"
+#include "storage/kv/commands/leased_sessions.hpp"
+#include "storage/kv/commands/transaction.hpp"
+
+namespace raftbus {
+namespace {
+
+auth::Needs& add_needs(const TransactionStep& step, auth::Needs& needs) {
+    if (!step.on_range()) return step.reads() ? needs.read(step.key) : needs.write(step.key);
+    return step.reads() ? needs.read_range(step.key, step.end)
+                        : needs.write_range(step.key, step.end);
+}
+
+auth::Needs& add_needs(const Transaction& transaction, auth::Needs& needs) {
+    for (const TransactionCondition& condition : transaction.conditions)
+        auth::add_needs(condition, needs);
+    for (const auto* steps : {&transaction.then, &transaction.otherwise})
+        for (const TransactionStep& step : *steps) add_needs(step, needs);
+    return needs;
+}
+
+auth::Needs& add_needs(const Command& command, auth::Needs& needs) {
+    switch (command.kind) {
+        case CommandKind::set:
+        case CommandKind::erase:
+            return needs.write(command.key);
+        case CommandKind::no_op:
+        case CommandKind::session:
+        case CommandKind::lease:
+        case CommandKind::renew:
+        case CommandKind::revoke:
+            return needs.role(restores_lease(command) ? auth::Role::admin : auth::Role::app);
+        case CommandKind::quota:
+            return needs.inspect();
+        case CommandKind::setting:
+            return needs.role(auth::Role::operator_);
+        case CommandKind::transaction:
+            return add_needs(read_transaction(command.value).value(), needs.role(auth::Role::app));
+        case CommandKind::keys:
+            break;
+    }
+    return needs.role(auth::Role::admin);
+}
+
+// True if it ends a lease of another name, or gives one a key. A renewal passes those over.
+bool uses_foreign_lease(const Command& command, std::uint32_t user, const Leases& leases) {
+    const auto foreign = [&](std::uint64_t id) {
+        const Leases::Lease* lease = leases.find(id);
+        return lease && !lease->usable_by(user);
+    };
+    if (command.kind == CommandKind::revoke) return foreign(unpack_numbers(command.value)->at(0));
+    if (command.kind != CommandKind::transaction || leases.ids().empty()) return false;
+    const Transaction transaction = read_transaction(command.value).value();
+    return std::ranges::any_of(transaction.then, foreign, &TransactionStep::lease) ||
+           std::ranges::any_of(transaction.otherwise, foreign, &TransactionStep::lease);
+}
+
+}  // namespace
+
+std::uint32_t lease_user(auth::Caller caller, const auth::Keyring& keyring) {
+    return caller && keyring.holder(caller).grant.role != auth::Role::admin ? caller.holder : 0;
+}
+
+std::optional<Denied> denial(const Command& command, auth::Caller caller, const KvParts& parts) {
+    const auth::Keyring& keyring = parts.keyring;
+    const Sessions& sessions = parts.sessions;
+    if (!command.author.name.empty()) {
+        if (!keyring.refusal(caller, command.author.time()).empty()) return Denied{};
+        auth::Needs needs(keyring.holder(caller).grant);
+        if (!add_needs(command, needs).met()) return Denied{SharedBytes::copy(needs.missing())};
+        if (uses_foreign_lease(command, lease_user(caller, keyring), parts.leases))
+            return Denied{SharedBytes::copy("own lease")};
+    }
+    if (command.seq && sessions.owner(command.session).value_or(caller.holder) != caller.holder)
+        return Denied{SharedBytes::copy("own session")};
+    if (const Leases::Lease* lease =
+            command.seq ? lease_of_evicted(command.session, parts) : nullptr;
+        lease && lease->owner != caller.holder)
+        return Denied{SharedBytes::copy("own session")};
+    return std::nullopt;
+}
+
+}  // namespace raftbus

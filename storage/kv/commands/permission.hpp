@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: MPL-2.0
+// permission: whether a command's author may do what it says, at its place in the log.
+//
+// The gate has asked the same of the request (messages/auth/gate.hpp), but with the keyring of a
+// node that may have lagged. Must not know: what the command would find.
+#pragma once
+
+#include "messages/auth/keyring.hpp"
+#include "storage/kv/commands/command.hpp"
+#include "storage/kv/metadata/parts.hpp"
+
+namespace raftbus {
+
+// Nullopt: it may. `caller` is the command's author, as the keyring knows it.
+std::optional<Denied> denial(const Command& command, auth::Caller caller, const KvParts& parts);
+
+// For Lease::usable_by(): a name uses only its own leases, unless it is an admin's.
+std::uint32_t lease_user(auth::Caller caller, const auth::Keyring& keyring);
+
+}  // namespace raftbus

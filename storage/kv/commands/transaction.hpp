@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: MPL-2.0
+// transaction: several keys tested and changed as one command. If all conditions hold, the steps of
+// one branch are carried out, otherwise those of the other. Each step sees what earlier ones did.
+//
+// Every write of keys beyond a plain SET or DELETE is a transaction of one step.
+//
+// Owns: its bytes inside a command. Must not know: how it is carried out, who sends it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "messages/protocol/protocol.hpp"
+#include "messages/result.hpp"
+
+namespace raftbus {
+
+using TransactionCondition = client::TxnCondition;
+
+enum class StepKind : std::uint8_t {
+    set = 1,
+    erase,
+    get,
+    scan,
+    // Since kKnowsLeases:
+    erase_range,
+    count,
+    increment,
+    append
+};
+
+struct TransactionStep {
+    StepKind kind = StepKind::get;
+    std::string_view key;                 // of a range: where it starts
+    std::string_view value;               // set, append
+    std::uint64_t ttl_ms = 0;             // set; 0: none
+    std::optional<std::string_view> end;  // of a range: exclusive; nullopt: to the last key
+    // scan: items. erase_range: keys; 0: all. append: bytes that the value may have.
+    std::uint64_t limit = 0;
+    bool keys_only = false;  // scan
+    // Since kKnowsLeases:
+    std::uint64_t lease = 0;  // set; 0: none
+    std::int64_t by = 0;      // increment
+    bool previous = false;    // set, erase: the result tells what the key held
+    bool sequence = false;    // set: see sequence_key()
+    bool reverse = false;     // scan
+    // Since kKnowsBounds:
+    bool keep_ttl = false;  // set: the key keeps its expiry time or its lease
+    bool with_ttl = false;  // get: the result has the key's remaining time and its lease
+    bool operator==(const TransactionStep&) const = default;
+
+    bool uses_ttl_field() const { return keep_ttl || with_ttl; }
+    bool on_range() const {
+        return kind == StepKind::scan || kind == StepKind::erase_range || kind == StepKind::count;
+    }
+    bool reads() const {
+        return kind == StepKind::get || kind == StepKind::scan || kind == StepKind::count;
+    }
+};
+// The key that a step with `sequence` sets at that revision.
+std::string sequence_key(std::string_view key, std::uint64_t revision);
+
+// Views into a command's value, or into memory that the caller keeps alive.
+struct Transaction {
+    // Limits on what all steps together return: items of scans, and bytes of values and of scanned
+    // keys. They are in the log, so that all nodes have the same.
+    std::uint64_t items_max = 0;
+    std::uint64_t bytes_max = 0;
+    std::vector<TransactionCondition> conditions;
+    std::vector<TransactionStep> then;
+    std::vector<TransactionStep> otherwise;
+    // Its client has sent the one step of `then`, and is answered as to that: with its result, or
+    // with ConditionFailed.
+    bool alone = false;
+    bool operator==(const Transaction&) const = default;
+
+    // True if a step of either branch needs kKnowsBounds.
+    bool uses_ttl_fields() const;
+};
+
+void append_transaction(std::string& out, const Transaction& transaction);
+Result<Transaction> read_transaction(std::string_view bytes);
+
+}  // namespace raftbus

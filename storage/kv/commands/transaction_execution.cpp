@@ -1,0 +1,378 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/kv/commands/transaction_execution.hpp"
+
+#include <array>
+#include <deque>
+#include <utility>
+
+#include "messages/crc32c.hpp"
+#include "messages/raft/versions.hpp"
+#include "storage/kv/commands/transaction_plan.hpp"
+#include "storage/kv/metadata/key_ttl.hpp"
+
+namespace raftbus {
+namespace {
+
+// Of the cluster, from which on all that scans read counts against bytes_max, even values that they
+// do not return; and the bytes that GETs would return are added up only until they are too many.
+constexpr std::uint32_t kCountsVersion = 2;
+constexpr std::size_t kExpectedTogether = 16;             // keys of a range that is deleted
+constexpr std::uint64_t kWholeValuesBytesMax = 32 << 20;  // in the notes on one transaction
+
+bool holds_for(const TransactionCondition& condition, const std::optional<KvFound>& found) {
+    if (condition.value) return found && found->value == *condition.value;
+    if (condition.revision) return *condition.revision == (found ? found->revision : 0);
+    return condition.present.value_or(true) == found.has_value();
+}
+
+// Every member that returns a bool returns false if it is not done yet.
+class TransactionExecution final : public CommandExecution {
+public:
+    TransactionExecution(Transaction transaction, KeyWriter& keys)
+        : transaction_(std::move(transaction)),
+          keys_(keys),
+          target_(keys.target),
+          revision_(keys.revision()),
+          counts_all_(keys.parts.version >= kCountsVersion),
+          note_{revision_, OutcomeNote::Kind::transaction},
+          budget_(keys.parts) {}
+
+    std::optional<CommandOutcome> go_on(Work& work) override {
+        if (!plan_) {
+            if (!test_conditions(work)) return std::nullopt;
+            if (const auto obstacle = budget_.obstacle()) return nothing_done(*obstacle);
+            if (!succeeded_ && transaction_.alone) return nothing_done(condition_failed());
+            choose_branch();
+        }
+        if (!reply_) {
+            if (!plan_->go_on(work)) return std::nullopt;
+            if (plan_->bytes() > transaction_.bytes_max)
+                return nothing_done(AnswerTooLarge{plan_->bytes(), transaction_.bytes_max});
+            if (plan_->obstacle()) return nothing_done(*plan_->obstacle());
+            begin_steps();
+        }
+        // A step pays when it is done. If it paid first, a small budget might leave it no work.
+        for (; at_ < steps_->size(); ++at_) {
+            if (!work.left() || !carry_out((*steps_)[at_], work)) return std::nullopt;
+            work.spend(Work::kCommand + Work::kFind + (*steps_)[at_].value.size() / Work::kBytes);
+        }
+        CHECK(!scanned_ && !walk_, "the last step has answered");
+        if (note_.otherwise || !note_.missed.empty()) keys_.parts.outcome_notes.add(note_);
+        return reply_->finish();
+    }
+
+private:
+    CommandOutcome nothing_done(CommandOutcome outcome) {
+        keys_.parts.outcome_notes.add_nothing(revision_);
+        return outcome;
+    }
+    ConditionFailed condition_failed() {
+        const std::optional<KvFound> found = target_.find(transaction_.then.at(0).key);
+        return {found.has_value(), found ? found->revision : 0};
+    }
+
+    // ---- conditions
+
+    bool test_conditions(Work& work) {
+        const KvParts& parts = keys_.parts;
+        for (; at_ < transaction_.conditions.size() && succeeded_ && !budget_.obstacle(); ++at_) {
+            const TransactionCondition& condition = transaction_.conditions[at_];
+            if (!work.left()) return false;
+            if (condition.lease)
+                succeeded_ = parts.leases.alive(*condition.lease, parts.progress.clock) != nullptr;
+            else if (!(condition.on_key() ? test_key(condition, work)
+                                          : test_prefix(condition, work)))
+                return false;
+        }
+        return true;
+    }
+
+    bool test_key(const TransactionCondition& condition, Work& work) {
+        if (condition.value && !target_.fetch(condition.key)) {
+            for (const auto& later : std::span(transaction_.conditions).subspan(at_ + 1))
+                if (later.value) target_.fetch_along(later.key);
+            return false;
+        }
+        const std::optional<KvFound> found = target_.find(condition.key);
+        work.spend_find(found ? found->value.size() : 0);
+        succeeded_ = holds_for(condition, found);
+        return true;
+    }
+
+    bool test_prefix(const TransactionCondition& condition, Work& work) {
+        const std::uint64_t since = condition.unchanged_since.value_or(UINT64_MAX);
+        if (!walk_) {
+            begin_walk(KeyInterval::of_prefix(condition.key));
+            // A revision that is still to come was read in another cluster.
+            succeeded_ =
+                condition.count ||
+                (since < revision_ && !keys_.parts.deletions.maybe_after(condition.key, since));
+        }
+        while (succeeded_ && !walk_->done()) {
+            const std::optional<ScanAnswer> part = walk_->next(target_, work);
+            if (!part) return false;
+            walked_ += part->items.size();
+            succeeded_ = walked_ <= condition.count.value_or(UINT64_MAX) &&
+                         std::ranges::all_of(
+                             part->items, [&](const Item& item) { return item.revision <= since; });
+        }
+        succeeded_ = succeeded_ && walked_ == condition.count.value_or(walked_);
+        // How far a failed walk got depends on the turns, but no condition follows it.
+        if (succeeded_) budget_.add(walked_);
+        walk_.reset();
+        return true;
+    }
+
+    void begin_walk(const KeyInterval& keys) {
+        walk_.emplace(keys);
+        walked_ = 0;
+    }
+
+    // ---- steps
+
+    void choose_branch() {
+        steps_ = succeeded_ ? &transaction_.then : &transaction_.otherwise;
+        note_.otherwise = !succeeded_;
+        for (TransactionStep& step : *steps_)
+            if (step.sequence) step.key = named_.emplace_back(sequence_key(step.key, revision_));
+        plan_.emplace(*steps_, keys_, counts_all_ ? transaction_.bytes_max : UINT64_MAX, budget_);
+    }
+
+    void begin_steps() {
+        bytes_left_ = transaction_.bytes_max - plan_->bytes();
+        items_left_ = transaction_.items_max;
+        if (transaction_.alone)
+            reply_.emplace();
+        else
+            reply_.emplace(succeeded_, revision_, steps_->size());
+        at_ = 0;
+    }
+
+    bool carry_out(const TransactionStep& step, Work& work) {
+        if (step.kind == StepKind::scan) return scan(step, work);
+        if (step.kind == StepKind::count) return count(step, work);
+        if (step.kind == StepKind::erase_range) return erase_range(step, work);
+        const bool needs_value =
+            step.previous || step.kind == StepKind::get || step.kind >= StepKind::increment;
+        if ((needs_value && !fetch_for(step)) || (!step.reads() && !keys_.ready(step.key, work)))
+            return false;
+        const bool looks = needs_value || step.kind == StepKind::erase || step.keep_ttl;
+        const std::optional<KvFound> found = looks ? target_.find(step.key) : std::nullopt;
+        CHECK(!needs_value || !found || !found->unread, "it was fetched");
+        if (needs_value && found) work.spend(found->value.size() / Work::kBytes);
+        // The reply first: a change ends the view of what was found.
+        const client::Previous previous{step.previous, found ? found->value : "",
+                                        found ? found->revision : 0};
+        if (step.kind == StepKind::get) {
+            reply_->got(found ? std::optional(found->value) : std::nullopt, previous.revision,
+                        step.with_ttl ? std::optional(ttl_of(step.key, found)) : std::nullopt);
+        } else if (step.kind == StepKind::set) {
+            reply_->set(revision_, previous, step.sequence ? step.key : "");
+            keys_.set(step.key, step.value, crc32c(step.value),
+                      step.keep_ttl ? lifetime_of(step.key, found)
+                                    : Lifetime{keys_.expiry_after(step.ttl_ms), step.lease});
+        } else if (step.kind == StepKind::erase) {
+            reply_->erased(revision_, found.has_value(), previous);
+            erase(step, found);
+        } else {
+            modify(step, found);
+        }
+        return true;
+    }
+
+    Lifetime lifetime_of(std::string_view key, const std::optional<KvFound>& found) const {
+        return {found ? found->expires_at : WallTime(), keys_.parts.leases.of(key)};
+    }
+    KeyTtl ttl_of(std::string_view key, const std::optional<KvFound>& found) const {
+        return key_ttl(key, found ? found->expires_at : WallTime(), keys_.parts.leases,
+                       keys_.parts.progress.clock);
+    }
+
+    bool fetch_for(const TransactionStep& step) {
+        if (target_.fetch(step.key)) return true;
+        for (const TransactionStep& later : std::span(*steps_).subspan(at_ + 1))
+            if (later.kind == StepKind::get || later.previous) target_.fetch_along(later.key);
+        return false;
+    }
+
+    void erase(const TransactionStep& step, const std::optional<KvFound>& found) {
+        if (found)
+            keys_.erase(step.key, KeyEvent::erase);
+        else
+            note_.missed.push_back(erases_);
+        ++erases_;
+    }
+
+    // INCREMENT, APPEND: the key keeps its time to live, or its lease.
+    void modify(const TransactionStep& step, const std::optional<KvFound>& found) {
+        const std::optional<std::string_view> old =
+            found ? std::optional(found->value) : std::nullopt;
+        std::string value;
+        if (step.kind == StepKind::increment) {
+            value = incremented(old, step.by).value();
+            reply_->incremented(revision_, value);
+        } else {
+            value.reserve(old.value_or("").size() + step.value.size());
+            value.append(old.value_or("")).append(step.value);
+            reply_->appended(revision_, value.size());
+        }
+        keys_.set(step.key, value, crc32c(value), lifetime_of(step.key, found));
+        note_computed(step.key, value);
+    }
+
+    // Older releases cannot read a note that refers to a run. As long as a node may be downgraded,
+    // notes hold whole values, unless one transaction would take too much memory that way.
+    void note_computed(std::string_view key, std::string_view value) {
+        OutcomeNotes& notes = keys_.parts.outcome_notes;
+        const auto step = static_cast<std::uint32_t>(at_);
+        computed_bytes_ += value.size();
+        if (keys_.parts.version >= kKnowsBounds || computed_bytes_ > kWholeValuesBytesMax)
+            return notes.add_computed(revision_, step, key, value);
+        notes.add(
+            {.index = revision_, .kind = OutcomeNote::Kind::detail, .key = value, .step = step});
+    }
+
+    // ---- steps on ranges
+
+    bool count(const TransactionStep& step, Work& work) {
+        if (!walk_) begin_walk(KeyInterval::of(step.key, step.end));
+        while (!walk_->done()) {
+            const std::optional<ScanAnswer> part = walk_->next(target_, work);
+            if (!part) return false;
+            walked_ += part->items.size();
+        }
+        reply_->counted(walked_);
+        walk_.reset();
+        return true;
+    }
+
+    bool erase_range(const TransactionStep& step, Work& work) {
+        if (!walk_) {
+            begin_walk(KeyInterval::of(step.key, step.end));
+            erased_.emplace(keys_.parts.outcome_notes, revision_, static_cast<std::uint32_t>(at_));
+        }
+        const std::uint64_t most = step.limit ? step.limit : UINT64_MAX;
+        for (;;) {
+            if (!erase_doomed(work)) return false;
+            if (walk_->done() || walked_ == most) break;
+            const std::optional<ScanAnswer> part = walk_->next(target_, work, most - walked_);
+            if (!part) return false;
+            doomed_.assign(part->items.rbegin(), part->items.rend());
+        }
+        if (walked_ > 0) keys_.parts.deletions.add(erased_->first(), erased_->last(), revision_);
+        erased_->finish();
+        reply_->erased_many(revision_, walked_,
+                            step.limit ? std::optional(!walk_->done()) : std::nullopt);
+        walk_.reset();
+        return true;
+    }
+
+    bool erase_doomed(Work& work) {
+        for (; !doomed_.empty(); doomed_.pop_back(), ++walked_) {
+            const std::string_view key = doomed_.back().key.view();
+            if (!work.left()) return false;
+            if (walked_ % kExpectedTogether == 0) expect_doomed();
+            if (!keys_.ready(key, work)) {
+                for (auto later = doomed_.rbegin() + 1; later != doomed_.rend(); ++later)
+                    target_.fetch_along(later->key.view());
+                return false;
+            }
+            work.spend(Work::kCommand);
+            keys_.erase_in_range(key);
+            erased_->add(key);
+        }
+        return true;
+    }
+
+    // Their places are anywhere in memory: one wait for all is much shorter than one for each.
+    void expect_doomed() {
+        std::array<std::string_view, kExpectedTogether> keys;
+        const std::size_t count = std::min(keys.size(), doomed_.size());
+        for (std::size_t i = 0; i < count; ++i)
+            keys[i] = doomed_[doomed_.size() - 1 - i].key.view();
+        target_.expect({keys.data(), count});
+    }
+
+    // In parts; nobody changes anything in between.
+    bool scan(const TransactionStep& step, Work& work) {
+        for (;;) {
+            const ScanQuery query = rest_of(step);
+            std::optional<ScanAnswer> part = target_.read(query, work);
+            if (!part) return false;
+            if (add_part(std::move(*part), query)) break;
+            if (!work.left()) return false;
+        }
+        const ScanAnswer answer = *std::exchange(scanned_, std::nullopt);
+        bytes_left_ -= std::min(bytes_left_, answer.bytes_read);
+        items_left_ -= std::min<std::uint64_t>(items_left_, answer.items.size());
+        reply_->scanned(answer);
+        return true;
+    }
+
+    ScanQuery rest_of(const TransactionStep& step) const {
+        ScanQuery query;
+        query.start = SharedBytes(nullptr, step.key);
+        if (step.end) query.end = SharedBytes(nullptr, *step.end);
+        query.limit = bytes_left_ == 0 ? 0 : std::min(step.limit, items_left_);
+        query.bytes_max = bytes_left_;
+        query.keys_only = step.keys_only;
+        query.count_values = counts_all_;
+        query.reverse = step.reverse;
+        if (!scanned_) return query;
+        CHECK(!scanned_->items.empty(), "a part that is not the last one has an item");
+        CHECK(scanned_->items.size() < query.limit, "a scan that has all its items is done");
+        CHECK(scanned_->bytes_read < query.bytes_max, "a scan that has all its bytes is done");
+        move_past(query, scanned_->items.back().key.view());
+        query.limit -= scanned_->items.size();
+        query.bytes_max -= scanned_->bytes_read;
+        return query;
+    }
+
+    // True: the answer is the one that a single scan would give. An item that does not fit is
+    // returned only if it is the first of all; as the first of a later part it is left out.
+    bool add_part(ScanAnswer part, const ScanQuery& query) {
+        const bool full = part.items.size() >= query.limit || part.bytes_read >= query.bytes_max;
+        if (!scanned_) {
+            scanned_ = std::move(part);
+        } else if (part.bytes_read <= query.bytes_max) {
+            scanned_->items.insert(scanned_->items.end(), part.items.begin(), part.items.end());
+            scanned_->bytes_read += part.bytes_read;
+            scanned_->more = part.more;
+        } else {
+            return true;
+        }
+        return full || !scanned_->more;
+    }
+
+    Transaction transaction_;
+    KeyWriter& keys_;
+    CommandTarget& target_;
+    const std::uint64_t revision_;
+    const bool counts_all_;
+    std::size_t at_ = 0;  // the condition under way; then the step
+    bool succeeded_ = true;
+    std::vector<TransactionStep>* steps_ = nullptr;  // of the branch
+    std::deque<std::string> named_;                  // the keys of those with `sequence`
+    std::optional<TransactionPlan> plan_;            // once the branch is chosen
+    std::optional<client::TxnReplyWriter> reply_;    // once the plan has found nothing in the way
+    OutcomeNote note_;
+    WalkBudget budget_;                 // of the conditions
+    std::uint32_t erases_ = 0;          // steps that delete one key, so far
+    std::uint64_t computed_bytes_ = 0;  // of the results of INCREMENTs and APPENDs so far
+    std::uint64_t bytes_left_ = 0, items_left_ = 0;
+
+    // Of the condition or step under way.
+    std::optional<ScanAnswer> scanned_;
+    std::optional<RangeWalk> walk_;
+    std::uint64_t walked_ = 0;  // keys
+    std::vector<Item> doomed_;  // read and not deleted yet, the next one last
+    std::optional<ErasedKeys> erased_;
+};
+
+}  // namespace
+
+std::unique_ptr<CommandExecution> execute_transaction(Transaction transaction, KeyWriter& keys) {
+    return std::make_unique<TransactionExecution>(std::move(transaction), keys);
+}
+
+}  // namespace raftbus

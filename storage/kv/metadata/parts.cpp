@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/kv/metadata/parts.hpp"
+
+#include "messages/raft/versions.hpp"
+#include "storage/disk/disk.hpp"
+#include "storage/kv/numbers.hpp"
+#include "storage/kv/table.hpp"
+
+namespace raftbus {
+namespace {
+
+std::string encode_settings(const std::vector<SettingValue>& settings) {
+    std::string bytes;
+    for (const SettingValue& setting : settings) {
+        append_sized(bytes, setting.name);
+        append_varint(bytes, setting.value);
+        append_varint(bytes, setting.revision.value);
+    }
+    return bytes;
+}
+
+bool load_settings(std::string_view content, std::vector<SettingValue>& settings) {
+    VarintReader in(content);
+    while (!in.done())
+        settings.push_back({std::string(in.sized()), in.number(), LogIndex(in.number())});
+    return in.ok();
+}
+
+}  // namespace
+
+void KvParts::read_configuration() {
+    if (!progress.configuration.index) return;
+    const auto read = decode_configuration(progress.configuration.body.view());
+    if (!read) return;
+    version = read->version;
+    incarnation = read->incarnation;
+    sessions.set_version(version);
+    deletions.split_intervals(version >= kKnowsBounds);
+    if (version >= kKnowsLeases) deletions.begin_at(progress.configuration.index.value);
+}
+
+std::uint64_t KvParts::unflushed_bytes() const {
+    constexpr std::uint64_t kChangeBytes = 128;
+    return (expiries.changed() + sessions.changed() + leases.changed()) * kChangeBytes +
+           past.unflushed_bytes();
+}
+
+std::optional<WallTime> KvParts::due() const {
+    const auto key = expiries.next();
+    const auto lease = leases.next();
+    if (!lease) return key;
+    return std::min(lease->first, key.value_or(lease->first));
+}
+
+void KvParts::load(const std::function<void(char space, const UseNote& use)>& each_note) {
+    using Bytes = std::string_view;
+    const auto load = [&](char space, const std::string& what, auto load_one) {
+        each_note(space, [&](Bytes name, Bytes content) {
+            if (!load_one(name, content))
+                throw StateDamaged("the state is damaged: " + what + " cannot be read");
+        });
+    };
+    load(Expiries::kSpace, "an expiry", [&](Bytes name, Bytes) { return expiries.load(name); });
+    load(Sessions::kSpace, "a session", std::bind_front(&Sessions::load, &sessions));
+    load(OutcomeNotes::kSpace, "an outcome note",
+         std::bind_front(&OutcomeNotes::load, &outcome_notes));
+    load(AppendedValues::kSpace, "an appended value",
+         std::bind_front(&AppendedValues::load, &outcome_notes.appended()));
+    load(auth::Keyring::kSpace, "its keyring", [&](Bytes, Bytes content) {
+        auto decoded = auth::Keyring::decode(content);
+        if (decoded) keyring = std::move(*decoded);
+        return bool(decoded);
+    });
+    load(Leases::kSpace, "a lease", std::bind_front(&Leases::load, &leases));
+    load(Leases::kKeySpace, "the lease of a key", std::bind_front(&Leases::load, &leases));
+    load(Quotas::kSpace, "a quota", [&](Bytes, Bytes content) { return quotas.load(content); });
+    load(Deletions::kSpace, "a deletion",
+         [&](Bytes, Bytes content) { return deletions.load(content); });
+    load(kSettingsSpace, "a setting",
+         [&](Bytes, Bytes content) { return load_settings(content, settings); });
+    load(Past::kSpace, "its history", std::bind_front(&Past::load, &past));
+    sessions.loaded();
+    outcome_notes.loaded(progress.applied.index);
+    past.loaded(progress.applied.index);
+}
+
+void KvParts::note_whole(KvTable& table) const {
+    if (version < kKnowsLeases) return;
+    table.note(std::string(1, kSettingsSpace), encode_settings(settings));
+    table.note(std::string(1, Quotas::kSpace), quotas.encode());
+    table.note(std::string(1, Deletions::kSpace), deletions.encode());
+}
+
+}  // namespace raftbus

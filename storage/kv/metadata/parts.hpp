@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: MPL-2.0
+// parts: all that a state has besides its keys. It is in memory, and flushed as notes: small named
+// records, which are read at start.
+// Must not know: what commands do to it.
+#pragma once
+
+#include <functional>
+#include <type_traits>
+#include <variant>
+
+#include "messages/auth/keyring.hpp"
+#include "messages/local/local.hpp"
+#include "messages/raft/membership.hpp"
+#include "storage/kv/commands/outcome_notes.hpp"
+#include "storage/kv/metadata/command_limits.hpp"
+#include "storage/kv/metadata/deletions.hpp"
+#include "storage/kv/metadata/expiries.hpp"
+#include "storage/kv/metadata/leases.hpp"
+#include "storage/kv/metadata/quotas.hpp"
+#include "storage/kv/metadata/sessions.hpp"
+#include "storage/kv/past.hpp"
+
+namespace raftbus {
+
+// How far a state has come. Every flush includes it.
+struct KvProgress {
+    EntryId applied;
+    // Of everything applied, in order. Each command makes it
+    //   mix(mix(mix(digest, index), kind | failed << 8 | found << 9 | revision << 10), contents)
+    // where mix(d, w) is splitmix64's finaliser of (d ^ w) plus 0x9e3779b97f4a7c15; found and
+    // revision are the outcome's; contents is CRC32C(key) << 32 | CRC32C(value), with the value
+    // only of a set that was carried out. An entry without commands counts as a no-op command.
+    // What only some commands have is mixed in after that (see execute.cpp); keys and sessions that
+    // expire are mixed in before the batch that brings the time.
+    std::uint64_t digest = 0;
+    // The latest time that a batch carried. Nothing else tells the state what time it is.
+    WallTime clock;
+    StoredConfiguration configuration;  // the last one that was applied
+    bool references = false;            // of a flush: it refers to large values (storage/values/)
+    bool operator==(const KvProgress&) const = default;
+};
+static_assert(
+    std::is_same_v<CommandOutcome, std::variant<Written, ConditionFailed, Transacted,
+                                                AnswerTooLarge, SessionExpired, OutcomeForgotten,
+                                                Denied, Rejected, Obstructed, Renewed>>,
+    "the digest has an outcome's place among these: new ones come last");
+
+struct KvParts {
+    CommandLimits limits;
+    KvProgress progress;
+    Expiries expiries;
+    Sessions sessions;
+    OutcomeNotes outcome_notes;
+    auth::Keyring keyring;
+    Leases leases;
+    Quotas quotas;
+    Deletions deletions;
+    std::vector<SettingValue> settings;  // of the cluster
+    Past past;
+    // From the configuration. One that cannot be read leaves them as they are.
+    std::uint32_t version = 1;
+    Incarnation incarnation;
+
+    // Call it when progress.configuration has changed.
+    void read_configuration();
+    // Roughly the memory that the next flush needs for the changes of these parts.
+    std::uint64_t unflushed_bytes() const;
+    // When the next key or lease may expire.
+    std::optional<WallTime> due() const;
+
+    // Calls `each_note(space, use)` for the notes of all parts. Throws StateDamaged.
+    using UseNote = std::function<void(std::string_view name, std::string_view content)>;
+    void load(const std::function<void(char space, const UseNote& use)>& each_note);
+    // Notes the parts that are small enough to be written whole by every flush.
+    void note_whole(KvTable& table) const;
+    static constexpr char kSettingsSpace = 'o';
+};
+
+}  // namespace raftbus

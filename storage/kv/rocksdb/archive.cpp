@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: MPL-2.0
+// One of the files that know RocksDB, like rocksdb_state.cpp.
+#include "storage/kv/rocksdb/archive.hpp"
+
+#include <rocksdb/db.h>
+#include <rocksdb/sst_file_reader.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "storage/kv/metadata/expiries.hpp"
+#include "storage/kv/metadata/sessions.hpp"
+#include "storage/kv/records.hpp"
+#include "storage/kv/rocksdb/state_files.hpp"
+#include "storage/values/transfer.hpp"
+
+namespace raftbus {
+namespace {
+
+// Keeps RocksDB from writing a log of its own to the directory.
+class Silent final : public rocksdb::Logger {
+public:
+    using rocksdb::Logger::Logv;
+    void Logv(const char*, va_list) override {}
+};
+
+rocksdb::Options options_to_read() {
+    rocksdb::Options options;
+    options.create_if_missing = false;
+    options.info_log = std::make_shared<Silent>();
+    options.max_open_files = 256;
+    return options;
+}
+
+// RocksDB says "… in /path/000012.sst offset 4096 size 1234".
+Damage table_damage(const std::string& file, const rocksdb::Status& status) {
+    Damage damage{file, 0, status.ToString()};
+    constexpr std::string_view mark = " offset ";
+    if (const std::size_t at = damage.what.rfind(mark); at != std::string::npos)
+        damage.offset = std::strtoull(damage.what.c_str() + at + mark.size(), nullptr, 10);
+    return damage;
+}
+
+class RocksdbArchive final : public KvArchive {
+public:
+    RocksdbArchive(std::string directory, std::unique_ptr<rocksdb::DB> db)
+        : directory_(std::move(directory)), db_(std::move(db)) {
+        db_->GetLiveFilesMetaData(&files_);
+    }
+
+    Status load() {
+        std::string bytes;
+        auto status = db_->Get(rocksdb::ReadOptions(), slice(kv::kProgressKey), &bytes);
+        if (status.IsNotFound()) return Done{};
+        if (!status.ok()) return Error{kv::damaged(directory_, status.ToString())};
+        const auto progress = kv::decode_progress(bytes);
+        if (!progress) return Error{kv::damaged(directory_, "its applied index cannot be read")};
+        progress_ = *progress;
+        status = db_->Get(rocksdb::ReadOptions(), slice(kv::kConfigurationKey), &bytes);
+        if (status.IsNotFound()) return Done{};
+        const auto configuration =
+            status.ok() ? kv::decode_configuration(bytes) : std::optional<StoredConfiguration>();
+        if (!configuration)
+            return Error{kv::damaged(directory_, "its configuration cannot be read")};
+        progress_.configuration = *configuration;
+        return Done{};
+    }
+
+    // Those of a backup name its attachments from now on; a node's name files next to its state.
+    Status load_references() {
+        values_ = open_posix_value_disk(directory_, nullptr);
+        std::vector<std::uint64_t> sizes;
+        for (const auto& [number, bytes] : values_->list()) sizes.push_back(bytes);
+        if (sizes.empty())
+            values_ =
+                open_posix_value_disk(std::filesystem::path(directory_).parent_path(), nullptr);
+        AttachedPlaces attached(sizes);
+        const std::string space(1, ValueRef::kSpace);
+        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(rocksdb::ReadOptions()));
+        const std::string damage = damage_in([&] {
+            for (at->Seek(space); at->Valid() && at->key().starts_with(space); at->Next()) {
+                ValueRef ref = decode_reference(view(at->value()));
+                if (!sizes.empty()) ref.place = attached.next(ref.size);
+                references_.emplace(view(at->key()).substr(1), ref);
+            }
+        });
+        if (!damage.empty()) return Error{kv::damaged(directory_, damage)};
+        if (!at->status().ok()) return Error{kv::damaged(directory_, at->status().ToString())};
+        return Done{};
+    }
+
+    const KvProgress& progress() const override { return progress_; }
+
+    std::uint64_t bytes() const override {
+        std::uint64_t bytes = 0;
+        for (const auto& file : files_) bytes += file.size;
+        for (const auto& [key, ref] : references_) bytes += ref.size;
+        return bytes;
+    }
+
+    std::vector<Damage> verify(const std::function<void(std::uint64_t)>& done) override {
+        std::vector<Damage> damages;
+        std::uint64_t read = 0;
+        for (const auto& file : files_) {
+            const std::string path = file.db_path + file.name;
+            rocksdb::SstFileReader reader(options_to_read());
+            auto status = reader.Open(path);
+            if (status.ok()) status = reader.VerifyChecksum();
+            if (!status.ok())
+                damages.push_back(
+                    table_damage(std::filesystem::path(file.name).filename().string(), status));
+            done(read += file.size);
+        }
+        std::vector<ValueRef> refs;
+        for (const auto& [key, ref] : references_) refs.push_back(ref);
+        std::ranges::sort(refs, {}, &ValueRef::place);
+        constexpr std::size_t kDamagesMax = 100;
+        for (auto ref = refs.begin(); ref != refs.end() && damages.size() < kDamagesMax; ++ref) {
+            if (const auto value = value_of(*ref); !value)
+                damages.push_back(
+                    {value_file_name(ref->place.file), ref->place.offset, value.error().message});
+            done(read += ref->size);
+        }
+        return damages;
+    }
+
+    Result<ArchiveCounts> count() override {
+        ArchiveCounts counts;
+        const auto wrong = [&](const std::string& what) {
+            return Error{kv::damaged(directory_, what)};
+        };
+        rocksdb::ReadOptions options;
+        options.fill_cache = false;
+        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
+        Sessions sessions;
+        Expiries expiries;
+        for (at->SeekToFirst(); at->Valid(); at->Next()) {
+            const std::string_view name = view(at->key());
+            if (name.empty()) return wrong("a record without a name");
+            if (name.front() == kv::kUserPrefix) {
+                const auto found = kv::decode_record(view(at->value()));
+                if (!found) return wrong("a value without a revision");
+                if (found->revision > progress_.applied.index.value)
+                    return wrong("a key is newer than the state");
+                ++counts.keys;
+                counts.key_bytes += name.size() - 1;
+                counts.value_bytes += found->value.size();
+                const auto large = references_.find(name.substr(1));
+                if (large != references_.end()) counts.value_bytes += large->second.size;
+            } else if (name.front() == Sessions::kSpace) {
+                if (!sessions.load(name, view(at->value())))
+                    return wrong("a session cannot be read");
+                ++counts.sessions;
+            } else if (name.front() == auth::Keyring::kSpace) {
+                auto keyring = auth::Keyring::decode(view(at->value()));
+                if (!keyring) return wrong("the keyring cannot be read");
+                counts.keyring = std::move(*keyring);
+            } else if (name.front() == Expiries::kSpace) {
+                if (!expiries.load(name)) return wrong("an expiry cannot be read");
+            }
+        }
+        if (!at->status().ok()) return wrong(at->status().ToString());
+        return counts;
+    }
+
+    Status load_parts(KvParts& parts, bool with_history) override {
+        parts.progress = progress_;
+        parts.read_configuration();
+        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(rocksdb::ReadOptions()));
+        const std::string damage = damage_in([&] {
+            parts.load([&](char space, const KvParts::UseNote& use) {
+                if (space == Expiries::kSpace || space == OutcomeNotes::kSpace) return;
+                if (space == Past::kSpace && !with_history) return;
+                const std::string begin(1, space);
+                for (at->Seek(begin); at->Valid() && at->key().starts_with(begin); at->Next())
+                    use(view(at->key()), view(at->value()));
+                if (!at->status().ok()) throw StateDamaged(at->status().ToString());
+            });
+        });
+        if (!damage.empty()) return Error{kv::damaged(directory_, damage)};
+        return Done{};
+    }
+
+    Status each(std::string_view prefix, const Use& use) override {
+        rocksdb::ReadOptions options;
+        options.fill_cache = false;
+        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
+        const std::string begin = std::string(1, kv::kUserPrefix) + std::string(prefix);
+        for (at->Seek(begin); at->Valid() && view(at->key()).starts_with(begin); at->Next()) {
+            auto found = kv::decode_record(view(at->value()));
+            if (!found) return Error{kv::damaged(directory_, "a value without a revision")};
+            const std::string_view key = view(at->key()).substr(1);
+            if (const auto large = references_.find(key); large != references_.end()) {
+                const auto value = value_of(large->second);
+                if (!value) return value.error();
+                found = KvFound{*value, large->second.revision, large->second.expires_at};
+            }
+            if (!use(key, *found)) return Done{};
+        }
+        if (!at->status().ok()) return Error{kv::damaged(directory_, at->status().ToString())};
+        return Done{};
+    }
+
+private:
+    // Valid until the next call.
+    Result<std::string_view> value_of(const ValueRef& ref) {
+        value_.resize(ref.size);
+        ValueRead read{ref, value_.data()};
+        values_->read({&read, 1});
+        const std::string damage = damage_in([&] { verify_value(ref, {read.into, read.got}); });
+        if (!damage.empty()) return Error{damage};
+        return std::string_view(value_);
+    }
+
+    const std::string directory_;
+    const std::unique_ptr<rocksdb::DB> db_;
+    std::vector<rocksdb::LiveFileMetaData> files_;
+    KvProgress progress_;
+    std::map<std::string, ValueRef, std::less<>> references_;  // by key
+    std::unique_ptr<ValueDisk> values_;                        // null without any
+    std::string value_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<KvArchive>> KvArchive::open(const std::string& directory) {
+    rocksdb::DB* raw = nullptr;
+    const auto status = rocksdb::DB::OpenForReadOnly(options_to_read(), directory, &raw);
+    std::unique_ptr<rocksdb::DB> db(raw);
+    if (!status.ok()) return Error{kv::damaged(directory, status.ToString())};
+    auto archive = std::make_unique<RocksdbArchive>(directory, std::move(db));
+    if (const Status loaded = archive->load(); !loaded) return loaded.error();
+    if (archive->progress().references)
+        if (const Status loaded = archive->load_references(); !loaded) return loaded.error();
+    return std::unique_ptr<KvArchive>(std::move(archive));
+}
+
+}  // namespace raftbus

@@ -1,0 +1,474 @@
+// SPDX-License-Identifier: MPL-2.0
+// RocksDB's own log and memtable never hold data: each flush is one sorted file, which is ingested
+// (storage/kv/records.hpp says what it holds).
+#include "storage/kv/rocksdb/rocksdb_state.hpp"
+
+#include <rocksdb/cache.h>
+#include <rocksdb/convenience.h>
+#include <rocksdb/db.h>
+#include <rocksdb/filter_policy.h>
+#include <rocksdb/sst_file_reader.h>
+#include <rocksdb/sst_file_writer.h>
+#include <rocksdb/table.h>
+#include <rocksdb/utilities/checkpoint.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+#include "storage/disk/disk.hpp"
+#include "storage/kv/records.hpp"
+#include "storage/kv/rocksdb/cursor.hpp"
+#include "storage/kv/rocksdb/failures.hpp"
+#include "storage/kv/rocksdb/room_merge.hpp"
+#include "storage/kv/rocksdb/snapshot_files.hpp"
+#include "storage/kv/rocksdb/state_directory.hpp"
+#include "storage/kv/rocksdb/state_files.hpp"
+
+namespace raftbus {
+namespace {
+
+using kv::damaged;
+using kv::kConfigurationKey;
+using kv::kProgressKey;
+using kv::kUserPrefix;
+using state_directory::inaccessible;
+
+constexpr std::uint64_t kRoomBesides = 1 << 20;  // for manifests and small logs
+// How much of a new file may be in the page cache before it is sent to the disk. On file systems
+// that write data before their own journal, the log's next sync has to wait for the rest.
+constexpr std::uint64_t kDirtyBytes = 1 << 20;
+constexpr std::string_view kTableSuffix = ".sst";
+constexpr std::string_view kInstalledFile = "INSTALLED";  // in the directory until the next flush
+
+static_assert(kUserPrefix < kConfigurationKey[0] && kConfigurationKey < kProgressKey &&
+                  kProgressKey[0] < OutcomeNotes::kSpace &&
+                  OutcomeNotes::kSpace < auth::Keyring::kSpace &&
+                  auth::Keyring::kSpace < Sessions::kSpace && Sessions::kSpace < ValueRef::kSpace &&
+                  ValueRef::kSpace < Expiries::kSpace,
+              "a flush writes its parts in this order");
+
+rocksdb::CompressionType compression() {
+    const std::vector<rocksdb::CompressionType> built_in = rocksdb::GetSupportedCompressions();
+    const bool lz4 =
+        std::find(built_in.begin(), built_in.end(), rocksdb::kLZ4Compression) != built_in.end();
+    return lz4 ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
+}
+
+rocksdb::Options make_options(const KvRocksdbOptions& ours, rocksdb::Env& env,
+                              const RoomMerge& merge) {
+    rocksdb::BlockBasedTableOptions table;
+    table.filter_policy.reset(
+        rocksdb::NewBloomFilterPolicy(10));  // bits per key: 1 % false positives
+    // Indexes and filters count towards the cache's size. They are partitioned, and the cache has a
+    // single shard: a whole filter is larger than one of the 64 default shards, so it would never
+    // be cached, and each look-up would read a megabyte.
+    table.block_cache = rocksdb::NewLRUCache(ours.block_cache_bytes, /*num_shard_bits=*/0);
+    table.cache_index_and_filter_blocks = true;
+    table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+    table.partition_filters = true;
+
+    rocksdb::Options options;
+    options.env = &env;
+    options.create_if_missing = true;
+    options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+    options.compression = compression();
+    options.level_compaction_dynamic_level_bytes = true;
+    options.max_open_files = ours.open_files_max;
+    options.write_buffer_size = 64 << 10;                    // never filled
+    options.manifest_preallocation_size = kRoomBesides / 2;  // a start has no more
+    options.max_manifest_file_size = kRoomBesides / 2;  // each flush adds to it, on a full disk too
+    // Merging many flushes at once rewrites large values less often.
+    options.level0_file_num_compaction_trigger = 8;
+    options.max_bytes_for_level_base = 512 << 20;
+    options.bytes_per_sync = kDirtyBytes;
+    options.info_log_level = rocksdb::WARN_LEVEL;
+    options.stats_dump_period_sec = 0;
+    options.stats_persist_period_sec = 0;
+    options.sst_file_manager = merge.manager();
+    return options;
+}
+
+// In builds with its own assertions, like Debian's, RocksDB ends the process at the first write
+// after one that found the disk full. So look for room first: for `bytes`, and what it writes
+// besides. False if there is none, even with the reserve freed.
+bool find_room(const std::string& directory, std::uint64_t bytes,
+               const std::function<bool(bool)>& make_room, bool start = false) {
+    const auto has_room = [&] {
+        std::error_code error;
+        const auto space = std::filesystem::space(directory, error);
+        return error || space.available >= bytes + kRoomBesides;
+    };
+    return has_room() || (make_room(start) && has_room());
+}
+
+// A closer bound on the size of a flush than the table's memory, which is several times as large
+// after a mass deletion. Takes a pass over the table.
+std::uint64_t file_bytes_of(const KvTable& table) {
+    constexpr std::uint64_t kEntryBytes = 16, kRecordBytes = 24;
+    constexpr std::uint64_t kWholeKeyEvery = 8;  // the others share their prefix with the last one
+    std::uint64_t bytes = table.note_bytes();
+    std::string_view last;
+    for (const auto& [key, entry] : table.entries()) {
+        const std::string_view name = key.view();
+        const auto shared =
+            static_cast<std::uint64_t>(std::ranges::mismatch(name, last).in1 - name.begin());
+        bytes += kEntryBytes + name.size() - shared + shared / kWholeKeyEvery;
+        if (entry->record) bytes += kRecordBytes + entry->record->value().size();
+        last = name;
+    }
+    return bytes;
+}
+
+class RocksdbBase final : public KvBase {
+public:
+    // Opens the database. The error names the directory, the cause and the next step.
+    static Result<std::shared_ptr<RocksdbBase>> open(const std::string& directory,
+                                                     const KvRocksdbOptions& ours) {
+        const std::shared_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(
+            make_state_files([directory, failed = ours.failed](auto& what) {
+                if (failed) failed(inaccessible(directory, what));
+            }));
+        const RoomMerge merge(*env);
+        rocksdb::Options options = make_options(ours, *env, merge);
+        options.info_log = make_state_log(directory);
+        auto opened = open_database(directory, options, ours.make_room);
+        if (!opened) return opened.error();
+        const Result<KvProgress> progress = read_progress(**opened, directory);
+        if (!progress) return progress.error();
+        return std::shared_ptr<RocksdbBase>(new RocksdbBase(
+            directory, env, merge, options, ours.make_room, std::move(*opened), *progress));
+    }
+
+    std::optional<KvFound> find(std::string_view key) override {
+        key_.assign(1, kUserPrefix).append(key);
+        value_.Reset();
+        const rocksdb::Status status =
+            db_->Get(rocksdb::ReadOptions(), db_->DefaultColumnFamily(), key_, &value_);
+        if (status.IsNotFound()) return std::nullopt;
+        require_read(directory_, status);
+        const std::optional<KvFound> found = kv::decode_record(view(value_));
+        if (!found) throw_damaged(directory_, "a value without a revision");
+        return found;
+    }
+
+    // A dozen files may have to be asked.
+    std::uint64_t find_cost() const override { return 4 * Work::kFind; }
+
+    std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) override {
+        return std::make_unique<RocksdbCursor>(*db_, directory_, query, hidden_max);
+    }
+
+    std::optional<std::string> next_key(const std::string& from,
+                                        const std::optional<std::string>& end) override {
+        ScanQuery query;
+        query.start = SharedBytes(nullptr, from);
+        if (end) query.end = SharedBytes(nullptr, *end);
+        const RocksdbCursor cursor(*db_, directory_, query, 0);
+        return cursor.valid() ? std::optional<std::string>(cursor.key()) : std::nullopt;
+    }
+
+    std::uint64_t keys(std::uint64_t references) override {
+        std::uint64_t keys = 0;
+        db_->GetIntProperty(rocksdb::DB::Properties::kEstimateNumKeys, &keys);
+        const std::uint64_t others = 1 + notes_ + references;  // 1 for the progress
+        const std::uint64_t estimate = keys > others ? keys - others : 0;
+        return keys <= kCountedMax ? counted().value_or(estimate) : estimate;
+    }
+
+    // The estimate takes each version of a note for a key, which shows where there are few. nullopt
+    // if counting takes long, or meets damage, which is for a real read to report.
+    static constexpr std::uint64_t kCountedMax = 1'000;
+    std::optional<std::uint64_t> counted() try {
+        constexpr std::uint64_t kBytesMax = 64 << 10;
+        std::uint64_t keys = 0, entries = 0, bytes = 0;
+        RocksdbCursor cursor(*db_, directory_, {}, kCountedMax, false);
+        for (; cursor.valid(); cursor.next(), ++keys) {
+            entries += 1 + cursor.hidden();
+            bytes += cursor.value().size();
+            if (entries > kCountedMax || bytes > kBytesMax) return std::nullopt;
+        }
+        return cursor.lost() ? std::nullopt : std::optional(keys);
+    } catch (const StateDamaged&) {
+        return std::nullopt;
+    }
+
+    void each_note(char space, const UseNote& use) override {
+        const std::string begin(1, space), end(1, static_cast<char>(space + 1));
+        const rocksdb::Slice end_slice = end;
+        rocksdb::ReadOptions options;
+        options.iterate_upper_bound = &end_slice;
+        options.fill_cache = false;
+        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
+        for (at->Seek(begin); at->Valid(); at->Next()) {
+            use(view(at->key()), view(at->value()));
+            notes_ +=
+                space != ValueRef::kSpace && space != Leases::kSpace && space != Leases::kKeySpace;
+        }
+        require_read(directory_, at->status());
+    }
+
+    bool write(const KvTable& table, const KvProgress& progress) override {
+        if (!find_room(directory_, table.bytes() + table.note_bytes(), make_room_) &&
+            !find_room(directory_, file_bytes_of(table), make_room_))
+            return false;
+        const rocksdb::Status status = try_write(table, progress);
+        if (status.IsNoSpace() || state_directory::too_many_open(status.ToString())) return false;
+        require(directory_, status);
+        merge_.run_if_due(
+            *db_, [this](std::uint64_t bytes) { return find_room(directory_, bytes, make_room_); });
+        if (std::exchange(progress_, progress).applied == progress.applied) return true;
+        std::error_code ignored;  // the mark only matters until the log was restarted
+        if (std::exchange(installed_, false)) std::filesystem::remove(mark(directory_), ignored);
+        return true;
+    }
+
+    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) override {
+        // Several may exist at a time: one for peers, one for a backup.
+        const std::string copy = directory_ + std::string(state_directory::kSnapshotSuffix) +
+                                 std::to_string(++snapshots_made_);
+        remove_directory(copy);
+        rocksdb::Checkpoint* raw = nullptr;
+        require(directory_, rocksdb::Checkpoint::Create(db_.get(), &raw));
+        const std::unique_ptr<rocksdb::Checkpoint> checkpoint(raw);
+        if (!find_room(directory_, 0, make_room_)) return nullptr;
+        const rocksdb::Status status = checkpoint->CreateCheckpoint(copy);
+        if (status.IsNoSpace()) {
+            remove_directory(copy);
+            return nullptr;
+        }
+        require(directory_, status);
+        // Only the small list of files is verified here; each file before its first byte is sent.
+        const Result<KvProgress> progress = read_copy(copy, nullptr);
+        if (!progress || progress->applied != progress_.applied) {
+            remove_directory(copy);
+            throw_damaged(directory_,
+                          progress ? "its copy is of another entry" : progress.error().message);
+        }
+        return std::make_shared<DirectorySnapshot>(
+            copy, progress_.applied,
+            [env = env_, options = options_, directory = directory_](const std::string& file) {
+                verify(options, directory, file);
+            },
+            std::move(attachments));
+    }
+
+    std::unique_ptr<IncomingSnapshot> receive() override {
+        return std::make_unique<DirectoryIntake>(
+            directory_ + std::string(state_directory::kIncomingSuffix),
+            [directory = directory_, make_room = make_room_](std::uint64_t bytes) {
+                return find_room(directory, bytes, make_room);
+            });
+    }
+
+    Status install(IncomingSnapshot& snapshot, EntryId last, std::optional<std::uint64_t> digest,
+                   const Adopt& adopt) override {
+        auto& intake = static_cast<DirectoryIntake&>(snapshot);
+        if (Status whole = intake.finish(); !whole) return whole;
+        const Result<KvProgress> fits = check_incoming(intake.directory(), last, digest);
+        if (!fits) return fits.error();
+        if (fits->references || !intake.sizes().empty()) {
+            auto db = open_database(intake.directory(), options_, make_room_);
+            if (!db) return db.error();
+            RocksdbBase incoming(intake.directory(), env_, merge_, options_, make_room_,
+                                 std::move(*db), *fits);
+            if (Status adopted = adopt(incoming, intake); !adopted) return adopted;
+        }
+        std::ofstream(mark(intake.directory())) << last.index.value << "\n";
+        sync_directory(intake.directory());
+        db_.reset();
+        put_in_place(intake.directory());
+        auto opened = open_database(directory_, options_, make_room_);
+        if (!opened) throw DiskFailed(opened.error().message);
+        db_ = std::move(*opened);
+        progress_ = read_progress(*db_, directory_).value();
+        installed_ = true;
+        return Done{};
+    }
+
+    bool installed() const override { return installed_; }
+    KvProgress progress() override { return progress_; }
+
+private:
+    RocksdbBase(std::string directory, std::shared_ptr<rocksdb::Env> env, RoomMerge merge,
+                rocksdb::Options options, std::function<bool(bool)> make_room,
+                std::unique_ptr<rocksdb::DB> db, const KvProgress& progress)
+        : directory_(std::move(directory)),
+          env_(std::move(env)),
+          merge_(std::move(merge)),
+          options_(std::move(options)),
+          make_room_(std::move(make_room)),
+          db_(std::move(db)),
+          progress_(progress),
+          installed_(std::filesystem::exists(mark(directory_))) {}
+
+    static std::string mark(const std::string& directory) {
+        return directory + "/" + std::string(kInstalledFile);
+    }
+
+    // Needs room: RocksDB writes a little whenever it opens.
+    static Result<std::unique_ptr<rocksdb::DB>> open_database(
+        const std::string& directory, const rocksdb::Options& options,
+        const std::function<bool(bool)>& make_room) {
+        if (!find_room(directory, 0, make_room, true))
+            return Error{inaccessible(directory, "no disk space")};
+        if (const std::string missing = state_directory::missing_list(directory); !missing.empty())
+            return Error{damaged(directory, missing)};
+        rocksdb::DB* db = nullptr;
+        const rocksdb::Status status = rocksdb::DB::Open(options, directory, &db);
+        if (!status.ok()) return Error{explain(directory, status)};
+        return std::unique_ptr<rocksdb::DB>(db);
+    }
+
+    static Result<KvProgress> read_progress(rocksdb::DB& db, const std::string& directory) {
+        std::string bytes;
+        const rocksdb::Status status = db.Get(rocksdb::ReadOptions(), slice(kProgressKey), &bytes);
+        if (!status.ok() && !status.IsNotFound()) return Error{explain(directory, status)};
+        std::optional<KvProgress> found =
+            status.IsNotFound() ? KvProgress{} : kv::decode_progress(bytes);
+        if (!bytes.empty() && bytes[0] > kv::kProgressVersion)
+            return Error{"the state in " + directory + " has format version " +
+                         std::to_string(static_cast<int>(bytes[0])) +
+                         ", this program reads versions 1 to " +
+                         std::to_string(static_cast<int>(kv::kProgressVersion)) +
+                         ": it was written by a newer release, so run that one"};
+        if (!found) return Error{damaged(directory, "its applied index cannot be read")};
+        return with_configuration(db, directory, std::move(*found));
+    }
+
+    static Result<KvProgress> with_configuration(rocksdb::DB& db, const std::string& directory,
+                                                 KvProgress progress) {
+        std::string bytes;
+        const rocksdb::Status status =
+            db.Get(rocksdb::ReadOptions(), slice(kConfigurationKey), &bytes);
+        if (status.IsNotFound()) return progress;
+        if (!status.ok()) return Error{explain(directory, status)};
+        auto configuration = kv::decode_configuration(bytes);
+        if (!configuration) return Error{damaged(directory, "its configuration cannot be read")};
+        progress.configuration = std::move(*configuration);
+        return progress;
+    }
+
+    // Opens a copy of a state, or another node's. Verifies the checksums of its blocks into
+    // `whole`, unless that is null.
+    Result<KvProgress> read_copy(const std::string& copy, rocksdb::Status* whole) {
+        rocksdb::DB* raw = nullptr;
+        const rocksdb::Status opened = rocksdb::DB::OpenForReadOnly(options_, copy, &raw);
+        const std::unique_ptr<rocksdb::DB> db(raw);
+        if (!opened.ok()) return Error{opened.ToString()};
+        if (whole) *whole = db->VerifyChecksum();
+        return read_progress(*db, copy);
+    }
+
+    // Throws StateDamaged if the file does not hold what was written to it.
+    static void verify(const rocksdb::Options& options, const std::string& directory,
+                       const std::string& file) {
+        if (!file.ends_with(kTableSuffix)) return;
+        rocksdb::SstFileReader reader(options);
+        rocksdb::Status status = reader.Open(file);
+        if (status.ok()) status = reader.VerifyChecksum();
+        require_read(directory, status);
+    }
+
+    // Reads all of it: a snapshot may have been damaged on the other node, or on its way here.
+    Result<KvProgress> check_incoming(const std::string& incoming, EntryId last,
+                                      std::optional<std::uint64_t> digest) {
+        rocksdb::Status whole;
+        const Result<KvProgress> progress = read_copy(incoming, &whole);
+        if (!progress) return progress.error();
+        if (!whole.ok()) return Error{whole.ToString()};
+        if (progress->applied != last)
+            return Error{"it does not end with the entry that was announced"};
+        if (digest && *digest != progress->digest)
+            return Error{"its digest differs from that of this node's state at the same entry"};
+        return progress;
+    }
+
+    // A crash in between leaves the old state under another name: see prepare().
+    void put_in_place(const std::string& incoming) {
+        const std::string old = directory_ + std::string(state_directory::kOldSuffix);
+        move_directory(directory_, old);
+        move_directory(incoming, directory_);
+        sync_directory(std::filesystem::path(directory_).parent_path().string());
+        remove_directory(old);
+    }
+
+    rocksdb::Status try_write(const KvTable& table, const KvProgress& progress) {
+        const std::string file = directory_ + "/" + std::string(state_directory::kFlushFile);
+        rocksdb::Status status = write_file(file, table, progress);
+        rocksdb::IngestExternalFileOptions ingest;
+        ingest.move_files = true;           // a hard link, synced, then the manifest, synced
+        ingest.write_global_seqno = false;  // the file is not modified
+        if (status.ok() && std::exchange(resume_, false)) status = db_->Resume();
+        if (status.ok()) status = db_->IngestExternalFile({file}, ingest);
+        if (!status.ok()) {
+            resume_ = true;  // RocksDB may have stopped because its manifest found no room
+            std::error_code ignored;
+            std::filesystem::remove(file, ignored);
+        }
+        return status;
+    }
+
+    rocksdb::Status write_file(const std::string& file, const KvTable& table,
+                               const KvProgress& progress) {
+        rocksdb::EnvOptions files;
+        files.bytes_per_sync = kDirtyBytes;
+        rocksdb::SstFileWriter writer(files, options_, nullptr,
+                                      /*invalidate_page_cache=*/false);
+        rocksdb::Status status = writer.Open(file);
+        std::string key, value;
+        for (const auto& [user_key, entry] : table.entries()) {
+            if (!status.ok()) return status;
+            const KvTable::Record* record = entry->record;
+            key.assign(1, kUserPrefix).append(user_key.view());
+            value.clear();
+            if (record)
+                kv::append_record(value, {record->value(), record->revision, record->expires_at()});
+            status = record ? writer.Put(key, value) : writer.Delete(key);
+        }
+        if (const StoredConfiguration& stored = progress.configuration; status.ok() && stored.index)
+            status = writer.Put(slice(kConfigurationKey), kv::encode_configuration(stored));
+        if (status.ok()) status = writer.Put(slice(kProgressKey), kv::encode(progress));
+        table.each_note([&](std::string_view name, std::optional<std::string_view> content) {
+            if (status.ok())
+                status =
+                    content ? writer.Put(slice(name), slice(*content)) : writer.Delete(slice(name));
+        });
+        return status.ok() ? writer.Finish() : status;  // syncs the file
+    }
+
+    const std::string directory_;
+    const std::shared_ptr<rocksdb::Env> env_;  // of options_
+    const RoomMerge merge_;
+    const rocksdb::Options options_;
+    const std::function<bool(bool)> make_room_;
+    std::unique_ptr<rocksdb::DB> db_;
+    KvProgress progress_;  // as last written or installed
+    bool installed_;
+    bool resume_ = false;               // before the next file is ingested
+    std::string key_;                   // of find(), kept to reuse its memory
+    rocksdb::PinnableSlice value_;      // find() returns a view of it
+    std::uint64_t notes_ = 0;           // how many there were at the start
+    std::uint64_t snapshots_made_ = 0;  // used only by the job's thread
+};
+
+}  // namespace
+
+Result<std::unique_ptr<KvRocksdb>> KvRocksdb::open(const std::string& directory,
+                                                   const KvRocksdbOptions& options) {
+    std::string path = directory;
+    while (path.size() > 1 && path.back() == '/') path.pop_back();
+    if (Status ready = state_directory::prepare(path); !ready) return ready.error();
+    auto base = RocksdbBase::open(path, options);
+    if (!base) return base.error();
+    try {
+        std::shared_ptr<KvBase> used = std::move(*base);
+        if (options.wrap_base) used = options.wrap_base(used);
+        return std::unique_ptr<KvRocksdb>(new KvRocksdb(used, options.layers, options.values));
+    } catch (const DiskFailed& failed) {
+        return Error{failed.what()};
+    }
+}
+
+}  // namespace raftbus

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/kv/rocksdb/room_merge.hpp"
+
+#include <rocksdb/file_system.h>
+#include <rocksdb/sst_file_manager.h>
+
+#include <algorithm>
+#include <atomic>
+#include <filesystem>
+
+namespace raftbus {
+namespace {
+
+constexpr std::uint64_t kShortOfRoom = 256 << 20;
+constexpr std::uint64_t kWorthMerging = 1 << 20;
+constexpr int kAttempts = 3;
+constexpr std::uint64_t kSmallFileBytes = 64 << 10;
+constexpr std::size_t kSmallFilesMax = 12;  // above the number at which RocksDB merges by itself
+
+}  // namespace
+
+// The disk as the manager sees it.
+class RoomMerge::Room final : public rocksdb::FileSystemWrapper {
+public:
+    using FileSystemWrapper::FileSystemWrapper;
+    const char* Name() const override { return "raftbus-room"; }
+
+    rocksdb::IOStatus GetFreeSpace(const std::string& path, const rocksdb::IOOptions& options,
+                                   std::uint64_t* bytes, rocksdb::IODebugContext* debug) override {
+        if (!found) return FileSystemWrapper::GetFreeSpace(path, options, bytes, debug);
+        *bytes = UINT64_MAX;
+        return rocksdb::IOStatus::OK();
+    }
+
+    std::atomic<bool> found = false;  // for the merge that is under way
+};
+
+RoomMerge::RoomMerge(rocksdb::Env& env)
+    : room_(std::make_shared<Room>(env.GetFileSystem())),
+      manager_(rocksdb::NewSstFileManager(&env, room_)) {}
+
+void RoomMerge::run_if_due(rocksdb::DB& db,
+                           const std::function<bool(std::uint64_t)>& find_room) const {
+    std::error_code unknown;  // counts as room
+    if (std::filesystem::space(db.GetName(), unknown).available >= kShortOfRoom) return;
+    merge_all(db, find_room);
+    merge_newest(db, find_room);
+}
+
+// Renewals and elections go on while the disk is full, and each flush adds a small file. RocksDB
+// would merge these into the large files beneath them, for which there is no room. So they are
+// merged with each other.
+void RoomMerge::merge_newest(rocksdb::DB& db, const FindRoom& find_room) const {
+    rocksdb::ColumnFamilyMetaData family;
+    db.GetColumnFamilyMetaData(&family);
+    std::vector<std::string> names;
+    std::uint64_t bytes = 0;
+    for (const rocksdb::SstFileMetaData& file : family.levels.front().files) {  // the newest first
+        const bool much_larger = !names.empty() && file.size > bytes + kSmallFileBytes;
+        if (file.being_compacted || much_larger) break;
+        names.push_back(file.name);
+        bytes += file.size;
+    }
+    if (names.size() < kSmallFilesMax || !find_room(bytes)) return;
+    room_->found = true;
+    db.CompactFiles({}, names, /*output_level=*/0).PermitUncheckedError();
+    room_->found = false;
+}
+
+void RoomMerge::merge_all(rocksdb::DB& db, const FindRoom& find_room) const {
+    std::vector<rocksdb::LiveFileMetaData> files;
+    db.GetLiveFilesMetaData(&files);
+    std::uint64_t bytes = 0, written = 0, deleted = 0;
+    for (const rocksdb::LiveFileMetaData& file : files) {
+        bytes += file.size;
+        written += file.num_entries - file.num_deletions;
+        deleted += file.num_deletions;
+    }
+    if (bytes < kWorthMerging || written == 0 || 4 * deleted < written) return;
+    const std::uint64_t rest = (bytes / written + 1) * (written - std::min(written, deleted));
+
+    rocksdb::CompactRangeOptions all;
+    all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+    // The log may take back the room that was found, and no further flush need come.
+    for (int attempt = 0; attempt < kAttempts; ++attempt) {
+        // A merge that is under way may hold all the room, until it fails.
+        db.PauseBackgroundWork().PermitUncheckedError();
+        room_->found = find_room(rest + rest / 4);
+        db.ContinueBackgroundWork().PermitUncheckedError();
+        if (!room_->found) return;
+        const rocksdb::Status merged = db.CompactRange(all, nullptr, nullptr);
+        room_->found = false;
+        if (!merged.IsNoSpace()) return;
+    }
+}
+
+}  // namespace raftbus

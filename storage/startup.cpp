@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/startup.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "messages/check.hpp"
+#include "storage/log/recovery.hpp"
+
+namespace raftbus {
+namespace {
+
+std::string number(LogIndex index) {
+    return std::to_string(index.value);
+}
+
+std::vector<std::string> segments_of(Disk& disk) {
+    std::vector<std::string> names = disk.list();
+    std::erase_if(names, [](const std::string& name) { return !name.starts_with("seg-"); });
+    return names;
+}
+
+}  // namespace
+
+bool never_took_part(Disk& disk, const Identity& identity) {
+    const bool joined = std::ranges::any_of(identity.members, std::not_fn(&Member::voter));
+    if (identity.joining || identity.rejoin_at || joined || segments_of(disk).size() > 1)
+        return false;
+    const auto log = judge_log(disk, {.identity = identity_hash(identity)});
+    if (!log) return false;
+    const RecoveredLog found = report_of(*log);
+    return !found.hard_state.term && !found.last.index;
+}
+
+void forget_first_start(Disk& disk) {
+    const std::vector<std::string> segments = segments_of(disk);
+    CHECK(segments.size() <= 1, "a node with more has taken part");
+    for (const std::string& name : segments) disk.remove(name);
+    forget_identity(disk);
+}
+
+Result<std::unique_ptr<Log>> open_log(Disk& disk, const Identity& identity, LogOptions options) {
+    options.identity = identity_hash(identity);
+    auto log = Log::open(disk, options);
+    if (!log || (*log)->recovered().hard_state.term >= identity.rejoin_term) return log;
+    if (!(*log)->stage(HardState{identity.rejoin_term, NodeId()}))
+        return Error{"no disk space for the term; free some space and restart the node"};
+    (*log)->sync();
+    log->reset();
+    return Log::open(disk, options);
+}
+
+Result<bool> judge_together(const RecoveredLog& log, EntryId applied, bool installed) {
+    constexpr const char* next =
+        "; put them back, or see `raftbus check` and let `raftbus repair` rebuild the node from "
+        "its peers";
+    if (!reaches(log, applied)) {
+        if (installed) return true;
+        return Error{"the state holds entries up to " + number(applied.index) +
+                     ", but the log ends at " + number(log.last.index) +
+                     ", or holds other ones: log files are missing" + next};
+    }
+    if (applied.index < log.before_first.index)
+        return Error{"the log begins at " + number(log.before_first.index.next()) +
+                     ", but the state holds only entries up to " + number(applied.index) +
+                     ": log files or files of the state are missing" + next};
+    return false;
+}
+
+Status bring_together(Log& log, const KvState& state) {
+    const Result<bool> restart =
+        judge_together(log.recovered(), state.applied(), state.installed());
+    if (!restart) return restart.error();
+    if (*restart && !log.restart_after(state.applied()))
+        return Error{"no disk space for another log segment; free some space and restart the node"};
+    CHECK(reaches(log.recovered(), state.applied()), "the node starts from what it reports");
+    return Done{};
+}
+
+}  // namespace raftbus

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "observe/health/diagnosis.hpp"
+
+#include <gtest/gtest.h>
+
+#include "toolkit/json.hpp"
+
+namespace raftbus::cli::diagnosis_test {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Three voters, of which n1 leads. `of_n3` replaces fields of that node's status.
+Look three(Duration at, int commit, const Value::Map& of_n3 = {}) {
+    Look look{.at = at};
+    for (std::uint64_t node = 1; node <= 3; ++node) {
+        Value::Map status = node == 3 ? of_n3 : Value::Map();
+        status.insert(status.end(), {{"role", node == 1 ? "leader" : "follower"},
+                                     {"leader", 1},
+                                     {"term", 2},
+                                     {"commit", commit},
+                                     {"applied", commit}});
+        look.nodes.push_back(
+            {{.node = node, .kind = "voter", .status = status}, Figures("raftbus_live 1")});
+    }
+    return look;
+}
+
+std::string kinds(std::deque<Look> looks) {
+    std::string all;
+    for (const Finding& finding : diagnose({std::move(looks)}).findings)
+        all += std::string(finding.kind) + std::to_string(finding.node) + " ";
+    return all;
+}
+
+TEST(Diagnosis, ABusyNodeIsAlwaysALittleBehind) {
+    EXPECT_EQ(kinds({three(0s, 1'000), three(2s, 900'000, {{"applied", 800'000}})}), "");
+    EXPECT_EQ(kinds({three(0s, 1'000), three(2s, 1'000, {{"applied", 999}})}), "lagging3 ");
+}
+
+TEST(Diagnosis, AnOldLeaderIsCutOffOnlyIfThatLasts) {
+    const Value::Map old{{"role", "leader"}, {"leader", 3}, {"term", 1}};
+    EXPECT_EQ(kinds({three(0s, 1, old), three(1s, 1), three(2s, 1, old)}), "");
+    EXPECT_EQ(kinds({three(0s, 1, old), three(2s, 1, old)}), "cut-link3 quorum-one-away0 ");
+}
+
+TEST(Diagnosis, TheObserversClockDoesNotCount) {
+    Look look = three(0s, 1);
+    for (NodeLook& node : look.nodes) node.vitals.clock_ahead = 1h;
+    EXPECT_EQ(kinds({look}), "");
+    look.nodes[1].vitals.clock_ahead = 0s;
+    EXPECT_EQ(kinds({look}), "clock2 ");
+}
+
+TEST(Figures, QuantilesAreOfWhatHasGrown) {
+    Figures growth;
+    growth.add_growth(
+        Figures("t_bucket{le=\"1\"} 90\nt_bucket{le=\"2\"} 90\nt_bucket{le=\"+Inf\"} 90"),
+        Figures("t_bucket{le=\"1\"} 90\nt_bucket{le=\"2\"} 98\nt_bucket{le=\"+Inf\"} 100"));
+    EXPECT_DOUBLE_EQ(growth.quantile("t", 0.4), 1.5);
+    EXPECT_DOUBLE_EQ(growth.quantile("t", 0.99), 2);
+    EXPECT_DOUBLE_EQ(growth.quantile("other", 0.5), 0);
+}
+
+TEST(Json, DepthAndNumbersHaveLimits) {
+    EXPECT_FALSE(from_json(std::string(70, '[') + std::string(70, ']')));
+    EXPECT_FALSE(from_json("1e999"));
+}
+
+}  // namespace
+}  // namespace raftbus::cli::diagnosis_test

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: MPL-2.0
+// The core of libraftbus against the node's side of the protocol.
+#include <gtest/gtest.h>
+
+#include "clients/cpp/core/calls.hpp"
+#include "messages/protocol/protocol.hpp"
+#include "messages/protocol/value_codec.hpp"
+#include "tests/toolkit/test_server.hpp"
+
+namespace raftbus::v1::detail {
+namespace core_test {
+
+using client::ErrorCode;
+
+// A new code of the nodes fails to compile here until the library has it, too.
+#pragma GCC diagnostic error "-Wswitch"
+std::optional<Code> in_library(ErrorCode code) {
+    switch (code) {
+        // clang-format off
+        case ErrorCode::bad_request: return Code::bad_request;
+        case ErrorCode::too_large: return Code::too_large;
+        case ErrorCode::condition_failed: return Code::condition_failed;
+        case ErrorCode::no_leader: return Code::no_leader;
+        case ErrorCode::busy: return Code::busy;
+        case ErrorCode::no_space: return Code::no_space;
+        case ErrorCode::timeout: return Code::timeout;
+        case ErrorCode::unsupported: return Code::unsupported;
+        case ErrorCode::session_expired: return Code::session_expired;
+        case ErrorCode::compacted: return Code::compacted;
+        case ErrorCode::bad_revision: return Code::bad_revision;
+        case ErrorCode::damaged: return Code::damaged;
+        case ErrorCode::unauthorized: return Code::unauthorized;
+        case ErrorCode::lease_expired: return Code::lease_expired;
+        case ErrorCode::quota_exceeded: return Code::quota_exceeded;
+            // clang-format on
+    }
+    return std::nullopt;
+}
+
+TEST(Core, ReadsEachErrorOfANodeAsItsCode) {
+    for (std::uint8_t number = 0; in_library(ErrorCode{number}); ++number) {
+        const std::string_view name = to_string(ErrorCode{number});
+        const std::string bytes = pack(Value::Map{{"error", name}});
+        EXPECT_EQ(read_failure(Reply(bytes)).code, in_library(ErrorCode{number})) << name;
+    }
+}
+
+TEST(Core, ARequestThatIsPackedFieldByFieldReadsAsItsMap) {
+    for (const std::size_t size : {0, 255, 256, 70'000}) {
+        const std::string value(size, '\xff');
+        Body body = Body::of("SET");
+        body.add_bytes("value", value).add_value("ttl_ms", -5);
+        const Body::Mark bare = body.mark();
+        body.add("id", 1).add("seq", 2).take_back(bare);
+        EXPECT_EQ(*unpack(body.add("id", UINT64_MAX).bytes()),
+                  Value(Value::Map{
+                      {"op", "SET"}, {"value", Blob{value}}, {"ttl_ms", -5}, {"id", UINT64_MAX}}));
+    }
+}
+
+TEST(Core, TheFieldsOfAReplyAreFoundInAnyOrderAndBeforeABreak) {
+    const std::string bytes = pack(Value::Map{{"a", 1}, {"b", 2}, {"c", 3}});
+    const Reply reply(bytes), broken(std::string_view(bytes).substr(0, bytes.size() - 1));
+    for (const char* name : {"c", "a", "a", "x", "b", "c", "b"}) {
+        EXPECT_EQ(reply[name].number, (*unpack(bytes))[name].number());
+        EXPECT_EQ(broken[name].number, *name == 'c' ? 0 : reply[name].number);
+    }
+}
+
+TEST(Core, ACallThatOversleepsItsDeadlineEndsWithItsLastRefusal) {
+    cli::TestServer lost([](const Value&) { return cli::refuse_with("NO_LEADER"); });
+    Loop loop;
+    Nodes nodes(loop, {{lost.endpoint()},
+                       {.context = std::make_shared<zmq::context_t>(), .standing = false}});
+    Calls calls(loop, nodes);
+    Attempt last;
+    Request request(Request::Kind::read, Body::of("GET"), 2s);
+    request.last = &last;
+    std::optional<Code> code;
+    calls.start(std::move(request),
+                [&](const Outcome<Reply>& outcome) { code = outcome.failure().code; });
+    while (!code && last.endpoint.empty()) loop.turn(1s);
+    const std::size_t asked = lost.ops().size();
+    std::this_thread::sleep_for(2s);
+    while (!code) loop.turn(1s);
+    EXPECT_EQ(code, Code::no_leader);
+    EXPECT_EQ(lost.ops().size(), asked);
+}
+
+}  // namespace core_test
+}  // namespace raftbus::v1::detail

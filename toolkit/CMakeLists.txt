@@ -1,0 +1,5 @@
+# Shared by the node and the commands: options, input, output, exit codes and a blocking client.
+raftbus_library(toolkit)
+target_link_libraries(raftbus_toolkit
+    PUBLIC raftbus_messages raftbus_os cppzmq nlohmann_json::nlohmann_json
+    PRIVATE raftbus_core Boost::program_options spdlog::spdlog)

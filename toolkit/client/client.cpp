@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "toolkit/client/client.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <list>
+
+#include "clients/cpp/core/endpoints.hpp"
+#include "messages/duration.hpp"
+#include "toolkit/client/core.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/interrupt.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+static_assert(kMessageBytesMax == core::kMessageBytesMax);
+
+constexpr const char* kReadFirst = "read the key before you write it again";
+constexpr const char* kMoreTime = "see `raftbus status`, or allow more time with --timeout";
+
+core::Request::Kind kind_of(Effect effect) {
+    if (effect == Effect::reads) return core::Request::Kind::read;
+    return effect == Effect::writes ? core::Request::Kind::once : core::Request::Kind::write;
+}
+
+// Leaves out the fields that the core adds.
+core::Body body_for(Value::Map request, Effect effect) {
+    std::erase_if(request, [effect](const auto& field) {
+        const std::string& name = field.first;
+        return name == "id" || name == "timeout_ms" ||
+               (effect == Effect::writes_once && (name == "session" || name == "seq"));
+    });
+    return core::Body(std::move(request));
+}
+
+[[noreturn]] void throw_too_large(std::size_t bytes) {
+    throw Failure(
+        Exit::refused,
+        fmt::format("the request is {:.1f} MiB long; nodes accept {} MiB at most",
+                    static_cast<double>(bytes) / (1 << 20), kMessageBytesMax >> 20),
+        "nothing was sent; the limit for a value is the nodes' --value-bytes-max (default 1 MiB)");
+}
+
+// One request to one node, on a connection of its own.
+class Question {
+public:
+    Question(core::Loop& loop, const core::LinkRules& rules, const std::string& endpoint)
+        : link_(loop, rules, endpoint),
+          exchange_(loop, core::Exchange::Replies::one, [this](const Outcome<core::Reply>& reply) {
+              if (Value body = body_of(reply); !body.empty())
+                  reply_ = Reply{std::move(body), link_.endpoint(), steady_now() - began_};
+          }) {
+        link_.open();
+    }
+
+    // Sends the request as soon as it can. False once nothing can follow.
+    bool pursue(core::Body request, Moment began, Duration timeout) {
+        if (reply_ || link_.down()) return false;
+        began_ = began;
+        if (link_.up() && !exchange_.open()) exchange_.begin(link_, request, timeout);
+        return true;
+    }
+
+    Answer answer() {
+        if (reply_) return {link_.endpoint(), std::move(reply_)};
+        const core::Trouble trouble = link_.trouble();
+        return {link_.endpoint(), std::nullopt, trouble.reason, trouble.about_keys,
+                trouble.refused};
+    }
+
+private:
+    core::Link link_;
+    core::Exchange exchange_;
+    Moment began_;
+    std::optional<Reply> reply_;
+};
+
+}  // namespace
+
+// How a call has ended.
+struct Client::Fate {
+    Value body;               // of the last reply; empty: there was none
+    core::Attempt last;       // no endpoint: nothing was sent
+    bool doubtful = false;    // an attempt may have been executed
+    Code code = Code::other;  // of a failure,
+    std::string why;          // and the core's words for it
+};
+
+SharedContext started_context() {
+    auto context = std::make_shared<zmq::context_t>();
+    zmq::socket_t(*context, zmq::socket_type::pair).close();
+    return context;
+}
+
+Client::Client(std::vector<std::string> endpoints, std::chrono::microseconds timeout,
+               auth::ClientKey key, SharedContext context)
+    : endpoints_(std::move(endpoints)),
+      timeout_(timeout),
+      key_(std::move(key)),
+      context_(std::move(context)),
+      core_(std::make_unique<Core>(endpoints_, link_rules(*this))) {}
+
+Client::~Client() = default;
+
+const std::string& Client::preferred() const {
+    return core_->nodes.preferred();
+}
+
+Reply Client::call(Value::Map request, Effect effect) {
+    if (effect == Effect::writes_once && !knows_sessions_) effect = Effect::writes;
+    Fate fate = fate_of(request, effect);
+    if (fate.body.empty()) throw_unanswered(fate, effect);
+    Reply reply{std::move(fate.body), fate.last.endpoint, fate.last.took};
+    if (fate.last.for_session && reply.error() == "TIMEOUT")
+        throw Failure(Exit::not_executed,
+                      "TIMEOUT: no session could be opened, and the write was not sent",
+                      "try again, or check the nodes with `raftbus status`");
+    if (fate.last.for_session &&
+        (reply.error() == "UNSUPPORTED" || reply.error() == "BAD_REQUEST")) {
+        knows_sessions_ = false;
+        return call(std::move(request), effect);
+    }
+    if (fate.doubtful && fate.last.refused)
+        throw Failure(Exit::unknown,
+                      fmt::format("{}: {} ({}), and an earlier attempt received no reply; whether "
+                                  "the request was executed is unknown",
+                                  short_form(reply.endpoint), reply.error(),
+                                  escaped(reply.body["message"].text())),
+                      kReadFirst);
+    return reply;
+}
+
+Client::Fate Client::fate_of(Value::Map fields, Effect effect) {
+    Fate fate;
+    core::Request request(kind_of(effect), body_for(std::move(fields), effect), timeout_);
+    const std::size_t bytes = request.body.bytes().size();
+    request.last = &fate.last;
+    core_->loop.turn({});  // connections may have broken since the last call
+    bool ended = false;
+    core_->calls.start(std::move(request), [&](const Outcome<core::Reply>& outcome) {
+        ended = true;
+        fate.body = body_of(outcome);
+        if (outcome) return;
+        fate.code = outcome.failure().code;
+        fate.why = outcome.failure().message;
+        fate.doubtful = outcome.failure().executed == Executed::unknown;
+    });
+    try {
+        while (!ended)
+            turn(core_->loop, timeout_,
+                 core_->calls.in_doubt()
+                     ? "interrupted before the reply arrived: a write may still be executed"
+                     : "interrupted");
+    } catch (...) {
+        core_->calls.close();
+        throw;
+    }
+    if (fate.code == Code::too_large && fate.body.empty()) throw_too_large(bytes);
+    return fate;
+}
+
+void Client::throw_unanswered(const Fate& fate, Effect effect) const {
+    const bool unreachable = fate.code == Code::unreachable || fate.code == Code::unauthorized;
+    if (unreachable && !fate.doubtful) core_->throw_unreachable();
+    if (fate.code == Code::other && fate.last.for_session)
+        throw Failure(Exit::not_executed, fate.why + ": the write was not sent",
+                      "is " + short_form(fate.last.endpoint) + " a raftbus node?");
+    const std::string late = "no answer within " + in_words(timeout_);
+    if (fate.last.for_session)
+        throw Failure(Exit::not_executed, late + ": the write was not sent", kMoreTime);
+    if (effect == Effect::reads) throw Failure(Exit::unknown, late, kMoreTime);
+    if (effect == Effect::writes_once && !unreachable)
+        throw Failure(Exit::unknown, late, kReadFirst);
+    throw Failure(
+        Exit::unknown,
+        fmt::format("{}: {}; whether the request was executed is unknown",
+                    short_form(fate.last.endpoint),
+                    fate.last.broke ? "the connection broke before the reply arrived" : late),
+        kReadFirst);
+}
+
+std::vector<Answer> Client::ask_each(const std::vector<std::string>& endpoints, Value::Map request,
+                                     std::chrono::microseconds timeout) {
+    core::Loop loop;
+    const core::LinkRules rules = link_rules(*this);
+    std::list<Question> questions;
+    for (const std::string& endpoint : endpoints) questions.emplace_back(loop, rules, endpoint);
+    const Moment began = steady_now();  // lookups do not count for the timeout
+    core::Body body = body_for(std::move(request), Effect::reads);
+    body.add("timeout_ms", core::to_ms(timeout));
+    for (Duration left = timeout; left > 0s; left = began + timeout - steady_now()) {
+        bool hoping = false;
+        for (Question& question : questions) hoping |= question.pursue(body, began, timeout);
+        if (!hoping) break;
+        turn(loop, left);
+    }
+    std::vector<Answer> answers;
+    for (Question& question : questions) answers.push_back(question.answer());
+    return answers;
+}
+
+void throw_no_node(const std::string& tried, bool about_keys) {
+    if (about_keys)
+        throw Failure(Exit::unauthorized, "authentication failed: " + tried, kAdviceAboutKeys);
+    throw Failure(Exit::unreachable, "no node is reachable: " + tried, advice_when_unreachable());
+}
+
+Exit exit_of(const Value& reply) {
+    const std::string_view error = reply["error"].text();
+    if (error == "CONDITION_FAILED" || error == "LEASE_EXPIRED") return Exit::answered_no;
+    if (reply["executed"].text() == "unknown") return Exit::unknown;
+    if (error == "NO_LEADER" || error == "BUSY" || error == "DAMAGED" || error == "NO_SPACE" ||
+        error == "SESSION_EXPIRED")
+        return Exit::not_executed;
+    if (error == "UNAUTHORIZED") return Exit::unauthorized;
+    if (error == "TIMEOUT") return Exit::unknown;
+    return Exit::refused;
+}
+
+namespace {
+
+std::string advice_when_unauthorized(const Value& reply) {
+    if (reply["time_ms"].empty())
+        return "an admin can change a user's permissions with raftbus keys grant";
+    const WallTime now = wall_now();
+    const Duration apart =
+        std::chrono::milliseconds(reply["time_ms"].number()) - Duration(now.value);
+    if (std::chrono::abs(apart) < 1min) return {};
+    return "this machine's clock shows " + auth::date_text(now) +
+           ", which differs from the node's clock; correct the wrong clock";
+}
+
+std::string advice_for(const Value& reply) {
+    const std::string_view error = reply["error"].text();
+    if (error != "TIMEOUT" && reply["executed"].text() == "unknown")
+        return "the request may have been executed: read the key before writing again";
+    if (error == "CONDITION_FAILED") {
+        return reply["found"].is_true()
+                   ? fmt::format("the key is at revision {}", reply["revision"].number())
+                   : "the key does not exist";
+    }
+    if (error == "NO_LEADER")
+        return "nothing was executed; try again, or check the nodes with `raftbus status`";
+    if (error == "BUSY") return "nothing was executed; try again in a moment";
+    if (error == "DAMAGED")
+        return "nothing was executed; choose another node from `raftbus status`";
+    if (error == "NO_SPACE") return "nothing was executed; delete keys, or free space on the disks";
+    if (error == "TIMEOUT")
+        return "the request may still be executed: read the key before writing again";
+    if (error == "SESSION_EXPIRED") return "nothing was executed; try again";
+    if (error == "UNAUTHORIZED") return advice_when_unauthorized(reply);
+    return {};
+}
+
+}  // namespace
+
+const Reply& succeeded(const Reply& reply) {
+    if (reply.ok()) return reply;
+    throw Failure(exit_of(reply.body),
+                  fmt::format("{}: {}", reply.error(), escaped(reply.body["message"].text())),
+                  advice_for(reply.body));
+}
+
+}  // namespace raftbus::cli

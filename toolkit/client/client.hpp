@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MPL-2.0
+// client: sends requests to a cluster, through whichever node answers.
+//
+// Owns: what a call's failure means to a user: its words, and its exit code. Connections, the
+// session and retries are the core's (clients/cpp/core). Reads, and requests that a node did not
+// execute, are repeated until the timeout; a write whose outcome is unknown is repeated only in a
+// session, under its number. Must not know: Raft, output, verbs.
+//
+// Not for use from several threads at once.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+#include <zmq.hpp>
+
+#include "messages/auth/key_files.hpp"
+#include "messages/protocol/value.hpp"
+#include "toolkit/failure.hpp"
+
+namespace raftbus::cli {
+
+struct Core;
+
+using SharedContext = std::shared_ptr<zmq::context_t>;
+// With its threads running. libzmq ends the process if it lacks files for those, so a node does
+// this only at its start.
+SharedContext started_context();
+
+enum class Effect {  // may it be asked twice?
+    reads,           // yes
+    writes,          // not if it may have happened
+    writes_once,     // yes: in a session it happens once
+};
+
+struct Reply {
+    Value body;
+    std::string endpoint;            // of the node that replied
+    std::chrono::microseconds took;  // from sending to receiving
+
+    bool ok() const { return body["ok"].is_true(); }
+    std::string_view error() const { return body["error"].text(); }
+};
+
+// The reply of one of several nodes.
+struct Answer {
+    std::string endpoint;
+    std::optional<Reply> reply;
+    std::string reason;         // why there is no reply
+    bool unauthorized = false;  // the reason is about keys
+    bool refused = false;       // the reason is a refused connection
+};
+
+class Client {
+public:
+    // `endpoints` as tcp://host:port, at least one.
+    Client(std::vector<std::string> endpoints, std::chrono::microseconds timeout,
+           auth::ClientKey key = {}, SharedContext context = std::make_shared<zmq::context_t>());
+    ~Client();
+
+    // Sends a request: the field `op` and the fields that belong to it. Returns the reply, which
+    // may be a refusal. Throws Failure: unreachable, unknown (no reply in time, or the connection
+    // broke during a write), interrupted. The first call with `writes_once` opens a session for all
+    // later ones. If the cluster does not support sessions, the request is sent as with `writes`.
+    Reply call(Value::Map request, Effect effect);
+
+    // Asks all endpoints once, at the same time. Does not throw if some do not answer.
+    std::vector<Answer> ask_each(const std::vector<std::string>& endpoints, Value::Map request,
+                                 std::chrono::microseconds timeout);
+
+    const std::vector<std::string>& endpoints() const { return endpoints_; }
+    // The endpoint that is asked first: the last that answered.
+    const std::string& preferred() const;
+    std::chrono::microseconds timeout() const { return timeout_; }
+    const auth::ClientKey& key() const { return key_; }
+    const SharedContext& context() const { return context_; }
+
+private:
+    struct Fate;
+    Fate fate_of(Value::Map request, Effect effect);
+    [[noreturn]] void throw_unanswered(const Fate& fate, Effect effect) const;
+
+    std::vector<std::string> endpoints_;
+    std::chrono::microseconds timeout_;
+    auth::ClientKey key_;
+    SharedContext context_;
+    std::unique_ptr<Core> core_;
+    bool knows_sessions_ = true;  // whether the cluster has sessions, as far as is known
+};
+
+// A node closes the connection on a longer message (docs/reference/protocol.md, Limits).
+inline constexpr std::size_t kMessageBytesMax = 16 << 20;
+
+// `tried` names each endpoint, and why it is of no use.
+[[noreturn]] void throw_no_node(const std::string& tried, bool about_keys);
+
+// The exit code for a refusal.
+Exit exit_of(const Value& reply);
+// Returns the reply if it is a success, and throws the Failure for a refusal.
+const Reply& succeeded(const Reply& reply);
+
+}  // namespace raftbus::cli

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: MPL-2.0
+// core: the core of libraftbus as the command uses it: in the caller's thread, which turns the loop
+// while it waits, and with a connection only where one is needed.
+//
+// Owns: these rules, and the addresses of host names. Only the sources of client/ include it, since
+// the library's types have the names of a node's.
+#pragma once
+
+#include "clients/cpp/core/calls.hpp"
+#include "toolkit/client/client.hpp"
+
+namespace raftbus::cli {
+
+namespace core = v1::detail;
+
+core::LinkRules link_rules(const Client& like);
+
+struct Core {
+    // The first of `endpoints` is asked first.
+    Core(std::vector<std::string> endpoints, core::LinkRules rules)
+        : nodes(loop, {std::move(endpoints), std::move(rules)}), calls(loop, nodes) {}
+
+    // Throws the Failure for nodes that cannot be reached, or that disagree about keys.
+    [[noreturn]] void throw_unreachable();
+
+    core::Loop loop;
+    core::Nodes nodes;
+    core::Calls calls;
+};
+
+// Turns the loop once, and waits for `at_most`. Throws Failure with `interrupted` after a signal.
+void turn(core::Loop& loop, Duration at_most = Duration::max(),
+          const char* interrupted = "interrupted");
+
+// The node's reply, also if it is a refusal; empty if there was none.
+Value body_of(const Outcome<core::Reply>& outcome);
+
+}  // namespace raftbus::cli

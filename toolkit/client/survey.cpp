@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "toolkit/client/survey.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "clients/cpp/core/endpoints.hpp"
+#include "toolkit/display.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using Answers = std::map<std::string, Answer>;  // by endpoint
+
+void ask_status(Client& client, const std::vector<std::string>& endpoints, Answers& answers,
+                std::chrono::microseconds patience) {
+    for (Answer& answer : client.ask_each(endpoints, {{"op", "STATUS"}}, patience)) {
+        answers[answer.endpoint] = std::move(answer);
+    }
+}
+
+bool answered(const Answer& answer) {
+    return answer.reply && answer.reply->ok();
+}
+
+// The members in force, according to the node with the highest term and commit index.
+Value::List members_of(const Answers& answers) {
+    const Value* best = nullptr;
+    const auto rank = [](const Value& status) {
+        return std::pair(status["term"].number(), status["commit"].number());
+    };
+    for (const auto& [endpoint, answer] : answers) {
+        if (!answered(answer)) continue;
+        const Value& status = answer.reply->body;
+        if (best == nullptr || rank(*best) < rank(status)) best = &status;
+    }
+    return best == nullptr ? Value::List{} : (*best)["members"].list();
+}
+
+// Endpoints of members that were not asked yet, as seen from the node that named them.
+std::vector<std::string> unasked_members(const Answers& answers) {
+    std::vector<std::string> endpoints;
+    for (const auto& [endpoint, answer] : answers) {
+        if (!answered(answer)) continue;
+        for (const Value& member : answer.reply->body["members"].list()) {
+            const std::string told = reachable(member["client"].text(), endpoint);
+            const bool known =
+                answers.contains(told) ||
+                std::find(endpoints.begin(), endpoints.end(), told) != endpoints.end();
+            if (parse_reachable(told).ok() && !known) endpoints.push_back(told);
+        }
+    }
+    return endpoints;
+}
+
+[[noreturn]] void throw_nobody(const Answers& answers) {
+    std::string tried;
+    for (const auto& [endpoint, answer] : answers) {
+        if (answer.reply && answer.reply->error() == "UNAUTHORIZED") succeeded(*answer.reply);
+        if (!tried.empty()) tried += ", ";
+        tried += fmt::format(
+            "{} ({})", short_form(endpoint),
+            answer.reply ? escaped(answer.reply->body["message"].text()) : answer.reason);
+    }
+    throw_no_node(tried, std::ranges::any_of(
+                             answers, [](const auto& one) { return one.second.unauthorized; }));
+}
+
+}  // namespace
+
+std::string NodeView::trace() const {
+    if (!status) return {};
+    return reachable((*status)["trace"].text(), client);
+}
+
+std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience) {
+    Answers answers;
+    ask_status(client, client.endpoints(), answers, patience);
+    // Nodes that hang are not waited for long, unless no node answers at all.
+    const auto some = [&] {
+        return std::ranges::any_of(answers, [](const auto& one) { return answered(one.second); });
+    };
+    if (!some() && patience < client.timeout())
+        ask_status(client, client.endpoints(), answers, client.timeout());
+    if (const auto rest = unasked_members(answers); !rest.empty()) {
+        ask_status(client, rest, answers, patience);
+    }
+    if (std::none_of(answers.begin(), answers.end(),
+                     [](const auto& a) { return answered(a.second); })) {
+        throw_nobody(answers);
+    }
+    std::map<std::uint64_t, NodeView> views;
+    for (const Value& member : members_of(answers)) {
+        NodeView& view = views[member["node"].number()];
+        view.node = member["node"].number();
+        view.kind = member["kind"].text();
+        view.peer = member["peer"].text();
+        view.client = member["client"].text();
+        view.reason =
+            view.client.empty() ? "the node's client address is not yet known" : "no answer";
+        if (const auto fine = parse_reachable(view.client); !fine && !view.client.empty())
+            view.reason = fine.error().message;  // an older release accepted it
+        const auto asked = answers.find(view.client);
+        if (asked != answers.end() && !asked->second.reply) {
+            view.reason = asked->second.reason;
+            view.refused = asked->second.refused;
+        }
+    }
+    for (auto& [endpoint, answer] : answers) {
+        if (!answered(answer)) continue;
+        NodeView& view = views[answer.reply->body["node"].number()];
+        view.node = answer.reply->body["node"].number();
+        view.client = endpoint;
+        view.status = std::move(answer.reply->body);
+        view.reason.clear();
+        view.refused = false;
+    }
+    std::vector<NodeView> list;
+    for (auto& [node, view] : views) list.push_back(std::move(view));
+    return list;
+}
+
+}  // namespace raftbus::cli

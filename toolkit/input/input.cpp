@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "toolkit/input/input.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <boost/locale/utf.hpp>
+#include <iostream>
+#include <memory>
+#include <utility>
+
+#include "storage/disk/posix_calls.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/terminal/input.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+struct OpenInputFile {
+    // Without O_NONBLOCK, opening a named pipe would wait for a writer.
+    explicit OpenInputFile(const std::string& path)
+        : fd(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)),
+          buffer(fd.get(), "cannot read " + path) {
+        if (!fd) throw Failure(Exit::refused, with_reason("cannot read " + path));
+    }
+    posix::Fd fd;
+    InputBuffer buffer;
+};
+
+// Does not read again after the end, because a terminal would wait for more.
+Input::Source pieces_of(std::streambuf& buffer) {
+    return [&buffer, ended = false]() mutable {
+        constexpr std::streamsize kBytes = 64 << 10;
+        std::string piece(ended ? 0 : kBytes, '\0');
+        const std::streamsize count = buffer.sgetn(piece.data(), std::ssize(piece));
+        ended = count < kBytes;
+        piece.resize(static_cast<std::size_t>(count));
+        return piece;
+    };
+}
+
+struct TextEncoding {
+    std::size_t unit_bytes = 1;
+    bool big_endian = false;
+};
+
+// Without a byte order mark, the zero bytes of the first ASCII characters show the encoding.
+TextEncoding encoding_of(std::string_view head) {
+    using namespace std::string_view_literals;
+    std::string zeros;
+    for (const char byte : head.substr(0, 4)) zeros += byte == '\0' ? '0' : 'x';
+    if (zeros == "x000" || head.starts_with("\xff\xfe\0\0"sv)) return {4, false};
+    if (zeros == "000x" || head.starts_with("\0\0\xfe\xff"sv)) return {4, true};
+    if (zeros == "x0x0" || head.starts_with("\xff\xfe")) return {2, false};
+    if (zeros == "0x0x" || head.starts_with("\xfe\xff")) return {2, true};
+    return {};
+}
+
+template <class Unit>
+std::string next_utf8_piece(Input& encoded, bool big_endian) {
+    namespace utf = boost::locale::utf;
+    const std::string_view bytes = encoded.peek(4);  // the length of the longest character
+    std::basic_string<Unit> units(bytes.size() / sizeof(Unit), 0);
+    for (std::size_t i = 0; i < units.size() * sizeof(Unit); ++i) {
+        const std::size_t place = i % sizeof(Unit);
+        units[i / sizeof(Unit)] |=
+            static_cast<Unit>(std::uint32_t{static_cast<unsigned char>(bytes[i])}
+                              << 8 * (big_endian ? sizeof(Unit) - 1 - place : place));
+    }
+    std::string text;
+    auto done = units.begin();
+    for (auto next = done; next != units.end(); done = next) {
+        const utf::code_point character = utf::utf_traits<Unit>::decode(next, units.end());
+        if (character == utf::illegal || character == utf::incomplete) break;
+        utf::utf_traits<char>::encode(character, std::back_inserter(text));
+    }
+    if (text.empty() && !bytes.empty())
+        throw Failure(Exit::refused,
+                      fmt::format("{} begins as UTF-{}, but has an invalid or incomplete character",
+                                  encoded.name(), 8 * sizeof(Unit)),
+                      "nothing was written; save the file as UTF-8");
+    encoded.skip(static_cast<std::size_t>(done - units.begin()) * sizeof(Unit));
+    return text;
+}
+
+}  // namespace
+
+Input Input::of_file(const std::string& path) {
+    if (path == "-") return {"stdin", pieces_of(*std::cin.rdbuf())};
+    const auto file = std::make_shared<OpenInputFile>(path);
+    return {path, [file, next = pieces_of(file->buffer)] { return next(); }};
+}
+
+Input Input::of_string(std::string bytes) {
+    Input input("the text", {});
+    input.buffer_ = std::move(bytes);
+    return input;
+}
+
+Input Input::as_utf8(Input encoded) {
+    const TextEncoding encoding = encoding_of(encoded.peek(4));
+    if (encoding.unit_bytes == 1) return encoded;
+    const auto shared = std::make_shared<Input>(std::move(encoded));
+    return {shared->name(), [shared, encoding] {
+                return encoding.unit_bytes == 2
+                           ? next_utf8_piece<char16_t>(*shared, encoding.big_endian)
+                           : next_utf8_piece<char32_t>(*shared, encoding.big_endian);
+            }};
+}
+
+std::string Input::take(std::size_t count) {
+    std::string bytes;
+    while (bytes.size() < count && !peek().empty()) {
+        const std::string_view piece = peek().substr(0, count - bytes.size());
+        bytes += piece;
+        skip(piece.size());
+    }
+    return bytes;
+}
+
+// Reads twice as much as is needed, so that a long lookahead is not moved after every skip().
+void Input::fill(std::size_t count) {
+    buffer_.erase(0, std::exchange(consumed_, 0));
+    while (source_ && buffer_.size() < 2 * count) {
+        const std::string piece = source_();
+        if (piece.empty()) source_ = nullptr;
+        buffer_ += piece;
+    }
+}
+
+}  // namespace raftbus::cli

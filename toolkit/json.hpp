@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: MPL-2.0
+// json: values as JSON, with one rule for bytes: a string when they are valid UTF-8, otherwise
+// {"base64": "…"}.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "messages/protocol/value.hpp"
+#include "messages/result.hpp"
+
+namespace raftbus::cli {
+
+// On one line.
+std::string to_json(const Value& value);
+
+// The reverse. The error says where the text is not JSON.
+Result<Value> from_json(std::string_view text);
+
+std::string base64(std::string_view bytes);
+// nullopt if the text is not base64.
+std::optional<std::string> from_base64(std::string_view text);
+
+}  // namespace raftbus::cli
