@@ -16,6 +16,8 @@
 
 namespace raftbus {
 
+using namespace std::chrono_literals;
+
 using TimerId = std::uint32_t;  // chosen by each actor for itself
 using JobId = std::uint32_t;
 

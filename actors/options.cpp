@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/options.hpp"
 
-#include <utility>
-
 #include "messages/check.hpp"
 #include "messages/duration.hpp"
 
@@ -12,8 +10,6 @@ namespace {
 constexpr std::uint32_t kPriorityMax = 1'000'000;
 constexpr std::uint64_t kClockDriftPercentMax = 90;
 constexpr std::uint64_t kSnapshotRateMin = 64 << 10;
-// For a key and two values. A client's message has up to 16 MiB (docs/reference/protocol.md).
-constexpr std::uint64_t kPayloadBytesMax = 15 << 20;
 
 std::optional<OptionFault> fault_in_timing(const RaftOptions& options) {
     const Duration timeout = options.election_timeout_min;
@@ -89,32 +85,6 @@ void check_usable(const RaftOptions& options) {
     CHECK(options.snapshot_bytes_per_second > 0);
     CHECK(options.snapshot_piece_bytes > 0);
     CHECK(options.snapshot_in_flight_max > 0, "snapshots make progress");
-}
-
-std::optional<OptionFault> fault_in(const GatewayOptions& options) {
-    const std::pair<std::string_view, std::uint64_t> limits[] = {
-        {"key-bytes-max", options.key_bytes_max},
-        {"requests-max", options.requests_max},
-        {"requests-per-client-max", options.requests_per_client_max},
-        {"requests-bytes-max", options.bytes_max},
-        {"batch-bytes-max", options.batch_bytes_max},
-        {"scan-items-max", options.scan_items_max},
-        {"unread-bytes-max", options.unread_bytes_max},
-        {"unread-bytes-per-client-max", options.unread_bytes_per_client_max},
-        {"watches-max", options.watches_max},
-        {"watches-per-client-max", options.watches_per_client_max}};
-    for (const auto& [name, limit] : limits)
-        if (limit == 0) return OptionFault{{name}, "must be at least 1"};
-    if (options.batch_bytes_max > kPayloadBytesMax)
-        return OptionFault{{"batch-bytes-max"}, "must be at most 15MiB"};
-    constexpr std::uint64_t kKeyBesides = 512 << 10;
-    if (options.value_bytes_max > kPayloadBytesMax ||
-        options.key_bytes_max > kPayloadBytesMax + kKeyBesides - options.value_bytes_max)
-        return OptionFault{
-            {"value-bytes-max", "key-bytes-max"},
-            "a value may have 15MiB, and with its key 15.5MiB: they must fit into one message",
-            "store larger values elsewhere, and keep references to them in raftbus"};
-    return std::nullopt;
 }
 
 }  // namespace raftbus

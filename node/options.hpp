@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/options.hpp"
+#include "actors/gateway/options.hpp"
 #include "bus/config.hpp"
 #include "messages/endpoint.hpp"
 #include "os/thread_options.hpp"

@@ -15,7 +15,8 @@
 #include <optional>
 #include <string>
 
-#include "actors/options.hpp"
+#include "actors/gateway/options.hpp"
+#include "actors/state_machine/limits.hpp"
 #include "sim/network/mail.hpp"
 #include "sim/node_clock.hpp"
 #include "sim/sim_disk.hpp"

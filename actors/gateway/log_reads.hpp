@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "actors/context.hpp"
+#include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
-#include "actors/options.hpp"
 
 namespace raftbus {
 

@@ -3,7 +3,7 @@
 // (messages/settings.hpp). Pure.
 #pragma once
 
-#include "actors/options.hpp"
+#include "actors/gateway/options.hpp"
 
 namespace raftbus {
 

@@ -15,9 +15,9 @@
 #include "actors/context.hpp"
 #include "actors/gateway/auth/access.hpp"
 #include "actors/gateway/auth/version_gate.hpp"
+#include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
-#include "actors/options.hpp"
 
 namespace raftbus {
 

@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "actors/options.hpp"
+#include "actors/gateway/options.hpp"
 #include "messages/protocol/codec.hpp"
 #include "messages/short_copies.hpp"
 #include "storage/kv/commands/command.hpp"

@@ -12,11 +12,11 @@
 #include "actors/body_transfer.hpp"
 #include "actors/context.hpp"
 #include "actors/gateway/auth/access.hpp"
+#include "actors/gateway/options.hpp"
 #include "actors/gateway/proposals.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/gateway/requests/write_pacer.hpp"
-#include "actors/options.hpp"
 #include "actors/timer.hpp"
 
 namespace raftbus {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/state_machine/audit_trail.hpp"
 
-#include "actors/options.hpp"
+#include "actors/state_machine/limits.hpp"
 #include "storage/audit/page.hpp"
 
 namespace raftbus {

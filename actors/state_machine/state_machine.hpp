@@ -25,11 +25,11 @@
 #include <vector>
 
 #include "actors/actor.hpp"
-#include "actors/options.hpp"
 #include "actors/state_machine/archive_trail.hpp"
 #include "actors/state_machine/audit_trail.hpp"
 #include "actors/state_machine/backup_reader.hpp"
 #include "actors/state_machine/digest_history.hpp"
+#include "actors/state_machine/limits.hpp"
 #include "actors/state_machine/queries.hpp"
 #include "actors/state_machine/snapshot_reader.hpp"
 #include "actors/state_machine/snapshot_receiver.hpp"

@@ -17,7 +17,7 @@
 #include <optional>
 #include <vector>
 
-#include "actors/options.hpp"
+#include "actors/state_machine/limits.hpp"
 #include "actors/state_machine/watch_index.hpp"
 #include "messages/local/local.hpp"
 #include "messages/local/watches.hpp"

@@ -8,7 +8,8 @@
 // whether the world is real or simulated.
 #pragma once
 
-#include "actors/options.hpp"
+#include "actors/gateway/options.hpp"
+#include "actors/state_machine/limits.hpp"
 #include "recording/data/pictures.hpp"
 #include "storage/audit/files.hpp"
 #include "storage/kv/layers.hpp"

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/gateway/auth/access.hpp"
 
-#include "actors/options.hpp"
-
 namespace raftbus {
 namespace {
 

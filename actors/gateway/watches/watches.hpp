@@ -32,10 +32,10 @@
 #include <variant>
 
 #include "actors/context.hpp"
+#include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/gateway/requests/streams.hpp"
-#include "actors/options.hpp"
 #include "actors/timer.hpp"
 
 namespace raftbus {
