@@ -185,9 +185,9 @@ std::vector<RequestKey> Proposals::lose(Term term) {
     return lost;
 }
 
-bool Proposals::proposed(BatchNumber number) const {
+ProposalNumber Proposals::proposed(BatchNumber number) const {
     const auto batch = batches_.find(number);
-    return batch != batches_.end() && batch->second.proposal;
+    return batch == batches_.end() ? ProposalNumber() : batch->second.proposal;
 }
 
 void Proposals::expired(BatchNumber number) {

@@ -70,8 +70,8 @@ public:
     // proposals of these terms, and returns their requests.
     std::vector<RequestKey> lose(Term term);
 
-    // True if the batch may be in the log: it was proposed, and is not known to be lost.
-    bool proposed(BatchNumber batch) const;
+    // The proposal by which the batch may be in the log; zero if the batch waits or is gone.
+    ProposalNumber proposed(BatchNumber batch) const;
     // True until the batch has its outcomes or is dropped.
     bool pending(BatchNumber batch) const {
         return batch == gathering_number_ ? !gathering_.commands.empty() : batches_.contains(batch);

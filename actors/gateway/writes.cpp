@@ -142,6 +142,7 @@ void GatewayWrites::repeat() {
 }
 
 void GatewayWrites::on_leader_changed(const LeaderChanged& leader) {
+    if (leader.term != leader_.term) pacer_.settled({});
     leader_ = leader;
     hold_for_ = kHoldMin;
     retry_.stop();
@@ -149,6 +150,7 @@ void GatewayWrites::on_leader_changed(const LeaderChanged& leader) {
 }
 
 void GatewayWrites::on_refused(const ProposeRefused& refused) {
+    pacer_.settled(refused.proposal);
     if (const auto failure = write_failures::refused(refused.why)) {
         for (const RequestKey key : refused.why == Refusal::no_space
                                         ? proposals_.give_up_all_but_deletions(refused.proposal)
@@ -169,6 +171,8 @@ void GatewayWrites::hold() {
 
 void GatewayWrites::on_outcomes(const OutcomesReady& ready) {
     applied_term_ = std::max(applied_term_, ready.term);
+    if (!pacer_.idle())
+        for (const BatchOutcome& batch : ready.batches) pacer_.settled(batch.proposal);
     if (ready.skipped)
         for (const RequestKey key : proposals_.lose(ready.term))
             replies_.give(key, write_failures::outcome_skipped());
@@ -257,7 +261,8 @@ client::Failure GatewayWrites::expired(const InFlightRequest& request) {
     if (!request.batch) return write_failures::reply_late();
     if (request.batch == kPaced)
         return leader_.leader ? write_failures::paced() : write_failures::not_taken();
-    const bool proposed = proposals_.proposed(request.batch);
+    const ProposalNumber proposed = proposals_.proposed(request.batch);
+    pacer_.abandoned(request.batch, proposed);
     proposals_.expired(request.batch);
     if (proposed) return write_failures::maybe_committed();
     return write_failures::not_taken();

@@ -147,6 +147,16 @@ TEST_F(Appends, ThatTimeOutWhileTheyWaitAreNotExecuted) {
     EXPECT_EQ(node.count<Propose>(), 0U);
 }
 
+TEST_F(Appends, ThatTimeOutAfterTheirProposalKeepTheWindowUntilTheyAreApplied) {
+    node.ask_all(std::vector<Json>(
+        kWindow, {{"op", "APPEND"}, {"key", "k"}, {"value", "+"}, {"timeout_ms", 1}}));
+    const auto abandoned = node.sent<Propose>();
+    node.pass(100ms);
+    node.ask_all(appends(1));
+    ASSERT_EQ(node.count<Propose>(), 0U);
+    EXPECT_EQ(apply(abandoned).count, 1U);
+}
+
 TEST(Renewals, CountByTheirLeasesAgainstTheBytesInFlight) {
     GatewayScene node({.bytes_max = 200'000});
     const Json renew{{"op", "RENEW"}, {"leases", std::vector(1'000, 1)}};

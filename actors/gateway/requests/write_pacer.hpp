@@ -62,12 +62,25 @@ public:
         proposed_.try_emplace(batch, Proposed{0, now}).first->second.steps += steps;
         steps_ += steps;
     }
+    // A client has stopped waiting for a batch that was sent as `proposal`. Every node may still
+    // have to apply the batch, so it keeps its part of the window until settled(), for at most
+    // kAbandonedFor.
+    void abandoned(BatchNumber batch, ProposalNumber proposal) {
+        if (const auto found = proposed_.find(batch); found != proposed_.end())
+            found->second.abandoned = proposal;
+    }
+    // The proposal was applied or refused. Zero stands for all proposals.
+    void settled(ProposalNumber proposal) {
+        for (auto& [batch, proposed] : proposed_)
+            if (!proposal || proposed.abandoned == proposal) proposed.abandoned = {};
+    }
     // Forgets the batches for which `pending(batch)` is false, and adapts the window.
     template <class Pending>
     void finish(Pending pending, Moment now) {
         std::erase_if(proposed_, [&](const auto& one) {
             const auto& [batch, proposed] = one;
-            if (pending(batch)) return false;
+            if (pending(batch) || (proposed.abandoned && now - proposed.at < kAbandonedFor))
+                return false;
             const bool slow = now - proposed.at > kSlow;
             window_ =
                 std::clamp(slow ? window_ / 2 : window_ + proposed.steps, kWindowMin, kWindowMax);
@@ -79,12 +92,14 @@ public:
 
     static constexpr std::uint64_t kWindowMin = 16, kWindowMax = 512;  // expensive steps
     static constexpr Duration kSlow = std::chrono::milliseconds(250);
+    static constexpr Duration kAbandonedFor = std::chrono::seconds(10);
 
 private:
     struct Proposed {
         std::uint64_t steps = 0;
         Moment at;
-        RAFTBUS_STATE(steps, at);
+        ProposalNumber abandoned;  // zero unless a client has stopped waiting
+        RAFTBUS_STATE(steps, at, abandoned);
     };
 
     bool fits(std::uint64_t steps) const {
