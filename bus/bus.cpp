@@ -104,10 +104,10 @@ Status Bus::bind() {
     const NodeConfig& config = shared_.config;
     const bool insecure = config.insecure_bind;
     Status bound = peers_at_.bind(config.peer_bind, keys_.peer_secret(), insecure);
+    Listener plain(client_port_.socket(), "unauthenticated clients");
     if (bound && !config.plain_client_bind.empty())
-        bound = Listener(client_port_.socket(), "unauthenticated clients")
-                    .bind(config.plain_client_bind, {}, insecure);
-    if (bound) bound = clients_at_.bind(config.client_bind, keys_.server_secret(), insecure);
+        bound = client_port_.bind(plain, config.plain_client_bind, {});
+    if (bound) bound = client_port_.bind(clients_at_, config.client_bind, keys_.server_secret());
     if (bound && !config.trace_bind.empty())
         bound = traces_at_.bind(config.trace_bind, keys_.server_secret(), insecure);
     return bound;
@@ -288,18 +288,19 @@ void Bus::on(const StreamReplies& replies, const Envelope& envelope) {
 // A message is handled while the worker visits its sources, and links are sources: so they change
 // in a timer, which fires between two rounds.
 void Bus::on(const Reconfigured& reconfigured, const Envelope&) {
-    peers_ = reconfigured.peers;
-    configured_ = reconfigured.index;
+    targets_.peers = reconfigured.peers;
+    targets_.configured = reconfigured.index;
     const Member* self = reconfigured.configuration.find(shared_.config.id);
-    self_ = self ? self->peer : "";
+    targets_.self = self ? self->peer : "";
     std::vector<NodeId> ids;
-    for (const Member& peer : peers_) ids.push_back(peer.node);
+    for (const Member& peer : targets_.peers) ids.push_back(peer.node);
     peer_port_.admission().follow(ids, reconfigured.removed, reconfigured.index,
                                   reconfigured.committed, reconfigured.configuration);
     if (reconfigured.index == reconfigured.committed)
         peer_port_.admission().require(reconfigured.configuration.version);
     const auto& admitted = peer_port_.admission().provisional();
-    std::erase_if(guests_, [&](const Member& guest) { return !admitted.contains(guest.node); });
+    std::erase_if(targets_.guests,
+                  [&](const Member& guest) { return !admitted.contains(guest.node); });
     context_.set_timer(kChangeLinks, Duration(0));
 }
 
@@ -307,15 +308,15 @@ void Bus::on_guest(const Member& guest) {
     context_.log(LogLevel::info, fmt::format("connecting to node {} at {}: it is not a known "
                                              "member, but it has a newer configuration",
                                              guest.node.value, guest.peer));
-    guests_.push_back(guest);
+    targets_.guests.push_back(guest);
     context_.set_timer(kChangeLinks, Duration(0));
 }
 
 void Bus::change_links() {
-    std::vector<Member> members = peers_;
-    members.insert(members.end(), guests_.begin(), guests_.end());
-    links_.follow(members, configured_, peer_port_.admission().formed(), self_, context_.now(),
-                  worker_.sources());
+    std::vector<Member> members = targets_.peers;
+    members.insert(members.end(), targets_.guests.begin(), targets_.guests.end());
+    links_.follow(members, targets_.configured, peer_port_.admission().formed(), targets_.self,
+                  context_.now(), worker_.sources());
 }
 
 void Bus::take_vitals() {

@@ -67,6 +67,14 @@ public:
 private:
     enum class Phase { running, election_stops, gateway_stops, finished };
 
+    // The nodes to which the links should lead.
+    struct LinkTargets {
+        std::vector<Member> peers;   // The members that the replicator reported last.
+        std::vector<Member> guests;  // Provisional peers, which are not among those members.
+        LogIndex configured;         // The index of the configuration in force.
+        std::string self;            // This node's peer endpoint in that configuration.
+    };
+
     Status bind();
     void check_keys();
     void warn_of_plain_ports();
@@ -104,10 +112,7 @@ private:
     Listener clients_at_{client_port_.socket(), "clients"};
     Listener traces_at_{trace_port_.socket(), "traces"};
     Phase phase_ = Phase::running;
-    std::vector<Member> peers_;   // as the replicator named them last
-    std::vector<Member> guests_;  // provisional peers, which are not among them
-    LogIndex configured_;         // the configuration in force
-    std::string self_;            // this node's endpoint for peers, in that configuration
+    LinkTargets targets_;
     bool telling_taken_ = false;  // the timer for RepliesTaken runs
     ClientsConnected connected_told_;
     LongestTurn turn_told_;

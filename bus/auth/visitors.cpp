@@ -3,11 +3,11 @@
 
 #include <fcntl.h>
 #include <linux/tcp.h>
-#include <netdb.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <array>
+#include "bus/descriptors.hpp"
 
 namespace raftbus {
 namespace {
@@ -20,29 +20,6 @@ constexpr std::uint64_t kSuspectBytes = 8 << 10;
 constexpr std::uint64_t kAllSuspectsBytes = 32 << 20;
 // The greeting, WELCOME and ERROR: only READY takes a server beyond that (rfc.zeromq.org/spec/26).
 constexpr std::uint64_t kSentBeforeReady = 64 + 170 + 16;
-
-struct SocketName {
-    std::string host, port;  // empty: the socket is gone, or is not TCP
-};
-
-SocketName name_by(int (*ask)(int, sockaddr*, socklen_t*), int fd) {
-    sockaddr_storage storage{};
-    auto* const address = reinterpret_cast<sockaddr*>(&storage);
-    socklen_t size = sizeof storage;
-    std::array<char, NI_MAXHOST> host{};
-    std::array<char, NI_MAXSERV> port{};
-    if (ask(fd, address, &size) != 0 || storage.ss_family == AF_UNIX) return {};
-    ::getnameinfo(address, size, host.data(), host.size(), port.data(), port.size(),
-                  NI_NUMERICHOST | NI_NUMERICSERV);
-    return {host.data(), port.data()};
-}
-
-std::uint64_t cookie_of(int fd) {
-    std::uint64_t cookie = 0;
-    socklen_t size = sizeof cookie;
-    ::getsockopt(fd, SOL_SOCKET, SO_COOKIE, &cookie, &size);
-    return cookie;
-}
 
 tcp_info traffic_of(int fd) {
     tcp_info info{};
@@ -73,7 +50,7 @@ std::string protocol_failure(int value, bool has_keys) {
 }  // namespace
 
 void Visitors::on_event(int kind, int value, Moment now) {
-    if (kind == ZMQ_EVENT_LISTENING) ports_.insert(name_by(::getsockname, value).port);
+    if (kind == ZMQ_EVENT_LISTENING) ports_.insert(local_name(value).port);
     if (kind == ZMQ_EVENT_ACCEPTED) accepted(value, now);
     if (kind == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL)
         failure_ = protocol_failure(value, bool(keys_));
@@ -93,8 +70,10 @@ void Visitors::on_event(int kind, int value, Moment now) {
 void Visitors::accepted(int fd, Moment now) {
     closed(fd);  // its end was missed
     const std::uint64_t cookie = cookie_of(fd);
-    const std::string address = name_by(::getpeername, fd).host;
-    if (address.empty() || !ports_.contains(name_by(::getsockname, fd).port))
+    const std::string address = remote_name(fd).host;
+    const bool ours = ports_.contains(local_name(fd).port);  // The descriptor may have been reused.
+    if (ours && address.empty()) without_address_[fd] = cookie;
+    if (!ours || address.empty())
         return handshakes_.spend(1, 2 * limits_.handshakes_per_second, now);
     open_[fd] = {address, cookie, now};
     if (keys_.guard_all_ports()) suspects_.insert(fd);
@@ -111,6 +90,7 @@ void Visitors::accepted(int fd, Moment now) {
 }
 
 void Visitors::closed(int fd) {
+    without_address_.erase(fd);
     suspects_.erase(fd);
     if (const auto gone = open_.extract(fd)) --addresses_.at(gone.mapped().address).connections;
 }
@@ -131,6 +111,8 @@ void Visitors::heard(int fd, std::string_view key) {
 
 void Visitors::disconnect(int fd) {
     if (const auto found = open_.find(fd); found != open_.end()) hang_up(fd, found->second.cookie);
+    if (const auto found = without_address_.find(fd); found != without_address_.end())
+        hang_up(fd, found->second);
 }
 
 // A silent connection may be a stranger's neighbour. It loses nothing, and ZeroMQ connects again.

@@ -65,9 +65,10 @@ private:
     const std::string whom_;
     const Limits limits_;
     KnownKeys& keys_;
-    std::set<std::string> ports_;  // that are listened on
-    std::map<int, Visitor> open_;  // by descriptor
-    std::set<int> suspects_;       // those in their handshakes, and the unwelcome
+    std::set<std::string> ports_;                   // that are listened on
+    std::map<int, Visitor> open_;                   // by descriptor
+    std::map<int, std::uint64_t> without_address_;  // the cookies of ipc:// connections
+    std::set<int> suspects_;                        // those in their handshakes, and the unwelcome
     std::map<std::string, Address> addresses_;
     auth::Budget handshakes_;
     std::string failure_;  // of a handshake, whose connection is reported as closed next

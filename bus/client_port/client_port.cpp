@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "bus/client_port/receive_hook.hpp"
 #include "messages/protocol/route.hpp"
 #include "os/clock.hpp"
 
@@ -51,6 +52,7 @@ ClientPort::ClientPort(NodeShared& shared, Zap& zap, KnownKeys& keys, Complaints
       complaints_(complaints),
       deliver_(std::move(deliver)),
       gate_(shared.zmq, shared.config.client_port, keys, complaints),
+      budget_(std::make_shared<ReceiveBudget>(shared.config.client_port)),
       socket_(shared.zmq, zmq::socket_type::router),
       short_messages_(shared.config.client_port.short_bytes_max) {
     const ClientPortOptions& options = shared.config.client_port;
@@ -67,25 +69,23 @@ ClientPort::ClientPort(NodeShared& shared, Zap& zap, KnownKeys& keys, Complaints
     gate_.guard(socket_, zap);
 }
 
-// libzmq queues incoming messages by their number, whatever their size. Large requests must
-// therefore be taken, and rejected if necessary, as fast as libzmq can read them.
-bool ClientPort::take(std::size_t) {
-    constexpr Duration kLargeRequestsTurn = std::chrono::milliseconds(20);
-    const std::size_t full = shared_.config.client_port.burst_bytes_max;
-    bool more = true;
-    if (take_burst(more) < full) return more;
-    const Moment until = steady_now() + kLargeRequestsTurn;
-    while (more && take_burst(more) >= full && steady_now() < until) continue;
-    return more;
+Status ClientPort::bind(Listener& listener, const std::string& endpoint, std::string secret) {
+    Status bound = Done{};
+    bind_with_budget(budget_, [&] {
+        bound = listener.bind(endpoint, std::move(secret), shared_.config.insecure_bind);
+        return listener.endpoint();
+    });
+    return bound;
 }
 
-std::size_t ClientPort::take_burst(bool& more) {
+bool ClientPort::take(std::size_t) {
     const ClientPortOptions& options = shared_.config.client_port;
     // For all frames together: a body of the greatest length, and room for the frames around it.
     const FrameLimits limits{kFramesKept, 2 * static_cast<std::size_t>(options.frame_bytes_max)};
     ClientRequests requests;
     requests.frames.reserve(last_burst_);
     std::size_t bytes = 0;
+    bool more = true;
     while (more && requests.frames.size() < options.burst_max && bytes < options.burst_bytes_max) {
         const Receipt receipt = receive_frames(socket_, incoming_, limits);
         more = receipt != Receipt::nothing;
@@ -93,14 +93,21 @@ std::size_t ClientPort::take_burst(bool& more) {
         bytes += incoming_.back().size();
         add_message(requests.frames, receipt == Receipt::whole);
     }
+    if (!more) budget_->on_queue_empty();
     share_short_bodies(requests.frames);
     last_burst_ = requests.frames.size();
     if (!requests.frames.empty()) deliver_(std::move(requests));
-    return bytes;
+    return more;
 }
 
 void ClientPort::look(Moment now) {
     gate_.look(now);
+    set_ready(true);  // Heartbeats count as queued messages, but do not wake this thread.
+    if (budget_->take_disconnected() > 0)
+        complaints_.say(LogLevel::warning, "stalled request",
+                        "disconnected a client that sends a large request too slowly: other "
+                        "clients are waiting for its memory",
+                        now);
     for (const int fd : short_messages_.take_offenders()) {
         gate_.disconnect(fd);
         complaints_.say(LogLevel::warning, "deaf client",

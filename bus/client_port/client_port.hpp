@@ -13,7 +13,9 @@
 #include <string>
 #include <zmq.hpp>
 
+#include "bus/auth/listener.hpp"
 #include "bus/client_port/client_gate.hpp"
+#include "bus/client_port/receive_budget.hpp"
 #include "bus/client_port/short_messages.hpp"
 #include "bus/frames.hpp"
 #include "bus/node_log.hpp"
@@ -49,6 +51,8 @@ public:
                Deliver deliver);
 
     zmq::socket_t& socket() { return socket_; }
+    // Binds a listener of socket() so that its connections are read within the receive budget.
+    Status bind(Listener& listener, const std::string& endpoint, std::string secret);
     // Sends each frame's body along its route. What cannot be sent at once is dropped and counted:
     // the client is gone, or leaves too many replies unread.
     void reply(const ClientReplies& replies);
@@ -70,8 +74,6 @@ public:
     bool take(std::size_t bound) override;
 
 private:
-    // Returns the bytes of the bodies. `more` becomes false if the socket has no further message.
-    std::size_t take_burst(bool& more);
     void add_message(std::vector<ClientFrame>& requests, bool whole);
     void add_copy(std::vector<ClientFrame>& requests, ClientFrame request, std::string_view body);
     ClientFault fault(bool whole, bool delimited, std::size_t body) const;
@@ -96,6 +98,7 @@ private:
     Complaints& complaints_;
     Deliver deliver_;
     ClientGate gate_;
+    const std::shared_ptr<ReceiveBudget> budget_;  // shared with libzmq's thread
     zmq::socket_t socket_;
     ByConnection unread_;             // of replies
     ByConnection streams_;            // of long messages that answer no single request

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MPL-2.0
 """Nodes with 1 GiB of memory and 100 MB of data survive valid requests that are chosen to exhaust their memory.
 
-Each test fills one limit. The last test fills all of them at once, and needs 3 GiB. No load sends more than 300 MiB at
-the same moment, because libzmq buffers partly received frames without a bound. `tests/soak.sh memory` runs this file.
+Each test fills one limit. The last test fills all of them at once, and needs 3 GiB. 
+`tests/soak.sh memory` runs this file.
 """
 
 import concurrent.futures
@@ -104,10 +104,10 @@ class Loads(unittest.TestCase):
         self.flood(8, *({"op": "SET", "key": large(number), "value": VALUE} for number in range(LARGE_KEYS)))
 
     def large_writes_on_many_connections(self):
-        self.flood(300, {"op": "SET", "key": large(0), "value": VALUE})
+        self.flood(2_000, {"op": "SET", "key": large(0), "value": VALUE})
 
     def huge_transactions(self):
-        self.flood(16, {"op": "TXN", "then": [{"op": "SET", "key": large(n), "value": VALUE} for n in range(15)]})
+        self.flood(200, {"op": "TXN", "then": [{"op": "SET", "key": large(n), "value": VALUE} for n in range(15)]})
 
     def unread_replies(self):
         self.flood(600, {"op": "GET", "key": large(1)}, {"op": "SCAN", "prefix": "large/"},
