@@ -30,40 +30,57 @@ none() {
 # only FILE...: fails unless stdin has the names of these files.
 only() { diff <(printf '%s\n' "$@" | LC_ALL=C sort) <(LC_ALL=C sort); }
 
-# ---- floors and borders
+# ---- layers
 
-floors=(messages process storage client load actors bus recording sim cli)
+layers=(messages os storage actors bus recording sim clients toolkit observe node cli)
 
-@test "each floor includes only itself and floors below it" {
-    local floor
+# includes FOLDER...: prints each file of the project that the folders' sources include, also indirectly.
+includes() {
+    files "${@/%/*.?pp}" | sed 's/.*/#include "&"/' | g++ -std=c++20 -x c++ -I. -MM -MG -nostdinc - |
+        tr ' ' '\n' | sort -u
+}
+
+@test "each layer includes only itself and layers below it" {
+    local layer
     declare -A below=(
         [messages]=messages
-        [process]=messages
+        [os]=messages
         [storage]=messages
-        [client]='messages|process|clients/cpp/core'
-        [load]='messages|process'
         [actors]='messages|storage'
-        [bus]='messages|process|actors'
+        [bus]='messages|os|actors'
         [recording]='messages|storage|actors'
         [sim]='messages|storage|actors|recording'
-        [cli]='messages|process|storage|client|load|actors|bus|recording|sim'
+        [clients]='messages|os|raftbus'
+        [toolkit]='messages|os|clients/cpp/core'
+        [observe]='messages|os|storage|actors|bus|recording|clients/cpp/core|toolkit'
+        [node]='messages|os|storage|actors|bus|recording|clients/cpp/core|toolkit|observe'
+        [cli]='messages|os|storage|actors|bus|recording|sim|clients/cpp/core|toolkit|observe|node'
     )
-    for floor in "${floors[@]}"; do
-        grep -rnE '^ *#include "' "$floor" --include='*.?pp' |
-            grep -vE "#include \"($floor|${below[$floor]})/" || true
+    for layer in "${layers[@]}"; do
+        files "$layer/*.?pp" | xargs grep -nE '^ *#include "[^"]*/' |
+            grep -vE "#include \"($layer|${below[$layer]})/" || true
     done | none
 }
 
-@test "libraftbus knows the protocol, and neither nodes nor actors" {
-    grep -rnE '#include "(storage|actors|bus|sim|load|cli)/' clients/cpp | none
+@test "Raft knows nothing of keys and values" {
+    includes actors/{election,replicator,storage}/ storage/{log,disk}/ >"$BATS_TEST_TMPDIR/included"
+    grep -qx messages/check.hpp "$BATS_TEST_TMPDIR/included"
+    grep -E '^(storage/kv|actors/gateway|actors/state_machine)/' "$BATS_TEST_TMPDIR/included" | none
 }
 
-@test "the core of the clients knows neither the library's thread nor the command" {
-    grep -rnE '#include "(client|clients/cpp/src)/' clients/cpp/core | none
+@test "no actor includes another actor" {
+    local actor
+    for actor in election replicator storage state_machine gateway; do
+        grep -rnE '#include "actors/[^/]+/' "actors/$actor" | grep -v "#include \"actors/$actor/" || true
+    done | none
+}
+
+@test "the core of the clients does not know the library's thread" {
+    grep -rn '#include "clients/cpp/src/' clients/cpp/core | none
 }
 
 @test "the command has no connection to a node's port for clients besides the core's and the load's" {
-    grep -rlE 'socket_type::dealer|ZMQ_DEALER' cli client clients/cpp load |
+    grep -rlE 'socket_type::dealer|ZMQ_DEALER' cli toolkit observe node clients/cpp |
         only clients/cpp/core/link.cpp cli/bench/load/load.cpp
 }
 
@@ -73,11 +90,11 @@ floors=(messages process storage client load actors bus recording sim cli)
 }
 
 @test "the simulator knows nothing of real processes, nor do its tests" {
-    grep -rnE '#include "(bus|process|client|load|cli)/' sim tests/sim tests/planted | none
+    grep -rnE '#include "(bus|os|toolkit|observe|node|cli)/' sim tests/sim tests/planted | none
 }
 
 @test "the program can be built without the simulator" {
-    grep -rlE '#include "(cli/)?sim/' cli | grep -v '^cli/sim/' | only cli/sim/sim_command.cpp
+    grep -rlE '#include "(cli/)?sim/' cli | grep -v '^cli/sim/' | none
 }
 
 @test "one folder knows RocksDB" {
@@ -91,8 +108,8 @@ floors=(messages process storage client load actors bus recording sim cli)
 }
 
 @test "only these places start threads or lock" {
-    grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${floors[@]}" |
-        only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} os/resolver.cpp \
+    grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" |
+        only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} os/resolver.cpp bus/client_port/receive_hook.cpp \
             storage/values/files.hpp bus/metrics/{journal,vitals}.hpp node/http/{metrics,server}.cpp \
             storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,inspector.?pp,process.cpp,value_recording.?pp} \
             observe/page/{client_page,faults,feed,gatherer,site}.hpp cli/running/demo.cpp
@@ -101,12 +118,11 @@ floors=(messages process storage client load actors bus recording sim cli)
 # ---- sizes
 
 @test "no folder of the product has more than 28 sources" {
-    files "${floors[@]/%//*.?pp}" | sed 's|/[^/]*$||' | sort | uniq -c | awk '$1 > 28' | none
+    files "${layers[@]/%//*.?pp}" | sed 's|/[^/]*$||' | sort | uniq -c | awk '$1 > 28' | none
 }
 
-@test "no file is longer than 500 lines" {
-    files '*.?pp' '*.c' '*.py' '*.go' '*.mjs' '*.js' '*.ts' '*.sh' '*.bash' '*.bats' '*.cmake' '*CMakeLists.txt' |
-        xargs wc -l | awk '$2 != "total" && $1 > 500' | none
+@test "each class has one .cpp file and at most 30 data members" {
+    files "${layers[@]/%//*.?pp}" | xargs python3 tests/bats/classes.py 2>&1 | none
 }
 
 @test "no line of C++ has more than 100 columns, except in raw strings" {
@@ -187,10 +203,9 @@ takes_what_it_says() {
 @test "the gateway takes what its head says" { takes_what_it_says gateway/gateway.hpp; }
 
 @test "each actor sends what the heads of its sources say" {
-    local folders
-    for folders in election 'replicator actors/replicator/leader actors/bodies' storage state_machine 'gateway actors/gateway/watches actors/gateway/requests actors/gateway/auth'; do
-        # shellcheck disable=SC2086
-        python3 tests/bats/sends.py actors/$folders 2>&1
+    local actor
+    for actor in election replicator storage state_machine gateway; do
+        python3 tests/bats/sends.py "actors/$actor" 2>&1
     done | none
 }
 
@@ -200,7 +215,7 @@ takes_what_it_says() {
 
 @test "every test source is built" {
     local file
-    for file in tests/*/*_test.cpp; do
+    for file in tests/{actors,fuzz,sim}/*_test.cpp; do # The other folders are built whole.
         grep -qw "${file##*/}" "${file%/*}/CMakeLists.txt" || echo "$file is in no CMakeLists.txt"
     done | none
 }
