@@ -7,10 +7,11 @@ set -euo pipefail
 
 usage() {
     cat <<'END'
-usage: tests/clang_tidy.sh [REVISION | --all]
+usage: tests/clang_tidy.sh [REVISION | --all | --record]
 
-Looks at the sources that have changed since REVISION, committed or not. The default is the upstream
-branch, or the commit before the last one if there is no such branch or nothing is ahead of it.
+Checks the sources that have changed since REVISION, committed or not. By default it checks those
+that have changed since the last recorded pass, so that no commit escapes the check.
+--record does the same, and then records the pass in tests/lint/clang_tidy_passed.txt: commit that file.
 Exit code 1 if anything is found.
 END
 }
@@ -19,12 +20,10 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 git() { command git -c safe.directory="$PWD" "$@"; }
 paths=('*.?pp' ':!bench' ':!tests/fuzz') # each of those is a program of its own
 
-default_base() {
-    local base
-    base=$(git merge-base HEAD '@{upstream}' 2>/dev/null) || base=
-    [[ -n $base && $base != "$(git rev-parse HEAD)" ]] || base=$(git rev-list -2 HEAD | tail -n 1)
-    echo "$base"
-}
+record=tests/lint/clang_tidy_passed.txt
+
+# changed_since REVISION: lists the sources whose content is new. A file that was only moved is left out.
+changed_since() { git diff --name-only -M100% --diff-filter=dr "$1" -- "${paths[@]}"; }
 
 case ${1:-} in
 -h | --help)
@@ -32,7 +31,8 @@ case ${1:-} in
     exit 0
     ;;
 --all) sources=$(git ls-files -- "${paths[@]}") ;;
-*) sources=$(git diff --name-only --diff-filter=d "${1:-$(default_base)}" -- "${paths[@]}") ;;
+'' | --record) sources=$(changed_since "$(git log -1 --format=%H -- "$record")") ;;
+*) sources=$(changed_since "$1") ;;
 esac
 
 scratch=$(mktemp -d)
@@ -48,3 +48,4 @@ find "$scratch" -name '*.cpp' -print0 | xargs -0 -P "$(nproc)" -I {} \
     clang-tidy-14 --quiet --config-file=.clang-tidy {} -- -std=c++20 -I. -fno-caret-diagnostics \
     -I./clients/cpp/include -DMSGPACK_NO_BOOST -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
     -DRAFTBUS_SIM -DRAFTBUS_VERSION='"0"' -DRAFTBUS_SOURCE_DIR='"."' -DSCENARIOS='"."' || exit 1
+[[ ${1:-} != --record ]] || git rev-parse HEAD >"$record"
