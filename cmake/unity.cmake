@@ -5,7 +5,12 @@
 # anonymous namespaces of one floor have to differ. Each test source has a namespace of its own name.
 option(RAFTBUS_UNITY "compile many sources of a floor together" ON)
 set(CMAKE_UNITY_BUILD ${RAFTBUS_UNITY})
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 24)
+# Sanitizers instrument every inline function again in each unit, so their builds use larger units.
+if(RAFTBUS_SANITIZE)
+    set(CMAKE_UNITY_BUILD_BATCH_SIZE 48)
+else()
+    set(CMAKE_UNITY_BUILD_BATCH_SIZE 24)
+endif()
 
 # raftbus_hot(floor...): requests pass through these. In a large unit GCC soon stops inlining, which
 # cost a tenth more instructions for each request.
@@ -22,7 +27,7 @@ function(raftbus_cold)
     foreach(layer ${ARGN})
         target_compile_options(raftbus_${layer} PRIVATE $<$<CONFIG:Release>:-O1> $<$<CONFIG:Debug>:-O0>)
         target_compile_definitions(raftbus_${layer} PRIVATE RAFTBUS_VERSION="${PROJECT_VERSION}")
-        set_property(TARGET raftbus_${layer} PROPERTY UNITY_BUILD_BATCH_SIZE 32)
+        set_property(TARGET raftbus_${layer} PROPERTY UNITY_BUILD_BATCH_SIZE 40)
     endforeach()
 endfunction()
 

@@ -16,7 +16,7 @@ usage: tests/run.sh [SUITE...]
   unit     the unit tests under ASan and UBSan (build/dev), and those of the bus under TSan (build/tsan)
   sim      400 simulated minutes under all faults; planted bugs that must be found
   bats     launch/cluster.sh and the commands, as typed
-  system   real clusters: the protocol, failures, random faults, garbage
+  system   real clusters: the protocol, failures, random faults, garbage; with unit, some under ASan too
   lint     clang-tidy on changed C++ sources; linters and type checkers on new scripts
   all      all five (default)
 
@@ -205,6 +205,11 @@ suite_system() { run_system -j 2 --beside-others; }
 # Those that must run alone.
 suite_system_alone() { run_system --alone; }
 
+# A few tests on the node that the unit suite has built with ASan and UBSan.
+suite_system_sanitized() {
+    RAFTBUS_BIN=$PWD/build/dev/raftbus run_system -j 2 malformed_test restart_test watch_test
+}
+
 # run_system OPTIONS...: passes the options to tests/system/run.py.
 run_system() {
     local log=$scratch/system.log python
@@ -281,6 +286,7 @@ run_suites() {
     running=()
     [[ ! -f $scratch/waiting ]] || cat "$scratch/waiting"
     [[ " $* " != *" system "* ]] || suite_system_alone
+    [[ " $* " != *" system "* || " $* " != *" unit "* ]] || suite_system_sanitized
 }
 
 # report: prints the suites with failures, and the sum. False if there were any.

@@ -22,6 +22,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh upgrade [SECONDS [REVISION...]]
        tests/soak.sh fuzz [MINUTES]
        tests/soak.sh clang-tidy
+       tests/soak.sh strict
 
   power-cuts  cuts the power of real nodes' disks, ROUNDS times for each file system (default 20)
   pauses      pauses and resumes real followers, N times (default 500)
@@ -44,6 +45,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5); does nothing if
               clang is not installed
   clang-tidy  looks for suspicious code in all sources (.clang-tidy)
+  strict      compiles each source of the program alone, and treats warnings as errors
 
   TIME    how long: 30m, 8h (default 1h)
 
@@ -196,6 +198,14 @@ fi
 
 if [[ ${1:-} == clang-tidy ]]; then
     exec "$(dirname "${BASH_SOURCE[0]}")/clang_tidy.sh" --all
+fi
+
+if [[ ${1:-} == strict ]]; then
+    cd "$(dirname "${BASH_SOURCE[0]}")/.."
+    # shellcheck source=launch/jobs.sh
+    source launch/jobs.sh
+    cmake --preset strict >/dev/null
+    exec cmake --build build/strict --target raftbus -j "$(build_jobs)" -- -k 0
 fi
 
 time=1h
