@@ -4,11 +4,12 @@
 #include <iostream>
 
 #include "cli/runner.hpp"
+#include "os/this_process.hpp"
 
 int main(int argc, char** argv) {
     std::setlocale(LC_CTYPE, "");  // without it the line editor drops every non-ASCII byte
     std::ios::sync_with_stdio(false);
-    raftbus::cli::Runner runner(std::cout, std::cerr, raftbus::cli::process_environment(),
+    raftbus::cli::Runner runner(std::cout, std::cerr, raftbus::environment_variable,
                                 raftbus::cli::process_terminal());
     return static_cast<int>(runner.run({argv + 1, argv + argc}));
 }

@@ -15,6 +15,7 @@
 #include "cli/shell/aliases.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "os/text_file.hpp"
+#include "os/this_process.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/files.hpp"
 #include "toolkit/interrupt.hpp"
@@ -78,8 +79,7 @@ Format format_from(std::string_view name) {
 // COLUMNS if it is set, else the terminal's own width. Serial lines and some containers report 0.
 std::size_t columns_of_stdout() {
     constexpr std::size_t kUsualColumns = 80;
-    const char* set = std::getenv("COLUMNS");
-    const auto wanted = number_from(set == nullptr ? "" : set);
+    const auto wanted = number_from(environment_variable("COLUMNS").value_or(""));
     if (wanted && *wanted > 0 && *wanted < 100'000) return *wanted;
     winsize size{};
     const bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
@@ -96,16 +96,13 @@ void wait_if_asked(const Verb& verb, const Options& options, Client& client, con
 }  // namespace
 
 Terminal process_terminal() {
-    const char* no_colour = std::getenv("NO_COLOR");
-    const char* term = std::getenv("TERM");
-    Terminal terminal;
-    terminal.in = isatty(STDIN_FILENO) != 0;
-    terminal.out = isatty(STDOUT_FILENO) != 0;
-    terminal.err = isatty(STDERR_FILENO) != 0;
-    terminal.plain = (no_colour != nullptr && *no_colour != '\0') ||
-                     (term != nullptr && std::string_view(term) == "dumb");
+    Terminal terminal{
+        .in = isatty(STDIN_FILENO) != 0,
+        .out = isatty(STDOUT_FILENO) != 0,
+        .plain = environment_variable("NO_COLOR") || environment_variable("TERM") == "dumb",
+        .utf8 = std::string_view(nl_langinfo(CODESET)) == "UTF-8",
+        .err = isatty(STDERR_FILENO) != 0};
     if (terminal.out) terminal.columns = columns_of_stdout;
-    terminal.utf8 = std::string_view(nl_langinfo(CODESET)) == "UTF-8";
     return terminal;
 }
 

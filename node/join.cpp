@@ -7,6 +7,7 @@
 
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/raft/membership.hpp"
+#include "os/this_process.hpp"
 #include "toolkit/client/client.hpp"
 #include "toolkit/ids.hpp"
 #include "toolkit/key_files.hpp"
@@ -29,7 +30,7 @@ public:
           client_({settings.join}, kJoinPatience,
                   settings.keys.empty()
                       ? auth::ClientKey()
-                      : find_client_key(settings.join_key, process_environment(), settings.join)),
+                      : find_client_key(settings.join_key, environment_variable, settings.join)),
           self_{settings.id, false, settings.peer, reachable(settings.client, settings.peer)} {}
 
     Identity run() {

@@ -25,6 +25,7 @@ std::unique_ptr<KvState> with_faults(std::unique_ptr<KvState> state, spdlog::log
 #include <string_view>
 #include <utility>
 
+#include "os/this_process.hpp"
 #include "storage/kv/forgetful.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/options.hpp"
@@ -41,7 +42,7 @@ bool overflow_stack(const volatile char* outer) {
 }  // namespace
 
 Versions spoken_versions(spdlog::logger& log) {
-    const std::string fake = process_environment()("RAFTBUS_FAKE_VERSIONS").value_or("");
+    const std::string fake = environment_variable("RAFTBUS_FAKE_VERSIONS").value_or("");
     if (fake.empty()) return kVersions;
     const std::size_t dots = std::min(fake.find(".."), fake.size());
     const auto oldest = number_from(fake.substr(0, dots));
@@ -58,7 +59,7 @@ Versions spoken_versions(spdlog::logger& log) {
 
 std::unique_ptr<KvState> with_faults(std::unique_ptr<KvState> state, spdlog::logger& log) {
     constexpr std::string_view kForget = "forget-writes@";
-    const std::string fault = process_environment()("RAFTBUS_FAULT").value_or("");
+    const std::string fault = environment_variable("RAFTBUS_FAULT").value_or("");
     if (fault.empty()) return state;
     if (fault == "overflow-stack")  // at the first write
         return std::make_unique<KvForgetful>(std::move(state),

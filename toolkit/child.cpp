@@ -16,9 +16,14 @@
 
 namespace raftbus::cli {
 
+std::vector<char*> exec_array(std::vector<std::string>& texts) {
+    std::vector<char*> pointers(texts.size() + 1);
+    for (std::size_t i = 0; i < texts.size(); ++i) pointers[i] = texts[i].data();
+    return pointers;
+}
+
 Child::Child(std::vector<std::string> command, int output, bool our_variables) {
-    std::vector<char*> words(command.size() + 1), variables;
-    for (std::size_t i = 0; i < command.size(); ++i) words[i] = command[i].data();
+    std::vector<char*> words = exec_array(command), variables;
     for (char** variable = environ; *variable; ++variable)
         if (our_variables || !std::string_view(*variable).starts_with("RAFTBUS_"))
             variables.push_back(*variable);

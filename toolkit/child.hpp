@@ -28,6 +28,9 @@ private:
     int status_ = 0;
 };
 
+// Returns the null-terminated array that exec functions take. The array points into `texts`.
+std::vector<char*> exec_array(std::vector<std::string>& texts);
+
 // What the program prints, up to 16 MiB. Throws Failure with that if it does not exit with 0.
 std::string output_of(const std::vector<std::string>& command);
 

@@ -144,14 +144,6 @@ void add_config_lines(Options& options, const std::vector<OptionSpec>& specs,
 
 }  // namespace
 
-Environment process_environment() {
-    return [](const std::string& name) -> std::optional<std::string> {
-        const char* value = std::getenv(name.c_str());
-        if (value == nullptr || *value == '\0') return std::nullopt;
-        return value;
-    };
-}
-
 const Setting* Options::find(std::string_view name) const {
     const auto found = settings_.find(name);
     return found == settings_.end() ? nullptr : &found->second;

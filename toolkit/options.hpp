@@ -52,9 +52,6 @@ struct Ambiguity {
     std::string warning() const { return problem + "; " + fallback + "; " + next; }
 };
 
-// Reads the environment of this process.
-Environment process_environment();
-
 class Options {
 public:
     std::vector<std::string> words;  // the arguments that are not options, in order

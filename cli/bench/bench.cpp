@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 // bench: how fast a cluster is, as its clients see it.
 #include <fmt/format.h>
-#include <sys/resource.h>
 
 #include <algorithm>
 
+#include "bus/open_files.hpp"
 #include "cli/bench/bench_report.hpp"
 #include "cli/bench/load/load.hpp"
 #include "cli/verb.hpp"
@@ -93,14 +93,6 @@ LoadOptions load_options(const Options& options) {
     if (load.count == 0 || options.given("seconds"))
         load.time = std::max(milliseconds_of(options, "seconds", 10s), 1ms);
     return load;
-}
-
-// Each connection needs a file descriptor.
-void allow_descriptors() {
-    rlimit limit{};
-    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
-    limit.rlim_cur = limit.rlim_max;
-    ::setrlimit(RLIMIT_NOFILE, &limit);
 }
 
 bench::LoadResult run_load(Session& session, const LoadOptions& options, const std::string& title) {
@@ -193,7 +185,7 @@ Exit run_bench(Session& session) {
     options.endpoints = targets(session);
     options.key = session.client->key();
     watch_interrupts();
-    allow_descriptors();
+    raise_open_files();  // Each connection needs a file descriptor.
     const bool reads = options.mix[1] + options.mix[2] > 0;
     const bool prepares = reads && session.options.text("prepare", "on") == "on";
     const bool cleans = (prepares || options.mix[0] > 0) && !session.options.on("keep");

@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "toolkit/child.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/failure.hpp"
 
@@ -21,13 +22,6 @@ namespace {
 
 constexpr int kNotFound = 127;
 constexpr int kNotExecutable = 126;
-
-std::vector<char*> pointers(std::vector<std::string>& texts) {
-    std::vector<char*> all;
-    for (std::string& text : texts) all.push_back(text.data());
-    all.push_back(nullptr);
-    return all;
-}
 
 std::vector<std::string> environment_with(const GuardedCommand::Variables& variables) {
     std::vector<std::string> all;
@@ -57,8 +51,8 @@ std::vector<std::string> environment_with(const GuardedCommand::Variables& varia
 GuardedCommand::GuardedCommand(const std::vector<std::string>& words, const Variables& variables) {
     std::vector<std::string> own_words = words;
     std::vector<std::string> own_variables = environment_with(variables);
-    const std::vector<char*> arguments = pointers(own_words);
-    const std::vector<char*> environment = pointers(own_variables);
+    const std::vector<char*> arguments = exec_array(own_words);
+    const std::vector<char*> environment = exec_array(own_variables);
     int errors[2];
     if (pipe2(errors, O_CLOEXEC) != 0) throw Failure(Exit::refused, std::strerror(errno));
     const pid_t parent = getpid();

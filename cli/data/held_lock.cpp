@@ -1,29 +1,14 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/data/held_lock.hpp"
 
-#include <fmt/format.h>
-#include <unistd.h>
-
-#include <random>
+#include "messages/text.hpp"
+#include "os/this_process.hpp"
+#include "toolkit/ids.hpp"
 
 namespace raftbus::cli {
-namespace {
-
-std::uint64_t milliseconds(std::chrono::microseconds time) {
-    return static_cast<std::uint64_t>(time / std::chrono::milliseconds(1));
-}
-
-std::string describe_holder() {
-    char host[256] = "unknown";
-    (void)gethostname(host, sizeof host - 1);
-    std::random_device random;
-    return fmt::format("host={} pid={} id={:08x}{:08x}", host, getpid(), random(), random());
-}
-
-}  // namespace
 
 HeldLock::HeldLock(const std::string& name, std::chrono::microseconds ttl)
-    : key_("lock/" + name), ttl_(ttl), holder_(describe_holder()) {}
+    : key_("lock/" + name), ttl_(ttl), holder_(describe_holder(hex(draw_id()))) {}
 
 std::optional<std::uint64_t> HeldLock::acquire(Client& client) {
     const auto sent = Clock::now();
@@ -31,7 +16,7 @@ std::optional<std::uint64_t> HeldLock::acquire(Client& client) {
                                      {"key", Blob{key_}},
                                      {"value", Blob{holder_}},
                                      {"if_revision", std::uint64_t{0}},
-                                     {"ttl_ms", milliseconds(ttl_)}},
+                                     {"ttl_ms", ttl_ / std::chrono::milliseconds(1)}},
                                     Effect::writes_once);
     if (reply.error() == "CONDITION_FAILED") return reply.body["revision"].number();
     succeeded(reply);
@@ -48,7 +33,7 @@ HeldLock::Renewal HeldLock::renew(Client& client) {
                                          {"key", Blob{key_}},
                                          {"value", Blob{holder_}},
                                          {"if_value", Blob{holder_}},
-                                         {"ttl_ms", milliseconds(ttl_)}},
+                                         {"ttl_ms", ttl_ / std::chrono::milliseconds(1)}},
                                         Effect::reads);
         if (reply.error() == "CONDITION_FAILED") return Renewal::lost;
         if (!reply.ok()) return Renewal::not_answered;

@@ -12,6 +12,7 @@
 #include "os/clock.hpp"
 #include "storage/log/own_address.hpp"
 #include "storage/sole_survivor.hpp"
+#include "toolkit/ids.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -133,9 +134,9 @@ Exit run_recover(Session& session) {
             found = inspect_directory(session, *disk, directory);
             refuse_damaged(found);
         }
-        std::random_device random;
-        Result<SoleSurvivor> plan = plan_sole_survivor(
-            found, std::uint64_t{random()} << 32 | random(), revision_by_clock(wall_now()));
+
+        Result<SoleSurvivor> plan =
+            plan_sole_survivor(found, draw_id(), revision_by_clock(wall_now()));
         if (!plan) throw Failure(Exit::refused, plan.error().message);
         move_survivor(*plan, address);
         if (yes) {

@@ -10,6 +10,7 @@
 #include "messages/crc32c.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "os/clock.hpp"
+#include "os/this_process.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/files.hpp"
 #include "toolkit/interrupt.hpp"
@@ -24,11 +25,6 @@ constexpr std::size_t kExamplesMax = 3;
 struct SpoolHead {
     std::uint64_t key_bytes, value_bytes, ttl_ms, expires_at_ms;
 };
-
-std::string spool_directory(const Options& options) {
-    const char* usual = std::getenv("TMPDIR");
-    return options.text("tmp", usual != nullptr && *usual != '\0' ? usual : "/tmp");
-}
 
 // Such a key may have been named by any revision up to now.
 bool looks_like_sequence_key(std::string_view key) {
@@ -48,7 +44,7 @@ std::optional<std::uint64_t> ttl_now_ms(const Pair& pair) {
 
 Intake::Intake(const Options& options)
     : prefix_(options.text("prefix")),
-      directory_(spool_directory(options)),
+      directory_(options.text("tmp", environment_variable("TMPDIR").value_or("/tmp"))),
       report_path_(options.text("report")),
       key_bytes_max_(options.bytes("key-bytes-max").value_or(4 << 10)),
       value_bytes_max_(options.bytes("value-bytes-max").value_or(1 << 20)) {

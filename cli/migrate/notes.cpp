@@ -5,15 +5,13 @@
 
 #include <random>
 
+#include "messages/text.hpp"
+#include "toolkit/ids.hpp"
+
 namespace raftbus::cli::moving {
 namespace {
 
 constexpr std::string_view kOwnerNote = "owner";
-
-std::string drawn_owner() {
-    std::random_device device;
-    return fmt::format("{:08x}{:08x}", device(), device());
-}
 
 }  // namespace
 
@@ -33,7 +31,7 @@ Value delete_step(std::string key) {
 }
 
 Notes::Notes(Client& client, std::string prefix)
-    : client_(client), prefix_(std::move(prefix)), owner_(drawn_owner()) {}
+    : client_(client), prefix_(std::move(prefix)), owner_(hex(draw_id())) {}
 
 Notes::Found Notes::claim() {
     return claim_if({}).value();

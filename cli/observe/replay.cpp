@@ -13,6 +13,7 @@
 #include "observe/trace/draw.hpp"
 #include "observe/trace/filter.hpp"
 #include "recording/data/log_replay.hpp"
+#include "toolkit/child.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/files.hpp"
 #include "toolkit/interrupt.hpp"
@@ -188,8 +189,7 @@ Exit run_gdb(const Session& session, NodeId node, const recording::Played& repla
                                       fmt::format("turn={}", replay.turns())};
     if (!data.empty()) words.insert(words.end(), {"--data", data});
     words.insert(words.end(), {"--", session.options.words[0]});
-    std::vector<char*> arguments(words.size() + 1);
-    std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
+    const std::vector<char*> arguments = exec_array(words);
     session.output.out.flush();
     const ScratchDirectory scratch("raftbus-gdb");
     setenv("TMPDIR", scratch.path.c_str(), 1);

@@ -1,30 +1,24 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "raftbus/client.hpp"
 
-#include <cstdlib>
-
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
 #include "clients/cpp/src/activities.hpp"
 #include "messages/protocol/needed_version.hpp"
+#include "os/this_process.hpp"
 
 namespace raftbus::v1 {
 namespace detail {
 namespace {
 
-std::optional<std::string> variable(const std::string& name) {
-    const char* value = std::getenv(name.c_str());
-    if (value == nullptr || *value == '\0') return std::nullopt;
-    return value;
-}
-
 Outcome<Cluster> cluster_of(const Settings& settings) {
     std::string endpoints = settings.endpoints;
     if (endpoints.empty())
-        endpoints = variable("RAFTBUS_ENDPOINTS").value_or(std::string(cli::kDefaultEndpoints));
+        endpoints =
+            environment_variable("RAFTBUS_ENDPOINTS").value_or(std::string(cli::kDefaultEndpoints));
     const auto seeds = cli::parse_endpoints(endpoints);
     if (!seeds) return Failure{Code::bad_call, seeds.error().message};
-    const auto key = cli::client_key_for(settings.key_file, variable, seeds->front());
+    const auto key = cli::client_key_for(settings.key_file, environment_variable, seeds->front());
     if (!key) return Failure{Code::bad_call, key.error().message};
     return Cluster{*seeds, {.key = *key}, settings.discover};
 }

@@ -2,12 +2,12 @@
 // lock: locks, as docs/clients/coordination.md describes them and `raftbus lock` takes them.
 //
 // Owns: taking, renewing and giving back. Must not know: sockets, sessions.
-#include <unistd.h>
 
 #include <random>
 
 #include "clients/cpp/src/activities.hpp"
 #include "clients/cpp/src/renewal.hpp"
+#include "os/this_process.hpp"
 
 namespace raftbus::v1 {
 namespace detail {
@@ -80,24 +80,13 @@ private:
     std::optional<Stream<Change>> changes_;
 };
 
-namespace {
-
-std::string describe_holder() {
-    char host[256] = "unknown";
-    (void)gethostname(host, sizeof host - 1);
-    std::random_device random;
-    const std::uint64_t id = std::uint64_t{random()} << 32 | random();
-    return std::string("host=") + host + " pid=" + std::to_string(getpid()) +
-           " id=" + std::to_string(id);
-}
-
-}  // namespace
-
 Call<Lock> lock(const SharedEngine& engine, std::string_view name, const LockOptions& options) {
     const std::string key = "lock/" + std::string(name);
     const Failure loss{Code::lock_lost, key + " was lost while in use", Executed::unknown};
+    std::random_device random;
+    const std::string id = std::to_string(std::uint64_t{random()} << 32 | random());
     const std::shared_ptr<LockState> state(
-        new LockState{{engine, Code::condition_failed, loss}, key, describe_holder()});
+        new LockState{{engine, Code::condition_failed, loss}, key, describe_holder(id)});
     return acquire<Lock, LockRenewer>(state, options);
 }
 
