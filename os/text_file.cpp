@@ -15,35 +15,40 @@ void append_code_point(std::string& text, char32_t code) {
     while (following-- > 0) text += static_cast<char>(0x80 | ((code >> (6 * following)) & 0x3f));
 }
 
-Result<std::string> utf16_to_utf8(std::string_view bytes, bool big_endian) {
-    const Error invalid{"it is neither UTF-8 nor valid UTF-16 text"};
-    if (bytes.size() % 2 != 0) return invalid;
-    std::string text;
-    char32_t high_surrogate = 0;  // the previous unit, if it began a pair
-    for (std::size_t at = 0; at < bytes.size(); at += 2) {
-        const char32_t unit = static_cast<unsigned char>(bytes[at + !big_endian]) << 8 |
-                              static_cast<unsigned char>(bytes[at + big_endian]);
-        const bool is_high = (unit & 0xfc00) == 0xd800, is_low = (unit & 0xfc00) == 0xdc00;
-        if (is_low != (high_surrogate != 0)) return invalid;
-        if (is_low)
-            append_code_point(text, 0x10000 + ((high_surrogate & 0x3ff) << 10 | (unit & 0x3ff)));
-        else if (!is_high)
-            append_code_point(text, unit);
-        high_surrogate = is_high ? unit : 0;
-    }
-    if (high_surrogate != 0) return invalid;
-    return text;
-}
-
 // Without a byte order mark, UTF-16 is recognized by the zero byte of its first character.
 Result<std::string> any_encoding_to_utf8(std::string_view bytes) {
     if (bytes.size() < 2) return std::string(bytes);
-    if (bytes.starts_with("\xfe\xff") || bytes[0] == '\0') return utf16_to_utf8(bytes, true);
-    if (bytes.starts_with("\xff\xfe") || bytes[1] == '\0') return utf16_to_utf8(bytes, false);
-    return std::string(bytes);
+    const bool big_endian = bytes.starts_with("\xfe\xff") || bytes[0] == '\0';
+    if (!big_endian && !bytes.starts_with("\xff\xfe") && bytes[1] != '\0')
+        return std::string(bytes);
+    std::string text = take_as_utf8(bytes, {2, big_endian});
+    if (!bytes.empty()) return Error{"it is neither UTF-8 nor valid UTF-16 text"};
+    return text;
 }
 
 }  // namespace
+
+std::string take_as_utf8(std::string_view& bytes, TextEncoding encoding) {
+    const std::size_t size = encoding.unit_bytes;
+    const auto unit_at = [&](std::size_t at) {
+        char32_t unit = 0;
+        for (std::size_t i = 0; i < size; ++i)
+            unit = unit << 8 |
+                   static_cast<unsigned char>(bytes[at + (encoding.big_endian ? i : size - 1 - i)]);
+        return unit;
+    };
+    std::string text;
+    while (bytes.size() >= size) {
+        char32_t code = unit_at(0);
+        const bool is_pair = size == 2 && bytes.size() >= 4 && (code & 0xfc00) == 0xd800 &&
+                             (unit_at(2) & 0xfc00) == 0xdc00;
+        if (is_pair) code = 0x10000 + ((code & 0x3ff) << 10 | (unit_at(2) & 0x3ff));
+        if (code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) break;
+        append_code_point(text, code);
+        bytes.remove_prefix(is_pair ? 4 : size);
+    }
+    return text;
+}
 
 Result<std::string> decode_text(std::string_view bytes) {
     const Result<std::string> utf8 = any_encoding_to_utf8(bytes);

@@ -10,29 +10,36 @@
 namespace raftbus::cli {
 namespace {
 
-// One character at the front of `bytes`: its length in bytes and its code point; length 0 if the
-// bytes do not begin with well-formed UTF-8.
+// One UTF-8 character, or one byte that does not begin a well-formed character.
 struct Character {
-    std::size_t length = 0;
+    std::string_view bytes;
     char32_t code = 0;
+    bool valid = false;
 };
 
+// `bytes` must not be empty.
 Character first_character(std::string_view bytes) {
     const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(bytes[i]); };
-    if (bytes.empty()) return {};
     const unsigned char lead = byte(0);
-    if (lead < 0x80) return {1, lead};
+    const Character single{bytes.substr(0, 1), lead, lead < 0x80};
+    if (single.valid) return single;
     const std::size_t length = lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : 2;
-    if (lead < 0xC2 || lead > 0xF4 || bytes.size() < length) return {};
+    if (lead < 0xC2 || lead > 0xF4 || bytes.size() < length) return single;
     char32_t code = lead & (0x7F >> length);
     for (std::size_t i = 1; i < length; ++i) {
-        if ((byte(i) & 0xC0) != 0x80) return {};
+        if ((byte(i) & 0xC0) != 0x80) return single;
         code = code << 6 | (byte(i) & 0x3F);
     }
     const char32_t least = length == 4 ? 0x10000 : length == 3 ? 0x800 : 0x80;
     const bool surrogate = code >= 0xD800 && code <= 0xDFFF;
-    if (code < least || code > 0x10FFFF || surrogate) return {};
-    return {length, code};
+    if (code < least || code > 0x10FFFF || surrogate) return single;
+    return {bytes.substr(0, length), code, true};
+}
+
+Character take_character(std::string_view& bytes) {
+    const Character c = first_character(bytes);
+    bytes.remove_prefix(c.bytes.size());
+    return c;
 }
 
 bool is_control(char32_t code) {
@@ -46,11 +53,11 @@ bool controls_layout(char32_t code) {
 }
 
 // The text is UTF-8 whatever the user's locale is, and the C locale knows no wide characters.
-std::size_t columns_of(char32_t code) {
-    if (code >= 0x20 && code < 0x7F) return 1;
+std::size_t columns_of(const Character& c) {
+    if (!c.valid || (c.code >= 0x20 && c.code < 0x7F)) return 1;
     static const locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", locale_t{});
     const locale_t before = uselocale(utf8);
-    const int columns = wcwidth(static_cast<wchar_t>(code));
+    const int columns = wcwidth(static_cast<wchar_t>(c.code));
     uselocale(before);
     return columns < 0 ? 1 : static_cast<std::size_t>(columns);
 }
@@ -58,11 +65,8 @@ std::size_t columns_of(char32_t code) {
 }  // namespace
 
 bool is_utf8(std::string_view bytes) {
-    while (!bytes.empty()) {
-        const Character c = first_character(bytes);
-        if (c.length == 0) return false;
-        bytes.remove_prefix(c.length);
-    }
+    while (!bytes.empty())
+        if (!take_character(bytes).valid) return false;
     return true;
 }
 
@@ -70,18 +74,11 @@ std::string escaped(std::string_view bytes) {
     std::string text;
     text.reserve(bytes.size());
     while (!bytes.empty()) {
-        const Character c = first_character(bytes);
-        const std::size_t length = std::max<std::size_t>(c.length, 1);
-        if (c.length == 0 || is_control(c.code)) {
-            for (std::size_t i = 0; i < length; ++i) {
-                text += fmt::format("\\x{:02x}", static_cast<unsigned char>(bytes[i]));
-            }
-        } else if (c.code == '\\') {
-            text += "\\\\";
-        } else {
-            text += bytes.substr(0, length);
-        }
-        bytes.remove_prefix(length);
+        const Character c = take_character(bytes);
+        if (c.valid && !is_control(c.code))
+            text += c.code == '\\' ? "\\\\" : c.bytes;
+        else
+            for (const unsigned char byte : c.bytes) text += fmt::format("\\x{:02x}", byte);
     }
     return text;
 }
@@ -90,14 +87,13 @@ std::string with_unicode_escapes(std::string_view bytes) {
     std::string text;
     text.reserve(bytes.size());
     while (!bytes.empty()) {
-        const Character c = first_character(bytes);
-        if (c.length == 0)
-            text += fmt::format("\\x{:02x}", static_cast<unsigned char>(bytes.front()));
+        const Character c = take_character(bytes);
+        if (!c.valid)
+            text += fmt::format("\\x{:02x}", static_cast<std::uint32_t>(c.code));
         else if (controls_layout(c.code))
             text += fmt::format("\\u{:04x}", static_cast<std::uint32_t>(c.code));
         else
-            text += bytes.substr(0, c.length);
-        bytes.remove_prefix(std::max<std::size_t>(c.length, 1));
+            text += c.bytes;
     }
     return text;
 }
@@ -120,11 +116,7 @@ std::string in_quotes(std::string_view bytes) {
 
 std::size_t width(std::string_view utf8) {
     std::size_t columns = 0;
-    while (!utf8.empty()) {
-        const Character c = first_character(utf8);
-        columns += c.length == 0 ? 1 : columns_of(c.code);
-        utf8.remove_prefix(std::max<std::size_t>(c.length, 1));
-    }
+    while (!utf8.empty()) columns += columns_of(take_character(utf8));
     return columns;
 }
 
@@ -140,12 +132,10 @@ std::string shortened(std::string_view utf8, std::size_t columns) {
     std::string text;
     std::size_t taken = 0;
     while (!utf8.empty()) {
-        const Character c = first_character(utf8);
-        const std::size_t length = std::max<std::size_t>(c.length, 1);
-        taken += c.length == 0 ? 1 : columns_of(c.code);
+        const Character c = take_character(utf8);
+        taken += columns_of(c);
         if (taken + 1 > columns) break;
-        text += utf8.substr(0, length);
-        utf8.remove_prefix(length);
+        text += c.bytes;
     }
     return text + "…";
 }

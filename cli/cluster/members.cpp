@@ -7,6 +7,7 @@
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "toolkit/display.hpp"
+#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -26,12 +27,7 @@ struct Step {
     std::vector<std::uint64_t> voters;
 
     std::size_t quorum() const { return voters.size() / 2 + 1; }
-    std::string text() const {
-        std::string verb = op;
-        std::transform(verb.begin(), verb.end(), verb.begin(),
-                       [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-        return fmt::format("{} n{}", verb, node);
-    }
+    std::string text() const { return fmt::format("{} n{}", to_lower_case(op), node); }
     Value record() const {
         Value::List list;
         for (const std::uint64_t voter : voters) list.push_back(voter);

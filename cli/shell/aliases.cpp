@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 
 #include "cli/verb.hpp"
+#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -64,18 +64,12 @@ constexpr ForeignCommands kForeignCommands[] = {
     {"save|bgsave", "use raftbus backup FILE"},
 };
 
-std::string in_lower_case(std::string_view word) {
-    std::string lower(word);
-    for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    return lower;
-}
-
 // Replaces the command at `at` if it is an alias.
 void replace_alias(Arguments& arguments, std::size_t at) {
     const std::size_t second = word_position(arguments, at + 1);
-    const std::string one = in_lower_case(arguments[at]);
+    const std::string one = to_lower_case(arguments[at]);
     const std::string two =
-        second < arguments.size() ? one + " " + in_lower_case(arguments[second]) : one;
+        second < arguments.size() ? one + " " + to_lower_case(arguments[second]) : one;
     for (const auto& [typed, meant] : kAliases) {
         if (typed != one && typed != two) continue;
         if (typed != one) arguments.erase(arguments.begin() + std::ptrdiff_t(second));
@@ -104,7 +98,7 @@ void move_prefix(Arguments& arguments, std::size_t at) {
         return argument == "--prefix" || argument.starts_with(kWithValue);
     });
     if (option == end) return;
-    const std::string name = in_lower_case(*verb);
+    const std::string name = to_lower_case(*verb);
     if (name == "get" || name == "scan" || name == "count") {
         if (name == "get") *verb = "scan";
         if (option->starts_with(kWithValue))
@@ -144,7 +138,7 @@ Arguments without_aliases(Arguments arguments) {
 }
 
 std::string command_name(std::string_view word) {
-    std::string name = in_lower_case(word);
+    std::string name = to_lower_case(word);
     for (const auto& [typed, meant] : kAliases)
         if (typed == name) return std::string(meant.substr(0, meant.find(' ')));
     return name;

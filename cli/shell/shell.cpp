@@ -4,12 +4,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 
 #include "cli/runner.hpp"
 #include "cli/shell/words.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/interrupt.hpp"
+#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -24,12 +24,6 @@ constexpr std::string_view kMenu =
     "  4  print the log\n"
     "  5  exit the menu\n";
 constexpr const char* kMenuEntries = "20";  // of the log: about a screen
-
-std::string lower_case(std::string word) {
-    std::transform(word.begin(), word.end(), word.begin(),
-                   [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    return word;
-}
 
 }  // namespace
 
@@ -59,7 +53,7 @@ Shell::Next Shell::take(const std::string& line) {
     std::vector<std::string> command = *words;
     if (command.front() == "raftbus") command.erase(command.begin());
     if (command.empty()) return Next::more;
-    const std::string verb = lower_case(command.front());
+    const std::string verb = to_lower_case(command.front());
     if (verb == "exit" || verb == "quit") return Next::leave;
     if (verb == "menu") return menu();
     run_command(command);
@@ -106,7 +100,7 @@ Shell::Choice Shell::choose(const std::string& choice) {
         run_command({"log", "--limit", kMenuEntries});
     else if (number == "5")
         return Choice::back;
-    else if (lower_case(number) == "exit" || lower_case(number) == "quit")
+    else if (to_lower_case(number) == "exit" || to_lower_case(number) == "quit")
         return Choice::leave;
     else if (!number.empty())
         session_.output.note("type a number from 1 to 5; exit leaves the shell");

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <cctype>
+#include <charconv>
 #include <optional>
 
 #include "toolkit/display.hpp"
@@ -13,13 +14,6 @@ namespace {
 
 bool is_blank(char c) {
     return std::isspace(static_cast<unsigned char>(c)) != 0;
-}
-
-std::optional<unsigned> hex_digit(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    const char lower = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    if (lower >= 'a' && lower <= 'f') return lower - 'a' + 10;
-    return std::nullopt;
 }
 
 class Splitter {
@@ -76,34 +70,18 @@ private:
         if (take_hex(word)) return;
         take();
         if (rest_.empty()) return;
+        constexpr std::string_view kLetters = "nrtab", kControls = "\n\r\t\a\b";
         const char c = take();
-        switch (c) {
-            case 'n':
-                word += '\n';
-                break;
-            case 'r':
-                word += '\r';
-                break;
-            case 't':
-                word += '\t';
-                break;
-            case 'a':
-                word += '\a';
-                break;
-            case 'b':
-                word += '\b';
-                break;
-            default:
-                word += c;
-        }
+        const std::size_t at = kLetters.find(c);
+        word += at == std::string_view::npos ? c : kControls[at];
     }
 
     bool take_hex(std::string& word) {
         if (!rest_.starts_with("\\x") || rest_.size() < 4) return false;
-        const auto high = hex_digit(rest_[2]);
-        const auto low = hex_digit(rest_[3]);
-        if (!high || !low) return false;
-        word += static_cast<char>(*high << 4 | *low);
+        unsigned byte = 0;
+        const char* const end = rest_.data() + 4;
+        if (std::from_chars(end - 2, end, byte, 16).ptr != end) return false;
+        word += static_cast<char>(byte);
         rest_.remove_prefix(4);
         return true;
     }

@@ -4,11 +4,11 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
-#include <boost/locale/utf.hpp>
 #include <iostream>
 #include <memory>
 #include <utility>
 
+#include "os/text_file.hpp"
 #include "storage/disk/posix_calls.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/files.hpp"
@@ -40,11 +40,6 @@ Input::Source pieces_of(std::streambuf& buffer) {
     };
 }
 
-struct TextEncoding {
-    std::size_t unit_bytes = 1;
-    bool big_endian = false;
-};
-
 // Without a byte order mark, the zero bytes of the first ASCII characters show the encoding.
 TextEncoding encoding_of(std::string_view head) {
     using namespace std::string_view_literals;
@@ -57,30 +52,16 @@ TextEncoding encoding_of(std::string_view head) {
     return {};
 }
 
-template <class Unit>
-std::string next_utf8_piece(Input& encoded, bool big_endian) {
-    namespace utf = boost::locale::utf;
+std::string next_utf8_piece(Input& encoded, TextEncoding encoding) {
     const std::string_view bytes = encoded.peek(4);  // the length of the longest character
-    std::basic_string<Unit> units(bytes.size() / sizeof(Unit), 0);
-    for (std::size_t i = 0; i < units.size() * sizeof(Unit); ++i) {
-        const std::size_t place = i % sizeof(Unit);
-        units[i / sizeof(Unit)] |=
-            static_cast<Unit>(std::uint32_t{static_cast<unsigned char>(bytes[i])}
-                              << 8 * (big_endian ? sizeof(Unit) - 1 - place : place));
-    }
-    std::string text;
-    auto done = units.begin();
-    for (auto next = done; next != units.end(); done = next) {
-        const utf::code_point character = utf::utf_traits<Unit>::decode(next, units.end());
-        if (character == utf::illegal || character == utf::incomplete) break;
-        utf::utf_traits<char>::encode(character, std::back_inserter(text));
-    }
+    std::string_view rest = bytes;
+    std::string text = take_as_utf8(rest, encoding);
     if (text.empty() && !bytes.empty())
         throw Failure(Exit::refused,
                       fmt::format("{} begins as UTF-{}, but has an invalid or incomplete character",
-                                  encoded.name(), 8 * sizeof(Unit)),
+                                  encoded.name(), 8 * encoding.unit_bytes),
                       "nothing was written; save the file as UTF-8");
-    encoded.skip(static_cast<std::size_t>(done - units.begin()) * sizeof(Unit));
+    encoded.skip(bytes.size() - rest.size());
     return text;
 }
 
@@ -102,11 +83,7 @@ Input Input::as_utf8(Input encoded) {
     const TextEncoding encoding = encoding_of(encoded.peek(4));
     if (encoding.unit_bytes == 1) return encoded;
     const auto shared = std::make_shared<Input>(std::move(encoded));
-    return {shared->name(), [shared, encoding] {
-                return encoding.unit_bytes == 2
-                           ? next_utf8_piece<char16_t>(*shared, encoding.big_endian)
-                           : next_utf8_piece<char32_t>(*shared, encoding.big_endian);
-            }};
+    return {shared->name(), [shared, encoding] { return next_utf8_piece(*shared, encoding); }};
 }
 
 std::string Input::take(std::size_t count) {

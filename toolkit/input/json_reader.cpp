@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <unordered_map>
 
+#include "os/text_file.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/json.hpp"
 
@@ -163,11 +164,10 @@ private:
 };
 
 bool JsonReader::more() {
-    constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";  // joined files have several
     for (;;) {
         const std::string_view next = text_.peek(kByteOrderMark.size());
         value_line_ = line_;
-        if (next.starts_with(kByteOrderMark))
+        if (next.starts_with(kByteOrderMark))  // joined files have several
             text_.skip(kByteOrderMark.size());
         else if (!next.empty() && is_json_space(next.front()))
             advance();
