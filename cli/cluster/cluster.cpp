@@ -30,12 +30,6 @@ std::string versions_text(const Value& status) {
     return cluster == newest ? range : fmt::format("{}, cluster {}", range, cluster);
 }
 
-// What is wrong with the node; empty if nothing is.
-std::string trouble_text(const NodeView& view) {
-    if (!view.status) return view.reason;
-    return fmt::format("{}", fmt::join(troubles_of(*view.status), "; "));
-}
-
 constexpr std::size_t kStatusColumns = 11;
 
 std::vector<Value> status_row(const NodeView& view) {
@@ -61,10 +55,9 @@ std::vector<Value> status_row(const NodeView& view) {
 
 // True if any member leads or hears a leader.
 bool leader_known(const std::vector<NodeView>& views) {
-    return std::any_of(views.begin(), views.end(), [](const NodeView& view) {
-        if (!view.status) return false;
-        const bool* member = std::get_if<bool>(&(*view.status)["member"].data);
-        return (*view.status)["leader"].number() != 0 && (member == nullptr || *member);
+    return std::ranges::any_of(views, [](const NodeView& view) {
+        return view.status && (*view.status)["leader"].number() != 0 &&
+               !NodeHealth(*view.status).removed;
     });
 }
 
@@ -122,7 +115,9 @@ void print_status(const Output& output, const std::vector<NodeView>& views) {
     std::vector<std::string> troubles;
     for (const NodeView& view : views) {
         records.rows.push_back(status_row(view));
-        troubles.push_back(trouble_text(view));
+        troubles.push_back(view.status
+                               ? fmt::format("{}", fmt::join(troubles_of(*view.status), "; "))
+                               : view.reason);
     }
     const bool any = std::any_of(troubles.begin(), troubles.end(),
                                  [](const std::string& trouble) { return !trouble.empty(); });

@@ -5,6 +5,7 @@
 
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/crc32c.hpp"
+#include "observe/health/trouble.hpp"
 #include "os/clock.hpp"
 #include "toolkit/progress.hpp"
 
@@ -37,7 +38,7 @@ std::string furthest_node(Client& client) {
          client.ask_each(client.endpoints(), {{"op", "STATUS"}}, client.timeout())) {
         if (!answer.reply || !answer.reply->ok()) continue;
         const Value& status = answer.reply->body;
-        if (!status["damaged"].text().empty() || !status["diverged"]["index"].empty()) continue;
+        if (const NodeHealth health(status); health.damaged || health.diverged) continue;
         if (!best || status["applied"].number() > best->body["applied"].number())
             best = std::move(answer.reply);
     }

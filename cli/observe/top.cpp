@@ -44,17 +44,16 @@ struct TopTables {
             return growth.empty() ? Value() : Value(std::lround(figure));
         };
         const std::uint64_t commit = now.leader() ? (*now.leader())["commit"].number() : 0;
-        nodes.rows.push_back(
-            {node.node, node.status ? node["role"] : "down", node["term"],
-             !node.status ? lag_of(node, now)
-             : commit     ? Value(commit - std::min(commit, node["applied"].number()))
-                          : Value(),
-             whole(growth.sum("request_duration_seconds_count") / seconds),
-             whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
-             whole(node.figures.sum("requests_in_flight")),
-             whole(1e6 * growth.quantile("log_sync_duration_seconds", 0.99)),
-             whole(100 * growth.sum("process_cpu_seconds_total") / seconds),
-             whole(1e3 * node.figures.sum("actor_turn_age_seconds", R"(actor="storage")"))});
+        nodes.rows.push_back({node.node, node.status ? node["role"] : "down", node["term"],
+                              !node.status ? lag_of(node, now)
+                              : commit ? Value(commit - std::min(commit, node["applied"].number()))
+                                       : Value(),
+                              whole(growth.sum("request_duration_seconds_count") / seconds),
+                              whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
+                              whole(node.figures.sum("requests_in_flight")),
+                              whole(1e6 * growth.quantile("log_sync_duration_seconds", 0.99)),
+                              whole(100 * growth.sum("process_cpu_seconds_total") / seconds),
+                              whole(1e3 * node.disk_wait())});
         for (std::size_t i = 0; i < kActorCount && !growth.empty(); ++i) {
             const std::string actor = fmt::format(R"(actor="{}")", to_string(ActorName(i)));
             actors.rows.push_back(

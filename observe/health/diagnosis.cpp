@@ -64,8 +64,8 @@ private:
     // The leader has sent to it all the while, and heard nothing.
     bool unheard(const NodeLook& node) const {
         const auto should_answer = [&](const Look& look, const NodeLook& it) {
-            return look.leader() && look.term() == now_.term() && it["member"] != Value(false) &&
-                   it["storage_answers"] != Value(false);
+            return look.leader() && look.term() == now_.term() && !it.health().removed &&
+                   !it.health().disk_silent;
         };
         if (!lasts(node, should_answer)) return false;
         const Figures growth = leader_->since(then_->find(leader_->node));
@@ -76,14 +76,14 @@ private:
 
     bool cut_off(const NodeLook& node) const {
         return unheard(node) || lasts(node, [](const Look& look, const NodeLook& it) {
-                   return look.leader() && it["member"] != Value(false) &&
+                   return look.leader() && !it.health().removed &&
                           it["leader"].number() != look.leader()->node;
                });
     }
 
     bool works(const NodeLook& node) const {
-        return node.status && node["member"] != Value(false) &&
-               node["storage_answers"] != Value(false) && !node["storage_full"].is_true() &&
+        const NodeHealth health = node.health();
+        return node.status && !health.removed && !health.disk_silent && !health.disk_full &&
                !cut_off(node);
     }
 
@@ -92,7 +92,7 @@ private:
     void state(const NodeLook& node) {
         constexpr std::string_view kRepair =
             "Stop the node, and rebuild it from its peers: `raftbus repair DIRECTORY`.";
-        if (!node["diverged"].empty())
+        if (node.health().diverged)
             add("diverged", node,
                 fmt::format("'s data differs from the other nodes' data at entry {}.",
                             node["diverged"]["index"].number()),
@@ -100,11 +100,11 @@ private:
                     ? kRepair
                     : "No majority agrees on the correct state. Compare the nodes with `raftbus "
                       "status` before you repair any of them.");
-        if (!node["damaged"].empty())
+        if (node.health().damaged)
             add("damaged", node, " cannot read part of its data.",
                 "Check the node's disk. If a snapshot from the leader does not fix the damage, "
                 "stop the node and run `raftbus repair DIRECTORY`.");
-        if (node["kept_out"].is_true())
+        if (node.health().kept_out)
             add("kept-out", node,
                 " has a different data directory from the one that the cluster has on record.",
                 kRepair);
@@ -122,13 +122,13 @@ private:
             add("crowded", node, fmt::format(" does not accept new clients ({}).", node.reason),
                 "If this persists, close idle clients, or raise `--connections-max` and `ulimit "
                 "-n`.");
-        else if (node["member"] == Value(false) && !node["kept_out"].is_true())
+        else if (node.health().removed && !node.health().kept_out)
             add("removed", node, " is running, but is not a member.",
                 "Stop the node, unless it is joining: see `raftbus members`.");
     }
 
     void room(const NodeLook& node) {
-        if (node["storage_full"].is_true())
+        if (node.health().disk_full)
             add("full-disk", node, "'s disk is full.",
                 "Free space on the node's data disk; the node then resumes automatically. `raftbus "
                 "snapshot` compacts its log.");
@@ -141,8 +141,8 @@ private:
         const Figures growth = node.since((then_ ? *then_ : looks_.front()).find(node.node));
         const double mean = growth.sum("log_sync_duration_seconds_sum") /
                             std::max(growth.sum("log_sync_duration_seconds_count"), 1.0);
-        const double waited = node.figures.sum("actor_turn_age_seconds", R"(actor="storage")");
-        if (node["storage_answers"] == Value(false))
+        const double waited = node.disk_wait();
+        if (node.health().disk_silent)
             add("slow-disk", node, "'s disk is not responding.", kAdvice);
         else if (mean >= 0.1 || waited >= 0.5)
             add("slow-disk", node,
@@ -154,7 +154,7 @@ private:
     void links(const NodeLook& node) {
         constexpr std::string_view kAdvice =
             "Check the network and firewalls between the peer addresses in `raftbus members`.";
-        if (node["member"] == Value(false)) return;
+        if (node.health().removed) return;
         if (cut_off(node))
             return add("cut-link", node,
                        fmt::format(" is cut off from the leader, {}, although it is running.",

@@ -36,6 +36,10 @@ double Figures::sum(std::string_view name, std::string_view label) const {
     return sum;
 }
 
+std::uint64_t Figures::of_peer(std::string_view name, std::uint64_t peer) const {
+    return static_cast<std::uint64_t>(sum(name, "peer=\"" + std::to_string(peer) + '"'));
+}
+
 double Figures::quantile(std::string_view name, double share, std::string_view label) const {
     const auto family = series_.find(std::string(name) + "_bucket");
     if (family == series_.end()) return 0;

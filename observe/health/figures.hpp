@@ -2,6 +2,7 @@
 // figures: a node's metrics as numbers, and the arithmetic on them. A value.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
@@ -19,6 +20,7 @@ public:
     bool empty() const { return series_.empty(); }
     // 0 if there is no such series.
     double sum(std::string_view name, std::string_view label = {}) const;
+    std::uint64_t of_peer(std::string_view name, std::uint64_t peer) const;
     // Of a histogram, in seconds; linear within a bucket. 0 if it is empty.
     double quantile(std::string_view name, double share, std::string_view label = {}) const;
     // Adds how much each series has grown from `before` to `after`.

@@ -7,20 +7,13 @@
 #include <utility>
 
 namespace raftbus::cli {
-namespace {
-
-std::uint64_t peer_figure(const NodeLook& leader, std::string_view name, std::uint64_t peer) {
-    return static_cast<std::uint64_t>(leader.figures.sum(name, fmt::format(R"(peer="{}")", peer)));
-}
-
-}  // namespace
 
 void PeerLags::observe(const Look& look) {
     const NodeLook* leader = look.leader();
     bool unmatched = false;
     for (const NodeLook& node : look.nodes) {
         const std::uint64_t match =
-            leader ? peer_figure(*leader, "raft_peer_match_index", node.node) : 0;
+            leader ? leader->figures.of_peer("raft_peer_match_index", node.node) : 0;
         if (node.status)
             held_[node.node] = std::max(match, node["commit"].number());
         else if (match > 0)
@@ -57,8 +50,8 @@ void PeerLags::observe_previous_leader(const NodeLook& leader) {
 std::optional<std::uint64_t> PeerLags::of(std::uint64_t peer, const Look& look) const {
     const NodeLook* leader = look.leader();
     if (leader == nullptr) return std::nullopt;
-    if (peer_figure(*leader, "raft_peer_match_index", peer) > 0)
-        return peer_figure(*leader, "raft_peer_lag_entries", peer);
+    if (leader->figures.of_peer("raft_peer_match_index", peer) > 0)
+        return leader->figures.of_peer("raft_peer_lag_entries", peer);
     const auto held = held_.find(peer);
     if (held == held_.end()) return std::nullopt;
     const std::uint64_t last = (*leader)["last"].number();

@@ -8,6 +8,7 @@
 
 #include "observe/health/figures.hpp"
 #include "observe/health/questions.hpp"
+#include "observe/health/trouble.hpp"
 
 namespace raftbus::cli {
 
@@ -18,6 +19,9 @@ struct NodeLook : NodeView {
 
     // A field of its STATUS; empty if it does not answer.
     const Value& operator[](std::string_view field) const;
+    NodeHealth health() const { return status ? NodeHealth(*status) : NodeHealth(Value()); }
+    // The number of seconds for which the storage actor's current turn has lasted.
+    double disk_wait() const { return figures.sum("actor_turn_age_seconds", R"(actor="storage")"); }
     std::string name() const { return "n" + std::to_string(node); }
     // How its counters have grown since then; nothing if that is not known.
     Figures since(const NodeLook* before) const;

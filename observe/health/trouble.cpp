@@ -3,83 +3,56 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {
 
-bool is_false(const Value& value) {
-    const bool* truth = std::get_if<bool>(&value.data);
-    return truth != nullptr && !*truth;
-}
-
-std::string removed(const Value& status) {
-    if (status["kept_out"].is_true())
-        return "kept out: the cluster has a different data directory on record for this node";
-    return is_false(status["member"]) ? "removed from the cluster" : "";
-}
-
-std::string diverged(const Value& status) {
-    const Value& index = status["diverged"]["index"];
-    return index.empty() ? "" : fmt::format("diverged at index {}", index.number());
-}
-
-std::string damaged(const Value& status) {
-    return status["damaged"].empty() ? "" : escaped(status["damaged"].text());
-}
-
-std::string silent_disk(const Value& status) {
-    return is_false(status["storage_answers"]) ? "disk not responding" : "";
-}
-
-std::string full_disk(const Value& status) {
-    return status["storage_full"].is_true() ? "disk full" : "";
-}
-
-std::string leaderless(const Value& status) {
-    return status["leader"].number() == 0 ? "no known leader" : "";
-}
-
-// A busy node is always some thousands of entries behind.
-std::string behind(const Value& status) {
-    constexpr std::uint64_t kBehindMax = 20'000;
-    const std::uint64_t entries = status["behind"].number();
-    return entries > kBehindMax ? fmt::format("{} entries behind", entries) : "";
-}
-
-std::string unreachable(const Value& status) {
-    std::string text;
+// Returns every check, the gravest first. Checks without a name do not decide readiness.
+std::vector<HealthCheck> health_checks(const Value& status) {
+    constexpr std::uint64_t kBehindMax = 20'000;  // A busy node is always thousands behind.
+    const NodeHealth health(status);
+    const std::uint64_t behind = status["behind"].number();
+    const std::string_view security = status["security"].text();
+    std::string unreachable;
     for (const Value& peer : status["unreachable"].list())
-        text += fmt::format("{}cannot reach n{}: {}", text.empty() ? "" : "; ",
-                            peer["node"].number(), escaped(peer["reason"].text()));
-    return text;
+        unreachable += fmt::format("{}cannot reach n{}: {}", unreachable.empty() ? "" : "; ",
+                                   peer["node"].number(), escaped(peer["reason"].text()));
+    return {{"member",
+             health.kept_out
+                 ? "kept out: the cluster has a different data directory on record for this node"
+             : health.removed ? "removed from the cluster"
+                              : ""},
+            {"digest", health.diverged ? fmt::format("diverged at index {}",
+                                                     status["diverged"]["index"].number())
+                                       : ""},
+            {"state", escaped(status["damaged"].text())},
+            {"disk", health.disk_silent ? "disk not responding" : ""},
+            {"room", health.disk_full ? "disk full" : ""},
+            {"leader", status["leader"].number() == 0 ? "no known leader" : ""},
+            {"applied", behind > kBehindMax ? fmt::format("{} entries behind", behind) : ""},
+            {"", unreachable},
+            {"", security == "transition" ? "still accepts unauthenticated connections" : ""},
+            {"", security == "insecure" ? "no authentication (--insecure-bind)" : ""}};
 }
-
-std::string unprotected(const Value& status) {
-    if (status["security"].text() == "transition")
-        return "still accepts unauthenticated connections";
-    return status["security"].text() == "insecure" ? "no authentication (--insecure-bind)" : "";
-}
-
-// One function for each kind of trouble, the gravest first.
-using Kind = std::string (*)(const Value& status);
-constexpr Kind kKinds[] = {removed,   diverged, damaged,     silent_disk,
-                           full_disk, behind,   unreachable, unprotected};
 
 }  // namespace
 
 std::vector<std::string> troubles_of(const Value& status) {
     std::vector<std::string> troubles;
-    for (const Kind kind : kKinds)
-        if (std::string text = kind(status); !text.empty()) troubles.push_back(std::move(text));
+    for (const auto& [name, fault] : health_checks(status))
+        if (!fault.empty() && name != "leader") troubles.push_back(fault);
     return troubles;
 }
 
 std::vector<HealthCheck> readiness_of(const Value& status) {
-    return {{"member", removed(status)}, {"leader", leaderless(status)},
-            {"applied", behind(status)}, {"disk", silent_disk(status)},
-            {"room", full_disk(status)}, {"state", damaged(status)},
-            {"digest", diverged(status)}};
+    const std::vector<HealthCheck> all = health_checks(status);
+    std::vector<HealthCheck> checks;
+    for (const char* name : {"member", "leader", "applied", "disk", "room", "state", "digest"})
+        checks.push_back(*std::ranges::find(all, std::string_view(name), &HealthCheck::name));
+    return checks;
 }
 
 }  // namespace raftbus::cli

@@ -9,6 +9,22 @@
 
 namespace raftbus::cli {
 
+// The conditions in a STATUS that keep a node from working. Status, probes, the diagnosis and
+// backups all judge a node by these rules. A field that an older node does not send is no fault.
+struct NodeHealth {
+    explicit NodeHealth(const Value& status)
+        : removed(status["member"] == Value(false)),
+          kept_out(status["kept_out"].is_true()),
+          diverged(!status["diverged"]["index"].empty()),
+          damaged(!status["damaged"].text().empty()),
+          disk_silent(status["storage_answers"] == Value(false)),
+          disk_full(status["storage_full"].is_true()) {}
+
+    bool removed;   // The node is not a member.
+    bool kept_out;  // The cluster has a different data directory on record for the node.
+    bool diverged, damaged, disk_silent, disk_full;
+};
+
 // One text per problem, the gravest first; empty if there is none. Fields that an older node does
 // not send are ignored.
 std::vector<std::string> troubles_of(const Value& status);

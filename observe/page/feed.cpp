@@ -32,8 +32,7 @@ Value node_record(const NodeLook& node) {
     if (!measured) return record;
     for (const char* name : {"sessions", "watches", "keys_expiring"})
         record.emplace_back(name, node.figures.sum(name));
-    record.emplace_back("disk_age",
-                        node.figures.sum("actor_turn_age_seconds", R"(actor="storage")"));
+    record.emplace_back("disk_age", node.disk_wait());
     return record;
 }
 
@@ -95,7 +94,7 @@ void Feed::add(WallTime at, const Looks& looks, const Happenings& happenings) {
     auto frame = std::make_shared<const std::string>(fmt::format("id: {}\ndata: {}\n\n", id, json));
     const std::scoped_lock lock(mutex_);
     frames_[id] = std::move(frame);
-    if (frames_.size() > kKept / kFrameEvery) frames_.erase(frames_.begin());
+    if (std::ssize(frames_) > kKept / kFrameEvery) frames_.erase(frames_.begin());
 }
 
 std::string Feed::after(std::string_view id) {

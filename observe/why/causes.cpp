@@ -39,14 +39,13 @@ bool explain_disk(const Evidence& evidence, NodeId node, const Wait& wait, Chain
     const NodeLook* look = evidence.look_of(node);
     if (!look) return false;
     const Moment now(evidence.now.at);
-    const auto age = Duration(
-        std::llround(1e6 * look->figures.sum("actor_turn_age_seconds", R"(actor="storage")")));
+    const auto age = Duration(std::llround(1e6 * look->disk_wait()));
     if (age >= kSlowFrom && wait.covered_by(now - age, now))
         return chain.end(
             "disk-hangs", now - age,
             fmt::format("the disk of {} has not finished a write for {}", name, lasting_text(age)));
     const Clue* full = evidence.last(node, {Incident::log_full}, wait.to);
-    return full && (*look)["storage_full"].is_true() &&
+    return full && look->health().disk_full &&
            chain.end("disk-full", full->at, fmt::format("the disk of {} is full", name));
 }
 
@@ -71,9 +70,7 @@ bool explain_obstacle(const Evidence& evidence, NodeId node, const Wait& wait, C
 }
 
 bool explain_leaderless(const Evidence& evidence, NodeId node, const Wait& wait, Chain& chain) {
-    const Clue* loss = evidence.last(
-        node, {Incident::leader_disconnected, Incident::leader_silent, Incident::quorum_lost},
-        wait.to);
+    const Clue* loss = evidence.last(node, kLeaderLosses, wait.to);
     if (!loss) return false;
     const Clue* found = evidence.first(node, {Incident::elected, Incident::follows}, loss->at);
     if (!wait.covered_by(loss->began(), found ? found->at : Moment(evidence.now.at))) return false;
@@ -134,10 +131,8 @@ const Clue* request_in(const Evidence& evidence, NodeId node, RequestId request,
 
 // As the leader knows it.
 std::uint64_t durable_at(const NodeLook& leader, NodeId node) {
-    return std::llround(
-        node == id_of(leader)
-            ? leader.figures.sum("raft_durable_index")
-            : leader.figures.sum("raft_peer_match_index", fmt::format(R"(peer="{}")", node.value)));
+    if (node == id_of(leader)) return std::llround(leader.figures.sum("raft_durable_index"));
+    return leader.figures.of_peer("raft_peer_match_index", node.value);
 }
 
 }  // namespace

@@ -26,6 +26,10 @@ struct Clue : Incident {
 // newer release.
 std::optional<Clue> clue_from(NodeId node, const Value& entry, Moment came);
 
+// In each of these incidents a node loses its leader, or its own leadership.
+inline constexpr std::initializer_list<Incident::Kind> kLeaderLosses = {
+    Incident::leader_disconnected, Incident::leader_silent, Incident::quorum_lost};
+
 struct Evidence {
     using Kinds = std::initializer_list<Incident::Kind>;
     using Test = std::function<bool(const Clue&)>;

@@ -118,9 +118,8 @@ const Clue* campaign_of(const Evidence& evidence, NodeId node, Term term) {
 void explain_term(const Evidence& evidence, NodeId candidate, Term term, Chain& chain) {
     if (const Clue* campaign = campaign_of(evidence, candidate, term))
         return explain_campaign(evidence, *campaign, chain);
-    const Clue* loss = evidence.last(
-        {}, {Incident::leader_disconnected, Incident::leader_silent, Incident::quorum_lost},
-        Moment::max(), in_term(Term(term.value - 1)));
+    const Clue* loss =
+        evidence.last({}, kLeaderLosses, Moment::max(), in_term(Term(term.value - 1)));
     if (loss) return explain_loss(evidence, *loss, chain);
     chain.add(
         {}, fmt::format("no journal records how term {} began: its node is down, or has restarted",
@@ -143,9 +142,7 @@ void explain_no_leader(const Evidence& evidence, NodeId node, Chain& chain) {
     const auto since = [&](const Clue& clue) { return !led || clue.at >= led->at; };
     if (const Clue* said = evidence.last(node, {Incident::leaderless}, now, since))
         chain.add(said->at, fmt::format("{} says: {}", to_text(said->node), said->text));
-    if (const Clue* loss = evidence.last(
-            node, {Incident::leader_disconnected, Incident::leader_silent, Incident::quorum_lost},
-            now, since))
+    if (const Clue* loss = evidence.last(node, kLeaderLosses, now, since))
         explain_loss(evidence, *loss, chain);
 }
 
@@ -232,10 +229,9 @@ void explain_campaign(const Evidence& evidence, const Clue& campaign, Chain& cha
     const auto since = [&](const Clue& clue) {
         return led && clue.term >= led->term && clue.term < campaign.term;
     };
-    const Evidence::Kinds losses = {Incident::leader_disconnected, Incident::leader_silent,
-                                    Incident::quorum_lost};
-    const Clue* loss = evidence.last(node, losses, campaign.at, since);
-    if (!loss) loss = evidence.last({}, losses, campaign.at + kJournalsApart, since);
+
+    const Clue* loss = evidence.last(node, kLeaderLosses, campaign.at, since);
+    if (!loss) loss = evidence.last({}, kLeaderLosses, campaign.at + kJournalsApart, since);
     if (const Clue* wait = evidence.last(node, {Incident::lease_awaited}, campaign.at, since))
         chain.add(
             wait->at,
