@@ -51,6 +51,12 @@ std::ofstream private_file(const std::string& path) {
     return file;
 }
 
+void create_private_file(const std::string& path) {
+    if (!posix::Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)))
+        throw Failure(Exit::refused, with_reason("cannot write " + path),
+                      "choose a file that does not exist yet");
+}
+
 std::string with_reason(std::string what) {
     const int error = errno;
     return error == 0 ? what : what + ": " + std::strerror(error);

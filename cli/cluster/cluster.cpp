@@ -6,6 +6,7 @@
 #include <map>
 
 #include "cli/verb.hpp"
+#include "observe/health/questions.hpp"
 #include "observe/health/trouble.hpp"
 #include "toolkit/client/survey.hpp"
 #include "toolkit/display.hpp"
@@ -191,13 +192,11 @@ Exit run_heartbeat(Session& session) {
 Exit run_elect(Session& session) {
     Value::Map request{{"op", "ELECT"}};
     if (!session.options.words.empty()) {
-        std::string_view word = session.options.words[0];
-        if (word.starts_with('n')) word.remove_prefix(1);
-        const auto node = number_from(word);
-        if (!node || *node == 0)
+        const std::uint64_t node = node_from(session.options.words[0]);
+        if (node == 0)
             refuse("elect", session.options.words[0], "is not a node ID",
                    "use an ID such as 2 or n2");
-        request.emplace_back("node", *node);
+        request.emplace_back("node", node);
     }
     const Reply reply = session.client->call(std::move(request), Effect::writes);
     const Value& body = succeeded(reply).body;

@@ -6,6 +6,7 @@
 
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "observe/health/questions.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/parsing/values.hpp"
 
@@ -37,12 +38,9 @@ struct Step {
 };
 
 std::uint64_t member_from(std::string_view word) {
-    std::string_view digits = word;
-    if (digits.starts_with('n')) digits.remove_prefix(1);
-    const auto node = number_from(digits);
-    if (!node || *node == 0)
-        refuse("members", word, "is not a node ID", "use an ID such as 4 or n4");
-    return *node;
+    const std::uint64_t node = node_from(word);
+    if (node == 0) refuse("members", word, "is not a node ID", "use an ID such as 4 or n4");
+    return node;
 }
 
 std::string endpoint_from(const std::string& where, const std::string& word) {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
 // debug: all that a bug report needs, in one file; and a summary of such a file.
-#include <fcntl.h>
 #include <fmt/chrono.h>
 
 #include <filesystem>
@@ -10,7 +9,6 @@
 
 #include "cli/verb.hpp"
 #include "observe/health/diagnosis.hpp"
-#include "storage/disk/posix_calls.hpp"
 #include "toolkit/child.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/files.hpp"
@@ -114,9 +112,7 @@ private:
 };
 
 Value make_bundle(Session& session, const std::string& path) {
-    if (!posix::Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)))
-        throw Failure(Exit::refused, with_reason("cannot write " + path),
-                      "choose a file that does not exist yet");
+    create_private_file(path);
     try {
         const Bundle bundle(session);
         bundle.save_as(path);

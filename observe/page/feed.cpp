@@ -5,6 +5,7 @@
 
 #include "messages/text.hpp"
 #include "observe/health/diagnosis.hpp"
+#include "observe/trace/draw.hpp"
 #include "os/clock.hpp"
 #include "toolkit/json.hpp"
 #include "toolkit/options.hpp"
@@ -52,15 +53,12 @@ Value load_record(const Looks& looks) {
 
 // As web/timeline.js reads it.
 Value event_row(const TraceEvent& event) {
-    const auto name = [](const MessageId& id) {
-        return id ? fmt::format("{}#{}", to_text(id.sender), id.number) : "";
-    };
     return Value::List{event.wall.value,
                        static_cast<int>(event.kind),
                        to_text(Address{event.node, event.actor}),
                        to_text(event.other),
-                       name(event.message),
-                       name(event.cause),
+                       message_name(event.message),
+                       message_name(event.cause),
                        event.text};
 }
 

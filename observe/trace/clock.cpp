@@ -6,6 +6,8 @@
 #include <optional>
 #include <tuple>
 
+#include "observe/trace/draw.hpp"
+
 namespace raftbus::cli {
 namespace {
 
@@ -30,11 +32,7 @@ std::int64_t shift_from(const Fastest& fastest) {
 }  // namespace
 
 TraceClock::TraceClock(const std::vector<TraceEvent>& events, NodeId reference) {
-    using Key = std::tuple<std::uint32_t, ActorName, std::uint64_t>;
-    std::map<Key, std::int64_t> sent;
-    const auto key_of = [](const MessageId& id) {
-        return Key{id.sender.node.value, id.sender.actor, id.number};
-    };
+    std::map<MessageKey, std::int64_t> sent;
     for (const TraceEvent& event : events) {
         if (event.kind == TraceKind::sent) sent[key_of(event.message)] = event.wall.value;
     }

@@ -38,10 +38,6 @@ std::string_view kind_name(TraceKind kind) {
     return "mark";
 }
 
-std::string message_name(const MessageId& id) {
-    return id ? fmt::format("{}#{}", to_text(id.sender), id.number) : std::string{};
-}
-
 // Between actors of one node the address needs no node.
 std::string other_name(const TraceEvent& event) {
     if (event.kind == TraceKind::mark) return {};
@@ -50,6 +46,10 @@ std::string other_name(const TraceEvent& event) {
 }
 
 }  // namespace
+
+std::string message_name(const MessageId& id) {
+    return id ? fmt::format("{}#{}", to_text(id.sender), id.number) : std::string{};
+}
 
 std::string time_of_day(WallTime wall) {
     const std::time_t seconds = wall.value / 1'000'000;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// draw: one event as one line, or as one JSON object.
+// draw: one event as one line, or as one JSON object; and the name of its message.
 #pragma once
 
 #include <string>
@@ -8,6 +8,15 @@
 #include "toolkit/output.hpp"
 
 namespace raftbus::cli {
+
+// Identifies a message in ordered containers.
+using MessageKey = std::pair<Address, std::uint64_t>;
+inline MessageKey key_of(const MessageId& id) {
+    return {id.sender, id.number};
+}
+
+// "n1.gateway#42"; empty if there is no message.
+std::string message_name(const MessageId& id);
 
 std::string time_of_day(WallTime wall);
 

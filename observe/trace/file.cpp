@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/trace/file.hpp"
 
-#include <fcntl.h>
-
 #include <algorithm>
 
 #include "messages/crc32c.hpp"
 #include "messages/msgpack/reader.hpp"
 #include "messages/protocol/value_codec.hpp"
-#include "storage/disk/posix_calls.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/files.hpp"
@@ -26,9 +23,7 @@ constexpr std::size_t kRecordingPieceBytes = 256 << 10;
 }  // namespace
 
 TraceWriter::TraceWriter(std::string path) : path_(std::move(path)) {
-    if (!posix::Fd(::open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)))
-        throw Failure(Exit::refused, with_reason("cannot write " + path_),
-                      "choose a file that does not exist yet");
+    create_private_file(path_);
     Value::List actors;
     for (std::size_t i = 0; i < kActorCount; ++i) actors.emplace_back(to_string(ActorName(i)));
     file_.open(path_, std::ios::binary);

@@ -8,6 +8,7 @@
 
 #include "messages/protocol/protocol.hpp"
 #include "messages/text.hpp"
+#include "observe/health/questions.hpp"
 #include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
@@ -16,20 +17,9 @@ namespace {
 // What is sent all the time, even while nothing happens.
 constexpr std::string_view kHeartbeats[] = {"Heartbeat", "HeartbeatReply", "LeaderHeard"};
 
-bool is_heartbeat(std::string_view type) {
-    return std::find(std::begin(kHeartbeats), std::end(kHeartbeats), type) != std::end(kHeartbeats);
-}
-
-std::vector<std::string> actor_names() {
-    std::vector<std::string> names;
-    for (std::size_t i = 0; i < kActorCount; ++i) {
-        names.emplace_back(to_string(static_cast<ActorName>(i)));
-    }
-    return names;
-}
-
 void check_actor(const std::string& actor) {
-    const std::vector<std::string> names = actor_names();
+    std::vector<std::string> names;
+    for (std::size_t i = 0; i < kActorCount; ++i) names.emplace_back(to_string(ActorName(i)));
     if (std::find(names.begin(), names.end(), actor) != names.end()) return;
     const std::string meant = nearest(actor, names);
     refuse("--actor", actor, fmt::format("is not one of {}", fmt::join(names, ", ")),
@@ -55,12 +45,10 @@ void check_type(const std::string& glob) {
 }
 
 NodeId traced_node(std::string_view word) {
-    std::string_view digits = word;
-    if (digits.starts_with('n')) digits.remove_prefix(1);
-    const auto node = number_from(digits);
-    if (!node || *node == 0 || *node > UINT32_MAX)
+    const std::uint64_t node = node_from(word);
+    if (node == 0 || node > UINT32_MAX)
         refuse("--node", word, "is not a node ID", "use an ID such as 2 or n2");
-    return NodeId(static_cast<std::uint32_t>(*node));
+    return NodeId(static_cast<std::uint32_t>(node));
 }
 
 // A mark reads "Set colour (3 B)": the operation, then the key.
@@ -123,12 +111,10 @@ TraceFilter TraceFilter::from(const Options& options) {
         filter.requests_.insert(*id);
     }
     filter.by_request_ = options.given("request") || options.given("key");
-    const bool type_asks =
-        std::any_of(filter.types_.begin(), filter.types_.end(), [](const std::string& type) {
-            return type != "*" &&
-                   std::any_of(std::begin(kHeartbeats), std::end(kHeartbeats),
-                               [&](std::string_view beat) { return matches_glob(beat, type); });
-        });
+    const bool type_asks = std::ranges::any_of(filter.types_, [](const std::string& type) {
+        const auto matches = [&](std::string_view beat) { return matches_glob(beat, type); };
+        return type != "*" && std::ranges::any_of(kHeartbeats, matches);
+    });
     filter.heartbeats_ = options.on("heartbeats") || type_asks || filter.by_request_;
     return filter;
 }
@@ -144,7 +130,7 @@ bool TraceFilter::wants(const TraceEvent& event) {
 }
 
 bool TraceFilter::wants_type(std::string_view type) const {
-    if (!heartbeats_ && is_heartbeat(type)) return false;
+    if (!heartbeats_ && std::ranges::count(kHeartbeats, type) > 0) return false;
     return types_.empty() || std::ranges::any_of(types_, std::bind_front(matches_glob, type));
 }
 

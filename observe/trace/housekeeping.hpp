@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "messages/trace.hpp"
+#include "observe/trace/draw.hpp"
 
 namespace raftbus::cli {
 
@@ -19,8 +20,6 @@ public:
     bool includes(const TraceEvent& event);
 
 private:
-    using MessageKey = std::pair<Address, std::uint64_t>;
-
     bool serves_ticks(const TraceEvent& event) const;
     bool follow_replication(const TraceEvent& event);
 

@@ -9,10 +9,6 @@ namespace {
 constexpr std::uint64_t kLate = 1000;
 }  // namespace
 
-TraceMerge::MessageKey TraceMerge::key_of(const MessageId& id) {
-    return {id.sender.node.value, id.sender.actor, id.number};
-}
-
 void TraceMerge::add(TraceEvent event, Clock::time_point arrived) {
     if (event.kind == TraceKind::sent) sent_held_.insert(key_of(event.message));
     auto& held = streams_[event.node].held;
@@ -29,14 +25,6 @@ std::vector<OrderedEvent> TraceMerge::take_ready(Clock::time_point now) {
     std::vector<OrderedEvent> ordered;
     for (Stream* next = next_stream(); next != nullptr; next = next_stream()) {
         if (next->held.front().arrived + window_ > now) break;
-        ordered.push_back(take_from(*next));
-    }
-    return ordered;
-}
-
-std::vector<OrderedEvent> TraceMerge::take_all() {
-    std::vector<OrderedEvent> ordered;
-    for (Stream* next = next_stream(); next != nullptr; next = next_stream()) {
         ordered.push_back(take_from(*next));
     }
     return ordered;

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "messages/trace.hpp"
+#include "observe/trace/draw.hpp"
 
 namespace raftbus::cli {
 
@@ -35,7 +36,7 @@ public:
     // What has waited long enough, in order.
     std::vector<OrderedEvent> take_ready(Clock::time_point now);
     // All that is left.
-    std::vector<OrderedEvent> take_all();
+    std::vector<OrderedEvent> take_all() { return take_ready(Clock::time_point::max()); }
 
 private:
     struct Held {
@@ -46,9 +47,7 @@ private:
         std::deque<Held> held;         // by sequence
         std::uint64_t last_taken = 0;  // sequence
     };
-    using MessageKey = std::tuple<std::uint32_t, ActorName, std::uint64_t>;
 
-    static MessageKey key_of(const MessageId& id);
     Stream* next_stream();
     bool waits_for_its_sending(const TraceEvent& event) const;
     OrderedEvent take_from(Stream& stream);

@@ -12,19 +12,13 @@
 namespace raftbus::cli {
 namespace {
 
-using Key = std::tuple<std::uint32_t, ActorName, std::uint64_t>;
-
-Key key_of(const MessageId& id) {
-    return {id.sender.node.value, id.sender.actor, id.number};
-}
-
 // The two records of one message.
 struct Delivered {
     const TraceEvent* sent = nullptr;
     const TraceEvent* handled = nullptr;
     const TraceEvent& any() const { return sent != nullptr ? *sent : *handled; }
 };
-using Deliveries = std::map<Key, Delivered>;
+using Deliveries = std::map<MessageKey, Delivered>;
 
 Deliveries deliveries_of(const std::vector<TraceEvent>& events) {
     Deliveries deliveries;
@@ -39,7 +33,7 @@ Deliveries deliveries_of(const std::vector<TraceEvent>& events) {
 // The request's own events, and everything that led to them.
 std::vector<TraceEvent> belonging(const std::vector<TraceEvent>& events, RequestId request) {
     const Deliveries deliveries = deliveries_of(events);
-    std::set<Key> wanted;
+    std::set<MessageKey> wanted;
     std::vector<MessageId> causes;
     for (const TraceEvent& event : events) {
         if (event.request != request) continue;
