@@ -14,12 +14,12 @@
 #include "cli/readiness.hpp"
 #include "cli/shell/aliases.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "clients/cpp/core/user_files.hpp"
 #include "os/text_file.hpp"
 #include "os/this_process.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/files.hpp"
 #include "toolkit/interrupt.hpp"
-#include "toolkit/key_files.hpp"
 #include "toolkit/suggest.hpp"
 #include "toolkit/terminal/input.hpp"
 
@@ -131,8 +131,7 @@ Exit Runner::run(const std::vector<std::string>& arguments) {
         return exit;
     } catch (const Failure& failure) {
         out_.flush();
-        err_ << "raftbus: " << failure.what() << '\n';
-        if (!failure.next.empty()) err_ << "  " << failure.next << '\n';
+        err_ << "raftbus: " << failure.text("\n  ") << '\n';
         exit = failure.exit;
     } catch (const std::exception& bug) {
         out_.flush();
@@ -248,17 +247,15 @@ Output Runner::output_for(const Options& options) const {
 
 Client& Runner::client_for(const Options& options) {
     const auto endpoints = parse_endpoints(options.text("endpoints", kDefaultEndpoints));
-    if (!endpoints) {
-        const Setting& setting = *options.find("endpoints");
-        refuse(setting.where, setting.value, endpoints.error().message,
+    if (!endpoints)
+        refuse(*options.find("endpoints"), endpoints.error().message,
                "use a comma-separated list of host:port");
-    }
     const auto timeout = options.duration("timeout", 1s).value_or(5s);
     if (timeout <= 0s)
-        refuse(options.find("timeout")->where, options.text("timeout"), "must be more than zero",
+        refuse(*options.find("timeout"), "must be more than zero",
                "use a duration such as 500ms or 5s");
     const auth::ClientKey key =
-        find_client_key(options.text("key-file"), environment_, endpoints->front());
+        or_refuse(client_key_for(options.text("key-file"), environment_, endpoints->front()));
     for (const auto& client : clients_) {
         if (client->endpoints() == *endpoints && client->timeout() == timeout &&
             client->key() == key)

@@ -204,7 +204,7 @@ void Inspector::work(const http::Observed& observed, TraceOutlet& outlet) {
         const Result<Value> question = from_json(query.question);
         reply = {{"answer", answer(observed, question ? *question : Value())}};
     } catch (const Failure& refused) {
-        reply = {{"error", refused.what() + (refused.next.empty() ? "" : ": " + refused.next)}};
+        reply = {{"error", refused.text(": ")}};
     } catch (const std::exception& failed) {
         reply = {{"error", failed.what()}};
     }

@@ -6,11 +6,11 @@
 #include <algorithm>
 
 #include "clients/cpp/core/endpoints.hpp"
+#include "clients/cpp/core/user_files.hpp"
 #include "messages/raft/membership.hpp"
 #include "os/this_process.hpp"
 #include "toolkit/client/client.hpp"
 #include "toolkit/ids.hpp"
-#include "toolkit/key_files.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -30,7 +30,8 @@ public:
           client_({settings.join}, kJoinPatience,
                   settings.keys.empty()
                       ? auth::ClientKey()
-                      : find_client_key(settings.join_key, environment_variable, settings.join)),
+                      : or_refuse(client_key_for(settings.join_key, environment_variable,
+                                                 settings.join))),
           self_{settings.id, false, settings.peer, reachable(settings.client, settings.peer)} {}
 
     Identity run() {

@@ -37,12 +37,6 @@
 namespace raftbus::cli {
 namespace {
 
-template <class T>
-T opened(Result<T> result) {
-    if (!result) throw Failure(Exit::refused, result.error().message);
-    return std::move(*result);
-}
-
 // How many tables of the state are kept open.
 std::uint64_t tables_open_max(std::uint64_t files_max) {
     constexpr std::uint64_t kPart = 6, kLeast = 20, kMost = 256;
@@ -87,7 +81,7 @@ bool same_peers(const std::vector<Member>& a, const std::vector<Member>& b) {
 // failed, because of a wrong --peers or a port that was taken, and the settings have changed since.
 std::optional<Identity> known_identity(Disk& disk, const NodeSettings& settings,
                                        spdlog::logger& log, bool& set_up_again) {
-    std::optional<Identity> known = opened(load_identity(disk));
+    std::optional<Identity> known = or_refuse(load_identity(disk));
     if (!known) return known;
     const bool corrected =
         known->node != settings.id || !settings.join.empty() ||
@@ -265,11 +259,11 @@ std::optional<KeyOptions> keys_for(const NodeSettings& settings) {
 std::optional<AuditFiles> open_trail(const AuditOptions& options, const Parts& parts,
                                      spdlog::logger& log) {
     if (options.directory.empty()) return std::nullopt;
-    AuditFiles files = opened(AuditFiles::open(
+    AuditFiles files = or_refuse(AuditFiles::open(
         options,
         fmt::format("node {} of cluster {}", parts.identity.node.value, parts.identity.cluster)));
     const LogIndex end = std::max(parts.log->recovered().last.index, parts.identity.rejoin_at);
-    if (const std::string aside = opened(files.set_aside_beyond(end)); !aside.empty())
+    if (const std::string aside = or_refuse(files.set_aside_beyond(end)); !aside.empty())
         log.warn(
             "the {} extends beyond revision {}, where this node's data ends; moved those files to "
             "{}",
@@ -310,13 +304,13 @@ void open_state(Parts& parts, const NodeSettings& settings, std::shared_ptr<Valu
     };
     state_options.wrap_base = [&](auto base) { return parts.recorder->witnessed(base); };
     parts.recorder->open_state(
-        [&] { parts.state = opened(KvRocksdb::open(settings.data + "/state", state_options)); });
+        [&] { parts.state = or_refuse(KvRocksdb::open(settings.data + "/state", state_options)); });
 }
 
 Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::logger& log) {
     Parts parts;
     parts.keys = keys_for(settings);
-    parts.disk = opened(open_posix_disk(settings.data, settings.disk));
+    parts.disk = or_refuse(open_posix_disk(settings.data, settings.disk));
     parts.identity = identity_for(*parts.disk, settings, parts.keys, log);
     give_id(*parts.disk, parts.identity, settings.data);
     LogOptions log_options = settings.log;
@@ -324,7 +318,7 @@ Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::log
     log_options.values =
         std::make_shared<ValueFiles>(open_posix_value_disk(settings.data, parts.disk.get()),
                                      settings.log.segment_bytes, settings.state.values.threshold);
-    parts.log = opened(open_log(*parts.disk, parts.identity, log_options));
+    parts.log = or_refuse(open_log(*parts.disk, parts.identity, log_options));
     parts.recorder =
         std::make_unique<recording::DataRecorder>(std::bind_front(&Inspector::tape, &inspector));
     open_state(parts, settings, log_options.values, log);
@@ -478,7 +472,7 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
     };
     recording::Recorder recorder(inspector.tape(recording::Part::raft), parts.raft);
     parts.gateway.security = config.security();
-    auto node = opened(Node::open(config, [&](ActorName name, Context& context) {
+    auto node = or_refuse(Node::open(config, [&](ActorName name, Context& context) {
         return make_actor(name, context, parts, settings, inspector, recorder);
     }));
     const bool clean = run_until_stopped(*node, inspector, settings, parts, *log);

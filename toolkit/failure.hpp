@@ -10,6 +10,8 @@
 #include <string>
 #include <utility>
 
+#include "messages/result.hpp"
+
 namespace raftbus::cli {
 
 enum class Exit : int {
@@ -36,8 +38,24 @@ public:
     Failure(Exit exit, const std::string& message, std::string next = {})
         : std::runtime_error(message), exit(exit), next(std::move(next)) {}
 
+    // Returns the message, followed by the next step if there is one.
+    std::string text(const char* separator) const {
+        return what() + (next.empty() ? "" : separator + next);
+    }
+    // Whether the same request may succeed later, when the cluster has recovered.
+    bool transient() const {
+        return exit == Exit::unreachable || exit == Exit::not_executed || exit == Exit::unknown;
+    }
+
     Exit exit;
     std::string next;
 };
+
+// Returns the value, or throws the error as Failure{refused}.
+template <class T>
+T or_refuse(Result<T> result, const char* next = "") {
+    if (!result) throw Failure(Exit::refused, result.error().message, next);
+    return std::move(*result);
+}
 
 }  // namespace raftbus::cli

@@ -25,17 +25,8 @@ void sync_directory_of(const std::string& path) {
 
 }  // namespace
 
-auth::ClientKey find_client_key(const std::string& given, const Environment& environment,
-                                const std::string& endpoint) {
-    const auto key = client_key_for(given, environment, endpoint);
-    if (!key) throw Failure(Exit::refused, key.error().message);
-    return *key;
-}
-
 auth::NodeKeyFile node_keys_in(const std::string& path) {
-    const auto file = read_node_keys(path);
-    if (!file) throw Failure(Exit::refused, file.error().message);
-    return *file;
+    return or_refuse(read_node_keys(path));
 }
 
 auth::NodeKeyFile keys_of_node(const std::string& path, NodeId node) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// key_files: where the command line finds its key, and how it writes secrets.
+// key_files: reads a node's key file, and writes files that contain secrets.
 //
 // Errors throw Failure. Must not know: what a key may do.
 #pragma once
@@ -7,10 +7,6 @@
 #include "clients/cpp/core/user_files.hpp"
 
 namespace raftbus::cli {
-
-// As client_key_for().
-auth::ClientKey find_client_key(const std::string& given, const Environment& environment,
-                                const std::string& endpoint);
 
 auth::NodeKeyFile node_keys_in(const std::string& path);
 // Also refuses the key file of another node.

@@ -8,6 +8,7 @@
 #include <climits>
 #include <cstdlib>
 
+#include "messages/endpoint.hpp"
 #include "os/text_file.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/parsing/config_file.hpp"
@@ -57,14 +58,8 @@ std::vector<std::string> names_of(const std::vector<OptionSpec>& specs, std::str
 
 [[noreturn]] void refuse_unknown(const std::string& name, const std::vector<std::string>& known,
                                  const std::string& where, const std::string& advice) {
-    const std::string meant = nearest(name, known);
     throw Failure(Exit::refused, fmt::format("unknown option {}{}", excerpt_of(name), where),
-                  meant.empty() ? advice : fmt::format("did you mean {}?", meant));
-}
-
-const OptionSpec& spec_of(const std::vector<OptionSpec>& specs, std::string_view name) {
-    return *std::find_if(specs.begin(), specs.end(),
-                         [&](const OptionSpec& spec) { return spec.name == name; });
+                  did_you_mean(name, known, advice));
 }
 
 // Returns the choice that the setting selects, in the spelling of the option's declaration.
@@ -75,16 +70,15 @@ std::string choice_of(const OptionSpec& spec, const Setting& setting) {
         if (to_lower_case(choice) == word) return choice;
     if (const auto on = switch_from(word); on && spec.choices == "on|off")
         return *on ? "on" : "off";
-    const std::string meant = nearest(word, choices);
-    refuse(setting.where, setting.value, fmt::format("is not one of {}", fmt::join(choices, ", ")),
-           meant.empty() ? std::string{} : fmt::format("did you mean {}?", meant));
+    refuse(setting, fmt::format("is not one of {}", fmt::join(choices, ", ")),
+           did_you_mean(word, choices));
 }
 
 // Checks the value of a switch or a choice, and converts it to its canonical spelling.
 Setting checked(const OptionSpec& spec, Setting setting) {
     if (spec.value.empty()) {
         const auto on = switch_from(setting.value);
-        if (!on) refuse(setting.where, setting.value, "must be true or false");
+        if (!on) refuse(setting, "must be true or false");
         setting.value = *on ? "true" : "false";
     } else if (!spec.choices.empty()) {
         setting.value = choice_of(spec, setting);
@@ -106,6 +100,15 @@ void add_config_line(Options& options, const OptionSpec& spec, const ConfigLine&
              "using " + excerpt_of(line.value),
              "put quotes around the value, or a space before the comment"});
     options.add(line.name, checked(spec, std::move(setting)));
+}
+
+// "RAFTBUS_KEY_BYTES_MAX"
+std::string variable_name(std::string_view option) {
+    std::string name = "RAFTBUS_";
+    for (const char c : option) {
+        name += c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+    }
+    return name;
 }
 
 void report_repeated_name(Options& options, const ConfigLine& first, const ConfigLine& again,
@@ -204,7 +207,9 @@ Options parse_arguments(const std::vector<OptionSpec>& specs,
                 continue;
             }
             const std::string where = "--" + option.string_key;
-            if (spec_of(specs, option.string_key).repeats) {
+            const OptionSpec& spec =
+                *std::ranges::find(specs, option.string_key, &OptionSpec::name);
+            if (spec.repeats) {
                 std::ranges::copy(option.value,
                                   std::back_inserter(options.lists[option.string_key]));
                 continue;
@@ -212,7 +217,7 @@ Options parse_arguments(const std::vector<OptionSpec>& specs,
             if (options.given(option.string_key)) {
                 throw Failure(Exit::refused, where + " is given twice", "give it only once");
             }
-            const OptionSpec& spec = spec_of(specs, option.string_key);
+
             const std::string value = spec.value.empty() ? "true" : option.value.at(0);
             options.add(spec.name, checked(spec, {value, where, value}));
         }
@@ -252,14 +257,6 @@ void add_file(Options& options, const std::vector<OptionSpec>& specs, const std:
     add_config_lines(options, taken, parse_config_lines(*text, path), path);
 }
 
-std::string variable_name(std::string_view option) {
-    std::string name = "RAFTBUS_";
-    for (const char c : option) {
-        name += c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-    }
-    return name;
-}
-
 void refuse(std::string_view where, std::string_view value, const std::string& reason,
             std::string next) {
     throw Failure(Exit::refused, fmt::format("{} {}: {}", where, excerpt_of(value), reason),
@@ -268,14 +265,14 @@ void refuse(std::string_view where, std::string_view value, const std::string& r
 
 std::uint64_t count_of(const Setting& setting) {
     const auto count = count_from(setting.value);
-    if (!count) refuse(setting.where, setting.value, "is not a non-negative integer");
+    if (!count) refuse(setting, "is not a non-negative integer");
     return *count;
 }
 
 std::uint64_t bytes_of(const Setting& setting) {
     const auto bytes = bytes_from(setting.value);
     if (!bytes)
-        refuse(setting.where, setting.value, "is not a size",
+        refuse(setting, "is not a size",
                "use a size such as 4096, 64KiB, 500MB or 1.5GiB, below 2^63 bytes");
     return *bytes;
 }
@@ -284,9 +281,15 @@ std::chrono::microseconds duration_of(const Setting& setting, std::chrono::micro
     const auto duration = duration_from(setting.value, unit);
     if (!duration)
         refuse(
-            setting.where, setting.value, "is not a duration of at most 31 years",
+            setting, "is not a duration of at most 31 years",
             "use a duration such as 50ms, 1.5s or 1m30s; the units are us, ms, s, m, h, d and w");
     return *duration;
+}
+
+std::string reachable_of(const Setting& setting, std::string next) {
+    const auto endpoint = parse_reachable(setting.value);
+    if (!endpoint) refuse(setting, endpoint.error().message, std::move(next));
+    return endpoint->text();
 }
 
 }  // namespace raftbus::cli

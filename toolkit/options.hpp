@@ -58,6 +58,10 @@ public:
     std::map<std::string, std::vector<std::string>> lists;  // of the options that repeat
     std::vector<Ambiguity> ambiguities;                     // found in the environment and in files
 
+    // Returns words[index], or `fallback` if there are fewer words.
+    std::string word(std::size_t index, const char* fallback = "") const {
+        return index < words.size() ? words[index] : fallback;
+    }
     const Setting* find(std::string_view name) const;
     bool given(std::string_view name) const { return find(name) != nullptr; }
     bool on(std::string_view name) const;
@@ -91,16 +95,19 @@ void add_environment(Options& options, const std::vector<OptionSpec>& specs,
 void add_file(Options& options, const std::vector<OptionSpec>& specs, const std::string& path,
               const std::string& content);
 
-// "RAFTBUS_KEY_BYTES_MAX"
-std::string variable_name(std::string_view option);
-
 // The refusal of one setting: "--heartbeat 700ms: <reason>".
 [[noreturn]] void refuse(std::string_view where, std::string_view value, const std::string& reason,
                          std::string next = {});
+[[noreturn]] inline void refuse(const Setting& setting, const std::string& reason,
+                                std::string next = {}) {
+    refuse(setting.where, setting.value, reason, std::move(next));
+}
 
 // These functions parse a setting's value, or refuse the setting.
 std::uint64_t count_of(const Setting& setting);
 std::uint64_t bytes_of(const Setting& setting);
 std::chrono::microseconds duration_of(const Setting& setting, std::chrono::microseconds unit);
+// Accepts an address that other processes can connect to. `next` is the advice in the refusal.
+std::string reachable_of(const Setting& setting, std::string next);
 
 }  // namespace raftbus::cli

@@ -41,4 +41,10 @@ std::string nearest(std::string_view word, const std::vector<std::string>& candi
     return longer == candidates.end() ? std::string{} : *longer;
 }
 
+std::string did_you_mean(std::string_view word, const std::vector<std::string>& candidates,
+                         const std::string& fallback) {
+    const std::string meant = nearest(word, candidates);
+    return meant.empty() ? fallback : "did you mean " + meant + "?";
+}
+
 }  // namespace raftbus::cli

@@ -16,4 +16,8 @@ std::size_t edit_distance(std::string_view a, std::string_view b);
 // begins with the word. Empty if there is none.
 std::string nearest(std::string_view word, const std::vector<std::string>& candidates);
 
+// Returns the next step for a misspelt word: "did you mean …?", or else `fallback`.
+std::string did_you_mean(std::string_view word, const std::vector<std::string>& candidates,
+                         const std::string& fallback = {});
+
 }  // namespace raftbus::cli

@@ -37,10 +37,9 @@ const KeysAction& action_named(const std::vector<std::string>& words) {
     for (const KeysAction& action : kKeysActions)
         if (names.emplace_back(action.name) == name && (of_a_node || action.takes != "NODE"))
             return action;
-    const std::string meant = nearest(name, names);
     refuse("keys", name, "is not a subcommand",
-           meant.empty() ? "see raftbus keys --help; to list stored keys, use raftbus scan [PREFIX]"
-                         : "did you mean " + meant + "?");
+           did_you_mean(name, names,
+                        "see raftbus keys --help; to list stored keys, use raftbus scan [PREFIX]"));
 }
 
 Exit run_keys(Session& session) {

@@ -52,10 +52,8 @@ const Value& entry_of(const Value& keyring, const std::string& name) {
     for (const std::string_view field : {"names", "nodes"})
         for (const Value& entry : keyring[field].list())
             if (names.emplace_back(name_in(entry)) == name) return entry;
-    const std::string meant = nearest(name, names);
-    throw Failure(
-        Exit::refused, "there is no user " + in_quotes(name),
-        meant.empty() ? "raftbus keys list shows all users" : "did you mean " + meant + "?");
+    throw Failure(Exit::refused, "there is no user " + in_quotes(name),
+                  did_you_mean(name, names, "raftbus keys list shows all users"));
 }
 
 void list(Session& session) {

@@ -32,8 +32,7 @@ std::uint64_t number_within(const Options& options, std::string_view name, std::
                             std::uint64_t least, std::uint64_t most) {
     const std::uint64_t number = options.number(name).value_or(fallback);
     if (number < least || number > most)
-        refuse(options.find(name)->where, options.find(name)->value,
-               fmt::format("must be from {} to {}", least, most));
+        refuse(*options.find(name), fmt::format("must be from {} to {}", least, most));
     return number;
 }
 

@@ -44,10 +44,7 @@ std::uint64_t member_from(std::string_view word) {
 }
 
 std::string endpoint_from(const std::string& where, const std::string& word) {
-    const auto endpoint = parse_reachable(word);
-    if (!endpoint)
-        refuse(where, word, endpoint.error().message, "use an address such as tcp://10.0.0.4:7239");
-    return endpoint->text();
+    return reachable_of({word, where}, "use an address such as tcp://10.0.0.4:7239");
 }
 
 // The new addresses given to `members update`: one or both.

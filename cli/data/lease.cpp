@@ -40,9 +40,7 @@ Exit keep_lease(Session& session, std::uint64_t lease) {
         try {
             renew_lease(session, lease);
         } catch (const Failure& failure) {  // leases do not age while there is no leader
-            if (failure.exit != Exit::unreachable && failure.exit != Exit::not_executed &&
-                failure.exit != Exit::unknown)
-                throw;
+            if (!failure.transient()) throw;
             session.output.note(fmt::format("renewal failed, retrying: {}", failure.what()));
         }
     }

@@ -41,7 +41,7 @@ Value write(Session& session, Value::Map request) {
 std::uint64_t ttl_from(const Setting& setting) {
     const auto ttl = duration_of(setting, std::chrono::seconds(1));
     const auto ms = std::chrono::ceil<std::chrono::milliseconds>(ttl).count();
-    if (ms <= 0) refuse(setting.where, setting.value, "must be at least 1ms");
+    if (ms <= 0) refuse(setting, "must be at least 1ms");
     return static_cast<std::uint64_t>(ms);
 }
 

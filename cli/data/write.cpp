@@ -134,7 +134,7 @@ Exit run_delete(Session& session) {
 }
 
 Exit run_increment(Session& session) {
-    const std::string word = session.options.words.size() > 1 ? session.options.words[1] : "1";
+    const std::string word = session.options.word(1, "1");
     std::int64_t by = 0;
     const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), by);
     if (error != std::errc() || end != word.data() + word.size())

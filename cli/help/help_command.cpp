@@ -19,10 +19,8 @@ const Verb& verb_named(const std::string& name) {
     if (const std::string option = without_aliases({name}).front(); option != name)
         throw Failure(Exit::refused, fmt::format("{} has no help page", name),
                       fmt::format("raftbus {} means raftbus {}", name, option));
-    const std::string meant = nearest(name, verb_names());
     throw Failure(Exit::refused, fmt::format("unknown command {}", in_quotes(name)),
-                  meant.empty() ? "run raftbus help to list the commands"
-                                : fmt::format("did you mean {}?", meant));
+                  did_you_mean(name, verb_names(), "run raftbus help to list the commands"));
 }
 
 void write_manual_page(const std::string& folder, const std::string& name,

@@ -36,7 +36,7 @@ Exit run_quota(Session& session) {
     if (!limits && words.size() == 2 && words[0] == "set")
         for (const std::string name : {"keys", "bytes"})
             if (const Setting* zero = session.options.find(name))
-                refuse(zero->where, zero->value, "means no limit, so the quota would limit nothing",
+                refuse(*zero, "means no limit, so the quota would limit nothing",
                        "give a limit of at least 1, or use raftbus quota remove PREFIX");
     if (!limits && (words.empty() || (words.size() == 1 && words[0] == "list")))
         return list_quotas(session);

@@ -62,8 +62,7 @@ std::unique_ptr<Disk> open_existing(const std::string& directory, Access access)
         disk->reset();  // it holds the lock that the next one takes
         disk = open_posix_disk(directory);
     }
-    if (!disk) throw Failure(Exit::refused, disk.error().message);
-    return std::move(*disk);
+    return or_refuse(std::move(disk));
 }
 
 Inspection inspect_directory(const Session& session, Disk& disk, const std::string& directory) {

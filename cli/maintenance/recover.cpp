@@ -48,11 +48,8 @@ struct NewAddress {
 std::string endpoint_from(const Options& options, std::string_view name) {
     const Setting* setting = options.find(name);
     if (setting == nullptr) return {};
-    const auto endpoint = parse_reachable(setting->value);
-    if (!endpoint)
-        refuse(setting->where, setting->value, endpoint.error().message,
-               fmt::format("use an address such as --{} tcp://10.0.0.5:7239", name));
-    return endpoint->text();
+    return reachable_of(*setting,
+                        fmt::format("use an address such as --{} tcp://10.0.0.5:7239", name));
 }
 
 NewAddress new_address(const Options& options) {
@@ -135,17 +132,15 @@ Exit run_recover(Session& session) {
             refuse_damaged(found);
         }
 
-        Result<SoleSurvivor> plan =
-            plan_sole_survivor(found, draw_id(), revision_by_clock(wall_now()));
-        if (!plan) throw Failure(Exit::refused, plan.error().message);
-        move_survivor(*plan, address);
+        SoleSurvivor plan =
+            or_refuse(plan_sole_survivor(found, draw_id(), revision_by_clock(wall_now())));
+        move_survivor(plan, address);
         if (yes) {
-            const Status done = become_sole_survivor(*disk, found, *plan);
-            if (!done) throw Failure(Exit::refused, done.error().message);
+            or_refuse(become_sole_survivor(*disk, found, plan));
             remember(*disk, found, address);
         }
         if (session.output.format == Format::json) {
-            print_json(session.output, record(found, *plan, yes));
+            print_json(session.output, record(found, plan, yes));
         } else if (yes) {
             session.output.out << fmt::format(
                 "done: node {} is the only voter. Start it, then add nodes with --join and IDs "
@@ -153,9 +148,9 @@ Exit run_recover(Session& session) {
                 "Removed nodes: {}. Empty their data directories before you reuse them.\n"
                 "In a secured cluster, check raftbus keys list, and repeat any admin revocation "
                 "that this node missed.\n",
-                found.identity->node.value, removed_text(*plan));
+                found.identity->node.value, removed_text(plan));
         } else {
-            tell_plan(session.output, found, *plan);
+            tell_plan(session.output, found, plan);
         }
         return Exit::done;
     } catch (const DiskFailed& failed) {

@@ -34,7 +34,7 @@ public:
         look();
         ask_cluster();
         if (dry_run) return tell_plan();
-        lock_ = opened(open_posix_disk(directory_));
+        lock_ = or_refuse(open_posix_disk(directory_));
         demote();
         prove();
         mark();
@@ -44,12 +44,6 @@ public:
     }
 
 private:
-    template <class T>
-    static T opened(Result<T> result) {
-        if (!result) throw Failure(Exit::refused, result.error().message);
-        return std::move(*result);
-    }
-
     // ---- what there is
 
     void look() {
@@ -61,7 +55,7 @@ private:
                               "the node's ID with --node");
             return;
         }
-        const auto disk = opened(open_disk_to_read(directory_));
+        const auto disk = or_refuse(open_disk_to_read(directory_));
         found_ = inspect(*disk, directory_, [](auto, auto, auto) {});
         if (found_.empty()) return;
         if (session_.output.format != Format::json)

@@ -87,7 +87,7 @@ private:
     void check_settings() const {
         for (const auto& [name, value] : plan_.settings) {
             const Tunable* tunable = find_tunable(name);
-            if (!tunable || value < tunable->least || value > tunable->most)
+            if (!tunable || !tunable->admits(value))
                 refuse_restore(
                     fmt::format("the backup sets {} to {}, which this release does not allow",
                                 in_quotes(name), value),
@@ -208,13 +208,12 @@ RestorePlan RestorePlan::checked(Session& session, StateView& view) {
 
 std::uint64_t each_key(StateView& view, std::string_view prefix,
                        const std::function<void(const StateView::Key&)>& use) {
-    const auto expired = view.each(prefix, [&](const StateView::Key& key) {
+    const auto visit = [&](const StateView::Key& key) {
         throw_if_interrupted();
         use(key);
         return true;
-    });
-    if (!expired) throw Failure(Exit::refused, expired.error().message, "use another backup");
-    return *expired;
+    };
+    return or_refuse(view.each(prefix, visit), "use another backup");
 }
 
 }  // namespace raftbus::cli::moving

@@ -71,8 +71,7 @@ StateCopy StateCopy::fetched(Session& session, std::uint64_t at, BackupWriter* a
                               "there is no free space in " + copy.files_->directory(),
                               "name another directory with --tmp");
         });
-    if (const Status whole = copy.files_->finish(); !whole)
-        throw Failure(Exit::refused, whole.error().message, "try again");
+    or_refuse(copy.files_->finish(), "try again");
     copy.open(session, "the state that the node sent");
     return copy;
 }
@@ -81,13 +80,9 @@ StateCopy StateCopy::unpacked(Session& session, const std::string& path) {
     StateCopy copy(session);
     {
         Progress progress(session.output);
-        const auto head = unpack_backup(path, *copy.files_, [&](auto done, auto all) {
-            progress.bytes("unpacking", done, all);
-        });
-        if (!head)
-            throw Failure(Exit::refused, head.error().message,
-                          "use another copy of the file, or another backup");
-        copy.head_ = *head;
+        const auto show = [&](auto done, auto all) { progress.bytes("unpacking", done, all); };
+        copy.head_ = or_refuse(unpack_backup(path, *copy.files_, show),
+                               "use another copy of the file, or another backup");
     }
     if (copy.head_.local) copy.warnings_.push_back(local_warning(copy.head_));
     copy.open(session, path);

@@ -23,12 +23,8 @@ std::string line_of(const StateView::Key& one) {
     return to_json(map);
 }
 
-std::string file_word(const Session& session) {
-    return session.options.words.empty() ? "-" : session.options.words[0];
-}
-
 Exit run_export(Session& session) {
-    const std::string path = file_word(session);
+    const std::string path = session.options.word(0, "-");
     if (path != "-")
         refuse_overwriting(
             path, [](const FileKind& kind, std::string_view) { return kind.store == "raftbus"; });

@@ -26,7 +26,7 @@ struct Imported {
 
 // Returns the number of lines of an export; of a dump, that of the keys that were taken.
 std::uint64_t read_input(const Options& options, Intake& intake) {
-    Input dump = Input::of_file(options.words.empty() ? "-" : options.words[0]);
+    Input dump = Input::of_file(options.word(0, "-"));
     const std::string from = options.text("from", "raftbus");
     std::uint64_t lines = 0;
     if (from == "raftbus")
@@ -168,10 +168,10 @@ void raise_revisions(const Session& session, const Intake& intake) {
 
 void check_report_file(const Options& options) {
     const std::string report = options.text("report");
-    const bool from_stdin = options.words.empty() || options.words[0] == "-";
+    const std::string input = options.word(0, "-");
     std::error_code error;
     if (std::filesystem::is_regular_file(report, error) &&
-        std::filesystem::equivalent(report, from_stdin ? "/dev/stdin" : options.words[0], error))
+        std::filesystem::equivalent(report, input == "-" ? "/dev/stdin" : input, error))
         refuse("--report", report, "is the input, which the report would overwrite",
                "name another file");
     refuse_overwriting(report, [](const FileKind& kind, std::string_view head) {

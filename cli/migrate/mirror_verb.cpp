@@ -9,9 +9,9 @@
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "clients/cpp/core/user_files.hpp"
 #include "toolkit/interrupt.hpp"
 #include "toolkit/json.hpp"
-#include "toolkit/key_files.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -79,8 +79,8 @@ Client source_client(const Session& session) {
         refuse("SOURCE", word, endpoints.error().message,
                "write host:port, with commas between several");
     return {*endpoints, session.client->timeout(),
-            find_client_key(session.options.text("source-key-file"), session.runner.environment(),
-                            endpoints->front())};
+            or_refuse(client_key_for(session.options.text("source-key-file"),
+                                     session.runner.environment(), endpoints->front()))};
 }
 
 MirrorSettings mirror_settings(const Options& options) {
@@ -144,9 +144,7 @@ private:
 
     // Throws the failure again unless it may pass.
     void endure(const Failure& failure) {
-        if (failure.exit != Exit::unreachable && failure.exit != Exit::not_executed &&
-            failure.exit != Exit::unknown)
-            throw failure;
+        if (!failure.transient()) throw failure;
         if (trouble_ != failure.what())
             session_.output.note(fmt::format("trying again: {}", failure.what()));
         trouble_ = failure.what();

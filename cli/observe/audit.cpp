@@ -31,14 +31,12 @@ AuditRead page_from_node(Client& client, const ReadAudit& query) {
 }
 
 AuditRead page_from_files(const std::string& directory, const ReadAudit& query) {
-    auto page = read_audit_files(directory, query);
-    if (!page)
-        throw Failure(Exit::refused, page.error().message, "pass a node's --audit directory");
-    if (page->next == LogIndex(1) && page->offset == 0)
+    AuditRead page =
+        or_refuse(read_audit_files(directory, query), "pass a node's --audit directory");
+    if (page.next == LogIndex(1) && page.offset == 0)
         refuse("--audit", directory, "contains no audit files", "pass a node's --audit directory");
-    page->applied =
-        page->next == query.from && page->offset == 0 ? LogIndex() : LogIndex(kIndexEnd);
-    return std::move(*page);
+    page.applied = page.next == query.from && page.offset == 0 ? LogIndex() : LogIndex(kIndexEnd);
+    return page;
 }
 
 void print_audit(const Output& output, const AuditRecord& record) {
@@ -61,7 +59,7 @@ Exit run_audit(Session& session) {
     const Options& options = session.options;
     ReadAudit query{
         .from = LogIndex(std::max<std::uint64_t>(options.number("since").value_or(1), 1)),
-        .key = SharedBytes::own(options.words.empty() ? "" : options.words[0]),
+        .key = SharedBytes::own(options.word(0)),
         .by = SharedBytes::own(options.text("by")),
         .offset = 0};
     bool found = false;

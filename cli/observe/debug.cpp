@@ -127,11 +127,8 @@ Value make_bundle(Session& session, const std::string& path) {
 }
 
 Value read_bundle(const std::string& path) try {
-    const Result<Value> summary =
-        from_json(output_of({"tar", "--force-local", "--warning=none", "-xzOf", path,
-                             kBundleFolder + "/summary.json"}));
-    if (!summary) throw Failure(Exit::refused, summary.error().message);
-    return *summary;
+    return or_refuse(from_json(output_of({"tar", "--force-local", "--warning=none", "-xzOf", path,
+                                          kBundleFolder + "/summary.json"})));
 } catch (const Failure& failure) {
     throw Failure(Exit::refused,
                   fmt::format("cannot read {} as a bundle: {}", path, failure.what()),

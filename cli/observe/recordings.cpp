@@ -122,7 +122,7 @@ Value replayed_state(const Replay& replay, std::string_view actor) {
 }
 
 void trace_check(Session& session) {
-    const std::string path = session.options.words.size() > 1 ? session.options.words[1] : "";
+    const std::string path = session.options.word(1);
     const auto all = path.empty() ? recordings_of_nodes(session) : recordings_in(session, path);
     if (all.empty()) throw Failure(Exit::unreachable, "no node returned a recording");
     for (const auto& [whose, recording] : all) {

@@ -254,13 +254,12 @@ constexpr TraceAction kTraceActions[] = {
     {"why", "leader|term|commit|refused|slow [REQUEST]", kOnlyNodes, trace_why}};
 
 const TraceAction& trace_action(const Options& options) {
-    const std::string name = options.words.empty() ? "live" : options.words[0];
+    const std::string name = options.word(0, "live");
     std::vector<std::string> names;
     for (const TraceAction& action : kTraceActions)
         if (names.emplace_back(action.name) == name) return action;
-    const std::string meant = nearest(name, names);
     refuse("trace", name, "is not a subcommand",
-           meant.empty() ? "see raftbus trace --help" : "did you mean " + meant + "?");
+           did_you_mean(name, names, "see raftbus trace --help"));
 }
 
 Exit run_trace(Session& session) {

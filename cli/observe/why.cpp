@@ -70,10 +70,9 @@ void trace_why(Session& session) {
     const std::vector<std::string> questions = {"leader", "term", "commit", "refused", "slow"};
     const std::string& question = words[1];
     if (std::ranges::count(questions, question) == 0) {
-        const std::string meant = nearest(question, questions);
         refuse("trace why", question, "is not a question",
-               meant.empty() ? fmt::format("there are {}", fmt::join(questions, ", "))
-                             : "did you mean " + meant + "?");
+               did_you_mean(question, questions,
+                            fmt::format("there are {}", fmt::join(questions, ", "))));
     }
     const RequestId request =
         words.size() > 2 ? request_from_text(words[2]).value_or(RequestId()) : RequestId();

@@ -107,27 +107,26 @@ void open_in_browser(const Session& session, const std::string& link) try {
 
 Exit run_demo_line(Session& session, const std::string& line, page::Faults& faults,
                    const page::ClientPage& page) try {
-    auto words = split_words(line);
-    if (!words) throw Failure(Exit::refused, words.error().message);
-    if (!words->empty() && words->front() == "raftbus") words->erase(words->begin());
-    if (words->empty()) return Exit::done;
-    if (page::Faults::knows(words->front())) {
+    std::vector<std::string> words = or_refuse(split_words(line));
+    if (!words.empty() && words.front() == "raftbus") words.erase(words.begin());
+    if (words.empty()) return Exit::done;
+    if (page::Faults::knows(words.front())) {
         faults.cause(line);
         session.output.note("done");
         return Exit::done;
     }
-    if (words->front() == "page")
+    if (words.front() == "page")
         session.output.out << page.link() << '\n';
-    else if (words->front() == "help" && (words->size() == 1 || page::Faults::knows(words->back())))
+    else if (words.front() == "help" && (words.size() == 1 || page::Faults::knows(words.back())))
         session.output.out << page::kFaultCommands
                            << "page                 print a new link to the web UI\n"
                               "set k v, status, …   run any command of raftbus shell\n"
                               "quit                 stop the nodes and delete their data\n";
     else
-        return session.runner.run(*words);
+        return session.runner.run(words);
     return Exit::done;
 } catch (const Failure& failure) {
-    session.output.note(failure.what() + (failure.next.empty() ? "" : "\n" + failure.next));
+    session.output.note(failure.text("\n"));
     return failure.exit;
 }
 
@@ -152,7 +151,7 @@ Exit run_demo_prompt(Session& session, page::Faults& faults, const page::ClientP
 }
 
 Exit run_demo(Session& session) {
-    const std::string word = session.options.words.empty() ? "3" : session.options.words[0];
+    const std::string word = session.options.word(0, "3");
     const std::uint64_t size = number_from(word).value_or(0),
                         port = session.options.number("port").value_or(7338);
     if (size < 1 || size > 9)

@@ -44,8 +44,7 @@ HistoryLimits history_from(const Setting& setting, std::vector<Ambiguity>& ambig
     std::string doubt;
     std::set<const std::uint64_t*> given;
     const auto assign = [&](std::uint64_t& limit, std::uint64_t value, const Tunable* range) {
-        if (value > range->most)
-            refuse(setting.where, setting.value, "is too large", kHistoryForms);
+        if (value > range->most) refuse(setting, "is too large", kHistoryForms);
         if (!given.insert(&limit).second) doubt = "contains two limits of the same kind";
         limit = value;
     };
@@ -61,7 +60,7 @@ HistoryLimits history_from(const Setting& setting, std::vector<Ambiguity>& ambig
             assign(limits.bytes, *bytes, find_tunable("history-bytes"));
             if (to_lower_case(item).ends_with('k')) doubt = "may mean revisions or kibibytes";
         } else {
-            refuse(setting.where, setting.value, "is not a valid history limit", kHistoryForms);
+            refuse(setting, "is not a valid history limit", kHistoryForms);
         }
     }
     if (has_comma_inside_quantity(items)) doubt = "contains a comma that may be part of a number";

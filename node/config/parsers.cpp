@@ -20,16 +20,12 @@ Endpoint http_address_of(const Setting& setting) {
     for (const std::string_view scheme : {"http://", "tcp://"})
         if (address.starts_with(scheme)) address.erase(0, scheme.size());
     const auto endpoint = parse_endpoint("tcp://" + address);
-    if (!endpoint)
-        refuse(setting.where, setting.value, "is not HOST:PORT",
-               "use an address such as 127.0.0.1:7240");
+    if (!endpoint) refuse(setting, "is not HOST:PORT", "use an address such as 127.0.0.1:7240");
     if (endpoint->kind == HostKind::ipv6)
-        refuse(setting.where, setting.value,
-               "is an IPv6 address, which the HTTP server does not support",
+        refuse(setting, "is an IPv6 address, which the HTTP server does not support",
                "use an address such as 127.0.0.1:7240");
     if (!http::is_local_host(endpoint->host))
-        refuse(setting.where, setting.value,
-               "is not a loopback address, and the HTTP port has no authentication",
+        refuse(setting, "is not a loopback address, and the HTTP port has no authentication",
                "use an address such as 127.0.0.1:7240, behind a reverse proxy "
                "(docs/operations/monitoring.md)");
     return *endpoint;
@@ -80,8 +76,7 @@ namespace node_config {
 
 void read_id(const Setting& setting, NodeSettings& settings) {
     const std::uint64_t id = count_of(setting);
-    if (id == 0 || id > UINT32_MAX)
-        refuse(setting.where, setting.value, "must be from 1 to 4294967295");
+    if (id == 0 || id > UINT32_MAX) refuse(setting, "must be from 1 to 4294967295");
     settings.id = NodeId(static_cast<std::uint32_t>(id));
 }
 
@@ -91,7 +86,7 @@ void read_peers(const Setting& setting, NodeSettings& settings) {
 
 void read_cluster(const Setting& setting, NodeSettings& settings) {
     if (setting.value.empty() || setting.value.find_first_of(" \t\r\n") != std::string::npos)
-        refuse(setting.where, setting.value, "must be one word");
+        refuse(setting, "must be one word");
     settings.cluster = setting.value;
 }
 
@@ -116,8 +111,7 @@ void read_election_timeout(const Setting& setting, NodeSettings& settings) {
     const auto parts = split(setting.value, '-');
     const auto min = parts.size() == 2 ? duration_from(parts[0], 1ms) : std::nullopt;
     const auto max = parts.size() == 2 ? duration_from(parts[1], 1ms) : std::nullopt;
-    if (!min || !max)
-        refuse(setting.where, setting.value, "is not MIN-MAX", "use a range such as 300ms-600ms");
+    if (!min || !max) refuse(setting, "is not MIN-MAX", "use a range such as 300ms-600ms");
     settings.raft.election_timeout_min = *min;
     settings.raft.election_timeout_max = *max;
 }
@@ -152,10 +146,9 @@ void read_cpus(const Setting& setting, NodeSettings& settings) {
     sched_getaffinity(0, sizeof allowed, &allowed);
     for (const std::string& item : split_list(setting.value)) {
         const auto cpu = number_from(item);
-        if (!cpu) refuse(setting.where, setting.value, "is not N,N,…", "use a list such as 0,1,2");
+        if (!cpu) refuse(setting, "is not N,N,…", "use a list such as 0,1,2");
         if (*cpu >= CPU_SETSIZE || !CPU_ISSET(*cpu, &allowed))
-            refuse(setting.where, setting.value,
-                   fmt::format("this process is not allowed to use CPU {}", *cpu),
+            refuse(setting, fmt::format("this process is not allowed to use CPU {}", *cpu),
                    "`taskset -pc $$` lists the allowed CPUs");
         settings.threads.cpus.push_back(static_cast<int>(*cpu));
     }

@@ -42,8 +42,7 @@ void check_directories(const Options& options) {
         if (path == nullptr || path->placeholder != "DIR" || setting == nullptr) continue;
         std::error_code error;
         const auto status = std::filesystem::status(setting->value, error);
-        if (exists(status) && !is_directory(status))
-            refuse(setting->where, setting->value, "is not a directory");
+        if (exists(status) && !is_directory(status)) refuse(*setting, "is not a directory");
     }
 }
 

@@ -18,8 +18,8 @@ std::string size_text(std::uint64_t bytes) {
 
 template <class T, class Format>
 T within(const Setting& setting, T value, T least, T most, Format format) {
-    if (value < least) refuse(setting.where, setting.value, "must be at least " + format(least));
-    if (value > most) refuse(setting.where, setting.value, "must be at most " + format(most));
+    if (value < least) refuse(setting, "must be at least " + format(least));
+    if (value > most) refuse(setting, "must be at most " + format(most));
     return value;
 }
 
@@ -141,8 +141,7 @@ std::string time_text(Duration time) {
 std::string address_of(const Setting& setting) {
     const auto endpoint = parse_endpoint(trim_blanks(setting.value));
     if (!endpoint)
-        refuse(setting.where, setting.value, endpoint.error().message,
-               "use an address such as tcp://127.0.0.1:PORT");
+        refuse(setting, endpoint.error().message, "use an address such as tcp://127.0.0.1:PORT");
     return endpoint->text();
 }
 

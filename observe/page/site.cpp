@@ -67,9 +67,7 @@ http::Response Site::answer(const http::Request& request) {
     try {
         return json(offer_.call(*call));
     } catch (const Failure& failure) {
-        return json(Value::Map{
-            {"ok", false},
-            {"message", failure.what() + (failure.next.empty() ? "" : "; " + failure.next)}});
+        return json(Value::Map{{"ok", false}, {"message", failure.text("; ")}});
     }
 }
 

@@ -21,9 +21,8 @@ void check_actor(const std::string& actor) {
     std::vector<std::string> names;
     for (std::size_t i = 0; i < kActorCount; ++i) names.emplace_back(to_string(ActorName(i)));
     if (std::find(names.begin(), names.end(), actor) != names.end()) return;
-    const std::string meant = nearest(actor, names);
     refuse("--actor", actor, fmt::format("is not one of {}", fmt::join(names, ", ")),
-           meant.empty() ? std::string{} : fmt::format("did you mean {}?", meant));
+           did_you_mean(actor, names));
 }
 
 // A mark is not a message, but has a type in the trace.
@@ -37,11 +36,10 @@ void check_type(const std::string& glob) {
     const std::vector<std::string> names = type_names();
     const auto fits = [&](const std::string& name) { return matches_glob(name, glob); };
     if (std::any_of(names.begin(), names.end(), fits)) return;
-    const std::string meant = nearest(glob, names);
     refuse("--type", glob, "matches no message type",
-           meant.empty() ? "use a message type such as AppendEntries (see "
-                           "docs/internals/architecture.md), or a pattern such as '*Vote*'"
-                         : fmt::format("did you mean {}?", meant));
+           did_you_mean(glob, names,
+                        "use a message type such as AppendEntries (see "
+                        "docs/internals/architecture.md), or a pattern such as '*Vote*'"));
 }
 
 NodeId traced_node(std::string_view word) {
@@ -105,9 +103,7 @@ TraceFilter TraceFilter::from(const Options& options) {
     filter.key_ = client::printable(options.text("key"));
     if (const Setting* request = options.find("request")) {
         const auto id = request_from_text(request->value);
-        if (!id)
-            refuse(request->where, request->value, "is not a request ID",
-                   "a request ID looks like n1-7f3a-42");
+        if (!id) refuse(*request, "is not a request ID", "a request ID looks like n1-7f3a-42");
         filter.requests_.insert(*id);
     }
     filter.by_request_ = options.given("request") || options.given("key");
