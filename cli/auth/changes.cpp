@@ -188,8 +188,8 @@ void rotate(Session& session) {
 
 void revoke(Session& session) {
     const std::string& name = session.options.words[1];
-    const Reply members = session.client->call({{"op", "MEMBERS"}}, Effect::reads);
-    for (const Value& member : succeeded(members).body["members"].list())
+    const Value members = session.client->ask({{"op", "MEMBERS"}});
+    for (const Value& member : members["members"].list())
         if (member["node"].number() == auth::node_named(name).value)
             throw Failure(Exit::refused, name + " is a cluster member, and would be disconnected",
                           "run raftbus members remove first, or replace its credential with "

@@ -44,7 +44,7 @@ Value::Map summary_of(const Value& entry) {
 }  // namespace
 
 Value ask_keyring(Session& session) {
-    return succeeded(session.client->call({{"op", "KEYS"}}, Effect::reads)).body;
+    return session.client->ask({{"op", "KEYS"}});
 }
 
 const Value& entry_of(const Value& keyring, const std::string& name) {

@@ -176,8 +176,7 @@ Exit run_status(Session& session) {
 }
 
 Exit run_heartbeat(Session& session) {
-    const Reply reply = session.client->call({{"op", "HEARTBEAT"}}, Effect::reads);
-    const Value& body = succeeded(reply).body;
+    const Value body = session.client->ask({{"op", "HEARTBEAT"}});
     const std::chrono::microseconds round_trip(body["round_trip_us"].number());
     print_record(session.output,
                  {{"leader", body["leader"]},
@@ -198,8 +197,7 @@ Exit run_elect(Session& session) {
                    "use an ID such as 2 or n2");
         request.emplace_back("node", node);
     }
-    const Reply reply = session.client->call(std::move(request), Effect::writes);
-    const Value& body = succeeded(reply).body;
+    const Value body = session.client->ask(std::move(request), Effect::writes);
     print_record(session.output, {{"leader", body["leader"]}, {"term", body["term"]}},
                  fmt::format("leader {} term {}", node_name(body["leader"].number()),
                              body["term"].number()));
@@ -207,8 +205,7 @@ Exit run_elect(Session& session) {
 }
 
 Exit run_snapshot(Session& session) {
-    const Reply reply = session.client->call({{"op", "SNAPSHOT"}}, Effect::writes);
-    const Value& body = succeeded(reply).body;
+    const Value body = session.client->ask({{"op", "SNAPSHOT"}}, Effect::writes);
     print_record(session.output, {{"index", body["index"]}},
                  fmt::format("flushed the state up to index {}, and compacted the log before it",
                              body["index"].number()));

@@ -19,8 +19,11 @@ constexpr std::uint64_t kLimit = 1000;
 
 // The entries to show: `limit` of them from index `from`, or the newest ones without `from`.
 struct Window {
+    explicit Window(const Options& options)
+        : from(options.number("from")), limit(options.number("limit").value_or(kLimit)) {}
+
     std::optional<std::uint64_t> from;
-    std::uint64_t limit = kLimit;
+    std::uint64_t limit;
 
     std::uint64_t start_below(std::uint64_t last) const {
         if (from) return *from;
@@ -28,18 +31,18 @@ struct Window {
     }
 };
 
-Window window_from(const Options& options) {
-    return {options.number("from"), options.number("limit").value_or(kLimit)};
-}
-
-// Fetches a window of one node's log, in as many requests as the node's limits require. `ask` must
-// send each LOG request to the same node.
-template <class Ask>
-Value::List fetch(std::uint64_t from, std::uint64_t limit, Ask ask) {
+// Fetches a window of one node's log, in as many requests as the node's limits require. All pages
+// come from the same node.
+Value::List fetch(Client& client, const std::string& endpoint, std::uint64_t from,
+                  std::uint64_t limit) {
     Value::List entries;
     while (entries.size() < limit) {
-        const Value reply =
-            ask(Value::Map{{"op", "LOG"}, {"from", from}, {"limit", limit - entries.size()}});
+        const Value::Map request{{"op", "LOG"}, {"from", from}, {"limit", limit - entries.size()}};
+        const Answer answer = client.ask_each({endpoint}, request, client.timeout()).front();
+        if (!answer.reply)
+            throw Failure(Exit::unreachable, fmt::format("{}: {}", endpoint, answer.reason),
+                          "check the nodes with `raftbus status`");
+        const Value& reply = succeeded(*answer.reply).body;
         const Value::List& page = reply["entries"].list();
         if (page.empty()) break;
         entries.insert(entries.end(), page.begin(), page.end());
@@ -49,26 +52,14 @@ Value::List fetch(std::uint64_t from, std::uint64_t limit, Ask ask) {
     return entries;
 }
 
-// Asks only this node: all pages must come from the same log.
-Value ask_node(Client& client, const std::string& endpoint, const Value::Map& request) {
-    const auto answers = client.ask_each({endpoint}, request, client.timeout());
-    if (!answers[0].reply) {
-        throw Failure(Exit::unreachable, fmt::format("{}: {}", endpoint, answers[0].reason),
-                      "check the nodes with `raftbus status`");
-    }
-    return succeeded(*answers[0].reply).body;
-}
-
 Exit run_one(Session& session) {
     Client& client = *session.client;
     const Reply status = client.call({{"op", "STATUS"}}, Effect::reads);
     const std::uint64_t node = succeeded(status).body["node"].number();
-    const Window window = window_from(session.options);
+    const Window window(session.options);
     const std::uint64_t last = status.body["last"].number();
     const std::uint64_t start = window.start_below(last);
-    const Value::List entries = fetch(start, window.limit, [&](const Value::Map& request) {
-        return ask_node(client, status.endpoint, request);
-    });
+    const Value::List entries = fetch(client, status.endpoint, start, window.limit);
     print_log(session.output, node, entries);
     const std::uint64_t first = status.body["first"].number();
     const bool earlier_left_out = !window.from && !entries.empty() && start > first;
@@ -90,7 +81,7 @@ Exit run_all(Session& session) {
     for (const NodeView& view : views) {
         if (view.status) last = std::max(last, (*view.status)["last"].number());
     }
-    const Window window = window_from(session.options);
+    const Window window(session.options);
     const std::uint64_t start = window.start_below(last);
     std::vector<NodeLog> logs;
     for (const NodeView& view : views) {
@@ -99,9 +90,7 @@ Exit run_all(Session& session) {
             continue;
         }
         NodeLog log{view.node, (*view.status)["commit"].number(), {}};
-        for (Value& entry : fetch(start, window.limit, [&](const Value::Map& request) {
-                 return ask_node(client, view.client, request);
-             })) {
+        for (Value& entry : fetch(client, view.client, start, window.limit)) {
             const std::uint64_t index = entry["index"].number();
             log.entries.emplace(index, std::move(entry));
         }

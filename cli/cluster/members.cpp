@@ -68,10 +68,6 @@ void print_members(const Output& output, const Value& reply) {
     print_list(output, records);
 }
 
-Value ask_members(Session& session) {
-    return succeeded(session.client->call({{"op", "MEMBERS"}}, Effect::reads)).body;
-}
-
 std::vector<Known> known_from(const Value& reply) {
     std::vector<Known> members;
     for (const Value& m : reply["members"].list())
@@ -192,7 +188,7 @@ void print_plan(const Output& output, const std::vector<Step>& steps) {
 }
 
 Exit run_members(Session& session) {
-    const Value now = ask_members(session);
+    const Value now = session.client->ask({{"op", "MEMBERS"}});
     if (session.options.words.empty()) {
         print_members(session.output, now);
         return Exit::done;
@@ -204,7 +200,7 @@ Exit run_members(Session& session) {
     }
     Value last = now;
     for (const Step& step : steps) {
-        last = succeeded(session.client->call(step.request, Effect::writes)).body;
+        last = session.client->ask(step.request, Effect::writes);
         session.output.note(step.text() + ": done");
     }
     print_members(session.output, last);

@@ -9,8 +9,7 @@ Exit run_exists(Session& session) {
     const Blob key{session.options.words[0]};
     Value::Map request{{"op", "GET"}, {"key", key}};
     add_view(request, session.options);
-    const bool found =
-        succeeded(session.client->call(std::move(request), Effect::reads)).body["found"].is_true();
+    const bool found = session.client->ask(std::move(request))["found"].is_true();
     print_record(session.output, {{"key", key}, {"found", found}}, found ? "1" : "0");
     return found ? Exit::done : Exit::answered_no;
 }

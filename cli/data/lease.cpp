@@ -20,9 +20,7 @@ Exit grant_lease(Session& session, const std::string& ttl) {
 
 // Returns its time to live, in milliseconds. A renewal may be repeated like a read.
 std::uint64_t renew_lease(Session& session, std::uint64_t lease) {
-    return succeeded(session.client->call({{"op", "RENEW"}, {"lease", lease}}, Effect::reads))
-        .body["ttl_ms"]
-        .number();
+    return session.client->ask({{"op", "RENEW"}, {"lease", lease}})["ttl_ms"].number();
 }
 
 // Ends only by a Failure: the lease is gone, or the user has interrupted.
@@ -60,9 +58,7 @@ Exit list_leases(Session& session) {
     for (bool more = true; more;) {
         const std::uint64_t after = records.rows.empty() ? 0 : records.rows.back()[0].number();
         const Value reply =
-            succeeded(session.client->call({{"op", "LEASES"}, {"after", after}, {"limit", 10'000}},
-                                           Effect::reads))
-                .body;
+            session.client->ask({{"op", "LEASES"}, {"after", after}, {"limit", 10'000}});
         for (const Value& lease : reply["leases"].list())
             records.rows.push_back(
                 {lease["lease"], lease["ttl_ms"], lease["left_ms"], lease["keys"]});

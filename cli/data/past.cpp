@@ -15,7 +15,7 @@ Exit run_history(Session& session) {
                        {"key", Blob{key}},
                        {"limit", session.options.number("limit").value_or(100)}};
     add_view(request, session.options);
-    const Value reply = succeeded(session.client->call(std::move(request), Effect::reads)).body;
+    const Value reply = session.client->ask(std::move(request));
     Records records{{"revision", "event", "value"}, {}};
     for (const Value& event : reply["events"].list())
         records.rows.push_back({event["revision"], event["event"], event["value"]});

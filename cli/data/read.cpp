@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "cli/data/requests.hpp"
-#include "cli/observe/traced_request.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/needed_version.hpp"
@@ -23,8 +22,8 @@ const OptionSpec kMaxRevision{.name = "max-revision",
 
 // Copies the reply's TTL fields. A node of an older release sends none, and the record then has
 // none either, because null would mean that the key does not expire.
-Value::Map with_ttl_of(const Reply& reply, Value::Map record) {
-    for (const auto& field : std::get<Value::Map>(reply.body.data))
+Value::Map with_ttl_of(const Value& reply, Value::Map record) {
+    for (const auto& field : std::get<Value::Map>(reply.data))
         if (field.first == "ttl_ms" || field.first == "lease") record.push_back(field);
     return record;
 }
@@ -37,9 +36,9 @@ Exit not_found(const Session& session, const std::string& key) {
 }
 
 // In the shell a newline ends every answer, even on a pipe.
-void print_value(const Session& session, const std::string& key, const Reply& reply) {
+void print_value(const Session& session, const std::string& key, const Value& reply) {
     const Output& output = session.output;
-    const Value& value = reply.body["value"];
+    const Value& value = reply["value"];
     switch (output.format_given ? output.format : Format::raw) {
         case Format::raw:
             if (output.out_terminal && !output.format_given)
@@ -56,7 +55,7 @@ void print_value(const Session& session, const std::string& key, const Reply& re
                          with_ttl_of(reply, {{"key", Blob{key}},
                                              {"found", true},
                                              {"value", value},
-                                             {"revision", reply.body["revision"]}}),
+                                             {"revision", reply["revision"]}}),
                          "");
     }
 }
@@ -67,11 +66,8 @@ Exit run_get(Session& session) {
     add_view(request, session.options);
     if (session.output.format == Format::json && !session.options.given("at"))
         request.emplace_back("with_ttl", true);
-    const Reply reply = session.options.on("trace")
-                            ? traced_request(session, std::move(request), Effect::reads)
-                            : session.client->call(std::move(request), Effect::reads);
-    succeeded(reply);
-    if (!reply.body["found"].is_true()) return not_found(session, key);
+    const Value reply = send_request(session, std::move(request), Effect::reads);
+    if (!reply["found"].is_true()) return not_found(session, key);
     if (!session.options.on("trace")) print_value(session, key, reply);
     return Exit::done;
 }
@@ -89,10 +85,10 @@ Exit run_ttl(Session& session) {
     Value::Map request{{"op", "GET"}, {"key", Blob{key}}, {"with_ttl", true}};
     add_view(request, session.options);
     client::add_needed_version(request);
-    const Reply reply = succeeded(session.client->call(std::move(request), Effect::reads));
-    if (!reply.body["found"].is_true()) return not_found(session, key);
+    const Value reply = session.client->ask(std::move(request));
+    if (!reply["found"].is_true()) return not_found(session, key);
     print_record(session.output, with_ttl_of(reply, {{"key", Blob{key}}, {"found", true}}),
-                 ttl_text(reply.body));
+                 ttl_text(reply));
     return Exit::done;
 }
 
@@ -164,7 +160,7 @@ Exit run_count(Session& session) {
     Value::Map request = fields_of_range(session.options);
     request.emplace_back("op", "COUNT");
     range_in(session.options).add_to(request, *session.client);
-    const Value reply = succeeded(session.client->call(std::move(request), Effect::reads)).body;
+    const Value reply = session.client->ask(std::move(request));
     if (reply["count"].number() == 0) hint_if_pattern(session);
     print_record(session.output, {{"count", reply["count"]}, {"at", reply["at"]}},
                  std::to_string(reply["count"].number()));

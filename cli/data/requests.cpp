@@ -30,12 +30,14 @@ void add_view(Value::Map& request, const Options& options) {
     if (const auto at = options.number("at")) request.emplace_back("at", *at);
 }
 
+Value send_request(Session& session, Value::Map request, Effect effect) {
+    if (!session.options.on("trace")) return session.client->ask(std::move(request), effect);
+    return succeeded(traced_request(session, std::move(request), effect)).body;
+}
+
 Value write(Session& session, Value::Map request) {
     const Effect effect = session.options.on("no-retry") ? Effect::writes : Effect::writes_once;
-    return succeeded(session.options.on("trace")
-                         ? traced_request(session, std::move(request), effect)
-                         : session.client->call(std::move(request), effect))
-        .body;
+    return send_request(session, std::move(request), effect);
 }
 
 std::uint64_t ttl_from(const Setting& setting) {
@@ -79,7 +81,7 @@ const Value* ScanItems::item() {
     Value::Map request = fields_;
     request.insert(request.begin(), {{"op", "SCAN"}, {"limit", std::min(left_, kPageItems)}});
     range_.add_to(request, client_);
-    page_ = succeeded(client_.call(std::move(request), Effect::reads)).body;
+    page_ = client_.ask(std::move(request));
     at_ = 0;
     const Value::List& items = page_["items"].list();
     more_ = page_["more"].is_true() && !items.empty();

@@ -10,6 +10,8 @@ extern const OptionSpec kConsistency, kAt, kStart, kEnd, kNoRetry, kTrace;
 
 // Adds what --consistency and --at say.
 void add_view(Value::Map& request, const Options& options);
+// Sends a request, and shows its path if --trace is given. Throws Failure unless it succeeds.
+Value send_request(Session& session, Value::Map request, Effect effect);
 // Sends a write, as --no-retry and --trace say. Throws Failure unless it succeeds.
 Value write(Session& session, Value::Map request);
 // In milliseconds, rounded up; a plain number is seconds. Throws Failure.

@@ -48,24 +48,21 @@ void print_result(const Output& output, const Value& step, const Value& result) 
 }
 
 Exit run_txn(Session& session) {
-    const auto& words = session.options.words;
-    if (words.empty() && session.runner.in_shell())
+    if (session.options.words.empty() && session.runner.in_shell())
         throw Failure(Exit::refused, "cannot read a transaction from stdin inside the shell",
                       "put the transaction in a file: txn FILE");
-    const Value::Map request = read_transaction(Input::of_file(words.empty() ? "-" : words[0]));
-    const Reply reply = session.client->call(
-        request, session.options.on("no-retry") ? Effect::writes : Effect::writes_once);
-    succeeded(reply);
-    const bool held = reply.body["succeeded"].is_true();
-    const Value& results = reply.body["results"];
+    const Value::Map request = read_transaction(Input::of_file(session.options.word(0, "-")));
+    const Value reply = write(session, request);
+    const bool held = reply["succeeded"].is_true();
+    const Value& results = reply["results"];
     if (session.output.format == Format::json) {
         print_json(session.output, Value::Map{{"ok", true},
                                               {"succeeded", held},
-                                              {"revision", reply.body["revision"]},
+                                              {"revision", reply["revision"]},
                                               {"results", results}});
     } else {
         session.output.out << fmt::format("{} revision {}\n", held ? "OK" : "ELSE",
-                                          reply.body["revision"].number());
+                                          reply["revision"].number());
         const Value sent(request);
         const Value::List& steps = sent[held ? "then" : "else"].list();
         for (std::size_t i = 0; i < steps.size(); ++i)

@@ -44,7 +44,7 @@ private:
         constexpr std::uint64_t kFew = 4;
         const auto ask = [&](Value::Map fields) {
             fields.insert(fields.begin(), {{"op", "HISTORY"}, {"key", Blob{key}}});
-            return succeeded(client_.call(std::move(fields), Effect::reads)).body;
+            return client_.ask(std::move(fields));
         };
         Value::List events;
         for (Value page = ask({{"limit", kFew}}); !page["events"].list().empty();) {

@@ -101,8 +101,7 @@ Exit delete_range(Session& session) {
     if (const auto batch = options.number("batch")) {
         Value::Map count{{"op", "COUNT"}};
         range.add_to(count, *session.client);
-        all =
-            succeeded(session.client->call(std::move(count), Effect::reads)).body["count"].number();
+        all = session.client->ask(std::move(count))["count"].number();
         request.emplace_back("limit", *batch);
     }
     Value reply;

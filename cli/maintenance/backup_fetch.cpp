@@ -113,12 +113,12 @@ void fetch_backup(Session& session, const std::function<void(const BackupHead&)>
     const std::optional<std::string> current = current_node(session);
     const std::string endpoint = current ? *current : furthest_node(cluster);
     Client node({endpoint}, cluster.timeout(), cluster.key());
-    const Value status = succeeded(node.call({{"op", "STATUS"}}, Effect::reads)).body;
+    const Value status = node.ask({{"op", "STATUS"}});
     if (!current) expect_key_served(node);
     Value::Map request{{"op", "BACKUP"}};
     if (!current) request.emplace_back("consistency", "local");
     Client patient({endpoint}, std::max(cluster.timeout(), kBeginPatience), cluster.key());
-    Value piece = succeeded(patient.call(request, Effect::writes)).body;
+    Value piece = patient.ask(request, Effect::writes);
     request.emplace_back("backup", piece["backup"].number());
     const BackupHead head = head_of(piece, status, !current);
     if (head.local) warn_of_local(session.output, head, status);

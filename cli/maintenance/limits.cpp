@@ -18,7 +18,7 @@ namespace {
 // ---- quota
 
 Exit list_quotas(Session& session) {
-    const Value reply = succeeded(session.client->call({{"op", "QUOTAS"}}, Effect::reads)).body;
+    const Value reply = session.client->ask({{"op", "QUOTAS"}});
     const auto limit = [](const Value& most) { return most.number() ? most : Value(); };
     Records records{{"prefix", "keys", "keys_max", "bytes", "bytes_max"}, {}};
     for (const Value& quota : reply["quotas"].list())

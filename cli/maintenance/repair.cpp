@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // repair: prepares a node whose data is damaged or lost to be rebuilt by its peers.
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <chrono>
@@ -71,12 +72,8 @@ private:
 
     // ---- the cluster
 
-    Value ask(Value::Map request, Effect effect) {
-        return succeeded(client_.call(std::move(request), effect)).body;
-    }
-
     void ask_cluster() {
-        const Value status = ask({{"op", "STATUS"}}, Effect::reads);
+        const Value status = client_.ask({{"op", "STATUS"}});
         cluster_ = cluster_name(status);
         node_ = node_to_repair();
         if (found_.identity && found_.identity->cluster != cluster_)
@@ -85,7 +82,7 @@ private:
                                       directory_, in_quotes(found_.identity->cluster),
                                       short_form(client_.preferred()), in_quotes(cluster_)),
                           "pass the --endpoints of the correct cluster");
-        members_ = ask({{"op", "MEMBERS"}}, Effect::reads);
+        members_ = client_.ask({{"op", "MEMBERS"}});
         const Value& self = member(node_);
         if (self.empty())
             throw Failure(Exit::refused,
@@ -160,11 +157,11 @@ private:
     // ---- the steps
 
     void demote() {
-        members_ = ask({{"op", "DEMOTE"},
-                        {"node", std::uint64_t(node_.value)},
-                        {"learner", learner_},
-                        {"disk", disk_}},
-                       Effect::writes);
+        members_ = client_.ask({{"op", "DEMOTE"},
+                                {"node", std::uint64_t(node_.value)},
+                                {"learner", learner_},
+                                {"disk", disk_}},
+                               Effect::writes);
         session_.output.note(fmt::format("node {} is temporarily a learner", node_.value));
     }
 
@@ -172,8 +169,9 @@ private:
     // reach that entry, in a later term than any in which it may have voted or acknowledged
     // anything.
     void prove() {
-        rejoin_at_ = LogIndex(ask({{"op", "NO-OP"}}, Effect::writes_once)["revision"].number());
-        const Value beat = ask({{"op", "HEARTBEAT"}}, Effect::reads);
+        rejoin_at_ =
+            LogIndex(client_.ask({{"op", "NO-OP"}}, Effect::writes_once)["revision"].number());
+        const Value beat = client_.ask({{"op", "HEARTBEAT"}});
         rejoin_term_ = Term(beat["term"].number()).next();
         // Begins that term now, so that the node's start does not disturb the leader.
         for (const Value& member : members_["members"].list()) {
@@ -218,17 +216,11 @@ private:
     }
 
     std::string fresh_name() const {
-        const std::time_t now =
-            std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
-        std::tm date{};
-        gmtime_r(&now, &date);
-        char text[32];
-        std::strftime(text, sizeof(text), "%Y%m%d-%H%M%S", &date);
-        const std::string name = fmt::format("{}/damaged-{}", directory_, text);
-        for (int n = 2;; ++n) {
-            const std::string path = n == 2 ? name : fmt::format("{}-{}", name, n - 1);
-            if (!fs::exists(path)) return path;
-        }
+        const std::string name =
+            fmt::format("{}/damaged-{:%Y%m%d-%H%M%S}", directory_, fmt::gmtime(std::time(nullptr)));
+        std::string path = name;
+        for (int n = 2; fs::exists(path); ++n) path = fmt::format("{}-{}", name, n);
+        return path;
     }
 
     // ---- what is said
@@ -260,8 +252,6 @@ private:
                 "before you start the node, update its key file: raftbus keys refresh --node-file "
                 "FILE");
     }
-
-    using Duration = std::chrono::microseconds;
 
     Session& session_;
     Client& client_;

@@ -58,16 +58,12 @@ private:
     }
 
     void expect_empty() {
-        const Reply reply =
-            client_.call({{"op", "SCAN"}, {"prefix", ""}, {"keys_only", true}}, Effect::reads);
-        const Value& body = succeeded(reply).body;
+        const Value body = client_.ask({{"op", "SCAN"}, {"prefix", ""}, {"keys_only", true}});
         const std::size_t keys = body["items"].list().size();
         if (keys == 0 || session_.options.on("force")) return;
         std::string text = fmt::format("{} key{}", keys, keys == 1 ? "" : "s");
-        if (body["more"].is_true()) {
-            const Reply status = client_.call({{"op", "STATUS"}}, Effect::reads);
-            text = fmt::format("about {} keys", succeeded(status).body["keys"].number());
-        }
+        if (body["more"].is_true())
+            text = fmt::format("about {} keys", client_.ask({{"op", "STATUS"}})["keys"].number());
         throw Failure(
             Exit::refused, fmt::format("the cluster already holds {}", text),
             "restore into an empty cluster, or use --force to overwrite the keys that are "
@@ -125,7 +121,7 @@ private:
     }
 
     void check_quotas() {
-        const Value reply = succeeded(client_.call({{"op", "QUOTAS"}}, Effect::reads)).body;
+        const Value reply = client_.ask({{"op", "QUOTAS"}});
         std::size_t quotas = plan_.quotas.size();
         for (const Value& quota : reply["quotas"].list()) {
             const std::string prefix(quota["prefix"].text());

@@ -43,8 +43,7 @@ bool Lanes::keep_notes(const std::string& prefix, bool resume) {
         if (noted && !resume) forget.push_back(delete_step(notes_->key(std::to_string(number))));
     }
     if (!forget.empty())
-        expect_claim_held(
-            succeeded(client_.call(notes_->guarded(std::move(forget)), Effect::writes_once)).body);
+        expect_claim_held(client_.ask(notes_->guarded(std::move(forget)), Effect::writes_once));
     return std::ranges::any_of(lanes_, [](const Lane& lane) { return lane.noted > 0; });
 }
 

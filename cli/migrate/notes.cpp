@@ -44,12 +44,12 @@ std::optional<Notes::Found> Notes::claim_again() {
 std::optional<Notes::Found> Notes::claim_if(Value::List conditions) {
     const Value::List steps{Value::Map{{"op", "SCAN"}, {"prefix", Blob{prefix_}}},
                             set_step(key(kOwnerNote), owner_)};
-    const Reply reply = client_.call(
-        {{"op", "TXN"}, {"if", std::move(conditions)}, {"then", steps}}, Effect::writes_once);
-    if (!succeeded(reply).body["succeeded"].is_true()) return std::nullopt;
-    revision_ = reply.body["revision"].number();
+    const Value reply = client_.ask({{"op", "TXN"}, {"if", std::move(conditions)}, {"then", steps}},
+                                    Effect::writes_once);
+    if (!reply["succeeded"].is_true()) return std::nullopt;
+    revision_ = reply["revision"].number();
     Found found;
-    for (const Value& item : reply.body["results"][0]["items"].list())
+    for (const Value& item : reply["results"][0]["items"].list())
         found.emplace(item[0].text().substr(prefix_.size()), item[1].text());
     return found;
 }

@@ -12,13 +12,11 @@ namespace raftbus::cli {
 namespace {
 
 AuditRead page_from_node(Client& client, const ReadAudit& query) {
-    const Reply reply = client.call({{"op", "AUDIT"},
-                                     {"from", query.from.value},
-                                     {"offset", query.offset.value_or(0)},
-                                     {"key", Blob{std::string(query.key.view())}},
-                                     {"by", Blob{std::string(query.by.view())}}},
-                                    Effect::reads);
-    const Value& body = succeeded(reply).body;
+    const Value body = client.ask({{"op", "AUDIT"},
+                                   {"from", query.from.value},
+                                   {"offset", query.offset.value_or(0)},
+                                   {"key", Blob{std::string(query.key.view())}},
+                                   {"by", Blob{std::string(query.by.view())}}});
     AuditRead page{.next = LogIndex(body["next"].number()),
                    .applied = LogIndex(body["applied"].number()),
                    .offset = body["offset"].number()};

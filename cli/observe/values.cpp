@@ -64,9 +64,8 @@ void EntryValues::fetch(LogIndex from) {
     if (std::chrono::steady_clock::now() < next_attempt_) return;
     if (known_.size() > kKnownMax) known_.clear();
     try {
-        const Reply reply =
-            client_.call({{"op", "LOG"}, {"from", from.value}, {"limit", kAtOnce}}, Effect::reads);
-        for (const Value& entry : succeeded(reply).body["entries"].list())
+        const Value reply = client_.ask({{"op", "LOG"}, {"from", from.value}, {"limit", kAtOnce}});
+        for (const Value& entry : reply["entries"].list())
             known_[{LogIndex(entry["index"].number()), Term(entry["term"].number())}] =
                 shortened(entry_text(entry), kEntryColumns);
     } catch (const Failure&) {

@@ -15,31 +15,23 @@ using namespace std::chrono_literals;
 constexpr std::uint64_t kKeysShown = 50;
 constexpr auto kCompletionPatience = 300ms;
 
-// The first successful answer; empty if there is none.
-Value ask_anyone(Client& client, const Value::Map& request) {
-    std::vector<std::string> first = {client.preferred()};
-    for (const auto& endpoints : {first, client.endpoints()}) {
-        for (const Answer& answer : client.ask_each(endpoints, request, kCompletionPatience)) {
-            if (answer.reply && answer.reply->ok()) return answer.reply->body;
-        }
-    }
-    return {};
-}
-
-std::vector<std::string> keys_with(Client& client, const std::string& prefix) {
+std::vector<std::string> keys_with(Client* client, const std::string& prefix) {
+    if (client == nullptr) return {};
     std::vector<std::string> keys;
-    const Value reply = ask_anyone(client, {{"op", "SCAN"},
-                                            {"prefix", Blob{prefix}},
-                                            {"limit", kKeysShown},
-                                            {"keys_only", true},
-                                            {"consistency", "local"}});
+    const Value reply = client->ask_any({{"op", "SCAN"},
+                                         {"prefix", Blob{prefix}},
+                                         {"limit", kKeysShown},
+                                         {"keys_only", true},
+                                         {"consistency", "local"}},
+                                        kCompletionPatience);
     for (const Value& item : reply["items"].list()) keys.emplace_back(item[0].text());
     return keys;
 }
 
-std::vector<std::string> nodes_of(Client& client) {
+std::vector<std::string> nodes_of(Client* client) {
+    if (client == nullptr) return {};
     std::vector<std::string> nodes;
-    const Value reply = ask_anyone(client, {{"op", "STATUS"}});
+    const Value reply = client->ask_any({{"op", "STATUS"}}, kCompletionPatience);
     for (const Value& member : reply["members"].list()) {
         nodes.push_back(fmt::format("{}", member["node"].number()));
     }
@@ -59,14 +51,13 @@ const OptionSpec* awaiting_value(const std::vector<OptionSpec>& specs,
 
 std::vector<std::string> words_for(const Verb& verb, std::size_t place, const std::string& word,
                                    Client* client) {
-    if (verb.words == Words::changes && place == 1)
-        return client != nullptr ? nodes_of(*client) : std::vector<std::string>{};
+    if (verb.words == Words::changes && place == 1) return nodes_of(client);
     if (place > 0) return {};
     switch (verb.words) {
         case Words::keys:
-            return client != nullptr ? keys_with(*client, word) : std::vector<std::string>{};
+            return keys_with(client, word);
         case Words::nodes:
-            return client != nullptr ? nodes_of(*client) : std::vector<std::string>{};
+            return nodes_of(client);
         case Words::verbs:
             return verb_names();
         case Words::shells:

@@ -124,18 +124,11 @@ void Shell::propose() {
 
 // "n1 leader t7> ", from the node that answered last, or else from any that answers.
 std::string Shell::prompt() {
-    Client& client = *session_.client;
-    std::vector<std::string> last = {client.preferred()};
     try {
-        for (const auto& endpoints : {last, client.endpoints()}) {
-            for (const Answer& answer :
-                 client.ask_each(endpoints, {{"op", "STATUS"}}, kPromptPatience)) {
-                if (!answer.reply || !answer.reply->ok()) continue;
-                const Value& status = answer.reply->body;
-                return fmt::format("n{} {} t{}> ", status["node"].number(), status["role"].text(),
-                                   status["term"].number());
-            }
-        }
+        const Value status = session_.client->ask_any({{"op", "STATUS"}}, kPromptPatience);
+        if (!status.empty())
+            return fmt::format("n{} {} t{}> ", status["node"].number(), status["role"].text(),
+                               status["term"].number());
     } catch (const Failure&) {
         clear_interrupt();
     }

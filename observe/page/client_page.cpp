@@ -56,10 +56,7 @@ Value ClientPage::call(const Value& request) {
 // The last changes of a key that the logs still have, the newest first.
 Value ClientPage::history(const Value& key) {
     constexpr std::size_t kChangesMax = 20;
-    const std::uint64_t newest =
-        succeeded(client_.call({{"op", "GET"}, {"key", key}}, Effect::reads))
-            .body["revision"]
-            .number();
+    const std::uint64_t newest = client_.ask({{"op", "GET"}, {"key", key}})["revision"].number();
     std::uint64_t from = 1;
     for (const NodeView& view : survey(client_, std::chrono::seconds(1)))
         if (view.status) from = std::max(from, (*view.status)["first"].number());

@@ -21,10 +21,6 @@ constexpr auto kPause = 50ms;
 constexpr auto kTurnEvery = 20ms;
 constexpr auto kPatience = 30s;
 
-std::uint64_t open_session(Client& client) {
-    return succeeded(client.call({{"op", "SESSION"}}, Effect::reads)).body["session"].number();
-}
-
 std::vector<std::string> preferred_first(const Client& client) {
     std::vector<std::string> endpoints = client.endpoints();
     std::rotate(endpoints.begin(), std::ranges::find(endpoints, client.preferred()),
@@ -48,7 +44,7 @@ struct BulkWriter::Write {
 BulkWriter::BulkWriter(Client& client, std::uint64_t window)
     : client_(client),
       window_(std::clamp<std::uint64_t>(window, 1, kWindowMax)),
-      session_(open_session(client)),
+      session_(client.ask({{"op", "SESSION"}})["session"].number()),
       core_(std::make_unique<Core>(preferred_first(client), link_rules(client))),
       progressed_at_(Clock::now()) {}
 
@@ -111,9 +107,7 @@ void BulkWriter::pump(bool wait) {
 void BulkWriter::settle(const Ended& ended) {
     const auto& [seq, reply] = ended;
     const std::string_view error = reply.error();
-    const bool condition = error == "CONDITION_FAILED";
-    if (reply.ok() || condition) {
-        conditions_failed_ += condition;
+    if (reply.ok() || error == "CONDITION_FAILED") {
         progressed_at_ = Clock::now();
         const auto write = std::move(under_way_.extract(seq).mapped());
         if (write->on_reply) write->on_reply(reply.body);

@@ -35,8 +35,6 @@ public:
     void wait_until(const std::function<bool()>& done);
     // Waits until all writes are answered.
     void finish();
-    // The number of writes that changed nothing, because their condition did not hold.
-    std::uint64_t conditions_failed() const { return conditions_failed_; }
 
 private:
     using Clock = std::chrono::steady_clock;
@@ -61,7 +59,6 @@ private:
     std::deque<Ended> ended_;  // the core has ended these calls, and they are not settled yet
     Clock::time_point progressed_at_;
     Clock::time_point turned_at_{};
-    std::uint64_t conditions_failed_ = 0;
     std::string obstacle_;  // why the last write has failed
 };
 

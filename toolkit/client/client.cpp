@@ -134,6 +134,10 @@ Reply Client::call(Value::Map request, Effect effect) {
     return reply;
 }
 
+Value Client::ask(Value::Map request, Effect effect) {
+    return succeeded(call(std::move(request), effect)).body;
+}
+
 Client::Fate Client::fate_of(Value::Map fields, Effect effect) {
     Fate fate;
     core::Request request(kind_of(effect), body_for(std::move(fields), effect), timeout_);
@@ -201,6 +205,13 @@ std::vector<Answer> Client::ask_each(const std::vector<std::string>& endpoints, 
     std::vector<Answer> answers;
     for (Question& question : questions) answers.push_back(question.answer());
     return answers;
+}
+
+Value Client::ask_any(const Value::Map& request, std::chrono::microseconds timeout) {
+    for (const auto& asked : {std::vector{preferred()}, endpoints_})
+        for (const Answer& answer : ask_each(asked, request, timeout))
+            if (answer.reply && answer.reply->ok()) return answer.reply->body;
+    return {};
 }
 
 void throw_no_node(const std::string& tried, bool about_keys) {

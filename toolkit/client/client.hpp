@@ -65,10 +65,16 @@ public:
     // broke during a write), interrupted. The first call with `writes_once` opens a session for all
     // later ones. If the cluster does not support sessions, the request is sent as with `writes`.
     Reply call(Value::Map request, Effect effect);
+    // Like call(), but returns the body of a successful reply, and throws Failure for a refusal.
+    Value ask(Value::Map request, Effect effect = Effect::reads);
 
     // Asks all endpoints once, at the same time. Does not throw if some do not answer.
     std::vector<Answer> ask_each(const std::vector<std::string>& endpoints, Value::Map request,
                                  std::chrono::microseconds timeout);
+
+    // Asks the preferred endpoint, and then all endpoints. Returns the body of the first successful
+    // reply, or an empty value.
+    Value ask_any(const Value::Map& request, std::chrono::microseconds timeout);
 
     const std::vector<std::string>& endpoints() const { return endpoints_; }
     // The endpoint that is asked first: the last that answered.

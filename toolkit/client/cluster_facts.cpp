@@ -9,7 +9,7 @@
 namespace raftbus::cli {
 
 ClusterFacts ClusterFacts::of(Client& client) {
-    return ClusterFacts(succeeded(client.call({{"op", "STATUS"}}, Effect::reads)).body);
+    return ClusterFacts(client.ask({{"op", "STATUS"}}));
 }
 
 ClusterFacts ClusterFacts::settled(Client& client) {

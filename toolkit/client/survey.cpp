@@ -87,10 +87,7 @@ std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience)
     if (const auto rest = unasked_members(answers); !rest.empty()) {
         ask_status(client, rest, answers, patience);
     }
-    if (std::none_of(answers.begin(), answers.end(),
-                     [](const auto& a) { return answered(a.second); })) {
-        throw_nobody(answers);
-    }
+    if (!some()) throw_nobody(answers);
     std::map<std::uint64_t, NodeView> views;
     for (const Value& member : members_of(answers)) {
         NodeView& view = views[member["node"].number()];
