@@ -36,35 +36,30 @@ std::string_view level_name(spdlog::level::level_enum level) {
     return {name.data(), name.size()};
 }
 
-class LogfmtFormatter : public spdlog::formatter {
-public:
-    void format(const spdlog::details::log_msg& message, spdlog::memory_buf_t& out) override {
-        const LogLine line = parse_log_line({message.payload.data(), message.payload.size()});
-        std::string text =
-            fmt::format("ts={} level={}", timestamp(message.time), level_name(message.level));
-        if (!line.node.empty()) text += fmt::format(" node={} actor={}", line.node, line.actor);
-        text += fmt::format(" msg={}\n", logfmt_value(line.text));
-        out.append(text.data(), text.data() + text.size());
-    }
-    std::unique_ptr<formatter> clone() const override {
-        return std::make_unique<LogfmtFormatter>();
-    }
-};
+std::string as_logfmt(const spdlog::details::log_msg& message, const LogLine& line) {
+    std::string text =
+        fmt::format("ts={} level={}", timestamp(message.time), level_name(message.level));
+    if (!line.node.empty()) text += fmt::format(" node={} actor={}", line.node, line.actor);
+    return text + " msg=" + logfmt_value(line.text);
+}
 
-class JsonFormatter : public spdlog::formatter {
+std::string as_json(const spdlog::details::log_msg& message, const LogLine& line) {
+    Value::Map fields{{"ts", timestamp(message.time)}, {"level", level_name(message.level)}};
+    if (!line.node.empty())
+        fields.insert(fields.end(), {{"node", line.node}, {"actor", line.actor}});
+    fields.emplace_back("msg", line.text);
+    return to_json(fields);
+}
+
+template <auto render>
+class LineFormatter : public spdlog::formatter {
 public:
     void format(const spdlog::details::log_msg& message, spdlog::memory_buf_t& out) override {
         const LogLine line = parse_log_line({message.payload.data(), message.payload.size()});
-        Value::Map fields{{"ts", timestamp(message.time)}, {"level", level_name(message.level)}};
-        if (!line.node.empty()) {
-            fields.emplace_back("node", line.node);
-            fields.emplace_back("actor", line.actor);
-        }
-        fields.emplace_back("msg", line.text);
-        const std::string text = to_json(fields) + "\n";
+        const std::string text = render(message, line) + '\n';
         out.append(text.data(), text.data() + text.size());
     }
-    std::unique_ptr<formatter> clone() const override { return std::make_unique<JsonFormatter>(); }
+    std::unique_ptr<formatter> clone() const override { return std::make_unique<LineFormatter>(); }
 };
 
 std::string g_log_file;  // signal handlers can reach only globals
@@ -123,10 +118,10 @@ NodeLogger::NodeLogger(const std::string& level, const std::string& format)
     if (format == "text" || (format == "auto" && isatty(STDERR_FILENO) != 0))
         logger_->set_pattern("%H:%M:%S.%e %^%-7l%$ %v");
     else if (format == "json")
-        logger_->set_formatter(std::make_unique<JsonFormatter>());
+        logger_->set_formatter(std::make_unique<LineFormatter<as_json>>());
     else
-        logger_->set_formatter(std::make_unique<LogfmtFormatter>());
-    sink_->end->set_formatter(std::make_unique<LogfmtFormatter>());
+        logger_->set_formatter(std::make_unique<LineFormatter<as_logfmt>>());
+    sink_->end->set_formatter(std::make_unique<LineFormatter<as_logfmt>>());
 }
 
 void NodeLogger::set_level(const std::string& level, std::string_view actor) {

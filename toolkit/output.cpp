@@ -11,30 +11,6 @@
 namespace raftbus::cli {
 namespace {
 
-std::string_view code_of(Colour colour) {
-    switch (colour) {
-        case Colour::dim:
-            return "\x1b[2m";
-        case Colour::bold:
-            return "\x1b[1m";
-        case Colour::red:
-            return "\x1b[31m";
-        case Colour::green:
-            return "\x1b[32m";
-        case Colour::yellow:
-            return "\x1b[33m";
-        case Colour::blue:
-            return "\x1b[34m";
-        case Colour::magenta:
-            return "\x1b[35m";
-        case Colour::cyan:
-            return "\x1b[36m";
-        case Colour::none:
-            break;
-    }
-    return {};
-}
-
 // Addresses differ at their ends, so shortened addresses would all look alike. Keys and values are
 // blobs, and never count as addresses.
 bool is_address(const Value& cell) {
@@ -154,17 +130,28 @@ std::string stacked(const Records& records, const Cells& cells, std::size_t colu
     return text;
 }
 
-Value::Map as_map(const Records& records, const std::vector<Value>& row) {
-    Value::Map fields;
-    for (std::size_t i = 0; i < row.size(); ++i) fields.emplace_back(records.columns[i], row[i]);
-    return fields;
+}  // namespace
+
+void Records::add_rows(const Value& items) {
+    for (const Value& item : items.list()) {
+        std::vector<Value>& row = rows.emplace_back();
+        for (const std::string& column : columns) row.push_back(item[column]);
+    }
 }
 
-}  // namespace
+Value::List Records::as_maps() const {
+    Value::List items;
+    for (const std::vector<Value>& row : rows) {
+        Value::Map fields;
+        for (std::size_t i = 0; i < row.size(); ++i) fields.emplace_back(columns[i], row[i]);
+        items.emplace_back(std::move(fields));
+    }
+    return items;
+}
 
 std::string Output::painted(std::string_view text, Colour wanted) const {
     if (!colour || wanted == Colour::none) return std::string(text);
-    return fmt::format("{}{}\x1b[0m", code_of(wanted), text);
+    return fmt::format("\x1b[{}m{}\x1b[0m", static_cast<int>(wanted), text);
 }
 
 void Output::note(std::string_view text) const {
@@ -219,19 +206,10 @@ std::size_t width_as_text(const Records& records) {
 }
 
 void print_list(const Output& output, const Records& records) {
-    switch (output.list_format()) {
-        case Format::json: {
-            Value::List items;
-            for (const auto& row : records.rows) items.push_back(as_map(records, row));
-            output.out << to_json(items) << '\n';
-            return;
-        }
-        case Format::table:
-            output.out << boxed(records, output.unicode, output.columns);
-            return;
-        default:
-            output.out << aligned(records, output.columns);
-    }
+    if (output.format == Format::json) return print_json(output, records.as_maps());
+    output.out << (output.list_format() == Format::table
+                       ? boxed(records, output.unicode, output.columns)
+                       : aligned(records, output.columns));
 }
 
 void print_json(const Output& output, const Value& document) {

@@ -16,12 +16,18 @@ namespace raftbus::cli {
 
 enum class Format { text, json, table, raw };
 
-enum class Colour { none, dim, bold, red, green, yellow, blue, magenta, cyan };
+// Each value is the ANSI code that selects the colour.
+enum class Colour { none = 0, bold = 1, dim = 2, red = 31, green, yellow, blue, magenta, cyan };
 
 // Rows under named columns. Cells are numbers, booleans, texts or bytes; an empty one shows as "-".
 struct Records {
     std::vector<std::string> columns;
     std::vector<std::vector<Value>> rows;
+
+    // Adds a row for each map in `items`, from the fields that the columns name.
+    void add_rows(const Value& items);
+    // Returns one map for each row.
+    Value::List as_maps() const;
 };
 
 struct Output {

@@ -36,31 +36,19 @@ std::string progress_bar(std::uint64_t done, std::uint64_t all, bool unicode) {
     return bar + "]";
 }
 
-bool Progress::due(bool last) {
-    if (!output_.err_terminal) return false;
-    const auto now = Clock::now();
-    if (!last && now - shown_at_ < kEvery) return false;
-    shown_at_ = now;
-    return true;
-}
-
-void Progress::bytes(std::string_view what, std::uint64_t done, std::uint64_t all) {
-    if (due(done >= all))
-        show(fmt::format("{} {} {:3} %  {} of {}", what, progress_bar(done, all, output_.unicode),
-                         percent(done, all), bytes_text(done), bytes_text(all)));
-}
-
 void Progress::count(std::string_view what, std::uint64_t done, std::uint64_t all,
                      std::string_view unit) {
-    if (due(done >= all))
-        show(fmt::format("{} {} {:3} %  {} of {} {}", what,
-                         progress_bar(done, all, output_.unicode), percent(done, all), done, all,
-                         unit));
-}
-
-void Progress::show(const std::string& line) {
-    output_.err << "\r" << line << "\x1b[K" << std::flush;
+    if (!output_.err_terminal) return;
+    const auto now = Clock::now();
+    if (done < all && now - shown_at_ < kEvery) return;
+    shown_at_ = now;
     shown_ = true;
+    const std::string amounts = unit.empty() ? bytes_text(done) + " of " + bytes_text(all)
+                                             : fmt::format("{} of {} {}", done, all, unit);
+    output_.err << fmt::format("\r{} {} {:3} %  {}\x1b[K", what,
+                               progress_bar(done, all, output_.unicode), percent(done, all),
+                               amounts)
+                << std::flush;
 }
 
 void Progress::clear() {

@@ -21,14 +21,14 @@ public:
     Progress& operator=(const Progress&) = delete;
 
     // "what [####······]  40 %  400 of 1000 unit"; bytes() chooses KiB, MiB and so on.
-    void bytes(std::string_view what, std::uint64_t done, std::uint64_t all);
+    void bytes(std::string_view what, std::uint64_t done, std::uint64_t all) {
+        count(what, done, all, {});
+    }
     void count(std::string_view what, std::uint64_t done, std::uint64_t all, std::string_view unit);
     void clear();
 
 private:
     using Clock = std::chrono::steady_clock;
-    bool due(bool last);
-    void show(const std::string& line);
 
     const Output& output_;
     Clock::time_point shown_at_{};

@@ -64,10 +64,8 @@ void list(Session& session) {
     Records records;
     for (const auto& [column, cell] : summary_of({})) records.columns.push_back(column);
     for (const std::string_view field : {"names", "nodes"})
-        for (const Value& entry : keyring[field].list()) {
-            std::vector<Value>& row = records.rows.emplace_back();
-            for (const auto& [column, cell] : summary_of(entry)) row.push_back(cell);
-        }
+        for (const Value& entry : keyring[field].list())
+            records.add_rows(Value::List{summary_of(entry)});
     print_list(session.output, records);
 }
 

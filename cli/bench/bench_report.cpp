@@ -23,8 +23,12 @@ constexpr std::size_t kBarColumns = 40;
 // Above this share of a core, the load generator itself may limit the result.
 constexpr double kBusy = 0.9;
 
+double micros(Nanoseconds time) {
+    return static_cast<double>(time.count()) / 1e3;
+}
+
 std::string time_text(Nanoseconds time) {
-    const double us = static_cast<double>(time.count()) / 1e3;
+    const double us = micros(time);
     if (us < 1'000) return fmt::format("{:.0f} us", us);
     if (us < 1'000'000) return fmt::format("{:.2f} ms", us / 1e3);
     return fmt::format("{:.2f} s", us / 1e6);
@@ -79,10 +83,6 @@ std::string drawn(const Histogram& histogram, bool unicode) {
                             bar(part, unicode));
     }
     return text;
-}
-
-double micros(Nanoseconds time) {
-    return static_cast<double>(time.count()) / 1e3;
 }
 
 Value::Map latencies_json(const Histogram& histogram) {

@@ -150,10 +150,8 @@ std::uint64_t print_side_by_side(const Output& output, const std::vector<NodeLog
     }
     if (output.format == Format::json)
         print_side_by_side_json(output, logs);
-    else if (output.list_format() == Format::table)
-        output.out << boxed(records, output.unicode, output.columns);
     else
-        output.out << aligned(records, output.columns);
+        print_list(output, records);
     return differing;
 }
 

@@ -30,8 +30,7 @@ struct Step {
     std::size_t quorum() const { return voters.size() / 2 + 1; }
     std::string text() const { return fmt::format("{} n{}", to_lower_case(op), node); }
     Value record() const {
-        Value::List list;
-        for (const std::uint64_t voter : voters) list.push_back(voter);
+        const Value::List list(voters.begin(), voters.end());
         return Value::Map{
             {"op", op}, {"node", node}, {"voters", list}, {"quorum", std::uint64_t(quorum())}};
     }
@@ -63,8 +62,7 @@ Value::Map addresses_from(const Options& options) {
 
 void print_members(const Output& output, const Value& reply) {
     Records records{{"node", "kind", "peer", "client"}, {}};
-    for (const Value& member : reply["members"].list())
-        records.rows.push_back({member["node"], member["kind"], member["peer"], member["client"]});
+    records.add_rows(reply["members"]);
     print_list(output, records);
 }
 
@@ -179,9 +177,8 @@ void print_plan(const Output& output, const std::vector<Step>& steps) {
     }
     Records records{{"step", "voters then", "quorum"}, {}};
     for (const Step& step : steps) {
-        std::string voters;
-        for (const std::uint64_t voter : step.voters)
-            voters += fmt::format("{}n{}", voters.empty() ? "" : ",", voter);
+        const std::string voters =
+            step.voters.empty() ? "" : fmt::format("n{}", fmt::join(step.voters, ",n"));
         records.rows.push_back({step.text(), voters, std::uint64_t(step.quorum())});
     }
     print_list(output, records);

@@ -59,9 +59,7 @@ Exit list_leases(Session& session) {
         const std::uint64_t after = records.rows.empty() ? 0 : records.rows.back()[0].number();
         const Value reply =
             session.client->ask({{"op", "LEASES"}, {"after", after}, {"limit", 10'000}});
-        for (const Value& lease : reply["leases"].list())
-            records.rows.push_back(
-                {lease["lease"], lease["ttl_ms"], lease["left_ms"], lease["keys"]});
+        records.add_rows(reply["leases"]);
         more = reply["more"].is_true();
     }
     print_list(session.output, records);

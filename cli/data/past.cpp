@@ -17,8 +17,7 @@ Exit run_history(Session& session) {
     add_view(request, session.options);
     const Value reply = session.client->ask(std::move(request));
     Records records{{"revision", "event", "value"}, {}};
-    for (const Value& event : reply["events"].list())
-        records.rows.push_back({event["revision"], event["event"], event["value"]});
+    records.add_rows(reply["events"]);
     if (!records.rows.empty() || session.output.format == Format::json)
         print_list(session.output, records);
     if (reply["more"].is_true())

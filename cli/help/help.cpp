@@ -12,6 +12,7 @@ namespace raftbus::cli {
 namespace {
 
 constexpr std::size_t kOptionColumns = 26;
+constexpr std::size_t kCommandColumns = 28;
 constexpr std::size_t kLineColumns = 100;
 constexpr std::string_view kCommonTitle = "Options for all commands that connect to a cluster";
 constexpr std::string_view kOverviewNotes =
@@ -58,15 +59,20 @@ std::string paragraphs(std::string_view text) {
     return lines;
 }
 
+// The text begins in column `indent`. It moves to the next line if `left` does not leave `gap`
+// blanks.
+std::string two_columns(const std::string& left, std::string_view text, std::size_t indent,
+                        std::size_t gap) {
+    const bool fits = width(left) + gap <= indent;
+    return (fits ? padded(left, indent) : left + "\n" + std::string(indent, ' ')) +
+           wrapped(text, indent) + "\n";
+}
+
 std::string option_line(const OptionSpec& spec) {
     const std::string letter = spec.letter != 0 ? fmt::format("-{}, ", spec.letter) : "    ";
     const std::string value = spec.value.empty() ? "" : fmt::format(" {}", spec.value);
-    const std::string left = fmt::format("  {}--{}{}", letter, spec.name, value);
-    constexpr std::size_t kIndent = kOptionColumns + 4;
-    const bool fits = width(left) + 2 <= kIndent;
-    return fmt::format("{}{}\n",
-                       fits ? padded(left, kIndent) : left + "\n" + std::string(kIndent, ' '),
-                       wrapped(spec.help, kIndent));
+    return two_columns(fmt::format("  {}--{}{}", letter, spec.name, value), spec.help,
+                       kOptionColumns + 4, 2);
 }
 
 std::string options_text(std::string_view title, const std::vector<OptionSpec>& specs) {
@@ -82,15 +88,6 @@ std::string usage_of(const Verb& verb) {
     std::string usage = fmt::format("raftbus {}", verb.name);
     if (!verb.synopsis.empty()) usage += fmt::format(" {}", verb.synopsis);
     return usage.insert(std::min(usage.find(" -- "), usage.size()), kOptions);
-}
-
-std::string verb_line(const Verb& verb) {
-    constexpr std::size_t kIndent = 28;
-    const std::string left = fmt::format("  {} {}", verb.name, verb.synopsis);
-    const bool fits = width(left) < kIndent;
-    return fmt::format("{}{}\n",
-                       fits ? padded(left, kIndent) : left + "\n" + std::string(kIndent, ' '),
-                       wrapped(verb.summary, kIndent));
 }
 
 std::vector<std::string_view> verb_groups() {
@@ -156,7 +153,9 @@ std::string overview() {
     for (const std::string_view group : verb_groups()) {
         text += fmt::format("\n{}:\n", group);
         for (const Verb& verb : all_verbs()) {
-            if (verb.group == group) text += verb_line(verb);
+            if (verb.group == group)
+                text += two_columns(fmt::format("  {} {}", verb.name, verb.synopsis), verb.summary,
+                                    kCommandColumns, 1);
         }
     }
     text += options_text(kCommonTitle, common_options());

@@ -140,10 +140,7 @@ void print_bundle(const Output& output, const Value& summary) {
     output.out << fmt::format("As of {}\n{}\n", cell_text(summary["made"]),
                               diagnosis_text(summary["diagnosis"]));
     Records records{{"node", "role", "term", "commit", "applied", "version", "uptime_ms"}, {}};
-    for (const Value& node : summary["nodes"].list()) {
-        std::vector<Value>& row = records.rows.emplace_back();
-        for (const std::string& column : records.columns) row.push_back(node[column]);
-    }
+    records.add_rows(summary["nodes"]);
     print_list(output, records);
     for (const Value& node : summary["nodes"].list())
         for (const Value& line : node["warnings"].list())

@@ -92,17 +92,6 @@ struct TopTables {
                                  [](const auto& row) { return row[2].number(); });
         slowest.rows.resize(std::min(slowest.rows.size(), kShown));
     }
-
-    static Value as_value(const Records& records) {
-        Value::List list;
-        for (const std::vector<Value>& row : records.rows) {
-            Value::Map fields;
-            for (std::size_t i = 0; i < row.size(); ++i)
-                fields.emplace_back(records.columns[i], row[i]);
-            list.emplace_back(std::move(fields));
-        }
-        return list;
-    }
 };
 
 // `only`: empty for all nodes.
@@ -155,11 +144,11 @@ void print_top(const Session& session, const Looks& looks, const PeerLags& lags,
     const Value diagnosis = diagnose(looks).record();
     if (output.format == Format::json) {
         print_json(output, Value::Map{{"diagnosis", diagnosis},
-                                      {"nodes", TopTables::as_value(tables.nodes)},
-                                      {"actors", TopTables::as_value(tables.actors)},
-                                      {"peers", TopTables::as_value(tables.peers)},
-                                      {"clients", TopTables::as_value(tables.clients)},
-                                      {"slowest", TopTables::as_value(tables.slowest)}});
+                                      {"nodes", tables.nodes.as_maps()},
+                                      {"actors", tables.actors.as_maps()},
+                                      {"peers", tables.peers.as_maps()},
+                                      {"clients", tables.clients.as_maps()},
+                                      {"slowest", tables.slowest.as_maps()}});
     } else {
         if (output.out_terminal && !session.options.given("count")) output.out << "\x1b[H\x1b[J";
         output.out << diagnosis_text(diagnosis);
