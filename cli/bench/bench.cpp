@@ -105,7 +105,7 @@ bench::LoadResult run_load(Session& session, const LoadOptions& options, const s
         return interrupt_pending() == 0;
     };
     try {
-        bench::LoadResult result = bench::Load(options).run(tick);
+        bench::LoadResult result = bench::run_load(options, tick);
         if (live) session.output.err << "\r\033[K" << std::flush;
         return result;
     } catch (const bench::LoadFailed& failed) {

@@ -32,32 +32,34 @@ Shell::Shell(Session& session, LineSource lines, bool interactive)
     session_.runner.enter_shell(session.options);
 }
 
+std::optional<std::string> Shell::next_line(const std::string& prompt) {
+    std::optional<std::string> line = lines_(interactive_ ? prompt : "");
+    if (line) ++line_number_;
+    return line;
+}
+
 Exit Shell::run() {
-    for (;;) {
-        const auto line = lines_(interactive_ ? prompt() : "");
-        if (!line) break;
-        ++line_number_;
-        if (take(*line) == Next::leave) break;
-    }
+    while (const auto line = next_line(interactive_ ? prompt() : ""))
+        if (!take(*line)) break;
     return interactive_ ? Exit::done : first_failure_;
 }
 
-Shell::Next Shell::take(const std::string& line) {
+bool Shell::take(const std::string& line) {
     const auto words = split_words(line);
     if (!words) {
         session_.output.note("raftbus: " + words.error().message);
         if (first_failure_ == Exit::done) first_failure_ = Exit::refused;
-        return Next::more;
+        return true;
     }
-    if (words->empty() || words->front().starts_with('#')) return Next::more;
+    if (words->empty() || words->front().starts_with('#')) return true;
     std::vector<std::string> command = *words;
     if (command.front() == "raftbus") command.erase(command.begin());
-    if (command.empty()) return Next::more;
+    if (command.empty()) return true;
     const std::string verb = to_lower_case(command.front());
-    if (verb == "exit" || verb == "quit") return Next::leave;
+    if (verb == "exit" || verb == "quit") return false;
     if (verb == "menu") return menu();
     run_command(command);
-    return Next::more;
+    return true;
 }
 
 void Shell::run_command(const std::vector<std::string>& words) {
@@ -70,53 +72,36 @@ void Shell::run_command(const std::vector<std::string>& words) {
     if (interactive_) clear_interrupt();
 }
 
-Shell::Next Shell::menu() {
+bool Shell::menu() {
     for (;;) {
         session_.output.out << kMenu << std::flush;
-        const auto choice = lines_(interactive_ ? "choice> " : "");
-        if (!choice) return Next::leave;
-        ++line_number_;
-        switch (choose(*choice)) {
-            case Choice::another:
-                break;
-            case Choice::back:
-                return Next::more;
-            case Choice::leave:
-                return Next::leave;
-        }
+        const auto line = next_line("choice> ");
+        if (!line) return false;
+        const auto words = split_words(*line);
+        const std::string choice = words && !words->empty() ? to_lower_case(words->front()) : "";
+        if (choice == "5") return true;
+        if (choice == "exit" || choice == "quit") return false;
+        if (choice == "1")
+            run_command({"elect"});
+        else if (choice == "2")
+            propose();
+        else if (choice == "3")
+            run_command({"heartbeat"});
+        else if (choice == "4")
+            run_command({"log", "--limit", kMenuEntries});
+        else if (!choice.empty())
+            session_.output.note("type a number from 1 to 5; exit leaves the shell");
     }
 }
 
-Shell::Choice Shell::choose(const std::string& choice) {
-    const auto words = split_words(choice);
-    const std::string number = words && !words->empty() ? words->front() : "";
-    if (number == "1")
-        run_command({"elect"});
-    else if (number == "2")
-        propose();
-    else if (number == "3")
-        run_command({"heartbeat"});
-    else if (number == "4")
-        run_command({"log", "--limit", kMenuEntries});
-    else if (number == "5")
-        return Choice::back;
-    else if (to_lower_case(number) == "exit" || to_lower_case(number) == "quit")
-        return Choice::leave;
-    else if (!number.empty())
-        session_.output.note("type a number from 1 to 5; exit leaves the shell");
-    return Choice::another;
-}
-
 void Shell::propose() {
-    const auto line = lines_(interactive_ ? "key and value> " : "");
+    const auto line = next_line("key and value> ");
     if (!line) return;
-    ++line_number_;
     auto words = split_words(*line);
     if (!words || words->empty()) return;
     if (words->size() == 1) {
-        const auto value = lines_(interactive_ ? "value> " : "");
+        const auto value = next_line("value> ");
         if (!value) return;
-        ++line_number_;
         words->push_back(*value);
     }
     run_command({"set", "--", words->front(), words->at(1)});

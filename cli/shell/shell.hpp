@@ -25,13 +25,12 @@ public:
     Exit run();
 
 private:
-    enum class Next { more, leave };
-
-    Next take(const std::string& line);
+    // Shows the prompt on a terminal, and counts the line.
+    std::optional<std::string> next_line(const std::string& prompt);
+    // These two functions return false if the shell is to end.
+    bool take(const std::string& line);
+    bool menu();
     void run_command(const std::vector<std::string>& words);
-    Next menu();
-    enum class Choice { another, back, leave };  // back to the prompt; leave the shell
-    Choice choose(const std::string& choice);
     void propose();
     std::string prompt();
 

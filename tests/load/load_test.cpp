@@ -78,7 +78,7 @@ private:
 };
 
 LoadResult run(const LoadOptions& options) {
-    return Load(options).run([](const Histogram&, double) { return true; });
+    return run_load(options, [](const Histogram&, double) { return true; });
 }
 
 TEST(Load, SendsAsManyAsItIsToldAndCountsThem) {
@@ -197,11 +197,11 @@ TEST(Load, TellsAStrangerFromANode) {
 TEST(Load, EndsWhenItIsTold) {
     Server server;
     int ticks = 0;
-    const auto result = Load({.endpoints = {server.endpoint()}, .time = 1h})
-                            .run([&](const Histogram& lately, double) {
-                                EXPECT_GT(lately.count(), 0u);
-                                return ++ticks < 2;
-                            });
+    const auto result = run_load({.endpoints = {server.endpoint()}, .time = 1h},
+                                 [&](const Histogram& lately, double) {
+                                     EXPECT_GT(lately.count(), 0u);
+                                     return ++ticks < 2;
+                                 });
     EXPECT_EQ(ticks, 2);
     EXPECT_GT(result.answered, 0u);
     EXPECT_LT(result.seconds, 3000);

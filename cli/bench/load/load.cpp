@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <memory>
 #include <utility>
 #include <zmq.hpp>
 
@@ -34,9 +35,7 @@ double cpu_seconds() {
     return seconds(usage.ru_utime) + seconds(usage.ru_stime);
 }
 
-}  // namespace
-
-class Load::Driver {
+class Driver {
 public:
     explicit Driver(const LoadOptions& options)
         : options_(options),
@@ -284,11 +283,10 @@ private:
     LoadResult result_;
 };
 
-Load::Load(const LoadOptions& options) : driver_(std::make_unique<Driver>(options)) {}
-Load::~Load() = default;
+}  // namespace
 
-LoadResult Load::run(const Tick& tick) {
-    return driver_->run(tick);
+LoadResult run_load(const LoadOptions& options, const Tick& tick) {
+    return std::make_unique<Driver>(options)->run(tick);
 }
 
 }  // namespace raftbus::bench

@@ -14,7 +14,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -57,21 +56,11 @@ struct LoadResult {
     double cores = 0;  // processors that the load itself used
 };
 
-class Load {
-public:
-    explicit Load(const LoadOptions& options);
-    ~Load();
-
-    // Called about once a second with the latencies since the last call, and how long ago that was.
-    // False: stop.
-    using Tick = std::function<bool(const Histogram& lately, double seconds)>;
-    // Blocks until all is done and answered, or nothing was for three times the patience and the
-    // time is over. Throws LoadFailed.
-    LoadResult run(const Tick& tick);
-
-private:
-    class Driver;
-    std::unique_ptr<Driver> driver_;
-};
+// Called about once a second with the latencies since the last call, and how long ago that was.
+// False: stop.
+using Tick = std::function<bool(const Histogram& lately, double seconds)>;
+// Blocks until all is done and answered, or nothing was for three times the patience and the time
+// is over. Throws LoadFailed.
+LoadResult run_load(const LoadOptions& options, const Tick& tick);
 
 }  // namespace raftbus::bench
