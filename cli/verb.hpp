@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // verb: what a command of raftbus is. One table of them (verbs.cpp) drives dispatch, help,
-// completion and the cheat sheets; each verb is described next to its code, in commands/.
+// completion and the cheat sheets; each verb is described next to its code.
 #pragma once
 
 #include <array>
@@ -59,12 +59,24 @@ std::vector<std::string> verb_names();
 
 // --endpoints, --timeout and the other options of every verb that talks to a cluster.
 const std::vector<OptionSpec>& common_options();
+// --output for verbs that talk to no cluster, and --color.
+inline constexpr OptionSpec kTextOrJson{.name = "output",
+                                        .value = "FORMAT",
+                                        .help = "output format: text or json",
+                                        .letter = 'o',
+                                        .choices = "text|json"};
+inline constexpr OptionSpec kColor{
+    .name = "color",
+    .value = "WHEN",
+    .help = "when to use colour: auto (on a terminal, unless NO_COLOR is set), always or never",
+    .choices = "auto|always|never",
+    .from_surroundings = true};
 // --help and --version, for every verb.
 const std::vector<OptionSpec>& universal_options();
 // All options that the verb takes.
 std::vector<OptionSpec> options_of(const Verb& verb);
 
-// Defined in commands/.
+// Each verb is defined next to its code.
 Verb check_verb();
 Verb repair_verb();
 Verb recover_verb();

@@ -66,12 +66,7 @@ const std::vector<OptionSpec>& common_options() {
          .letter = 'o',
          .choices = "text|json|table|raw",
          .from_surroundings = true},
-        {.name = "color",
-         .value = "WHEN",
-         .help =
-             "when to use colour: auto (on a terminal, unless NO_COLOR is set), always or never",
-         .choices = "auto|always|never",
-         .from_surroundings = true},
+        kColor,
     };
     return options;
 }

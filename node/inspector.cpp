@@ -5,6 +5,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <span>
 
 #include "messages/protocol/value_codec.hpp"
 #include "messages/text.hpp"
@@ -78,6 +79,64 @@ Value journal_answer(const Journal& journal) {
                                      {"text", text}});
     }
     return list;
+}
+
+// "0.0 replicator Propose, 0.1 storage Append, 201.3 replicator Appended, …": the messages that led
+// to the reply on this node, each with the milliseconds since the request was taken. `events`: the
+// recorded ones of that time.
+// The search runs backwards from the reply. Only the first request of a batch gives its name to the
+// messages.
+std::string slow_path(const SlowRequest& request, std::span<const FlightEvent> events) {
+    constexpr std::size_t kStepsMax = 16;
+    const NodeId self = request.request.node;
+    std::deque<std::string> steps;
+    std::optional<MessageId> cause;
+    bool committed = false;  // the cause of an Apply is just the last message of its burst
+    for (auto event = events.rbegin(); event != events.rend() && steps.size() < kStepsMax;
+         ++event) {
+        const bool sent = event->kind == FlightKind::sent;
+        if (event->kind > FlightKind::handled) {
+            if (event->actor == ActorName::gateway && !cause) cause.emplace();  // its deadline
+            continue;
+        }
+        if (sent && event->other.node == self) continue;
+        const MessageId id{sent ? Address{self, event->actor} : event->other, event->number};
+        const bool on_chain = committed ? !sent && may_commit(name_of(event->type))
+                              : cause   ? id == *cause
+                                        : !sent && event->actor == ActorName::gateway;
+        if (on_chain) {
+            cause = event->cause;
+            committed = name_of(event->type) == "Apply";
+        }
+        if (!on_chain && event->request != request.request) continue;
+        steps.push_front(fmt::format("{} {} {}", milliseconds_text(event->when - request.taken),
+                                     to_string(event->actor), name_of(event->type)));
+        if (event->other.node != self)
+            steps.front() += (sent ? " to " : " from ") + to_text(event->other.node);
+    }
+    return steps.empty() ? "no messages were recorded for it"
+                         : fmt::format("{}", fmt::join(steps, ", "));
+}
+
+// The kernel, processors, memory, limits, and the file system of `directory`, as text.
+std::string machine_facts(const std::string& directory) {
+    const auto [major, minor, patch] = zmq::version();
+    std::string facts = fmt::format("raftbus {}, libzmq {}.{}.{}, {} CPUs\n", RAFTBUS_VERSION,
+                                    major, minor, patch, std::thread::hardware_concurrency());
+    std::error_code ignored;
+    const std::string path = std::filesystem::weakly_canonical(directory, ignored).string() + "/";
+    std::ifstream mounts("/proc/self/mounts");
+    facts += "\n== the file systems down to " + path + "\n";
+    for (std::string device, at, rest; mounts >> device >> at && std::getline(mounts, rest);)
+        if (at == "/" || path.starts_with(at + "/"))
+            facts += fmt::format("{} {}{}\n", device, at, rest);
+    for (const char* name :
+         {"/proc/version", "/etc/os-release", "/proc/loadavg", "/proc/pressure/cpu",
+          "/proc/pressure/io", "/proc/meminfo", "/proc/diskstats", "/proc/self/limits",
+          "/proc/self/status", "/proc/self/io"})
+        if (std::ifstream file(name); file)
+            facts += fmt::format("\n== {}\n{}", name, read_all(file, 64 << 10));
+    return facts;
 }
 
 }  // namespace
@@ -301,59 +360,6 @@ void Inspector::reload() try {
     options_ = std::move(in_force);
 } catch (const std::exception& wrong) {
     log_.logger()->error("the configuration was not reloaded: {}", wrong.what());
-}
-
-// From the reply backwards. Only the first request of a batch gives its name to the messages.
-std::string slow_path(const SlowRequest& request, std::span<const FlightEvent> events) {
-    constexpr std::size_t kStepsMax = 16;
-    const NodeId self = request.request.node;
-    std::deque<std::string> steps;
-    std::optional<MessageId> cause;
-    bool committed = false;  // the cause of an Apply is just the last message of its burst
-    for (auto event = events.rbegin(); event != events.rend() && steps.size() < kStepsMax;
-         ++event) {
-        const bool sent = event->kind == FlightKind::sent;
-        if (event->kind > FlightKind::handled) {
-            if (event->actor == ActorName::gateway && !cause) cause.emplace();  // its deadline
-            continue;
-        }
-        if (sent && event->other.node == self) continue;
-        const MessageId id{sent ? Address{self, event->actor} : event->other, event->number};
-        const bool on_chain = committed ? !sent && may_commit(name_of(event->type))
-                              : cause   ? id == *cause
-                                        : !sent && event->actor == ActorName::gateway;
-        if (on_chain) {
-            cause = event->cause;
-            committed = name_of(event->type) == "Apply";
-        }
-        if (!on_chain && event->request != request.request) continue;
-        steps.push_front(fmt::format("{} {} {}", milliseconds_text(event->when - request.taken),
-                                     to_string(event->actor), name_of(event->type)));
-        if (event->other.node != self)
-            steps.front() += (sent ? " to " : " from ") + to_text(event->other.node);
-    }
-    return steps.empty() ? "no messages were recorded for it"
-                         : fmt::format("{}", fmt::join(steps, ", "));
-}
-
-std::string machine_facts(const std::string& directory) {
-    const auto [major, minor, patch] = zmq::version();
-    std::string facts = fmt::format("raftbus {}, libzmq {}.{}.{}, {} CPUs\n", RAFTBUS_VERSION,
-                                    major, minor, patch, std::thread::hardware_concurrency());
-    std::error_code ignored;
-    const std::string path = std::filesystem::weakly_canonical(directory, ignored).string() + "/";
-    std::ifstream mounts("/proc/self/mounts");
-    facts += "\n== the file systems down to " + path + "\n";
-    for (std::string device, at, rest; mounts >> device >> at && std::getline(mounts, rest);)
-        if (at == "/" || path.starts_with(at + "/"))
-            facts += fmt::format("{} {}{}\n", device, at, rest);
-    for (const char* name :
-         {"/proc/version", "/etc/os-release", "/proc/loadavg", "/proc/pressure/cpu",
-          "/proc/pressure/io", "/proc/meminfo", "/proc/diskstats", "/proc/self/limits",
-          "/proc/self/status", "/proc/self/io"})
-        if (std::ifstream file(name); file)
-            facts += fmt::format("\n== {}\n{}", name, read_all(file, 64 << 10));
-    return facts;
 }
 
 }  // namespace raftbus::cli

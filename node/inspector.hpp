@@ -72,12 +72,4 @@ private:
     std::optional<std::pair<SlowRequest, std::uint64_t>> slow_;  // and how many were left out
 };
 
-// "0.0 replicator Propose, 0.1 storage Append, 201.3 replicator Appended, …": the messages that led
-// to the reply on this node, each with the milliseconds since the request was taken. `events`: the
-// recorded ones of that time.
-std::string slow_path(const SlowRequest& request, std::span<const FlightEvent> events);
-
-// The kernel, processors, memory, limits, and the file system of `directory`, as text.
-std::string machine_facts(const std::string& directory);
-
 }  // namespace raftbus::cli

@@ -142,10 +142,7 @@ private:
 
     void save(Identity& identity) {
         std::ranges::sort(identity.members, {}, &Member::node);
-        if (!save_identity(disk_, identity))
-            throw Failure(Exit::refused,
-                          fmt::format("not enough disk space for {}", settings_.data),
-                          "free some space");
+        expect_saved(save_identity(disk_, identity), settings_.data);
     }
 
     Disk& disk_;
@@ -159,6 +156,11 @@ private:
 };
 
 }  // namespace
+
+void expect_saved(bool saved, const std::string& directory) {
+    if (!saved)
+        throw Failure(Exit::refused, "not enough disk space for " + directory, "free some space");
+}
 
 Identity join_cluster(Disk& disk, const NodeSettings& settings,
                       const std::optional<Identity>& begun, spdlog::logger& log) {

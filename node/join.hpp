@@ -15,6 +15,9 @@
 
 namespace raftbus::cli {
 
+// Throws the Failure for a data directory without free space, unless `saved` is true.
+void expect_saved(bool saved, const std::string& directory);
+
 // Adds this node to the cluster that `settings.join` belongs to, and returns its identity, which is
 // durable by then. `begun` is what an earlier attempt left in the directory, if anything. Throws
 // Failure.

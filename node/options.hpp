@@ -88,8 +88,8 @@ NodeSettings partial_node_settings(const Options& options);
 // Returns the address to listen on for peers; empty if only the data directory has it.
 std::string configured_peer_bind(const NodeSettings& settings);
 
-// What --http says, if it is given. Throws Failure{refused}.
-std::optional<Endpoint> http_endpoint(const Options& options);
+// Parses the value of --http. Throws Failure{refused}.
+Endpoint http_address_of(const Setting& setting);
 
 // "1=tcp://10.0.0.1:7239,2=…" in the order of the ids. `where` is for messages.
 std::vector<Member> parse_peers(const std::string& where, const std::string& text);

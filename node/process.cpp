@@ -125,10 +125,7 @@ Identity identity_for(Disk& disk, const NodeSettings& settings,
                                                       : derived_cluster(settings.members)),
                        settings.id, settings.members};
         fresh.disk = draw_id();
-        if (!save_identity(disk, fresh)) {
-            throw Failure(Exit::refused, fmt::format("not enough disk space for {}", settings.data),
-                          "free some space");
-        }
+        expect_saved(save_identity(disk, fresh), settings.data);
         return fresh;
     }
     if (known->node != settings.id) {
@@ -212,15 +209,7 @@ OwnAddress own_address(const Parts& parts, const NodeSettings& settings, spdlog:
 // Called once the ports are bound: a start that fails changes nothing.
 void remember(const Parts& parts, const NodeSettings& settings) {
     if (parts.address == load_own_address(*parts.disk)) return;
-    if (!save_own_address(*parts.disk, parts.address))
-        throw Failure(Exit::refused, fmt::format("not enough disk space for {}", settings.data),
-                      "free some space");
-}
-
-// Distinguishes this process from the node's earlier ones in request ids; below 2^16.
-std::uint64_t draw_life() {
-    std::random_device device;
-    return std::uniform_int_distribution<std::uint64_t>(1, UINT16_MAX)(device);
+    expect_saved(save_own_address(*parts.disk, parts.address), settings.data);
 }
 
 // A cluster never goes back to an older version, so neither may its data.
@@ -244,9 +233,7 @@ void refuse_newer_data(const Parts& parts, const std::string& data) {
 void give_id(Disk& disk, Identity& identity, const std::string& data) {
     if (identity.disk) return;
     identity.disk = draw_id();
-    if (!save_identity(disk, identity))
-        throw Failure(Exit::refused, fmt::format("not enough disk space for {}", data),
-                      "free some space");
+    expect_saved(save_identity(disk, identity), data);
 }
 
 std::optional<KeyOptions> keys_for(const NodeSettings& settings) {
@@ -339,7 +326,7 @@ Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::log
     parts.gateway.versions = parts.raft.versions;
     parts.gateway.client = reachable(settings.client, parts.address.at);
     parts.gateway.trace = reachable(settings.trace, parts.address.at);
-    parts.gateway.life = draw_life();
+    parts.gateway.life = 1 + draw_id() % UINT16_MAX;  // distinguishes processes in request ids
     if (parts.address.news)
         parts.gateway.moved =
             Member{.node = settings.id, .peer = parts.address.at, .client = parts.address.client};

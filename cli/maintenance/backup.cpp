@@ -12,13 +12,9 @@
 namespace raftbus::cli {
 namespace {
 
-Value::Map record_of(const BackupHead& head) {
-    return {{"cluster", head.cluster},   {"node", head.node},
-            {"revision", head.revision}, {"term", head.term},
-            {"digest", head.digest},     {"time_us", head.time_us},
-            {"made_ms", head.made_ms},   {"size", head.size},
-            {"version", head.version},   {"at", head.at ? head.at : head.revision},
-            {"local", head.local}};
+Value::Map record_of(BackupHead head) {
+    if (head.at == 0) head.at = head.revision;
+    return fields_of(head);
 }
 
 std::string line_of(const BackupHead& head) {

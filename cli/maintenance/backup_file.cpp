@@ -36,17 +36,7 @@ std::uint32_t from_le32(std::string_view bytes) {
 }
 
 std::string encode(const BackupHead& head) {
-    const std::string map = pack(Value::Map{{"cluster", head.cluster},
-                                            {"node", head.node},
-                                            {"revision", head.revision},
-                                            {"term", head.term},
-                                            {"digest", head.digest},
-                                            {"time_us", head.time_us},
-                                            {"made_ms", head.made_ms},
-                                            {"size", head.size},
-                                            {"version", head.version},
-                                            {"at", head.at},
-                                            {"local", head.local}});
+    const std::string map = pack(fields_of(head));
     std::string bytes(kMagic);
     bytes += le32(head.at ? kBackupVersion : kBackupVersion - 1) +
              le32(static_cast<std::uint32_t>(map.size())) + map;
@@ -79,11 +69,12 @@ public:
         if (!value) return wrong("its header is damaged");
         const auto text = [&](const char* name) { return std::string((*value)[name].text()); };
         const auto number = [&](const char* name) { return (*value)[name].number(); };
-        head_ = {text("cluster"), number("node"),    number("revision"),         number("term"),
-                 text("digest"),  number("time_us"), number("made_ms"),          number("size"),
-                 text("version"), number("at"),      (*value)["local"].is_true()};
-        left_ = head_.size;
-        return head_;
+        const BackupHead head{
+            text("cluster"), number("node"),    number("revision"),         number("term"),
+            text("digest"),  number("time_us"), number("made_ms"),          number("size"),
+            text("version"), number("at"),      (*value)["local"].is_true()};
+        left_ = head.size;
+        return head;
     }
 
     // Empty at the end of the state.
@@ -113,12 +104,18 @@ private:
     Error wrong(const std::string& what) const { return Error{file_.name() + ": " + what}; }
 
     Input file_;
-    BackupHead head_;
     std::uint64_t left_ = 0;
     std::uint32_t crc_ = 0;
 };
 
 }  // namespace
+
+Value::Map fields_of(const BackupHead& head) {
+    return {{"cluster", head.cluster}, {"node", head.node},     {"revision", head.revision},
+            {"term", head.term},       {"digest", head.digest}, {"time_us", head.time_us},
+            {"made_ms", head.made_ms}, {"size", head.size},     {"version", head.version},
+            {"at", head.at},           {"local", head.local}};
+}
 
 std::string local_warning(const BackupHead& head) {
     return fmt::format(

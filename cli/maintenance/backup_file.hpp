@@ -31,6 +31,9 @@ struct BackupHead {
     bool local = false;          // no quorum has confirmed that the node was up to date
 };
 
+// Returns the fields as the file stores them.
+Value::Map fields_of(const BackupHead& head);
+
 // What the user must know about a backup that is `local`.
 std::string local_warning(const BackupHead& head);
 

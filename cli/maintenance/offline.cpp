@@ -42,20 +42,6 @@ std::string state_text(const Inspection& found) {
 
 }  // namespace
 
-std::vector<OptionSpec> offline_options() {
-    return {
-        {.name = "output",
-         .value = "FORMAT",
-         .help = "output format: text or json",
-         .letter = 'o',
-         .choices = "text|json"},
-        {.name = "color",
-         .value = "WHEN",
-         .help =
-             "when to use colour: auto (on a terminal, unless NO_COLOR is set), always or never",
-         .choices = "auto|always|never"}};
-}
-
 std::unique_ptr<Disk> open_existing(const std::string& directory, Access access) {
     auto disk = open_disk_to_read(directory);
     if (disk && access == Access::write) {

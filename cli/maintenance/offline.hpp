@@ -12,9 +12,6 @@
 
 namespace raftbus::cli {
 
-// --output and --color, for verbs that do not talk to a cluster.
-std::vector<OptionSpec> offline_options();
-
 enum class Access { read, write };
 
 // No node starts on the directory until the Disk is destroyed. Throws Failure if the directory does

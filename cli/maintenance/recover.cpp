@@ -162,39 +162,35 @@ Exit run_recover(Session& session) {
 }  // namespace
 
 Verb recover_verb() {
-    std::vector<OptionSpec> options = offline_options();
-    options.push_back(
-        {.name = "yes", .value = "", .help = "perform the recovery instead of only describing it"});
-    options.push_back({.name = "peer",
-                       .value = "ENDPOINT",
-                       .help = "this node's new peer address, if it has changed"});
-    options.push_back({.name = "client",
-                       .value = "ENDPOINT",
-                       .help = "this node's new client address, if it has changed"});
-    return {.name = "recover",
-            .group = "Maintenance",
-            .synopsis = "DIR",
-            .summary = "recover from permanent quorum loss, using one surviving node",
-            .details =
-                "Use this command only as a last resort: acknowledged writes may be lost. DIR is "
-                "the data directory of the surviving node with the newest log; that node must be "
-                "stopped. Without --yes, nothing is changed. With --yes, the node becomes the only "
-                "voter. All other nodes are removed permanently, and are rejected if they return.\n"
-                "Afterwards, start the node, and add nodes with --join and new IDs. Other "
-                "survivors must also join with a new ID and an empty data directory. The cluster "
-                "keeps its name and credentials, but users other than admins are suspended until "
-                "raftbus keys resume. If the node has moved, pass its new addresses with --peer "
-                "and --client. See docs/operations/recovery.md.",
-            .options = std::move(options),
-            .examples = {{{"raftbus check n1; raftbus check n3",
-                           "find the surviving node with the newest log"},
-                          {"raftbus recover n1", "preview the recovery"},
-                          {"raftbus recover n1 --yes", "perform the recovery"}}},
-            .words_min = 1,
-            .words_max = 1,
-            .speaks_to_cluster = false,
-            .in_shell = false,
-            .run = run_recover};
+    return {
+        .name = "recover",
+        .group = "Maintenance",
+        .synopsis = "DIR",
+        .summary = "recover from permanent quorum loss, using one surviving node",
+        .details =
+            "Use this command only as a last resort: acknowledged writes may be lost. DIR is "
+            "the data directory of the surviving node with the newest log; that node must be "
+            "stopped. Without --yes, nothing is changed. With --yes, the node becomes the only "
+            "voter. All other nodes are removed permanently, and are rejected if they return.\n"
+            "Afterwards, start the node, and add nodes with --join and new IDs. Other "
+            "survivors must also join with a new ID and an empty data directory. The cluster "
+            "keeps its name and credentials, but users other than admins are suspended until "
+            "raftbus keys resume. If the node has moved, pass its new addresses with --peer "
+            "and --client. See docs/operations/recovery.md.",
+        .options = {kTextOrJson,
+                    kColor,
+                    {"yes", "", "perform the recovery instead of only describing it"},
+                    {"peer", "ENDPOINT", "this node's new peer address, if it has changed"},
+                    {"client", "ENDPOINT", "this node's new client address, if it has changed"}},
+        .examples = {{{"raftbus check n1; raftbus check n3",
+                       "find the surviving node with the newest log"},
+                      {"raftbus recover n1", "preview the recovery"},
+                      {"raftbus recover n1 --yes", "perform the recovery"}}},
+        .words_min = 1,
+        .words_max = 1,
+        .speaks_to_cluster = false,
+        .in_shell = false,
+        .run = run_recover};
 }
 
 }  // namespace raftbus::cli

@@ -70,9 +70,8 @@ private:
         Progress progress(session_.output);
         restored_.expired = each_key(view_, "", [&](const StateView::Key& one) {
             const bool leased = one.lease && plan_.with_leases;
-            auto set = std::get<Value::Map>(
-                set_step(std::string(one.key), std::string(one.value), leased ? 0 : one.ttl_ms)
-                    .data);
+            Value::Map set =
+                set_step(std::string(one.key), std::string(one.value), leased ? 0 : one.ttl_ms);
             if (leased) set.emplace_back("lease", one.lease);
             bulk_.write(std::move(set));
             restored_.timed += one.ttl_ms > 0;

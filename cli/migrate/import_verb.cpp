@@ -63,8 +63,7 @@ Imported write_absent(const Session& session, Intake& intake, std::uint64_t wind
         const auto [key, first] = in_flight.insert(pair.key);
         imported.left_alone += !first;
         if (!first) return;
-        auto set = std::get<Value::Map>(
-            set_step(std::move(pair.key), std::move(pair.value), *ttl_ms).data);
+        Value::Map set = set_step(std::move(pair.key), std::move(pair.value), *ttl_ms);
         set.emplace_back("if_revision", std::uint64_t{0});
         writer.write(std::move(set), [&, sent = key](const Value& reply) {
             ++(reply["ok"].is_true() ? imported.written : imported.left_alone);

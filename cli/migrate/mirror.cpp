@@ -270,7 +270,7 @@ bool Mirror::follow(Clock::time_point deadline) {
         if (!mirrored(key) || (place.copy_from && key >= *place.copy_from)) continue;
         route.add(change["traceparent"].text());
         steps.push_back(change["event"].text() == "set"
-                            ? set_step(std::move(key), std::string(change["value"].text()))
+                            ? Value(set_step(std::move(key), std::string(change["value"].text())))
                             : delete_step(std::move(key)));
     }
     if (waiting_.empty()) {  // the feed also knows of revisions without changes

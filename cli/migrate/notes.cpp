@@ -16,7 +16,7 @@ constexpr std::string_view kOwnerNote = "owner";
 }  // namespace
 
 // A list in braces would copy key and value.
-Value set_step(std::string key, std::string value, std::uint64_t ttl_ms) {
+Value::Map set_step(std::string key, std::string value, std::uint64_t ttl_ms) {
     Value::Map step;
     step.reserve(4);
     step.emplace_back("op", "SET");

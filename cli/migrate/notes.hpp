@@ -21,7 +21,7 @@ inline constexpr std::string_view kNotesPrefix = ".raftbus/";
 inline constexpr std::size_t kStepsMax = 126;
 
 // Steps of a transaction. `ttl_ms` 0: none.
-Value set_step(std::string key, std::string value, std::uint64_t ttl_ms = 0);
+Value::Map set_step(std::string key, std::string value, std::uint64_t ttl_ms = 0);
 Value delete_step(std::string key);
 
 class Notes {

@@ -11,7 +11,8 @@ namespace {
 
 Exit run_page(Session& session) {
     const Options& options = session.options;
-    const Endpoint at = http_endpoint(options).value_or(page::kAnyLocalPort);
+    const Setting* http = options.find("http");
+    const Endpoint at = http ? http_address_of(*http) : page::kAnyLocalPort;
     if (options.given("control") && !options.on("write"))
         throw Failure(Exit::refused, "--control needs --write");
     std::optional<page::Faults> faults;

@@ -13,7 +13,6 @@
 #include "observe/page/server.hpp"
 
 namespace raftbus::cli {
-namespace {
 
 Endpoint http_address_of(const Setting& setting) {
     std::string address = setting.value;
@@ -29,14 +28,6 @@ Endpoint http_address_of(const Setting& setting) {
                "use an address such as 127.0.0.1:7240, behind a reverse proxy "
                "(docs/operations/monitoring.md)");
     return *endpoint;
-}
-
-}  // namespace
-
-std::optional<Endpoint> http_endpoint(const Options& options) {
-    const Setting* setting = options.find("http");
-    if (setting == nullptr) return std::nullopt;
-    return http_address_of(*setting);
 }
 
 std::vector<Member> parse_peers(const std::string& where, const std::string& text) {
