@@ -6,27 +6,80 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <string_view>
+#include <thread>
 
 #include "cli/help/help.hpp"
-#include "cli/readiness.hpp"
 #include "cli/shell/aliases.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
+#include "messages/duration.hpp"
 #include "os/text_file.hpp"
 #include "os/this_process.hpp"
+#include "toolkit/client/client.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/files.hpp"
 #include "toolkit/interrupt.hpp"
+#include "toolkit/output.hpp"
 #include "toolkit/suggest.hpp"
 #include "toolkit/terminal/input.hpp"
 
 namespace raftbus::cli {
 namespace {
 
+// ---- waiting for a cluster that is still starting
+
+enum class Awaited {
+    responding_nodes,  // at least one endpoint responds, and all that respond know a leader
+    all_nodes,         // every endpoint responds and knows a leader
+};
+
 using namespace std::chrono_literals;
+
+// A new cluster raises its version just after the first election, and rejects the requests of
+// newer versions until then.
+bool is_raising_version(const Value& status) {
+    const Value::List& members = status["members"].list();
+    return !members.empty() && std::ranges::all_of(members, [&](const Value& member) {
+        const Value::List& versions = member["speaks"].list();
+        return !versions.empty() && versions.back().number() > status["cluster_version"].number();
+    });
+}
+
+bool ends_the_wait(const std::vector<Answer>& answers, Awaited awaited) {
+    std::size_t responding = 0, ready = 0;
+    for (const Answer& answer : answers) {
+        if (answer.unauthorized || (answer.reply && answer.reply->error() == "UNAUTHORIZED"))
+            return true;
+        if (!answer.reply) continue;
+        ++responding;
+        const Value& status = answer.reply->body;
+        if (status["leader"].number() != 0 && !is_raising_version(status)) ++ready;
+    }
+    return ready > 0 && ready == (awaited == Awaited::all_nodes ? answers.size() : responding);
+}
+
+// Returns once the nodes are ready, once a node rejects the credential, or after `limit`. The
+// command then runs in every case, and reports a failure with its usual exit code. Throws Failure
+// only after a signal.
+void wait_for_cluster(Client& client, const Output& output, Awaited awaited,
+                      std::chrono::microseconds limit) {
+    const auto deadline = std::chrono::steady_clock::now() + limit;
+    for (bool first = true; std::chrono::steady_clock::now() < deadline; first = false) {
+        if (ends_the_wait(client.ask_each(client.endpoints(), {{"op", "STATUS"}}, 1s), awaited))
+            return;
+        if (first && output.err_terminal)
+            output.note("waiting up to " + in_words(limit) + " for the cluster to become ready");
+        std::this_thread::sleep_for(100ms);
+        throw_if_interrupted();
+    }
+    if (limit > 0s) output.note("the cluster did not become ready within " + in_words(limit));
+}
+
+// ---- usage errors and the terminal
 
 [[noreturn]] void throw_unknown_verb(const std::string& word) {
 #ifndef RAFTBUS_SIM

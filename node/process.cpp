@@ -2,11 +2,14 @@
 #include "node/process.hpp"
 
 #include <fmt/format.h>
+#include <spdlog/logger.h>
 
 #include <algorithm>
+#include <optional>
 #include <random>
 
 #include "actors/gateway/gateway.hpp"
+#include "actors/state_machine/state_machine.hpp"
 #include "actors/storage/storage_actor.hpp"
 #include "bus/node.hpp"
 #include "bus/open_files.hpp"
@@ -18,9 +21,9 @@
 #include "node/sd_notify.hpp"
 #include "node/signals.hpp"
 #include "node/test_hooks.hpp"
-#include "node/trails.hpp"
 #include "observe/page/gatherer.hpp"
 #include "observe/page/site.hpp"
+#include "os/clock.hpp"
 #include "os/scheduling.hpp"
 #include "recording/data/recorder.hpp"
 #include "recording/recorder.hpp"
@@ -36,6 +39,24 @@
 
 namespace raftbus::cli {
 namespace {
+
+// Completes the audit and the archive at an orderly stop.
+// Call it after the node's threads have ended. `caught_up`: the node has applied its whole log.
+void finish_trails(StateMachine& machine, std::optional<AuditFiles>& audit,
+                   std::optional<AuditFiles>& archive, bool caught_up, spdlog::logger& log) {
+    const auto written = [&](const Status& status, const AuditFiles& files) {
+        if (!status)
+            log.error("the {} lacks the last changes before this stop: {}", files.name(),
+                      status.error().message);
+        return status.ok();
+    };
+    if (audit) written(machine.audit_writer().finish(*audit, wall_now()), *audit);
+    if (!archive) return;
+    TrailWriter& writer = machine.archive_writer();
+    if (written(writer.finish(*archive, wall_now()), *archive) && caught_up &&
+        archive->through() == writer.last())
+        written(archive->mark_stop(wall_now()), *archive);
+}
 
 // How many tables of the state are kept open.
 std::uint64_t tables_open_max(std::uint64_t files_max) {

@@ -4,18 +4,108 @@
 #include <signal.h>
 
 #include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "cli/data/guarded_command.hpp"
-#include "cli/data/held_lock.hpp"
 #include "cli/verb.hpp"
 #include "messages/duration.hpp"
+#include "messages/text.hpp"
+#include "os/clock.hpp"
+#include "os/this_process.hpp"
+#include "toolkit/client/client.hpp"
 #include "toolkit/client/watch_feed.hpp"
 #include "toolkit/display.hpp"
+#include "toolkit/ids.hpp"
 #include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {
+
+// ---- The lock is a key with a time to live, which its holder renews.
+
+class HeldLock {
+public:
+    using Clock = BootClock;
+
+    // Sends nothing yet.
+    HeldLock(const std::string& name, std::chrono::microseconds ttl);
+
+    const std::string& key() const { return key_; }
+
+    // Tries once. Returns nullopt if the lock was acquired, else the revision of the holder's last
+    // renewal. Throws Failure.
+    std::optional<std::uint64_t> acquire(Client& client);
+    // The fencing token: greater than that of every earlier holder.
+    std::uint64_t token() const { return token_; }
+
+    enum class Renewal { done, lost, not_answered };
+    Renewal renew(Client& client);
+    // The lock is held at least until then. Counted from before the last renewal was sent, so it is
+    // early rather than late.
+    Clock::time_point certain_until() const { return certain_until_; }
+    // Tries to release the lock. False: it is left to expire.
+    bool release(Client& client);
+
+private:
+    const std::string key_;
+    const std::chrono::microseconds ttl_;
+    const std::string holder_;  // the value: unlike any other holder's
+    std::uint64_t token_ = 0;
+    Clock::time_point certain_until_{};
+};
+
+HeldLock::HeldLock(const std::string& name, std::chrono::microseconds ttl)
+    : key_("lock/" + name), ttl_(ttl), holder_(describe_holder(hex(draw_id()))) {}
+
+std::optional<std::uint64_t> HeldLock::acquire(Client& client) {
+    const auto sent = Clock::now();
+    const Reply reply = client.call({{"op", "SET"},
+                                     {"key", Blob{key_}},
+                                     {"value", Blob{holder_}},
+                                     {"if_revision", std::uint64_t{0}},
+                                     {"ttl_ms", ttl_ / std::chrono::milliseconds(1)}},
+                                    Effect::writes_once);
+    if (reply.error() == "CONDITION_FAILED") return reply.body["revision"].number();
+    succeeded(reply);
+    token_ = reply.body["revision"].number();
+    certain_until_ = sent + ttl_;
+    return std::nullopt;
+}
+
+// The value stays the same, so a renewal may be repeated whatever its outcome was.
+HeldLock::Renewal HeldLock::renew(Client& client) {
+    const auto sent = Clock::now();
+    try {
+        const Reply reply = client.call({{"op", "SET"},
+                                         {"key", Blob{key_}},
+                                         {"value", Blob{holder_}},
+                                         {"if_value", Blob{holder_}},
+                                         {"ttl_ms", ttl_ / std::chrono::milliseconds(1)}},
+                                        Effect::reads);
+        if (reply.error() == "CONDITION_FAILED") return Renewal::lost;
+        if (!reply.ok()) return Renewal::not_answered;
+    } catch (const Failure&) {
+        return Renewal::not_answered;
+    }
+    certain_until_ = sent + ttl_;
+    return Renewal::done;
+}
+
+bool HeldLock::release(Client& client) {
+    try {
+        const Reply reply = client.call(
+            {{"op", "DELETE"}, {"key", Blob{key_}}, {"if_value", Blob{holder_}}}, Effect::reads);
+        return reply.ok() || reply.error() == "CONDITION_FAILED";
+    } catch (const Failure&) {
+        return false;
+    }
+}
+
+// ---- the command
 
 using namespace std::chrono_literals;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// get, ttl, scan, count: the reads.
+// get, exists, ttl, scan, count: the reads.
 #include <fmt/format.h>
 
 #include "cli/data/requests.hpp"
@@ -167,6 +167,15 @@ Exit run_count(Session& session) {
     return Exit::done;
 }
 
+Exit run_exists(Session& session) {
+    const Blob key{session.options.words[0]};
+    Value::Map request{{"op", "GET"}, {"key", key}};
+    add_view(request, session.options);
+    const bool found = session.client->ask(std::move(request))["found"].is_true();
+    print_record(session.output, {{"key", key}, {"found", found}}, found ? "1" : "0");
+    return found ? Exit::done : Exit::answered_no;
+}
+
 }  // namespace
 
 Verb get_verb() {
@@ -258,6 +267,24 @@ Verb count_verb() {
             .words_max = 1,
             .words = Words::keys,
             .run = run_count};
+}
+
+Verb exists_verb() {
+    return {.name = "exists",
+            .group = "Data",
+            .synopsis = "KEY",
+            .summary = "check whether a key exists",
+            .details =
+                "Prints 1 if the key exists, and 0 otherwise.\n"
+                "Exit code 1: the key does not exist.",
+            .options = {kConsistency, kAt},
+            .examples = {{{"raftbus exists colour", "print 1 or 0"},
+                          {"raftbus exists colour >/dev/null && echo yes", "test in a script"},
+                          {"raftbus exists colour --at 1043", "check a past revision"}}},
+            .words_min = 1,
+            .words_max = 1,
+            .words = Words::keys,
+            .run = run_exists};
 }
 
 }  // namespace raftbus::cli

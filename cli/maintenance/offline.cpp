@@ -2,6 +2,11 @@
 #include "cli/maintenance/offline.hpp"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <utility>
 
 #include "messages/text.hpp"
 #include "storage/disk/posix_disk.hpp"
@@ -38,6 +43,17 @@ std::string state_text(const Inspection& found) {
     return fmt::format("flushed up to entry {}; {} keys, {}, digest {:016x}",
                        found.state->applied.index.value, found.counts.keys,
                        bytes_text(found.state_bytes), found.state->digest);
+}
+
+namespace fs = std::filesystem;
+
+constexpr uid_t kRoot = 0;
+
+void give(const fs::path& path, uid_t user, gid_t group) {
+    struct stat found = {};
+    if (::lstat(path.c_str(), &found) != 0 || found.st_uid != kRoot) return;
+    // If this fails, the node names the file when it cannot open it.
+    [[maybe_unused]] const int error = ::lchown(path.c_str(), user, group);
 }
 
 }  // namespace
@@ -115,6 +131,25 @@ void print_inspection(const Output& output, const std::string& directory, const 
                << directory
                << " -e HOST:PORT, with the address of a running node; if the quorum is lost, "
                << "raftbus recover on an intact directory\n";
+}
+
+OwnerKept::OwnerKept(std::string directory) : directory_(std::move(directory)) {
+    if (::geteuid() != kRoot) return;
+    std::error_code error;
+    const fs::path path = fs::absolute(directory_, error).lexically_normal();
+    const fs::path above = (path.has_filename() ? path : path.parent_path()).parent_path();
+    struct stat found = {};
+    if (::stat(path.c_str(), &found) != 0 && ::stat(above.c_str(), &found) != 0) return;
+    if (found.st_uid != kRoot) owner_ = {found.st_uid, found.st_gid};
+}
+
+OwnerKept::~OwnerKept() {
+    if (!owner_) return;
+    give(directory_, owner_->user, owner_->group);
+    std::error_code error;
+    for (fs::recursive_directory_iterator at(directory_, error), end; !error && at != end;
+         at.increment(error))
+        give(at->path(), owner_->user, owner_->group);
 }
 
 }  // namespace raftbus::cli

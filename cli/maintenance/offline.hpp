@@ -2,7 +2,10 @@
 // offline: shared by the verbs that work on a node's data directory while the node is down.
 #pragma once
 
+#include <sys/types.h>
+
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +14,28 @@
 #include "storage/inspection.hpp"
 
 namespace raftbus::cli {
+
+// A node runs as its own user, but root often repairs its directory, and the node could not open
+// the files that root creates there.
+//
+// Lives while root works in the directory. Its destructor gives everything there that belongs to
+// root to the directory's owner, or, if the directory did not exist, to the parent directory's.
+// Does nothing for other users.
+class OwnerKept {
+public:
+    explicit OwnerKept(std::string directory);
+    ~OwnerKept();
+    OwnerKept(const OwnerKept&) = delete;
+    OwnerKept& operator=(const OwnerKept&) = delete;
+
+private:
+    struct Owner {
+        uid_t user;
+        gid_t group;
+    };
+    const std::string directory_;
+    std::optional<Owner> owner_;  // nullopt: nothing is given away
+};
 
 enum class Access { read, write };
 

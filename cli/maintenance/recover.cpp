@@ -5,7 +5,6 @@
 #include <random>
 
 #include "cli/maintenance/offline.hpp"
-#include "cli/maintenance/owner.hpp"
 #include "cli/verb.hpp"
 #include "messages/endpoint.hpp"
 #include "messages/text.hpp"

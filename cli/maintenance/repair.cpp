@@ -8,7 +8,6 @@
 #include <filesystem>
 
 #include "cli/maintenance/offline.hpp"
-#include "cli/maintenance/owner.hpp"
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/text.hpp"

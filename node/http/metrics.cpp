@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // metrics: every metric of a node, with its help. docs/operations/monitoring.md repeats them, and a
 // test compares.
+#include <fmt/format.h>
+
 #include <ctime>
 #include <filesystem>
 #include <fstream>
@@ -8,13 +10,63 @@
 
 #include "bus/open_files.hpp"
 #include "messages/text.hpp"
-#include "node/http/exposition.hpp"
+#include "messages/time_buckets.hpp"
 #include "node/http/paths.hpp"
 #include "observe/health/trouble.hpp"
 #include "os/clock.hpp"
 
 namespace raftbus::cli::http {
 namespace {
+
+double seconds_of(Duration duration) {
+    return std::chrono::duration<double>(duration).count();
+}
+
+// Writes Prometheus's text format, version 0.0.4. Label values come from this program and never
+// from a client, so nothing needs escaping.
+class Exposition {
+public:
+    // Begins a family, to which the next samples belong. Its name tells its type.
+    Exposition& family(std::string_view name, std::string_view help) {
+        const char* const type = name.ends_with("_total")              ? "counter"
+                                 : name.ends_with("_duration_seconds") ? "histogram"
+                                                                       : "gauge";
+        name_ = fmt::format("{}{}", name.starts_with("process_") ? "" : "raftbus_", name);
+        text += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name_, help, type);
+        return *this;
+    }
+
+    // `labels`: actor="bus",type="Stop"
+    template <class Number>
+    void sample(Number value, const std::string& labels = {}) {
+        line("", labels, static_cast<double>(value));
+    }
+
+    void sample(const TimeBuckets& times, const std::string& labels = {}) {
+        double count = 0;
+        for (std::size_t bucket = 0; bucket < times.counts.size(); ++bucket) {
+            count += static_cast<double>(times.counts[bucket]);
+            const std::string bound =
+                bucket + 1 == TimeBuckets::kBuckets
+                    ? "+Inf"
+                    : fmt::format("{}", seconds_of(TimeBuckets::upper_bound(bucket)));
+            line("_bucket", fmt::format(R"({}{}le="{}")", labels, labels.empty() ? "" : ",", bound),
+                 count);
+        }
+        line("_sum", labels, seconds_of(Duration(times.sum_us)));
+        line("_count", labels, count);
+    }
+
+    std::string text;
+
+private:
+    void line(std::string_view suffix, const std::string& labels, double value) {
+        text += fmt::format("{}{}{} {}\n", name_, suffix, labels.empty() ? "" : "{" + labels + "}",
+                            value);
+    }
+
+    std::string name_;
+};
 
 std::string peer_label(NodeId peer) {
     return fmt::format(R"(peer="{}")", peer.value);
