@@ -73,8 +73,8 @@ const std::vector<OptionSpec>& common_options() {
 
 const std::vector<OptionSpec>& universal_options() {
     static const std::vector<OptionSpec> options = {
-        {.name = "help", .value = "", .help = "show this help", .letter = 'h'},
-        {.name = "version", .value = "", .help = "show the version"},
+        {.name = "help", .help = "show this help", .letter = 'h'},
+        {.name = "version", .help = "show the version"},
     };
     return options;
 }

@@ -7,7 +7,6 @@
 #include <fstream>
 #include <span>
 
-#include "messages/protocol/value_codec.hpp"
 #include "messages/text.hpp"
 #include "node/config/printing.hpp"
 #include "observe/trace/file.hpp"

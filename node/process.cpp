@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <random>
 
 #include "actors/gateway/gateway.hpp"
 #include "actors/state_machine/state_machine.hpp"
@@ -33,7 +32,6 @@
 #include "storage/log/log.hpp"
 #include "storage/log/own_address.hpp"
 #include "storage/startup.hpp"
-#include "toolkit/display.hpp"
 #include "toolkit/ids.hpp"
 #include "toolkit/key_files.hpp"
 

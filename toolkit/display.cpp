@@ -5,8 +5,6 @@
 #include <locale.h>
 #include <wchar.h>
 
-#include <algorithm>
-
 namespace raftbus::cli {
 namespace {
 

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <boost/program_options.hpp>
 #include <climits>
-#include <cstdlib>
 
 #include "messages/endpoint.hpp"
 #include "os/text_file.hpp"

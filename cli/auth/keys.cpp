@@ -123,7 +123,6 @@ Verb keys_verb() {
               "refresh: copy the serial and peer lines from another node's key file instead of "
               "querying the cluster"},
              {.name = "force",
-              .value = "",
               .help = "rotate a node's credential even if another node is unreachable"},
              {"nodes", "N",
               "init: number of nodes, or a list of node IDs such as 2,4,5 (default 3)"}},

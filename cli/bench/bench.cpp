@@ -356,7 +356,6 @@ Verb bench_verb() {
     return {
         .name = "bench",
         .group = "Running",
-        .synopsis = "",
         .summary = "measure throughput and latency from the client side",
         .details =
             "Writes keys named bench/0000000000000 and up, and deletes them afterwards unless the "
@@ -378,7 +377,7 @@ Verb bench_verb() {
                 {.name = "prefix",
                  .value = "PREFIX",
                  .help = "key prefix, which is followed by 13 digits (default bench/)"},
-                {.name = "keep", .value = "", .help = "do not delete the keys afterwards"},
+                {.name = "keep", .help = "do not delete the keys afterwards"},
                 {.name = "seconds",
                  .value = "TIME",
                  .help = "duration of the measurement (default 10s)"},

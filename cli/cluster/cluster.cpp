@@ -218,7 +218,6 @@ Verb status_verb() {
     return {
         .name = "status",
         .group = "Cluster",
-        .synopsis = "",
         .summary = "show each node's role, term, log and state",
         .details =
             "Nodes with the same digest at the same applied index have the same state. Nodes that "
@@ -228,7 +227,6 @@ Verb status_verb() {
             "narrow terminal shows fewer columns and lists the problems below the table.\n"
             "During an upgrade, the output also shows whether nodes can still be downgraded.\n"
             "Exit codes: 3 no node responds, 4 no responding node knows a leader.",
-        .options = {},
         .examples = {{{"raftbus status", "show all nodes"},
                       {"raftbus status -o json | jq '.[] | select(.role==\"leader\").node'",
                        "print the leader's ID"},
@@ -240,10 +238,7 @@ Verb heartbeat_verb() {
     return {
         .name = "heartbeat",
         .group = "Cluster",
-        .synopsis = "",
         .summary = "check that the leader can reach a quorum",
-        .details = "",
-        .options = {},
         .examples = {{{"raftbus heartbeat", "show the leader and the round-trip time to a quorum"},
                       {"raftbus heartbeat -o json", "print the round-trip time in microseconds"},
                       {"raftbus heartbeat -t 500ms",
@@ -260,7 +255,6 @@ Verb elect_verb() {
         .details =
             "Without NODE, the node that receives the request starts the election. Prints the "
             "resulting leader and term.",
-        .options = {},
         .examples = {{{"raftbus elect 2", "make n2 the leader"},
                       {"raftbus elect -e :7258", "start an election on the node at this address"},
                       {"raftbus elect n1 -o json", "print the leader and term as JSON"}}},
@@ -273,14 +267,12 @@ Verb snapshot_verb() {
     return {
         .name = "snapshot",
         .group = "Cluster",
-        .synopsis = "",
         .summary = "flush a node's state to disk and compact its Raft log",
         .details =
             "Affects only the node that receives the request. Nodes also take snapshots "
             "automatically. Use this command to free disk space, or before you copy a node's "
             "files. A follower that needs a compacted entry receives the whole state instead. To "
             "create a backup file, use raftbus backup.",
-        .options = {},
         .examples = {{{"raftbus snapshot -e :7248", "take a snapshot on the node at this address"},
                       {"raftbus snapshot -o json", "print the snapshot's index as JSON"},
                       {"raftbus snapshot -t 1min", "allow more time for a large state"}}},

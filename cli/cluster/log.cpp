@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 
 #include "cli/cluster/log_table.hpp"
 #include "cli/verb.hpp"
@@ -112,28 +111,25 @@ Exit run_log(Session& session) {
 }  // namespace
 
 Verb log_verb() {
-    return {.name = "log",
-            .group = "Cluster",
-            .synopsis = "",
-            .summary = "show a node's Raft log, or compare the logs of all nodes",
-            .details =
-                "Shows the newest 1000 entries unless --from or --limit is given. Entries before a "
-                "node's `first` index (see raftbus status) have been compacted into the state and "
-                "cannot be shown.",
-            .options = {{.name = "from",
-                         .value = "INDEX",
-                         .help = "first index to show; 0 for the oldest entry"},
-                        {.name = "limit",
-                         .value = "N",
-                         .help = "maximum number of entries (default 1000)"},
-                        {.name = "all",
-                         .value = "",
-                         .help = "show all nodes' logs side by side, with differences marked"}},
-            .examples = {{{"raftbus log", "show the newest entries of one node"},
-                          {"raftbus log -e :7258 --from 1 --limit 20",
-                           "show the first entries of a specific node"},
-                          {"raftbus log --all --limit 30", "compare the nodes' logs"}}},
-            .run = run_log};
+    return {
+        .name = "log",
+        .group = "Cluster",
+        .summary = "show a node's Raft log, or compare the logs of all nodes",
+        .details =
+            "Shows the newest 1000 entries unless --from or --limit is given. Entries before a "
+            "node's `first` index (see raftbus status) have been compacted into the state and "
+            "cannot be shown.",
+        .options =
+            {{.name = "from",
+              .value = "INDEX",
+              .help = "first index to show; 0 for the oldest entry"},
+             {.name = "limit", .value = "N", .help = "maximum number of entries (default 1000)"},
+             {.name = "all", .help = "show all nodes' logs side by side, with differences marked"}},
+        .examples = {{{"raftbus log", "show the newest entries of one node"},
+                      {"raftbus log -e :7258 --from 1 --limit 20",
+                       "show the first entries of a specific node"},
+                      {"raftbus log --all --limit 30", "compare the nodes' logs"}}},
+        .run = run_log};
 }
 
 }  // namespace raftbus::cli

@@ -231,9 +231,8 @@ Verb members_verb() {
              {.name = "client",
               .value = "ENDPOINT",
               .help = "update: the node's new client address"},
-             {.name = "learner", .value = "", .help = "add, demote: keep the node as a learner"},
+             {.name = "learner", .help = "add, demote: keep the node as a learner"},
              {.name = "dry-run",
-              .value = "",
               .help = "show the steps, with the voters and quorum after each, without changing "
                       "anything"}},
         .examples = {{{"raftbus members -o json", "list IDs, kinds and addresses as JSON"},

@@ -19,10 +19,9 @@ const OptionSpec kStart{
     .name = "start", .value = "KEY", .help = "start of the key range (inclusive)"};
 const OptionSpec kEnd{.name = "end", .value = "KEY", .help = "end of the key range (exclusive)"};
 const OptionSpec kNoRetry{.name = "no-retry",
-                          .value = "",
                           .help = "send the request once, without a session, and do not retry"};
-const OptionSpec kTrace{
-    .name = "trace", .value = "", .help = "show the request's path through the actors and nodes"};
+const OptionSpec kTrace{.name = "trace",
+                        .help = "show the request's path through the actors and nodes"};
 
 void add_view(Value::Map& request, const Options& options) {
     if (const Setting* level = options.find("consistency"))

@@ -214,7 +214,6 @@ Verb undo_verb() {
             "Exit code 1: one of the keys was written later, or there is nothing to undo.",
         .options = {kOnlyPrefix,
                     {.name = "dry-run",
-                     .value = "",
                      .help = "show the changes that would be reverted, and write nothing"}},
         .examples = {{{"raftbus undo 1044", "revert that write"},
                       {"raftbus undo 1044 --dry-run", "show what the write changed"},

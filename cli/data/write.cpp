@@ -21,8 +21,7 @@ const OptionSpec kIfRevision{
     .help = "write only if the key is at this revision; 0 means that the key must not exist"};
 const OptionSpec kIfValue{
     .name = "if-value", .value = "VALUE", .help = "write only if the key has this value"};
-const OptionSpec kPrevious{
-    .name = "prev", .value = "", .help = "also print the key's previous value"};
+const OptionSpec kPrevious{.name = "prev", .help = "also print the key's previous value"};
 
 // "-" reads stdin, "@file" reads a file, and "@@text" is the value "@text".
 std::string value_from(const std::string& word) {
@@ -176,9 +175,7 @@ Verb set_verb() {
             "Exit codes: 1 a condition failed, 4 not executed (safe to retry), 5 timed out (the "
             "write may or may not have been applied).",
         .options = {kIfRevision,
-                    {.name = "if-absent",
-                     .value = "",
-                     .help = "write only if the key does not exist"},
+                    {.name = "if-absent", .help = "write only if the key does not exist"},
                     kIfValue,
                     {.name = "ttl",
                      .value = "TIME",
@@ -187,10 +184,8 @@ Verb set_verb() {
                      .value = "ID",
                      .help = "attach the key to this lease (see raftbus lease)"},
                     {.name = "keep-ttl",
-                     .value = "",
                      .help = "keep the key's time to live or lease, which set otherwise removes"},
                     {.name = "sequence",
-                     .value = "",
                      .help = "append the 16-digit revision to KEY, and print the resulting key"},
                     kPrevious,
                     kNoRetry,
@@ -224,7 +219,7 @@ Verb delete_verb() {
                          .help = "delete all keys with this prefix instead of KEY"},
                         kStart,
                         kEnd,
-                        {.name = "all", .value = "", .help = "delete every key"},
+                        {.name = "all", .help = "delete every key"},
                         {.name = "batch",
                          .value = "N",
                          .help = "delete a range in batches of N keys, each at its own revision"},
@@ -280,7 +275,6 @@ Verb append_verb() {
 Verb no_op_verb() {
     return {.name = "no-op",
             .group = "Data",
-            .synopsis = "",
             .summary = "commit an empty log entry",
             .details = "Checks that a quorum currently accepts writes, without changing any key.",
             .options = {kNoRetry, kTrace},

@@ -75,8 +75,6 @@ Verb completion_verb() {
             .group = "Help",
             .synopsis = "bash|zsh|fish",
             .summary = "print a completion script for bash, zsh or fish",
-            .details = "",
-            .options = {},
             .examples =
                 {{{"source <(raftbus completion bash)", "enable completion in this session"},
                   {"raftbus completion bash > ~/.local/share/bash-completion/completions/raftbus",
@@ -91,12 +89,8 @@ Verb completion_verb() {
 
 const Verb& complete_verb() {
     static const Verb verb = {.name = "__complete",
-                              .group = "",
                               .synopsis = "-- WORDS",
                               .summary = "list candidates for the last word",
-                              .details = "",
-                              .options = {},
-                              .examples = {},
                               .words_max = SIZE_MAX,
                               .in_shell = false,
                               .run = run_complete};

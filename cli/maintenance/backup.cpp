@@ -78,10 +78,8 @@ Verb backup_verb() {
                 "that has applied the most entries.\n"
                 "FILE appears once it is complete and on disk, and only you can read it; - means "
                 "stdout. --verify checks every byte, block and record of an existing backup.",
-            .options = {{.name = "verify",
-                         .value = "",
-                         .help = "check an existing FILE and write nothing"},
-                        {.name = "force", .value = "", .help = "replace FILE if it exists"},
+            .options = {{.name = "verify", .help = "check an existing FILE and write nothing"},
+                        {.name = "force", .help = "replace FILE if it exists"},
                         {.name = "at",
                          .value = "REVISION",
                          .help = "back up the keys as of this revision; needs a history"},

@@ -9,7 +9,6 @@
 
 #include "messages/crc32c.hpp"
 #include "messages/protocol/value_codec.hpp"
-#include "storage/disk/disk.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/files.hpp"
 #include "toolkit/input/file_kind.hpp"

@@ -2,11 +2,8 @@
 // recover: one survivor continues alone when the majority of the voters is lost for good.
 #include <fmt/format.h>
 
-#include <random>
-
 #include "cli/maintenance/offline.hpp"
 #include "cli/verb.hpp"
-#include "messages/endpoint.hpp"
 #include "messages/text.hpp"
 #include "os/clock.hpp"
 #include "storage/log/own_address.hpp"

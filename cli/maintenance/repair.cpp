@@ -295,8 +295,8 @@ Verb repair_verb() {
             "interrupted, run it again. A cluster's only voter cannot be rebuilt: see raftbus "
             "recover and raftbus restore.",
         .options =
-            {{.name = "force", .value = "", .help = "repair the node even if nothing is damaged"},
-             {.name = "dry-run", .value = "", .help = "show the steps without changing anything"},
+            {{.name = "force", .help = "repair the node even if nothing is damaged"},
+             {.name = "dry-run", .help = "show the steps without changing anything"},
              {.name = "node",
               .value = "N",
               .help = "ID of the node, if the directory is empty or its identity file is damaged"}},

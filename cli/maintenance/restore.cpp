@@ -102,7 +102,6 @@ Exit run_restore(Session& session) {
 std::vector<OptionSpec> restore_options() {
     return {
         {.name = "force",
-         .value = "",
          .help =
              "restore into a cluster that holds keys, and overwrite those that are in the backup"},
         {.name = "at",
@@ -126,7 +125,6 @@ std::vector<OptionSpec> restore_options() {
              "make new revisions greater than this one, such as the highest fencing token in use"},
         moving::kKeepRevisions,
         {.name = "volumes",
-         .value = "",
          .help = "only raise the revisions, after all data directories were restored from copies"},
         {.name = "window",
          .value = "N",
@@ -158,7 +156,6 @@ Verb restore_verb() {
               {"raftbus restore --volumes", "continue after all volumes were restored"},
               {"raftbus restore monday.rbb --archive /var/archive --until '2026-12-25 14:02:11'",
                "restore the state just before a mistake"}}},
-        .words_min = 0,
         .words_max = 1,
         .in_shell = false,
         .run = run_restore};

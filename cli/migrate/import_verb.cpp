@@ -201,8 +201,8 @@ std::vector<OptionSpec> import_options() {
          .help = "format of the input: raftbus (default), etcd, zookeeper or redis",
          .choices = "raftbus|etcd|zookeeper|redis"},
         {.name = "prefix", .value = "PREFIX", .help = "import only keys with this prefix"},
-        {.name = "if-absent", .value = "", .help = "do not overwrite existing keys"},
-        {.name = "dry-run", .value = "", .help = "only check the input; needs no cluster"},
+        {.name = "if-absent", .help = "do not overwrite existing keys"},
+        {.name = "dry-run", .help = "only check the input; needs no cluster"},
         {.name = "report",
          .value = "FILE",
          .help = "list everything that is not carried over in this file, as JSON lines"},
@@ -216,7 +216,6 @@ std::vector<OptionSpec> import_options() {
          .help =
              "prefix of the keys that record the import's progress, or none (default .raftbus/)"},
         {.name = "from-start",
-         .value = "",
          .help = "write all keys, also those that an interrupted import has written"},
         {.name = "window",
          .value = "N",

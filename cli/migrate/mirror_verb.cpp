@@ -193,11 +193,8 @@ Verb mirror_verb() {
             "loop.",
         .options =
             {{.name = "prefix", .value = "PREFIX", .help = "mirror only keys with this prefix"},
-             {.name = "once",
-              .value = "",
-              .help = "stop when the target has caught up with the source"},
+             {.name = "once", .help = "stop when the target has caught up with the source"},
              {.name = "replace",
-              .value = "",
               .help = "at the start, overwrite and delete the target's own keys"},
              moving::kKeepRevisions,
              {.name = "every",

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/migrate/notes.hpp"
 
-#include <fmt/format.h>
-
-#include <random>
-
 #include "messages/text.hpp"
 #include "toolkit/ids.hpp"
 

@@ -23,7 +23,6 @@ std::uint64_t floor_of_clock() {
 
 const OptionSpec kKeepRevisions{
     .name = "keep-revisions",
-    .value = "",
     .help =
         "do not raise the cluster's revisions; fencing tokens may fall, and new sequence keys "
         "may overwrite old ones"};

@@ -171,7 +171,6 @@ Verb debug_verb() {
             "server log lines, recorded events and system information. Everything except the "
             "status requires the node to run with --trace. The bundle lists anything that could "
             "not be collected. read prints a summary of a bundle.",
-        .options = {},
         .examples =
             {{{"raftbus debug bundle report.tar.gz", "collect a bundle right after a problem"},
               {"raftbus debug read report.tar.gz", "show the diagnosis and the latest warnings"},

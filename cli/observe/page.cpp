@@ -40,7 +40,6 @@ Verb page_verb() {
     return {
         .name = "page",
         .group = "Inspection",
-        .synopsis = "",
         .summary = "serve the web UI, which shows the cluster, its messages and its keys",
         .details =
             "Serves the web UI on this machine, and prints a single-use link. The web UI accesses "
@@ -49,7 +48,6 @@ Verb page_verb() {
             "(docs/operations/web-ui.md).",
         .options =
             {{.name = "write",
-              .value = "",
               .help =
                   "allow the web UI to set and delete keys, start elections and take snapshots"},
              {.name = "http",

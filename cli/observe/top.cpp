@@ -234,7 +234,6 @@ Exit run_top(Session& session) {
 Verb top_verb() {
     return {.name = "top",
             .group = "Inspection",
-            .synopsis = "",
             .summary = "show the cluster's health and the load on its nodes and actors",
             .details =
                 "The report starts with any problems and their remedies. Nodes must run with "
@@ -262,7 +261,6 @@ Verb top_verb() {
                          .help = "show only this actor",
                          .choices = "election|replicator|storage|state_machine|gateway|bus"},
                         {.name = "state",
-                         .value = "",
                          .help = "print the internal state of election and replicator, or of "
                                  "another --actor, once as JSON"},
                         {.name = "sort",

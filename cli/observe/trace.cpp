@@ -311,7 +311,6 @@ std::vector<OptionSpec> trace_options() {
                   "spent its time), or an export format: mermaid, perfetto, shiviz, otlp",
           .choices = "text|ladder|tree|path|mermaid|perfetto|shiviz|otlp"},
          {.name = "values",
-          .value = "",
           .help =
               "live: show the keys and values of log entries, which are read with your credential"},
          {.name = "write",

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
 // watch: the changes of a key or a prefix, as they happen.
-#include <fmt/format.h>
 
 #include "cli/verb.hpp"
 #include "toolkit/client/watch_feed.hpp"
@@ -75,7 +74,7 @@ Verb watch_verb() {
                     {.name = "from",
                      .value = "REVISION",
                      .help = "first revision to show (default: only new changes)"},
-                    {.name = "prev", .value = "", .help = "also show each key's previous value"},
+                    {.name = "prev", .help = "also show each key's previous value"},
                     {.name = "only",
                      .value = "EVENT",
                      .help = "show only sets, or only deletes and expirations",

@@ -48,7 +48,6 @@ Verb node_verb() {
     return {
         .name = "node",
         .group = "Running",
-        .synopsis = "",
         .summary = "run one node of a cluster",
         .details =
             "Every option can also be set in the environment (RAFTBUS_ID, RAFTBUS_KEY_BYTES_MAX, "

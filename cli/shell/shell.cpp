@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <iostream>
 
 #include "cli/runner.hpp"
@@ -172,19 +171,16 @@ Verb shell_verb() {
     return {
         .name = "shell",
         .group = "Inspection",
-        .synopsis = "",
         .summary = "open an interactive shell with history and completion",
         .details =
             "The prompt shows the connected node, its role and its term. Tab completes commands, "
             "options and keys. Quote arguments as in redis-cli: \"two words\", \"\\x41\". `menu` "
             "shows a numbered menu of common commands. The shell also reads commands from a pipe, "
             "and then exits with the code of the first line that failed.",
-        .options = {},
         .examples = {{{"raftbus shell", "open the shell; raftbus without arguments also opens it"},
                       {"raftbus shell -e 10.0.0.7 -o json", "apply these options to every command"},
                       {"printf 'set a 1\\nget a\\n' | raftbus shell",
                        "run commands from a script"}}},
-        .in_shell = true,
         .run = run_shell};
 }
 

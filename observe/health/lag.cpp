@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/health/lag.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 

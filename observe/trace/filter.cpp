@@ -84,9 +84,7 @@ const std::vector<OptionSpec>& trace_filter_specs() {
         {.name = "request",
          .value = "ID",
          .help = "show only this request, for example n1-7f3a-42"},
-        {.name = "heartbeats",
-         .value = "",
-         .help = "include heartbeats and other housekeeping messages"},
+        {.name = "heartbeats", .help = "include heartbeats and other housekeeping messages"},
     };
     return specs;
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/trace/merge.hpp"
 
-#include <algorithm>
-
 namespace raftbus::cli {
 namespace {
 // A number far below the others comes from a new process, and is not a late event.

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <tuple>
 
 #include "observe/trace/clock.hpp"
 #include "observe/trace/draw.hpp"

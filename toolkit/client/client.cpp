@@ -3,14 +3,12 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <list>
 
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/duration.hpp"
 #include "toolkit/client/core.hpp"
 #include "toolkit/display.hpp"
-#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {
