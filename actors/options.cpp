@@ -9,7 +9,6 @@ namespace {
 
 constexpr std::uint32_t kPriorityMax = 1'000'000;
 constexpr std::uint64_t kClockDriftPercentMax = 90;
-constexpr std::uint64_t kSnapshotRateMin = 64 << 10;
 
 std::optional<OptionFault> fault_in_timing(const RaftOptions& options) {
     const Duration timeout = options.election_timeout_min;
@@ -69,8 +68,6 @@ std::optional<OptionFault> fault_in(const RaftOptions& options) {
     if (auto fault = fault_in_lease(options)) return fault;
     if (options.priority > kPriorityMax)
         return OptionFault{{"priority"}, "must be at most " + std::to_string(kPriorityMax)};
-    if (options.snapshot_bytes_per_second < kSnapshotRateMin)
-        return OptionFault{{"snapshot-rate"}, "must be at least 64KiB"};
     return std::nullopt;
 }
 

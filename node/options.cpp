@@ -150,8 +150,6 @@ void complete_actors(const Options& options, NodeSettings& settings) {
     settings.gateway.collect_rate = settings.state.values.collect_rate;
     refuse_fault(options, fault_in(settings.raft));
     refuse_fault(options, fault_in(settings.gateway));
-    refuse_fault(options, fault_in(settings.state));
-    refuse_fault(options, fault_in(settings.log));
     settings.state.values.fit(settings.log.segment_bytes, settings.state.flush_bytes);
 }
 
@@ -200,7 +198,7 @@ const std::vector<OptionSpec>& node_option_specs() {
 
 bool is_reloadable(std::string_view name) {
     const auto* row = std::ranges::find(node_config::kRows, name, &node_config::Row::name);
-    return row != std::end(node_config::kRows) && row->change == node_config::Change::reload;
+    return row != std::end(node_config::kRows) && row->reloads;
 }
 
 std::string default_client(NodeId id) {

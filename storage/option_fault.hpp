@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// option_fault: why a node should not run with its options. Each struct of options that an operator
-// can set has a function fault_in() beside it, which says so; `raftbus node` then does not start.
+// option_fault: why a node should not run with its options. A function fault_in() beside a struct
+// of options checks the rules between them. node/config/table.hpp has the range of each option.
 #pragma once
 
 #include <string>

@@ -1,26 +1,19 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/gateway/options.hpp"
 
-#include <utility>
+#include "messages/check.hpp"
 
 namespace raftbus {
 
 std::optional<OptionFault> fault_in(const GatewayOptions& options) {
     // For a key and two values. A client's message has up to 16 MiB (docs/reference/protocol.md).
     constexpr std::uint64_t kPayloadBytesMax = 15 << 20;
-    const std::pair<std::string_view, std::uint64_t> limits[] = {
-        {"key-bytes-max", options.key_bytes_max},
-        {"requests-max", options.requests_max},
-        {"requests-per-client-max", options.requests_per_client_max},
-        {"requests-bytes-max", options.bytes_max},
-        {"batch-bytes-max", options.batch_bytes_max},
-        {"scan-items-max", options.scan_items_max},
-        {"unread-bytes-max", options.unread_bytes_max},
-        {"unread-bytes-per-client-max", options.unread_bytes_per_client_max},
-        {"watches-max", options.watches_max},
-        {"watches-per-client-max", options.watches_per_client_max}};
-    for (const auto& [name, limit] : limits)
-        if (limit == 0) return OptionFault{{name}, "must be at least 1"};
+    for (const std::uint64_t limit :
+         {options.key_bytes_max, options.requests_max, options.requests_per_client_max,
+          options.bytes_max, options.batch_bytes_max, options.scan_items_max,
+          options.unread_bytes_max, options.unread_bytes_per_client_max, options.watches_max,
+          options.watches_per_client_max})
+        CHECK(limit > 0, "the table of options refuses 0");
     if (options.batch_bytes_max > kPayloadBytesMax)
         return OptionFault{{"batch-bytes-max"}, "must be at most 15MiB"};
     constexpr std::uint64_t kKeyBesides = 512 << 10;

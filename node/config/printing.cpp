@@ -33,16 +33,9 @@ std::string as_comment_lines(std::string_view text) {
     return lines + line + '\n';
 }
 
-std::string_view how_to_change(node_config::Change change) {
-    switch (change) {
-        case node_config::Change::reload:
-            return "SIGHUP reloads this option.";
-        case node_config::Change::config:
-            return "`raftbus config set` overrides this option on all nodes.";
-        case node_config::Change::restart:
-            break;
-    }
-    return {};
+std::string_view how_to_change(const node_config::Row& row) {
+    if (row.reloads) return "SIGHUP reloads this option.";
+    return is_tunable(row) ? "`raftbus config set` overrides this option on all nodes." : "";
 }
 
 }  // namespace
@@ -65,8 +58,8 @@ std::string example_config() {
         if (!row.section.empty()) text += fmt::format("\n# --- {}\n", row.section);
         std::string help = help_text(row);
         help[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(help[0])));
-        text += '\n' + as_comment_lines(
-                           fmt::format("{}. {} {}", help, row.note, how_to_change(row.change)));
+        text +=
+            '\n' + as_comment_lines(fmt::format("{}. {} {}", help, row.note, how_to_change(row)));
         text += fmt::format("{}{} = {}\n", row.enabled ? "" : "# ", row.name,
                             row.example.empty() ? default_text(row) : std::string(row.example));
     }

@@ -81,19 +81,12 @@ struct Custom {
 using Kind =
     std::variant<Switch, OnOff, Count, Size, Time, Retention, Path, Address, Choice, Custom>;
 
-// How an operator applies a new value.
-enum class Change : std::uint8_t {
-    restart,
-    reload,  // SIGHUP; Inspector::reload() applies the value
-    config,  // `raftbus config set`; kTunables has the range that the cluster accepts
-};
-
 struct Row {
     std::string_view name;
     Kind kind;
     // "{}" stands for the default. Without "(default", the default is appended if there is one.
     std::string_view help;
-    Change change = Change::restart;
+    bool reloads = false;  // SIGHUP applies a new value, in Inspector::reload().
 
     // The remaining fields are for the example file.
     std::string_view example{};  // the value to show; empty: the default

@@ -9,6 +9,7 @@
 
 #include "node/config/parsers.hpp"
 #include "node/config/row.hpp"
+#include "storage/log/format.hpp"
 
 namespace raftbus::cli::node_config {
 
@@ -126,7 +127,6 @@ inline constexpr Row kRows[] = {
      .help =
          "how much history to keep for reads at past revisions: a time (1h), a number of revisions "
          "(100000), a memory size (512MiB), or a comma-separated combination (default off)",
-     .change = Change::config,
      .example = "off",
      .section = "history and archive"},
     {.name = "archive",
@@ -169,20 +169,16 @@ inline constexpr Row kRows[] = {
     {.name = "key-bytes-max",
      .kind = Size{RAFTBUS_AT(gateway.key_bytes_max), 1},
      .help = "maximum size of a key",
-     .change = Change::config,
      .section = "limits; a request that exceeds a limit fails with an error that names the limit"},
     {.name = "value-bytes-max",
      .kind = Size{RAFTBUS_AT(gateway.value_bytes_max)},
-     .help = "maximum size of a value",
-     .change = Change::config},
+     .help = "maximum size of a value"},
     {.name = "requests-max",
      .kind = Count{RAFTBUS_AT(gateway.requests_max), 1},
-     .help = "maximum number of requests in flight from all clients",
-     .change = Change::config},
+     .help = "maximum number of requests in flight from all clients"},
     {.name = "requests-per-client-max",
      .kind = Count{RAFTBUS_AT(gateway.requests_per_client_max), 1},
-     .help = "maximum number of requests in flight per connection",
-     .change = Change::config},
+     .help = "maximum number of requests in flight per connection"},
     {.name = "requests-bytes-max",
      .kind = Size{RAFTBUS_AT(gateway.bytes_max), 1},
      .help = "maximum total size of requests in flight"},
@@ -206,20 +202,16 @@ inline constexpr Row kRows[] = {
              "together may make twice as many; 0 means unlimited (default {}, without --keys 0)"},
     {.name = "watches-max",
      .kind = Count{RAFTBUS_AT(gateway.watches_max), 1},
-     .help = "maximum number of watches from all clients",
-     .change = Change::config},
+     .help = "maximum number of watches from all clients"},
     {.name = "watches-per-client-max",
      .kind = Count{RAFTBUS_AT(gateway.watches_per_client_max), 1},
-     .help = "maximum number of watches per connection",
-     .change = Change::config},
+     .help = "maximum number of watches per connection"},
     {.name = "batch-bytes-max",
      .kind = Size{RAFTBUS_AT(gateway.batch_bytes_max), 1, 15 << 20},
-     .help = "maximum size of a batch of commands",
-     .change = Change::config},
+     .help = "maximum size of a batch of commands"},
     {.name = "scan-items-max",
      .kind = Count{RAFTBUS_AT(gateway.scan_items_max), 1},
-     .help = "maximum number of items in a SCAN reply",
-     .change = Change::config},
+     .help = "maximum number of items in a SCAN reply"},
     {.name = "flush-bytes",
      .kind = Size{RAFTBUS_AT(state.flush_bytes), 1},
      .help = "flush the state to disk when this much changed data is in memory",
@@ -228,7 +220,7 @@ inline constexpr Row kRows[] = {
      .kind = Count{RAFTBUS_AT(state.replay_entries), 1},
      .help = "flush the state to disk after this many applied log entries"},
     {.name = "segment-bytes",
-     .kind = Size{RAFTBUS_AT(log.segment_bytes), 64 << 10, 4ULL << 30},
+     .kind = Size{RAFTBUS_AT(log.segment_bytes), 64 << 10, kSegmentBytesMax},
      .help = "size of one Raft log segment file",
      .note = "Segments are preallocated."},
     {.name = "log-keep-bytes",
@@ -253,8 +245,7 @@ inline constexpr Row kRows[] = {
     {.name = "collect-rate",
      .kind = Size{RAFTBUS_AT(state.values.collect_rate), 1},
      .help = "bytes per second that garbage collection may copy, in addition to twice the clients' "
-             "write rate",
-     .change = Change::config},
+             "write rate"},
     {.name = "log-writes",
      .kind = Custom{"HOW", read_log_writes, "direct|cached", show_log_writes},
      .help = "how to write the Raft log: direct bypasses the page cache where possible, and cached "
@@ -292,7 +283,7 @@ inline constexpr Row kRows[] = {
     {.name = "log-level",
      .kind = Choice{RAFTBUS_AT(log_level), "LEVEL", "debug|info|warning|error"},
      .help = "minimum level of the server log: debug, info, warning or error",
-     .change = Change::reload,
+     .reloads = true,
      .section = "server log and debugging"},
     {.name = "log-format",
      .kind = Choice{RAFTBUS_AT(log_format), "FORMAT", "auto|text|logfmt|json"},
@@ -306,7 +297,7 @@ inline constexpr Row kRows[] = {
      .kind = Time{RAFTBUS_AT(slow_request)},
      .help = "log requests that take at least this long (minimum 1ms), with their path; 0 disables "
              "this",
-     .change = Change::reload},
+     .reloads = true},
     {.name = "recording-bytes",
      .kind = Size{RAFTBUS_AT(recording_bytes), 0, kRecordingBytesMax},
      .help = "memory for recording the actors' recent activity for raftbus replay; 0 disables "
@@ -336,17 +327,16 @@ constexpr bool is_setting_of(const Row& row, const Tunable& tunable) {
            std::holds_alternative<Size>(row.kind) == (tunable.unit == SettingUnit::bytes);
 }
 
-constexpr bool rows_match_tunables() {
-    std::size_t matched = 0;
-    for (const Row& row : kRows) {
-        std::size_t settings = 0;
-        for (const Tunable& tunable : kTunables) settings += is_setting_of(row, tunable) ? 1 : 0;
-        if ((settings > 0) != (row.change == Change::config)) return false;
-        matched += settings;
-    }
-    return matched == std::size(kTunables);
+// True if `raftbus config set` can override the option.
+constexpr bool is_tunable(const Row& row) {
+    return std::ranges::any_of(kTunables,
+                               [&](const Tunable& one) { return is_setting_of(row, one); });
 }
-static_assert(rows_match_tunables(),
-              "the rows with Change::config must be those of kTunables in messages/settings.hpp");
+
+constexpr bool has_row(const Tunable& tunable) {
+    return std::ranges::any_of(kRows, [&](const Row& row) { return is_setting_of(row, tunable); });
+}
+static_assert(std::ranges::all_of(kTunables, has_row),
+              "each of kTunables in messages/settings.hpp needs a row with its name and unit");
 
 }  // namespace raftbus::cli::node_config

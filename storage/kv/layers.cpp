@@ -20,19 +20,10 @@ std::optional<KvFound> found_at(const KvTable::Entry& entry) {
 
 }  // namespace
 
-std::optional<OptionFault> fault_in(const KvLayersOptions& options) {
-    constexpr const char* kReason = "must be at least 1";
-    if (options.flush_bytes == 0) return OptionFault{{"flush-bytes"}, kReason};
-    if (options.replay_entries == 0) return OptionFault{{"flush-entries"}, kReason};
-    if (options.values.collect_rate == 0) return OptionFault{{"collect-rate"}, kReason};
-    return std::nullopt;
-}
-
 KvLayers::KvLayers(std::shared_ptr<KvBase> base, const KvLayersOptions& options,
                    std::shared_ptr<ValueFiles> files)
     : options_(options), base_(std::move(base)), values_(std::move(files), options.values) {
-    const auto fault = fault_in(options);
-    CHECK(!fault, fault->reason);
+    CHECK(options.flush_bytes > 0 && options.replay_entries > 0 && options.values.collect_rate > 0);
     take(loaded(*base_, options_, values_.files().get()));
     retired_.clear();
 }

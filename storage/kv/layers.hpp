@@ -17,7 +17,6 @@
 #include "storage/kv/scan.hpp"
 #include "storage/kv/state.hpp"
 #include "storage/kv/table.hpp"
-#include "storage/option_fault.hpp"
 #include "storage/values/large_values.hpp"
 
 namespace raftbus {
@@ -77,12 +76,10 @@ struct KvLayersOptions {
     HistoryLimits history;
     CommandLimits commands;  // the same on all nodes
 };
-// nullopt if the state can be kept with them.
-std::optional<OptionFault> fault_in(const KvLayersOptions& options);
 
 class KvLayers : public KvState, private CommandTarget {
 public:
-    // Errors: throws DiskFailed. CHECKs fault_in(options). `files` are those of the open log that
+    // Errors: throws DiskFailed. CHECKs that no limit is 0. `files` are those of the open log that
     // holds the batches which will be applied; null: all values are stored like small ones.
     KvLayers(std::shared_ptr<KvBase> base, const KvLayersOptions& options,
              std::shared_ptr<ValueFiles> files = nullptr);

@@ -16,15 +16,6 @@
 
 namespace raftbus {
 
-std::optional<OptionFault> fault_in(const LogOptions& options) {
-    if (options.segment_bytes < 64 << 10)
-        return OptionFault{{"segment-bytes"}, "must be at least 64KiB"};
-    static_assert(kSegmentBytesMax == 4ULL << 30);
-    if (options.segment_bytes > kSegmentBytesMax)
-        return OptionFault{{"segment-bytes"}, "must be at most 4GiB"};
-    return std::nullopt;
-}
-
 RecoveredLog report_of(const Recovery& recovery) {
     RecoveredLog log;
     log.hard_state = recovery.hard_state;

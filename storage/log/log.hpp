@@ -16,7 +16,6 @@
 #include "messages/raft/membership.hpp"
 #include "messages/result.hpp"
 #include "storage/disk/disk.hpp"
-#include "storage/option_fault.hpp"
 
 namespace raftbus {
 
@@ -52,8 +51,6 @@ struct LogOptions {
     // Long bodies are placed by their addresses in memory, for direct writes (align_body()).
     bool align_bodies = false;
 };
-// nullopt if a node may run with them. Tests also use smaller segments.
-std::optional<OptionFault> fault_in(const LogOptions& options);
 
 struct IndexRange {
     LogIndex first;
