@@ -7,6 +7,7 @@
 #include <deque>
 
 #include "clients/cpp/core/endpoints.hpp"
+#include "messages/fnv.hpp"
 #include "node/config/table.hpp"
 #include "toolkit/failure.hpp"
 
@@ -231,13 +232,10 @@ NodeSettings partial_node_settings(const Options& options) {
 }
 
 std::string derived_cluster(const std::vector<Member>& members) {
-    std::uint64_t hash = 0xcbf29ce484222325;  // FNV-1a
-    for (const Member& member : members) {
-        for (const char c : fmt::format("{}={},", member.node.value, member.peer)) {
-            hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
-        }
-    }
-    return fmt::format("{:016x}", hash);
+    std::string text;
+    for (const Member& member : members)
+        text += fmt::format("{}={},", member.node.value, member.peer);
+    return fmt::format("{:016x}", fnv1a(text));
 }
 
 }  // namespace raftbus::cli

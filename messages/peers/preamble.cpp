@@ -4,6 +4,8 @@
 #include <msgpack.hpp>
 #include <optional>
 
+#include "messages/fnv.hpp"
+
 namespace raftbus {
 namespace {
 
@@ -44,9 +46,7 @@ private:
 }  // namespace
 
 std::uint64_t cluster_hash(std::string_view cluster) {
-    std::uint64_t hash = 0xcbf29ce484222325;
-    for (const char c : cluster) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
-    return hash;
+    return fnv1a(cluster);
 }
 
 std::string encode_preamble(const Preamble& p) {

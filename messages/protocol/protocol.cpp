@@ -119,14 +119,6 @@ struct Line {
 
 }  // namespace
 
-std::optional<std::string> end_of_prefix(std::string_view prefix) {
-    while (!prefix.empty() && prefix.back() == '\xff') prefix.remove_suffix(1);
-    if (prefix.empty()) return std::nullopt;
-    std::string end(prefix);
-    end.back() = static_cast<char>(static_cast<unsigned char>(end.back()) + 1);
-    return end;
-}
-
 std::string_view to_string(ErrorCode code) {
     constexpr std::string_view names[] = {
         "BAD_REQUEST",  "TOO_LARGE", "CONDITION_FAILED", "NO_LEADER",       "BUSY",

@@ -18,6 +18,7 @@
 #include "messages/local/backups.hpp"
 #include "messages/local/local.hpp"
 #include "messages/local/watches.hpp"
+#include "messages/protocol/key_prefix.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/settings.hpp"
 #include "messages/types.hpp"
@@ -38,8 +39,6 @@ struct Condition {
 struct Prefix {
     std::string_view prefix;  // empty: every key
 };
-// The smallest key above all that begin with `prefix`; nullopt if there is no such key.
-std::optional<std::string> end_of_prefix(std::string_view prefix);
 struct Range {
     std::string_view start;               // inclusive
     std::optional<std::string_view> end;  // exclusive; nullopt: up to the last key

@@ -7,6 +7,7 @@
 
 #include "messages/check.hpp"
 #include "messages/crc32c.hpp"
+#include "messages/fnv.hpp"
 #include "messages/raft/membership.hpp"
 #include "storage/log/damage.hpp"
 #include "storage/log/format.hpp"
@@ -140,12 +141,10 @@ void forget_identity(Disk& disk) {
 }
 
 std::uint64_t identity_hash(const Identity& identity) {
-    std::uint64_t hash = 0xcbf29ce484222325;  // FNV-1a
-    const auto mix = [&hash](std::uint8_t byte) { hash = (hash ^ byte) * 0x100000001b3; };
-    for (char c : identity.cluster) mix(static_cast<std::uint8_t>(c));
+    std::string bytes = identity.cluster;
     for (int shift = 0; shift < 32; shift += 8)
-        mix(static_cast<std::uint8_t>(identity.node.value >> shift));
-    return hash;
+        bytes += static_cast<char>(identity.node.value >> shift);
+    return fnv1a(bytes);
 }
 
 }  // namespace raftbus

@@ -4,6 +4,7 @@
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
 #include "clients/cpp/src/activities.hpp"
+#include "messages/protocol/key_prefix.hpp"
 #include "messages/protocol/needed_version.hpp"
 #include "os/this_process.hpp"
 
@@ -21,14 +22,6 @@ Outcome<Cluster> cluster_of(const Settings& settings) {
     const auto key = cli::client_key_for(settings.key_file, environment_variable, seeds->front());
     if (!key) return Failure{Code::bad_call, key.error().message};
     return Cluster{*seeds, {.key = *key}, settings.discover};
-}
-
-// The first bytes after all keys with this prefix; nullopt if the range has no end.
-std::optional<std::string> end_of_keys(std::string_view prefix) {
-    std::string end(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
-    if (end.empty()) return std::nullopt;
-    end.back() = static_cast<char>(static_cast<unsigned char>(end.back()) + 1);
-    return end;
 }
 
 Body body_of(std::string_view op, std::string_view key, std::size_t more_bytes = 0) {
@@ -207,7 +200,7 @@ Call<TxnResult> Client::txn(const Txn& txn, Timeout timeout) const {
 }
 
 Stream<KeyValue> Client::scan(std::string_view prefix, const ScanOptions& options) const {
-    return detail::scan<KeyValue>(engine_, std::string(prefix), detail::end_of_keys(prefix),
+    return detail::scan<KeyValue>(engine_, std::string(prefix), client::end_of_prefix(prefix),
                                   options);
 }
 
@@ -217,7 +210,7 @@ Stream<KeyValue> Client::scan_range(std::string_view start, std::string_view end
 }
 
 Stream<Page> Client::pages(std::string_view prefix, const ScanOptions& options) const {
-    return detail::scan<Page>(engine_, std::string(prefix), detail::end_of_keys(prefix), options);
+    return detail::scan<Page>(engine_, std::string(prefix), client::end_of_prefix(prefix), options);
 }
 
 Stream<Page> Client::pages_range(std::string_view start, std::string_view end,
