@@ -24,24 +24,34 @@ struct Versions {  // [oldest, newest]; an empty array if they are not known
     std::uint64_t oldest, newest;
 };
 
-// Writes one map, whose size has to be known before its first field. `out` has it once this is
-// gone.
+// Selects a writer of pairs without a map's head, which MapWriter::pairs() adds to a map later.
+struct PairsOnly {};
+
+// Appends one map to a string, and counts its fields. The map is complete once the writer is
+// destroyed.
 class MapWriter {
 public:
-    MapWriter(std::string& out, std::uint32_t size) : sink_(out), packer_(sink_) {
-        packer_.pack_map(size);
+    explicit MapWriter(std::string& out) : sink_(out), packer_(sink_), head_(out.size()) {
+        packer_.pack_map(0);  // the destructor fills in the size
     }
-    // Writes pairs of a map whose head is written elsewhere.
-    explicit MapWriter(std::string& out) : sink_(out), packer_(sink_) {}
-    // A reply with `fields` fields of its own.
-    MapWriter(std::string& out, const ReplyHead& head, bool ok, std::uint32_t fields)
-        : MapWriter(out, fields + 1 + !head.id.empty() + !head.request.empty()) {
+    MapWriter(std::string& out, PairsOnly) : sink_(out), packer_(sink_), head_(kNoHead) {}
+    // Begins a reply with the fields that every reply has.
+    MapWriter(std::string& out, const ReplyHead& head, bool ok = true) : MapWriter(out) {
         field("ok", ok);
         if (!head.id.empty()) raw("id", head.id);
         if (!head.request.empty()) field("request", head.request);
     }
     MapWriter(const MapWriter&) = delete;
     MapWriter& operator=(const MapWriter&) = delete;
+    ~MapWriter() {
+        constexpr std::uint32_t kFixMap = 0x80, kFixMapMax = 15;
+        std::string& out = sink_.flushed();
+        if (head_ == kNoHead) return;
+        if (size_ <= kFixMapMax)
+            out[head_] = static_cast<char>(kFixMap | size_);
+        else
+            widen_head(out);
+    }
 
     template <class Value>
     [[gnu::always_inline]] MapWriter& field(std::string_view name, const Value& value) {
@@ -61,8 +71,11 @@ public:
         packer_.pack_array(static_cast<std::uint32_t>(size));
         sink_.flushed();
     }
-    // Pairs that are encoded already.
-    void pairs(std::string_view msgpack) { sink_.write(msgpack.data(), msgpack.size()); }
+    // Adds `count` pairs that are encoded already.
+    void pairs(std::string_view msgpack, std::uint32_t count) {
+        size_ += count;
+        sink_.write(msgpack.data(), msgpack.size());
+    }
 
     void write(bool value) { value ? packer_.pack_true() : packer_.pack_false(); }
     void write(std::uint64_t value) { packer_.pack_uint64(value); }
@@ -77,14 +90,14 @@ public:
         write(versions.newest);
     }
     void write(const Divergence& diverged) {
-        MapWriter(sink_.flushed(), 4)
+        MapWriter(sink_.flushed())
             .field("index", diverged.index)
             .field("digest", std::string_view(hex(diverged.digest)))
             .field("expected", std::string_view(hex(diverged.expected)))
             .field("by_majority", diverged.by_majority);
     }
     void write(const UnreachablePeer& peer) {
-        MapWriter(sink_.flushed(), 2)
+        MapWriter(sink_.flushed())
             .field("node", peer.peer)
             .field("reason", std::string_view(peer.why));
     }
@@ -107,7 +120,7 @@ public:
         write(item.revision);
     }
     void write(const MemberInfo& info) {
-        MapWriter(sink_.flushed(), 8)
+        MapWriter(sink_.flushed())
             .field("node", info.member.node)
             .field("kind", std::string_view(info.member.voter ? "voter" : "learner"))
             .field("peer", std::string_view(info.member.peer))
@@ -118,7 +131,7 @@ public:
             .field("bound", info.member.disk != 0);
     }
     void write(const LogEntry& entry) {
-        MapWriter(sink_.flushed(), 6)
+        MapWriter(sink_.flushed())
             .field("index", entry.index)
             .field("term", entry.term)
             .field("leader", entry.leader)
@@ -127,7 +140,7 @@ public:
             .field("value", entry.value);
     }
     void write(const Quota& quota) {
-        MapWriter(sink_.flushed(), 5)
+        MapWriter(sink_.flushed())
             .field("prefix", Binary{quota.prefix.view()})
             .field("keys_max", quota.keys_max)
             .field("bytes_max", quota.bytes_max)
@@ -135,7 +148,7 @@ public:
             .field("bytes", quota.bytes);
     }
     void write(const SettingValue& setting) {
-        MapWriter(sink_.flushed(), 4)
+        MapWriter(sink_.flushed())
             .field("name", std::string_view(setting.name))
             .field("value", setting.value)
             .field("source", std::string_view(setting.revision ? "cluster" : "node"))
@@ -145,8 +158,8 @@ public:
     MapWriter& field(const Previous& previous) {
         if (!previous.asked) return *this;
         if (!previous.revision) return field("previous", Nil{});
-        write(std::string_view("previous"));
-        MapWriter(sink_.flushed(), 2)
+        write_name("previous");
+        MapWriter(sink_.flushed())
             .field("value", Binary{previous.value})
             .field("revision", previous.revision);
         return *this;
@@ -162,10 +175,10 @@ public:
             .field("previous_until_ms", Milliseconds{keys.previous_until});
     }
     void write(const NodeKey& node) {
-        MapWriter(sink_.flushed(), 4).field("node", node.node).fields_of(node.keys);
+        MapWriter(sink_.flushed()).field("node", node.node).fields_of(node.keys);
     }
     void write(const auth::Holder& holder) {
-        MapWriter(sink_.flushed(), 12)
+        MapWriter(sink_.flushed())
             .field("name", std::string_view(holder.name))
             .field("standing", to_string(holder.standing))
             .field("role", to_string(holder.grant.role))
@@ -178,7 +191,7 @@ public:
             .fields_of(holder.keys);
     }
     void write(const AuditRecord& record) {
-        MapWriter(sink_.flushed(), 5)
+        MapWriter(sink_.flushed())
             .field("revision", record.revision)
             .field("time_ms", Milliseconds{record.time})
             .field("by", std::string_view(record.by))
@@ -192,9 +205,16 @@ public:
     }
 
 private:
+    static constexpr std::size_t kNoHead = std::string::npos;
+
+    // Replaces the head of one byte by that of a map16.
+    [[gnu::noinline]] void widen_head(std::string& out) const {
+        out.replace(head_, 1, {'\xde', static_cast<char>(size_ >> 8), static_cast<char>(size_)});
+    }
     // A literal: once this is inlined, its bytes are copied without a call.
     [[gnu::always_inline]] void write_name(std::string_view name) {
         constexpr std::size_t kFixStrMax = 31;
+        ++size_;
         if (name.size() > kFixStrMax) return write(name);
         const auto head = static_cast<char>(0xa0 | name.size());
         sink_.write(&head, 1);
@@ -203,6 +223,8 @@ private:
 
     MsgpackSink sink_;
     msgpack::packer<MsgpackSink> packer_;
+    const std::size_t head_;  // the offset of the map in the string
+    std::uint32_t size_ = 0;  // the number of fields so far
 };
 
 }  // namespace raftbus::client::maps

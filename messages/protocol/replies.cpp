@@ -9,10 +9,7 @@ namespace raftbus::client {
 using maps::Binary, maps::MapWriter, maps::Milliseconds, maps::Nil;
 
 void append_reply(std::string& out, const ReplyHead& head, const Failure& failure) {
-    MapWriter map(out, head, false,
-                  3 + (failure.current ? 2 : 0) + failure.first.has_value() +
-                      failure.told.has_value() + (failure.seq != 0) + (failure.incarnation != 0) +
-                      !failure.needs.empty() + bool(failure.time));
+    MapWriter map(out, head, false);
     map.field("error", to_string(failure.code))
         .field("message", std::string_view(failure.message))
         .field(
@@ -29,87 +26,75 @@ void append_reply(std::string& out, const ReplyHead& head, const Failure& failur
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const WriteReply& reply) {
-    MapWriter map(out, head, true, reply.found ? 2 : 1);
+    MapWriter map(out, head);
     map.field("revision", reply.revision);
     if (reply.found) map.field("found", *reply.found);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const SessionReply& reply) {
-    MapWriter(out, head, true, 1).field("session", reply.session);
+    MapWriter(out, head).field("session", reply.session);
 }
-
-namespace {
-
-// The fields of STATUS, one a line; `field` is called with the name and the value of each.
-template <class Field>
-void each_field(const StatusReply& reply, Field field) {
-    field("node", reply.node);
-    field("cluster", reply.cluster);
-    field("role", reply.role);
-    field("term", reply.term);
-    field("leader", reply.leader);
-    field("first", reply.first);
-    field("last", reply.last);
-    field("commit", reply.commit);
-    field("applied", reply.applied);
-    field("digest", std::string_view(hex(reply.digest)));
-    field("members", reply.members);
-    field("version", reply.version);
-    field("uptime_ms", reply.uptime_ms);
-    field("client", reply.client);
-    field("trace", reply.trace);
-    field("storage_answers", reply.storage_answers);
-    field("storage_full", reply.storage_full);
-    field("keys", reply.keys);
-    field("member", reply.member);
-    if (reply.kept_out) field("kept_out", true);
-    field("unreachable", reply.unreachable);
-    field("in_flight", reply.in_flight);
-    field("in_flight_bytes", reply.in_flight_bytes);
-    field("unread_bytes", reply.unread_bytes);
-    field("clients", reply.clients);
-    field("clients_refused", reply.clients_refused);
-    field("parcel_max", std::uint64_t{kParcelBodiesMax});
-    field("cluster_version", std::uint64_t{reply.cluster_version});
-    field("speaks", maps::Versions{reply.oldest, reply.newest});
-    field("longest_turn_us", reply.longest_turn_us);
-    field("longest_turn", reply.longest_turn);
-    field("most_work", reply.most_work);
-    field("large_value_bytes", reply.values.live);
-    field("value_file_bytes", reply.values.files);
-    field("value_pinned_bytes", reply.values.pinned);
-    field("log_bytes", reply.values.log);
-    field("cluster_name", reply.cluster_name);
-    field("incarnation", reply.incarnation);
-    field("security", reply.security);
-    field("unauthorized", reply.unauthorized);
-    field("behind", reply.behind);
-    field("leases", reply.counts.leases);
-    field("history_first", reply.counts.history_first);
-    field("history_bytes", reply.counts.history_bytes);
-    field("settings", reply.settings);
-    if (reply.diverged) field("diverged", *reply.diverged);
-    if (!reply.damaged.empty()) field("damaged", reply.damaged);
-}
-
-}  // namespace
 
 void append_reply(std::string& out, const ReplyHead& head, const StatusReply& reply) {
-    std::uint32_t fields = 0;
-    each_field(reply, [&](std::string_view, const auto&) { ++fields; });
-    MapWriter map(out, head, true, fields);
-    each_field(reply, [&](std::string_view name, const auto& value) { map.field(name, value); });
+    MapWriter map(out, head);
+    map.field("node", reply.node);
+    map.field("cluster", reply.cluster);
+    map.field("role", reply.role);
+    map.field("term", reply.term);
+    map.field("leader", reply.leader);
+    map.field("first", reply.first);
+    map.field("last", reply.last);
+    map.field("commit", reply.commit);
+    map.field("applied", reply.applied);
+    map.field("digest", std::string_view(hex(reply.digest)));
+    map.field("members", reply.members);
+    map.field("version", reply.version);
+    map.field("uptime_ms", reply.uptime_ms);
+    map.field("client", reply.client);
+    map.field("trace", reply.trace);
+    map.field("storage_answers", reply.storage_answers);
+    map.field("storage_full", reply.storage_full);
+    map.field("keys", reply.keys);
+    map.field("member", reply.member);
+    if (reply.kept_out) map.field("kept_out", true);
+    map.field("unreachable", reply.unreachable);
+    map.field("in_flight", reply.in_flight);
+    map.field("in_flight_bytes", reply.in_flight_bytes);
+    map.field("unread_bytes", reply.unread_bytes);
+    map.field("clients", reply.clients);
+    map.field("clients_refused", reply.clients_refused);
+    map.field("parcel_max", std::uint64_t{kParcelBodiesMax});
+    map.field("cluster_version", std::uint64_t{reply.cluster_version});
+    map.field("speaks", maps::Versions{reply.oldest, reply.newest});
+    map.field("longest_turn_us", reply.longest_turn_us);
+    map.field("longest_turn", reply.longest_turn);
+    map.field("most_work", reply.most_work);
+    map.field("large_value_bytes", reply.values.live);
+    map.field("value_file_bytes", reply.values.files);
+    map.field("value_pinned_bytes", reply.values.pinned);
+    map.field("log_bytes", reply.values.log);
+    map.field("cluster_name", reply.cluster_name);
+    map.field("incarnation", reply.incarnation);
+    map.field("security", reply.security);
+    map.field("unauthorized", reply.unauthorized);
+    map.field("behind", reply.behind);
+    map.field("leases", reply.counts.leases);
+    map.field("history_first", reply.counts.history_first);
+    map.field("history_bytes", reply.counts.history_bytes);
+    map.field("settings", reply.settings);
+    if (reply.diverged) map.field("diverged", *reply.diverged);
+    if (!reply.damaged.empty()) map.field("damaged", reply.damaged);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const HeartbeatReply& reply) {
-    MapWriter(out, head, true, 3)
+    MapWriter(out, head)
         .field("leader", reply.leader)
         .field("term", reply.term)
         .field("round_trip_us", reply.round_trip_us);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const LogReply& reply) {
-    MapWriter(out, head, true, 4)
+    MapWriter(out, head)
         .field("entries", reply.entries)
         .field("first", reply.first)
         .field("last", reply.last)
@@ -117,34 +102,32 @@ void append_reply(std::string& out, const ReplyHead& head, const LogReply& reply
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const ElectReply& reply) {
-    MapWriter(out, head, true, 2).field("leader", reply.leader).field("term", reply.term);
+    MapWriter(out, head).field("leader", reply.leader).field("term", reply.term);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const MembersReply& reply) {
-    MapWriter(out, head, true, 1).field("members", reply.members);
+    MapWriter(out, head).field("members", reply.members);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const SnapshotReply& reply) {
-    MapWriter(out, head, true, 1).field("index", reply.index);
+    MapWriter(out, head).field("index", reply.index);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const CancelledReply&) {
-    MapWriter(out, head, true, 1).field("cancelled", true);
+    MapWriter(out, head).field("cancelled", true);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const KeepAliveReply& reply) {
-    MapWriter(out, head, true, 1).field("watches", reply.watches);
+    MapWriter(out, head).field("watches", reply.watches);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const IncarnateReply& reply) {
-    MapWriter(out, head, true, 2)
-        .field("incarnation", reply.incarnation)
-        .field("revision", reply.revision);
+    MapWriter(out, head).field("incarnation", reply.incarnation).field("revision", reply.revision);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const BackupReply& reply) {
     const BackupPiece& piece = reply.piece;
-    MapWriter(out, head, true, 9)
+    MapWriter(out, head)
         .field("backup", piece.snapshot.id)
         .field("revision", piece.snapshot.last.index)
         .field("term", piece.snapshot.last.term)
@@ -157,7 +140,7 @@ void append_reply(std::string& out, const ReplyHead& head, const BackupReply& re
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const KeysReply& reply) {
-    MapWriter(out, head, true, 4)
+    MapWriter(out, head)
         .field("revision", reply.keyring.changed())
         .field("names", reply.keyring.holders())
         .field("nodes", reply.keyring.nodes().nodes)
@@ -165,7 +148,7 @@ void append_reply(std::string& out, const ReplyHead& head, const KeysReply& repl
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const AuditReply& reply) {
-    MapWriter(out, head, true, 4)
+    MapWriter(out, head)
         .field("records", reply.page.records)
         .field("next", reply.page.next)
         .field("offset", reply.page.offset)

@@ -4,19 +4,13 @@
 
 namespace raftbus::client {
 
-using maps::Binary, maps::MapWriter, maps::Nil;
+using maps::Binary, maps::MapWriter, maps::Nil, maps::PairsOnly;
 
 namespace {
-
-constexpr std::uint32_t kTtlFields = 2;
 
 void add_ttl(MapWriter& map, const KeyTtl& ttl) {
     ttl.ttl_ms ? map.field("ttl_ms", ttl.ttl_ms) : map.field("ttl_ms", Nil{});
     ttl.lease ? map.field("lease", ttl.lease) : map.field("lease", Nil{});
-}
-
-std::uint32_t fields_in(const GetReply& reply) {
-    return reply.applied ? 5 : 4;
 }
 
 void add_item(MapWriter& map, const GetReply& reply) {
@@ -30,6 +24,14 @@ void add_item(MapWriter& map, const GetReply& reply) {
     if (reply.applied) map.field("applied", *reply.applied);
 }
 
+void add_event(MapWriter& map, KeyEvent event, std::string_view key, std::string_view value,
+               std::uint64_t revision) {
+    constexpr std::string_view names[] = {"set", "delete", "expire"};
+    map.field("event", names[static_cast<std::size_t>(event)]).field("key", Binary{key});
+    map.field("value", event == KeyEvent::set ? std::optional(value) : std::nullopt);
+    map.field("revision", revision);
+}
+
 }  // namespace
 
 // ---- writes
@@ -40,68 +42,65 @@ void append_reply(std::string& out, const ReplyHead& head, const TxnReply& reply
     const std::string_view bytes = reply.answer.reply.view();
     const auto first = static_cast<std::uint8_t>(bytes.at(0));
     if ((first & ~kSizeBits) == kFixMap)
-        MapWriter(out, head, true, first & kSizeBits).pairs(bytes.substr(1));
+        MapWriter(out, head).pairs(bytes.substr(1), first & kSizeBits);
     else
-        MapWriter(out, head, true, kTxnFields).pairs(bytes);
+        MapWriter(out, head).pairs(bytes, kTxnFields);
 }
 
 TxnReplyWriter::TxnReplyWriter(bool succeeded, std::uint64_t revision, std::size_t steps) {
-    MapWriter map(bytes_);
+    MapWriter map(bytes_, PairsOnly());
     map.field("succeeded", succeeded).field("revision", revision);
     map.array("results", steps);
 }
 
 void TxnReplyWriter::set(std::uint64_t revision, const Previous& previous, std::string_view named) {
-    MapWriter map(bytes_, 1 + previous.asked + !named.empty());
+    MapWriter map(bytes_);
     map.field("revision", revision).field(previous);
     if (!named.empty()) map.field("key", Binary{named});
 }
 
 void TxnReplyWriter::erased(std::uint64_t revision, bool found, const Previous& previous) {
-    MapWriter(bytes_, 2 + previous.asked)
-        .field("revision", revision)
-        .field("found", found)
-        .field(previous);
+    MapWriter(bytes_).field("revision", revision).field("found", found).field(previous);
 }
 
 void TxnReplyWriter::erased_many(std::uint64_t revision, std::uint64_t keys,
                                  std::optional<bool> more) {
-    MapWriter map(bytes_, 2 + more.has_value());
+    MapWriter map(bytes_);
     map.field("revision", revision).field("deleted", keys);
     if (more) map.field("more", *more);
 }
 
 void TxnReplyWriter::got(std::optional<std::string_view> value, std::uint64_t revision,
                          const std::optional<KeyTtl>& ttl) {
-    MapWriter map(bytes_, 3 + (ttl ? kTtlFields : 0));
+    MapWriter map(bytes_);
     map.field("found", value.has_value()).field("value", value).field("revision", revision);
     if (ttl) add_ttl(map, *ttl);
 }
 
 void TxnReplyWriter::scanned(const ScanAnswer& answer) {
-    MapWriter(bytes_, 2).field("items", answer.items).field("more", answer.more);
+    MapWriter(bytes_).field("items", answer.items).field("more", answer.more);
 }
 
 void TxnReplyWriter::counted(std::uint64_t keys) {
-    MapWriter(bytes_, 1).field("count", keys);
+    MapWriter(bytes_).field("count", keys);
 }
 
 void TxnReplyWriter::incremented(std::uint64_t revision, std::string_view value) {
-    MapWriter(bytes_, 2).field("revision", revision).field("value", Binary{value});
+    MapWriter(bytes_).field("revision", revision).field("value", Binary{value});
 }
 
 void TxnReplyWriter::appended(std::uint64_t revision, std::uint64_t size) {
-    MapWriter(bytes_, 2).field("revision", revision).field("size", size);
+    MapWriter(bytes_).field("revision", revision).field("size", size);
 }
 
 void TxnReplyWriter::granted(std::uint64_t lease, std::uint64_t ttl_ms, bool with_session) {
-    MapWriter map(bytes_, 2 + with_session);
+    MapWriter map(bytes_);
     if (with_session) map.field("session", lease);
     map.field("lease", lease).field("ttl_ms", ttl_ms);
 }
 
 void TxnReplyWriter::limited(std::uint64_t revision, const Quota& quota) {
-    MapWriter(bytes_, 3)
+    MapWriter(bytes_)
         .field("revision", revision)
         .field("keys", quota.keys)
         .field("bytes", quota.bytes);
@@ -111,24 +110,24 @@ void TxnReplyWriter::limited(std::uint64_t revision, const Quota& quota) {
 
 // The most frequent reply. Inlined, its short fields are copied without calls.
 [[gnu::flatten]] void append_reply(std::string& out, const ReplyHead& head, const GetReply& reply) {
-    MapWriter map(out, head, true, fields_in(reply));
+    MapWriter map(out, head);
     add_item(map, reply);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const TtlReply& reply) {
-    MapWriter map(out, head, true, fields_in(reply.get) + kTtlFields);
+    MapWriter map(out, head);
     add_item(map, reply.get);
     add_ttl(map, reply.ttl);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const ScanReply& reply) {
-    MapWriter map(out, head, true, reply.applied ? 4 : 3);
+    MapWriter map(out, head);
     map.field("items", reply.answer.items).field("more", reply.answer.more).field("at", reply.at);
     if (reply.applied) map.field("applied", *reply.applied);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const CountReply& reply) {
-    MapWriter map(out, head, true, reply.applied ? 3 : 2);
+    MapWriter map(out, head);
     map.field("count", reply.answer.count).field("at", reply.answer.as_of);
     if (reply.applied) map.field("applied", *reply.applied);
 }
@@ -136,78 +135,66 @@ void append_reply(std::string& out, const ReplyHead& head, const CountReply& rep
 void append_reply(std::string& out, const ReplyHead& head, const LeasesReply& reply) {
     const LeaseAnswer& answer = reply.answer;
     const bool listed = answer.form == LeaseForm::list;
-    MapWriter map(out, head, true, 1 + listed);
+    MapWriter map(out, head);
     if (answer.form == LeaseForm::renewed_one) {
         map.field("ttl_ms", answer.leases.at(0).ttl_ms);
         return;
     }
     map.array("leases", answer.leases.size());
     for (const LeaseInfo& lease : answer.leases) {
-        const bool owned = listed && !lease.owner.empty();
-        MapWriter one(out, (listed ? 4 : 2) + owned);
+        MapWriter one(out);
         one.field("lease", lease.lease).field("ttl_ms", lease.ttl_ms);
         if (listed) one.field("left_ms", lease.left_ms).field("keys", lease.keys);
-        if (owned) one.field("owner", std::string_view(lease.owner));
+        if (listed && !lease.owner.empty()) one.field("owner", std::string_view(lease.owner));
     }
     if (listed) map.field("more", answer.more);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const QuotasReply& reply) {
-    MapWriter(out, head, true, 1).field("quotas", reply.answer.quotas);
+    MapWriter(out, head).field("quotas", reply.answer.quotas);
 }
 
 // ---- changes
 
-namespace {
-constexpr std::uint32_t kEventFields = 4;  // event, key, value, revision
-}
-
 void append_event(std::string& out, KeyEvent event, std::string_view key, std::string_view value,
                   std::uint64_t revision, std::string_view traceparent, const Previous& previous) {
-    constexpr std::string_view names[] = {"set", "delete", "expire"};
-    MapWriter map(out);
+    MapWriter map(out, PairsOnly());
     if (!traceparent.empty()) map.field("traceparent", traceparent);  // first: see below
-    map.field("event", names[static_cast<std::size_t>(event)]).field("key", Binary{key});
-    if (event == KeyEvent::set)
-        map.field("value", Binary{value});
-    else
-        map.field("value", Nil{});
-    map.field("revision", revision).field(previous);
+    add_event(map, event, key, value, revision);
+    map.field(previous);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const HistoryReply& reply) {
     const HistoryAnswer& answer = reply.answer;
-    MapWriter map(out, head, true, 3);
+    MapWriter map(out, head);
     map.array("events", answer.versions.size());
     for (const KeyVersion& version : answer.versions) {
-        {
-            MapWriter head_of_event(out,
-                                    kEventFields + !!version.prev_ttl_ms + !!version.prev_lease);
-            if (version.prev_ttl_ms) head_of_event.field("prev_ttl_ms", version.prev_ttl_ms);
-            if (version.prev_lease) head_of_event.field("prev_lease", version.prev_lease);
-        }
-        append_event(out, version.event, answer.key.view(), version.value.view(), version.revision);
+        MapWriter event(out);
+        if (version.prev_ttl_ms) event.field("prev_ttl_ms", version.prev_ttl_ms);
+        if (version.prev_lease) event.field("prev_lease", version.prev_lease);
+        add_event(event, version.event, answer.key.view(), version.value.view(), version.revision);
     }
     map.field("first", answer.first).field("more", answer.more);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const WatchingReply& reply) {
-    MapWriter(out, head, true, 3)
+    MapWriter(out, head)
         .field("watching", true)
         .field("revision", reply.revision)
         .field("incarnation", reply.incarnation);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const WatchEventReply& reply) {
+    constexpr std::uint32_t kEventFields = 4;  // event, key, value, revision
     const bool traced = reply.event.pairs.view().starts_with("\xabtraceparent");
-    MapWriter map(out, head, true, kEventFields + traced + reply.event.previous + 2 + reply.more);
-    map.pairs(reply.event.pairs.view());
+    MapWriter map(out, head);
+    map.pairs(reply.event.pairs.view(), kEventFields + traced + reply.event.previous);
     map.field("part", reply.part).field("seq", reply.seq);
     if (reply.more) map.field("more", true);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const ProgressReply& reply) {
-    MapWriter map(out, head, true, 3 + reply.leader_age_ms.has_value());
+    MapWriter map(out, head);
     map.field("progress", true).field("revision", reply.revision).field("seq", reply.seq);
     if (reply.leader_age_ms) map.field("leader_age_ms", *reply.leader_age_ms);
 }
