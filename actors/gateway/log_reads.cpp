@@ -15,45 +15,18 @@ namespace {
 constexpr std::uint64_t kPieceBytes = 256 << 10;
 
 // A write that is a transaction only to the state is shown as its client has sent it.
-client::LogEntry entry_of(const Transaction& transaction) {
-    if (!transaction.alone) return {.kind = "txn"};
-    const TransactionStep& step = transaction.then.at(0);
-    if (step.kind == StepKind::set) return {.kind = "set", .key = step.key, .value = step.value};
-    if (step.kind == StepKind::append)
-        return {.kind = "append", .key = step.key, .value = step.value};
-    return {.kind = step.kind == StepKind::erase       ? "delete"
-                    : step.kind == StepKind::increment ? "increment"
-                                                       : "delete-range",
-            .key = step.key};
-}
-
 client::LogEntry entry_of(const Command& command) {
-    switch (command.kind) {
-        case CommandKind::set:
-            return {.kind = "set", .key = command.key, .value = command.value};
-        case CommandKind::erase:
-            return {.kind = "delete", .key = command.key};
-        case CommandKind::no_op:
-            return {.kind = "no-op"};
-        case CommandKind::session:
-            return {.kind = "session"};
-        case CommandKind::transaction:
-            return entry_of(read_transaction(command.value).value());
-        case CommandKind::lease:
-            return {.kind = "lease"};
-        case CommandKind::renew:
-            return {.kind = "renew"};
-        case CommandKind::revoke:
-            return {.kind = "revoke"};
-        case CommandKind::quota:
-            return {.kind = "quota", .key = command.key};
-        case CommandKind::setting:
-            return {.kind = "setting", .key = command.key};
-        case CommandKind::keys:
-            return {.kind = "keys"};
-    }
-    CHECK(false, "a command without a name");
-    return {};
+    const CommandInfo info = info_of(command.kind);
+    client::LogEntry entry{.kind = info.name};
+    if (info.has(CommandInfo::kHasKey)) entry.key = command.key;
+    if (command.kind == CommandKind::set) entry.value = command.value;
+    if (command.kind != CommandKind::transaction) return entry;
+    const Transaction transaction = read_transaction(command.value).value();
+    if (!transaction.alone) return entry;
+    const TransactionStep& step = transaction.then.at(0);
+    entry = {.kind = info_of(step.kind).name, .key = step.key};
+    if (info_of(step.kind).has(StepInfo::kHasValue)) entry.value = step.value;
+    return entry;
 }
 
 }  // namespace

@@ -45,8 +45,9 @@ public:
              const std::optional<KeyTtl>& ttl = {});
     void scanned(const ScanAnswer& answer);
     void counted(std::uint64_t keys);
-    void incremented(std::uint64_t revision, std::string_view value);
-    void appended(std::uint64_t revision, std::uint64_t size);
+    // The results of a step that computes a value: the new value, or only its size.
+    void updated(std::uint64_t revision, std::string_view value);
+    void resized(std::uint64_t revision, std::uint64_t size);
     void granted(std::uint64_t lease, std::uint64_t ttl_ms, bool with_session);
     void limited(std::uint64_t revision, const Quota& quota);
     Transacted finish() { return {SharedBytes::own(std::move(bytes_))}; }

@@ -85,11 +85,11 @@ void TxnReplyWriter::counted(std::uint64_t keys) {
     MapWriter(bytes_).field("count", keys);
 }
 
-void TxnReplyWriter::incremented(std::uint64_t revision, std::string_view value) {
+void TxnReplyWriter::updated(std::uint64_t revision, std::string_view value) {
     MapWriter(bytes_).field("revision", revision).field("value", Binary{value});
 }
 
-void TxnReplyWriter::appended(std::uint64_t revision, std::uint64_t size) {
+void TxnReplyWriter::resized(std::uint64_t revision, std::uint64_t size) {
     MapWriter(bytes_).field("revision", revision).field("size", size);
 }
 

@@ -54,8 +54,10 @@ BatchRecords::BatchRecords(Batch batch, const OutcomeNotes& notes, LogIndex from
         };
         if (command.kind == CommandKind::keys && !did_nothing(index, notes))
             add("keys", describe(auth::decode_change(command.value).value()));
-        if (command.kind >= CommandKind::quota && !did_nothing(index, notes))
-            add(command.kind == CommandKind::quota ? "quota" : "config", limit_text(command));
+        if (command.kind == CommandKind::quota && !did_nothing(index, notes))
+            add("quota", limit_text(command));
+        if (command.kind == CommandKind::setting && !did_nothing(index, notes))
+            add("config", limit_text(command));
     }
 }
 

@@ -52,10 +52,24 @@ public:
 
     void tell() {
         if (!notes_.empty() && notes_.back().kind == Kind::nothing) return;
-        if (command_.kind == CommandKind::set) tell(KeyEvent::set, command_.key, command_.value);
-        if (command_.kind == CommandKind::erase) tell(KeyEvent::erase, command_.key);
-        if (command_.kind == CommandKind::transaction) tell_transaction();
-        if (command_.kind == CommandKind::revoke) tell_erased(0);
+        switch (command_.kind) {
+            case CommandKind::set:
+                return tell(KeyEvent::set, command_.key, command_.value);
+            case CommandKind::erase:
+                return tell(KeyEvent::erase, command_.key);
+            case CommandKind::transaction:
+                return tell_transaction();
+            case CommandKind::revoke:
+                return tell_erased(0);
+            case CommandKind::no_op:
+            case CommandKind::session:
+            case CommandKind::keys:
+            case CommandKind::lease:
+            case CommandKind::renew:
+            case CommandKind::quota:
+            case CommandKind::setting:
+                return;
+        }
     }
 
 private:
@@ -64,21 +78,31 @@ private:
         CHECK(transaction.ok(), "a body hands out what can be read");
         const bool noted = !notes_.empty() && notes_.back().kind == Kind::transaction;
         const OutcomeNote note = noted ? notes_.back() : OutcomeNote();
-        std::uint32_t place = 0, erases = 0;
+        std::uint32_t position = 0;
         for (const TransactionStep& step :
-             note.otherwise ? transaction->otherwise : transaction->then) {
-            if (step.kind == StepKind::set && step.sequence)
-                tell(KeyEvent::set, sequence_key(step.key, revision_.value), step.value);
-            else if (step.kind == StepKind::set)
-                tell(KeyEvent::set, step.key, step.value);
-            else if (step.kind == StepKind::erase &&
-                     !std::ranges::binary_search(note.missed, erases++))
-                tell(KeyEvent::erase, step.key);
-            else if (step.kind == StepKind::erase_range)
-                tell_erased(place);
-            else if (const OutcomeNote* detail = take_detail(place))
-                tell(KeyEvent::set, step.key, all_notes_.computed(*detail));
-            ++place;
+             note.otherwise ? transaction->otherwise : transaction->then)
+            tell_step(step, position++, note);
+    }
+
+    void tell_step(const TransactionStep& step, std::uint32_t position, const OutcomeNote& note) {
+        switch (step.action()) {
+            case StepAction::set:
+                if (!step.sequence) return tell(KeyEvent::set, step.key, step.value);
+                return tell(KeyEvent::set, sequence_key(step.key, revision_.value), step.value);
+            case StepAction::update:
+                if (const OutcomeNote* detail = take_detail(position))
+                    tell(KeyEvent::set, step.key, all_notes_.computed(*detail));
+                return;
+            case StepAction::erase:
+                if (!std::ranges::binary_search(note.missed, erases_++))
+                    tell(KeyEvent::erase, step.key);
+                return;
+            case StepAction::erase_range:
+                return tell_erased(position);
+            case StepAction::get:
+            case StepAction::scan:
+            case StepAction::count:
+                return;
         }
     }
 
@@ -117,7 +141,8 @@ private:
     const std::span<const OutcomeNote> notes_;
     const OutcomeNotes& all_notes_;
     GroupFilter& groups_;
-    std::size_t taken_ = 0;  // details
+    std::size_t taken_ = 0;     // details
+    std::uint32_t erases_ = 0;  // steps so far that delete one key
 };
 
 }  // namespace

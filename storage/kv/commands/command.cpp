@@ -32,30 +32,23 @@ enum Field : std::uint32_t {
 };
 
 bool has_key(CommandKind kind) {
-    return kind == CommandKind::set || kind == CommandKind::erase || kind >= CommandKind::quota;
+    return info_of(kind).has(CommandInfo::kHasKey);
 }
 bool has_value(CommandKind kind) {
-    return kind == CommandKind::set || kind >= CommandKind::transaction;
+    return info_of(kind).has(CommandInfo::kHasValue);
 }
 
-// True if a command whose value is numbers has the fields, and as many numbers, as its kind takes.
-bool has_its_numbers(const Command& command) {
+// Returns null if a command whose value is numbers has the fields that its kind takes, and numbers
+// that `accepts` approves.
+template <class Accepts>
+[[gnu::noinline]] const char* check_numbers(const Command& command, bool key, bool value,
+                                            Accepts accepts) {
     const auto numbers = unpack_numbers(command.value);
-    if (!numbers || (command.ttl_ms != 0) != (command.kind == CommandKind::lease)) return false;
-    switch (command.kind) {
-        case CommandKind::renew:
-            return numbers->size() <= client::kRenewedMax && !command.seq;
-        case CommandKind::revoke:
-            return numbers->size() == 1;
-        case CommandKind::quota:
-            return numbers->size() == 2;
-        case CommandKind::lease:
-            if (numbers->size() == 3) return (*numbers)[0] > 0 && (*numbers)[1] > 0;
-            return numbers->empty() ||
-                   (numbers->size() == 1 && numbers->front() > 0 && !command.seq);
-        default:
-            return numbers->size() <= 1;
-    }
+    const bool valid = value && key == has_key(command.kind) && !command.if_revision &&
+                       !command.if_value &&
+                       (command.ttl_ms != 0) == (command.kind == CommandKind::lease) && numbers &&
+                       accepts(*numbers);
+    return valid ? nullptr : "a lease, quota or setting without its numbers";
 }
 
 std::uint32_t fields_of(const Command& command) {
@@ -109,13 +102,20 @@ const char* complaint(const Command& command, bool key, bool value) {
                        ? "a change of keys with fields"
                        : nullptr;
         case CommandKind::lease:
+            return check_numbers(command, key, value, [&](const auto& numbers) {
+                if (numbers.size() == 3) return numbers[0] > 0 && numbers[1] > 0;
+                return numbers.empty() || (numbers.size() == 1 && numbers[0] > 0 && !command.seq);
+            });
         case CommandKind::renew:
+            return check_numbers(command, key, value, [&](const auto& leases) {
+                return leases.size() <= client::kRenewedMax && !command.seq;
+            });
         case CommandKind::revoke:
+            return check_numbers(command, key, value, [](auto& all) { return all.size() == 1; });
         case CommandKind::quota:
+            return check_numbers(command, key, value, [](auto& all) { return all.size() == 2; });
         case CommandKind::setting:
-            if (!value || key != has_key(command.kind) || conditions || !has_its_numbers(command))
-                return "a lease, quota or setting without its numbers";
-            return nullptr;
+            return check_numbers(command, key, value, [](auto& all) { return all.size() <= 1; });
     }
     return "of a kind that this version does not know";
 }
@@ -276,7 +276,7 @@ Result<Command> CommandReader::next() {
     std::optional<std::string_view> key, value;
     std::optional<std::uint64_t> ttl;
     if (!take(in, kind)) return malformed("its kind is not a number");
-    if (kind > std::uint64_t(CommandKind::setting))
+    if (kind > UINT8_MAX || info_of(static_cast<CommandKind>(kind)).name.empty())
         return malformed("of a kind that this version does not know");
     command.kind = static_cast<CommandKind>(kind);
     if (fields > kKey && !take_or_nil(in, key)) return malformed("its key is not bin");

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/raft/versions.hpp"
 #include "messages/result.hpp"
 #include "messages/types.hpp"
 
@@ -31,6 +32,35 @@ enum class CommandKind : std::uint8_t {
     quota = 10,    // on the prefix `key`: its keys and bytes
     setting = 11,  // of the name `key`: its value, or none
 };
+
+// The properties of one kind of command.
+struct CommandInfo {
+    // kDigestsValue: the state's digest covers the value, whatever the command's outcome is.
+    enum Flag : unsigned { kHasKey = 1, kHasValue = 2, kDigestsValue = 4 };
+    std::string_view name;  // in a LOG reply; empty: this release does not know the kind
+    unsigned flags = 0;
+    std::uint32_t since = 0;  // in an older cluster version, the command has no effect
+    constexpr bool has(Flag flag) const { return (flags & flag) != 0; }
+};
+[[gnu::always_inline]] constexpr CommandInfo info_of(CommandKind kind) {
+    using enum CommandInfo::Flag;
+    switch (kind) {
+        // clang-format off
+        case CommandKind::set: return {"set", kHasKey | kHasValue};
+        case CommandKind::erase: return {"delete", kHasKey};
+        case CommandKind::no_op: return {"no-op"};
+        case CommandKind::session: return {"session"};
+        case CommandKind::transaction: return {"txn", kHasValue | kDigestsValue};
+        case CommandKind::keys: return {"keys", kHasValue};
+        case CommandKind::lease: return {"lease", kHasValue | kDigestsValue, kKnowsLeases};
+        case CommandKind::renew: return {"renew", kHasValue | kDigestsValue, kKnowsLeases};
+        case CommandKind::revoke: return {"revoke", kHasValue | kDigestsValue, kKnowsLeases};
+        case CommandKind::quota: return {"quota", kHasKey | kHasValue | kDigestsValue, kKnowsLeases};
+        case CommandKind::setting: return {"setting", kHasKey | kHasValue | kDigestsValue, kKnowsLeases};
+            // clang-format on
+    }
+    return {};
+}
 
 std::string pack_numbers(std::span<const std::uint64_t> numbers);
 // Nullopt unless the bytes are such numbers, each below 2^53.

@@ -60,9 +60,8 @@ bool holds(const Command& command, const std::optional<KvFound>& found) {
 // The oldest cluster version that executes the command. In an older one the command has no effect.
 std::uint32_t version_for(const Command& command) {
     if (command.kind == CommandKind::transaction)
-        return read_transaction(command.value).value().uses_ttl_fields() ? kKnowsBounds : 0;
-    if (restores_lease(command)) return kKnowsBounds;
-    return command.kind >= CommandKind::lease ? kKnowsLeases : 0;
+        return read_transaction(command.value).value().min_version();
+    return restores_lease(command) ? kKnowsBounds : info_of(command.kind).since;
 }
 
 // This many commands are read before the first of them is carried out: their keys are anywhere in
@@ -226,10 +225,11 @@ private:
                 return pass_over(*std::move(denied), index, work);
         }
         if (!running_ && command.if_value && !fetch_for(command)) return std::nullopt;
-        if (!running_ && parts_.version < kKnowsBounds && parts_.version < version_for(command))
+        if (!running_ && parts_.version < kVersions.newest && parts_.version < version_for(command))
             return pass_over(ConditionFailed{}, index, work);
-        if (command.kind <= CommandKind::erase && !keys_.ready(command.key, work))
-            return std::nullopt;
+        const bool writes_key =
+            command.kind == CommandKind::set || command.kind == CommandKind::erase;
+        if (writes_key && !keys_.ready(command.key, work)) return std::nullopt;
         keys_.begin(index, command.traceparent);
         if (command.kind == CommandKind::set)
             value_crc_ = command.value_crc ? *command.value_crc : crc32c(command.value);
@@ -377,8 +377,7 @@ private:
     void note_details(const Command& command, const CommandOutcome& outcome) {
         if (command.ttl_ms)
             digest(static_cast<std::uint64_t>(keys_.expiry_after(command.ttl_ms).value));
-        if (command.kind == CommandKind::transaction || command.kind >= CommandKind::lease)
-            digest(crc32c(command.value));
+        if (info_of(command.kind).has(CommandInfo::kDigestsValue)) digest(crc32c(command.value));
         if (const auto* renewed = std::get_if<Renewed>(&outcome))
             for (const std::uint64_t ttl_ms : renewed->ttl_ms) digest(ttl_ms);
         if (const auto* transacted = std::get_if<Transacted>(&outcome))

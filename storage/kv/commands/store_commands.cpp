@@ -26,13 +26,28 @@ public:
           erased_(parts_.outcome_notes, revision_, 0) {}
 
     std::optional<CommandOutcome> go_on(Work& work) override {
-        if (restores_lease(command_)) return restore(numbers_[0], numbers_[1], numbers_[2]);
-        if (command_.kind == CommandKind::lease) return grant();
-        if (command_.kind == CommandKind::renew) return renew(work);
-        if (command_.kind == CommandKind::revoke) return revoke(work);
-        if (command_.kind == CommandKind::quota) return limit(work);
-        CHECK(command_.kind == CommandKind::setting, "there are no others");
-        return configure();
+        switch (command_.kind) {
+            case CommandKind::lease:
+                return restores_lease(command_) ? restore(numbers_[0], numbers_[1], numbers_[2])
+                                                : grant();
+            case CommandKind::renew:
+                return renew(work);
+            case CommandKind::revoke:
+                return revoke(work);
+            case CommandKind::quota:
+                return limit(work);
+            case CommandKind::setting:
+                return configure();
+            case CommandKind::set:
+            case CommandKind::erase:
+            case CommandKind::no_op:
+            case CommandKind::session:
+            case CommandKind::transaction:
+            case CommandKind::keys:
+                break;
+        }
+        CHECK(false, "the command is not about a lease, a quota or a setting");
+        return {};
     }
 
 private:

@@ -139,8 +139,8 @@ public:
     bool get(TransactionStep& step) {
         std::uint64_t size, kind, by;
         if (!array(size) || !get(kind)) return false;
-        if (kind < 1 || kind > std::uint64_t(StepKind::append)) return false;
         step.kind = static_cast<StepKind>(kind);
+        if (kind > UINT8_MAX || info_of(step.kind).name.empty()) return false;
         if (!get(step.key) || !get(step.value) || !get(step.ttl_ms) || step.ttl_ms > kIndexEnd ||
             !get(step.end) || !get(step.limit) || !get(step.keys_only))
             return false;
@@ -177,9 +177,13 @@ std::string sequence_key(std::string_view key, std::uint64_t revision) {
     return std::string(key).append(client::kSequenceDigits - digits.size(), '0') + digits;
 }
 
-bool Transaction::uses_ttl_fields() const {
-    return std::ranges::any_of(then, &TransactionStep::uses_ttl_field) ||
-           std::ranges::any_of(otherwise, &TransactionStep::uses_ttl_field);
+std::uint32_t Transaction::min_version() const {
+    std::uint32_t version = 0;
+    for (const auto* steps : {&then, &otherwise})
+        for (const TransactionStep& step : *steps)
+            version =
+                std::max(version, step.uses_ttl_field() ? kKnowsBounds : info_of(step.kind).since);
+    return version;
 }
 
 void append_transaction(std::string& out, const Transaction& transaction) {

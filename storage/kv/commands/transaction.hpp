@@ -32,6 +32,43 @@ enum class StepKind : std::uint8_t {
     append
 };
 
+// How a step affects the store. An update computes a key's new value from its old one, and keeps
+// the key's TTL or lease.
+enum class StepAction : std::uint8_t { set, update, erase, erase_range, get, scan, count };
+
+// The properties of one kind of step.
+struct StepInfo {
+    enum Flag : unsigned {
+        kHasValue = 1,     // the step carries a value, which a LOG reply shows
+        kExpensive = 2,    // its work does not follow from its size, so the gateway paces it
+        kReturnsSize = 4,  // the result of an update has the new value's size instead of the value
+    };
+    std::string_view name;  // in a LOG reply; empty: this release does not know the kind
+    StepAction action = StepAction::get;
+    unsigned flags = 0;
+    // In an older cluster version, the transaction has no effect. Only the gateway checks the
+    // version for the steps of kKnowsLeases.
+    std::uint32_t since = 0;
+    constexpr bool has(Flag flag) const { return (flags & flag) != 0; }
+};
+[[gnu::always_inline]] constexpr StepInfo info_of(StepKind kind) {
+    using enum StepAction;
+    using enum StepInfo::Flag;
+    switch (kind) {
+        // clang-format off
+        case StepKind::set: return {"set", set, kHasValue};
+        case StepKind::erase: return {"delete", erase};
+        case StepKind::get: return {"get", get};
+        case StepKind::scan: return {"scan", scan, kExpensive};
+        case StepKind::erase_range: return {"delete-range", erase_range};
+        case StepKind::count: return {"count", count, kExpensive};
+        case StepKind::increment: return {"increment", update};
+        case StepKind::append: return {"append", update, kHasValue | kExpensive | kReturnsSize};
+            // clang-format on
+    }
+    return {};
+}
+
 struct TransactionStep {
     StepKind kind = StepKind::get;
     std::string_view key;                 // of a range: where it starts
@@ -53,11 +90,14 @@ struct TransactionStep {
     bool operator==(const TransactionStep&) const = default;
 
     bool uses_ttl_field() const { return keep_ttl || with_ttl; }
+    StepAction action() const { return info_of(kind).action; }
     bool on_range() const {
-        return kind == StepKind::scan || kind == StepKind::erase_range || kind == StepKind::count;
+        using enum StepAction;
+        return action() == scan || action() == count || action() == erase_range;
     }
     bool reads() const {
-        return kind == StepKind::get || kind == StepKind::scan || kind == StepKind::count;
+        using enum StepAction;
+        return action() == scan || action() == count || action() == get;
     }
 };
 // The key that a step with `sequence` sets at that revision.
@@ -77,8 +117,8 @@ struct Transaction {
     bool alone = false;
     bool operator==(const Transaction&) const = default;
 
-    // True if a step of either branch needs kKnowsBounds.
-    bool uses_ttl_fields() const;
+    // The oldest cluster version that executes the steps of both branches.
+    std::uint32_t min_version() const;
 };
 
 void append_transaction(std::string& out, const Transaction& transaction);

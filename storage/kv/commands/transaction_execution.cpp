@@ -149,34 +149,49 @@ private:
     }
 
     bool carry_out(const TransactionStep& step, Work& work) {
-        if (step.kind == StepKind::scan) return scan(step, work);
-        if (step.kind == StepKind::count) return count(step, work);
-        if (step.kind == StepKind::erase_range) return erase_range(step, work);
-        const bool needs_value =
-            step.previous || step.kind == StepKind::get || step.kind >= StepKind::increment;
-        if ((needs_value && !fetch_for(step)) || (!step.reads() && !keys_.ready(step.key, work)))
-            return false;
-        const bool looks = needs_value || step.kind == StepKind::erase || step.keep_ttl;
-        const std::optional<KvFound> found = looks ? target_.find(step.key) : std::nullopt;
-        CHECK(!needs_value || !found || !found->unread, "it was fetched");
-        if (needs_value && found) work.spend(found->value.size() / Work::kBytes);
-        // The reply first: a change ends the view of what was found.
+        std::optional<KvFound> found;
+        if (!step.on_range() && !look_up(step, found, work)) return false;
+        // The reply comes first, because a change invalidates the view of what was found.
         const client::Previous previous{step.previous, found ? found->value : "",
                                         found ? found->revision : 0};
-        if (step.kind == StepKind::get) {
-            reply_->got(found ? std::optional(found->value) : std::nullopt, previous.revision,
-                        step.with_ttl ? std::optional(ttl_of(step.key, found)) : std::nullopt);
-        } else if (step.kind == StepKind::set) {
-            reply_->set(revision_, previous, step.sequence ? step.key : "");
-            keys_.set(step.key, step.value, crc32c(step.value),
-                      step.keep_ttl ? lifetime_of(step.key, found)
-                                    : Lifetime{keys_.expiry_after(step.ttl_ms), step.lease});
-        } else if (step.kind == StepKind::erase) {
-            reply_->erased(revision_, found.has_value(), previous);
-            erase(step, found);
-        } else {
-            modify(step, found);
+        switch (step.action()) {
+            case StepAction::scan:
+                return scan(step, work);
+            case StepAction::count:
+                return count(step, work);
+            case StepAction::erase_range:
+                return erase_range(step, work);
+            case StepAction::get:
+                reply_->got(found ? std::optional(found->value) : std::nullopt, previous.revision,
+                            step.with_ttl ? std::optional(ttl_of(step.key, found)) : std::nullopt);
+                break;
+            case StepAction::set:
+                reply_->set(revision_, previous, step.sequence ? step.key : "");
+                keys_.set(step.key, step.value, crc32c(step.value),
+                          step.keep_ttl ? lifetime_of(step.key, found)
+                                        : Lifetime{keys_.expiry_after(step.ttl_ms), step.lease});
+                break;
+            case StepAction::erase:
+                reply_->erased(revision_, found.has_value(), previous);
+                erase(step, found);
+                break;
+            case StepAction::update:
+                update(step, found);
+                break;
         }
+        return true;
+    }
+
+    // Loads what a step on one key needs. `found` receives the key, if the step depends on it.
+    bool look_up(const TransactionStep& step, std::optional<KvFound>& found, Work& work) {
+        const bool needs_value =
+            step.previous || step.reads() || step.action() == StepAction::update;
+        if ((needs_value && !fetch_for(step)) || (!step.reads() && !keys_.ready(step.key, work)))
+            return false;
+        if (needs_value || step.kind == StepKind::erase || step.keep_ttl)
+            found = target_.find(step.key);
+        CHECK(!needs_value || !found || !found->unread, "it was fetched");
+        if (needs_value && found) work.spend(found->value.size() / Work::kBytes);
         return true;
     }
 
@@ -203,19 +218,13 @@ private:
         ++erases_;
     }
 
-    // INCREMENT, APPEND: the key keeps its time to live, or its lease.
-    void modify(const TransactionStep& step, const std::optional<KvFound>& found) {
-        const std::optional<std::string_view> old =
-            found ? std::optional(found->value) : std::nullopt;
-        std::string value;
-        if (step.kind == StepKind::increment) {
-            value = incremented(old, step.by).value();
-            reply_->incremented(revision_, value);
-        } else {
-            value.reserve(old.value_or("").size() + step.value.size());
-            value.append(old.value_or("")).append(step.value);
-            reply_->appended(revision_, value.size());
-        }
+    void update(const TransactionStep& step, const std::optional<KvFound>& found) {
+        const std::string value =
+            updated_value(step, found ? std::optional(found->value) : std::nullopt);
+        if (info_of(step.kind).has(StepInfo::kReturnsSize))
+            reply_->resized(revision_, value.size());
+        else
+            reply_->updated(revision_, value);
         keys_.set(step.key, value, crc32c(value), lifetime_of(step.key, found));
         note_computed(step.key, value);
     }

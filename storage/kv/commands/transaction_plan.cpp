@@ -16,8 +16,15 @@ std::string digits_of(std::string_view value) {
     return std::string(value.size() <= kNumberBytesMax ? value : "");
 }
 
-}  // namespace
+std::string concatenated(std::string_view head, std::string_view tail) {
+    std::string value;
+    value.reserve(head.size() + tail.size());
+    value.append(head).append(tail);
+    return value;
+}
 
+// The decimal number `value`, or 0 without one, plus `by`. Nullopt if either does not fit into 64
+// bits with a sign, or `value` is no such number.
 std::optional<std::string> incremented(std::optional<std::string_view> value, std::int64_t by) {
     std::int64_t number = 0;
     if (value) {
@@ -28,6 +35,8 @@ std::optional<std::string> incremented(std::optional<std::string_view> value, st
     if (__builtin_add_overflow(number, by, &number)) return std::nullopt;
     return std::to_string(number);
 }
+
+}  // namespace
 
 WalkBudget::WalkBudget(const KvParts& parts)
     : limit_(parts.version >= kKnowsBounds ? parts.limits.walked_keys_max : UINT64_MAX) {}
@@ -64,8 +73,7 @@ bool TransactionPlan::plan(const TransactionStep& step, Work& work) {
     const bool returns = step.kind == StepKind::get || step.previous;
     const bool counts = !step.reads() && !step.on_range() && quotas_.cover(step.key);
     std::optional<Held> held = Held();
-    if (returns || counts || step.kind == StepKind::increment || step.kind == StepKind::append)
-        held = before(step, work);
+    if (returns || counts || step.action() == StepAction::update) held = before(step, work);
     if (!held) return false;
     if (returns) bytes_ += held->size.value_or(0);
     written_.push_back(after(step, *held));
@@ -120,19 +128,47 @@ TransactionPlan::Held TransactionPlan::after(const TransactionStep& step, const 
     const auto obstruct = [&](Obstacle by, std::uint64_t limit = 0, std::uint64_t wanted = 0) {
         obstacle_ = {by, limit, wanted, Obstructed::subject_of(step.key)};
     };
-    if (step.kind == StepKind::set) return {step.value.size(), digits_of(step.value)};
-    if (step.kind == StepKind::increment) {
-        const auto number =
-            before.size ? std::optional<std::string_view>(before.digits) : std::nullopt;
-        if (const auto sum = incremented(number, step.by)) return {sum->size(), *sum};
-        obstruct(incremented(number, 0) ? Obstacle::number_overflow : Obstacle::not_a_number);
+    switch (step.kind) {
+        case StepKind::set:
+            return {step.value.size(), digits_of(step.value)};
+        case StepKind::increment: {
+            const auto number =
+                before.size ? std::optional<std::string_view>(before.digits) : std::nullopt;
+            if (const auto sum = incremented(number, step.by)) return {sum->size(), *sum};
+            obstruct(incremented(number, 0) ? Obstacle::number_overflow : Obstacle::not_a_number);
+            break;
+        }
+        case StepKind::append: {
+            const std::uint64_t size = before.size.value_or(0) + step.value.size();
+            const std::uint64_t most = std::min(step.limit, kAppendedBytesMax);
+            if (size > most) obstruct(Obstacle::value_too_large, most, size);
+            return {size, size <= kNumberBytesMax ? updated_value(step, before.digits) : ""};
+        }
+        case StepKind::erase:
+        case StepKind::erase_range:
+        case StepKind::get:
+        case StepKind::scan:
+        case StepKind::count:
+            break;
     }
-    if (step.kind == StepKind::append) {
-        const std::uint64_t size = before.size.value_or(0) + step.value.size();
-        const std::uint64_t most = std::min(step.limit, kAppendedBytesMax);
-        if (size > most) obstruct(Obstacle::value_too_large, most, size);
-        return {size, size <= kNumberBytesMax ? before.digits + std::string(step.value) : ""};
+    return {};
+}
+
+std::string updated_value(const TransactionStep& step, std::optional<std::string_view> old) {
+    switch (step.kind) {
+        case StepKind::increment:
+            return incremented(old, step.by).value();
+        case StepKind::append:
+            return concatenated(old.value_or(""), step.value);
+        case StepKind::set:
+        case StepKind::erase:
+        case StepKind::erase_range:
+        case StepKind::get:
+        case StepKind::scan:
+        case StepKind::count:
+            break;
     }
+    CHECK(false, "the step is not an update");
     return {};
 }
 

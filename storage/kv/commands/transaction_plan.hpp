@@ -14,9 +14,8 @@
 
 namespace raftbus {
 
-// The decimal number `value`, or 0 without one, plus `by`. Nullopt if either does not fit into 64
-// bits with a sign, or `value` is no such number.
-std::optional<std::string> incremented(std::optional<std::string_view> value, std::int64_t by);
+// The value that an update computes from the `old` one. The plan must have found no obstacle.
+std::string updated_value(const TransactionStep& step, std::optional<std::string_view> old);
 // The outcome of a write that names a lease that is not alive.
 inline Obstructed lease_is_gone(std::uint64_t lease) {
     return {.by = Obstacle::lease_expired, .wanted = lease};
