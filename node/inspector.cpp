@@ -252,8 +252,8 @@ void Inspector::work(const http::Observed& observed, TraceOutlet& outlet) {
         });
         log_.logger()->warn(
             "n{}.gateway: slow request {}: {} took {} ms: {}{}", settings_.id.value,
-            to_text(request.request), client::kOpNames[static_cast<std::size_t>(request.op)],
-            milliseconds_text(request.took), slow_path(request, meanwhile.events),
+            to_text(request.request), info_of(request.op).name, milliseconds_text(request.took),
+            slow_path(request, meanwhile.events),
             slow->second ? fmt::format(" (and {} more since the last line)", slow->second) : "");
     }
     if (!query.id) return;

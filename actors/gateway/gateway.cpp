@@ -5,9 +5,12 @@
 
 #include "actors/dispatch.hpp"
 #include "actors/gateway/settings.hpp"
+#include "actors/gateway/translation.hpp"
 #include "actors/gateway/write_failures.hpp"
 #include "messages/check.hpp"
 #include "messages/protocol/op_kinds.hpp"
+#include "storage/kv/commands/permission.hpp"
+#include "storage/kv/commands/transaction.hpp"
 
 namespace raftbus {
 
@@ -17,7 +20,9 @@ namespace {
 
 using client::ErrorCode;
 using client::Failure;
+using client::kOp;
 using client::Op;
+using client::OpKind;
 
 enum GatewayTimer : TimerId {
     kDeadline,
@@ -27,7 +32,7 @@ enum GatewayTimer : TimerId {
     kRetryMembers,
     kRetryStreams,
     kProgress,
-    kEarly,
+    kVersionWait,
     kMoreAnswers,
     kMoreNews,
     kLeaderless,
@@ -51,6 +56,23 @@ Failure not_served(const StateJudged& judged) {
             "another node (the server log has details; raftbus repair --force rebuilds the state)",
         .reason = Incident::Reason::state_wrong};
 }
+
+// What a request counts against the limit: its id is stored a second time, and a lease may take one
+// byte in a RENEW, but is stored several times and has its own part of the reply.
+std::uint64_t bytes_of(const ClientFrame& frame, const client::Decoded& decoded) {
+    constexpr std::uint64_t kRenewalBytes = 128;
+    const auto* renew =
+        std::get_if<client::Renew>(&std::get<client::Request>(decoded.outcome).operation);
+    return frame.body->size() + frame.route.size() + decoded.id.size() +
+           (renew ? renew->count * kRenewalBytes : 0);
+}
+
+template <class... Functions>
+struct Overloaded : Functions... {
+    using Functions::operator()...;
+};
+template <class... Functions>
+Overloaded(Functions...) -> Overloaded<Functions...>;
 
 }  // namespace
 
@@ -77,8 +99,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
       members_(context, options_, in_flight_, replies_, kRetryMembers),
       watches_(context, options_, in_flight_, replies_,
                {kRetryStreams, kProgress, kMoreNews, kLeaderless}),
-      confirm_(context, kConfirm),
-      early_timer_(context, kEarly),
+      version_wait_(context, in_flight_, kVersionWait, options.session_patience),
       deadline_(context, kDeadline),
       stop_(context, kStop) {
     const auto fault = fault_in(options);
@@ -91,7 +112,271 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
     writes_.on_renewed(decided);
     replies_.on_own_failure(decided);
     status_.on_settings(settings_in_force(options, {}));
-    if (options.keys) set_up_access();
+    if (!options.keys) return;
+    access_.emplace(context_, *options_.keys, limits_, in_flight_, replies_, watches_, kConfirm);
+    writes_.guarded_by(*access_);
+    status_.guarded_by(*access_);
+}
+
+void Gateway::start() {
+    if (access_) access_->start();
+}
+
+// ---- requests
+
+void Gateway::on(const ClientRequests& requests, const Envelope&) {
+    for (const ClientFrame& frame : requests.frames) take(frame);
+}
+
+// Refuses the request at once, or takes it in flight. `held_until`: its deadline, if it has waited
+// at the gate.
+void Gateway::take(const ClientFrame& frame, std::optional<Moment> held_until) {
+    if (!frame.body) return replies_.refuse(frame.route, {}, client::not_whole(frame.fault));
+    watches_.heard(frame.route.view());
+    const client::Decoded decoded = client::decode_request(frame.body->view(), limits_);
+    const Moment deadline = held_until ? *held_until : deadline_of(decoded);
+    auth::Caller caller;
+    if (!frame.public_key.empty() && !stopping()) {
+        caller = access_.value().pass({frame, decoded, deadline, held_until.has_value()});
+        if (!caller) return;
+    }
+    if (const auto* failure = std::get_if<Failure>(&decoded.outcome))
+        return replies_.refuse(frame.route, decoded.id, *failure);
+    if (stopping())
+        return replies_.refuse(
+            frame.route, decoded.id,
+            {ErrorCode::busy, "this node is stopping: send the request to another one", {}});
+    if (const auto full = in_flight_.full(frame.route.view(), bytes_of(frame, decoded)))
+        return replies_.refuse(frame.route, decoded.id, {ErrorCode::busy, *full, {}});
+
+    const auto& request = std::get<client::Request>(decoded.outcome);
+    const bool waits = awaits_version(request);
+    if (request.needs_version && !waits)
+        if (const auto refusal = versions_.refusal(*request.needs_version))
+            return replies_.refuse(frame.route, decoded.id, {ErrorCode::unsupported, *refusal, {}});
+    const Op op = client::op_of(request.operation);
+    if (info_of(op).has(client::kLong) || decoded.id.size() >= kInlineBytesMax)
+        if (const auto full = replies_.unread().full(frame.route.view()))
+            return replies_.refuse(frame.route, decoded.id, {ErrorCode::busy, *full, {}});
+    const bool damaged = unserved_ && unserved_->code == ErrorCode::damaged;
+    if (unserved_ && (needs_state(op) || (damaged && op == kOp<client::Snapshot>)))
+        return replies_.refuse(frame.route, decoded.id, *unserved_);
+    const RequestKey key = admit(frame, decoded, deadline, caller);
+    if (!waits) return begin(key, request, caller);
+    version_wait_.add(key, frame.body->view());
+    if (catch_up_.done()) version_wait_.start_timer();
+}
+
+Moment Gateway::deadline_of(const client::Decoded& decoded) const {
+    const auto* request = std::get_if<client::Request>(&decoded.outcome);
+    if (!request || !request->timeout_ms) return context_.now() + options_.timeout_default;
+    const auto max = static_cast<std::uint64_t>(options_.timeout_max / 1ms);
+    return context_.now() + std::chrono::milliseconds(std::min(*request->timeout_ms, max));
+}
+
+RequestKey Gateway::admit(const ClientFrame& frame, const client::Decoded& decoded, Moment deadline,
+                          auth::Caller caller) {
+    const auto& request = std::get<client::Request>(decoded.outcome);
+    const RequestId name = next_request();
+    // The mark names keys, and the tracer's own may have been revoked.
+    if (context_.traced() && (!access_ || access_->keys.recent()))
+        context_.mark(name, client::to_text(request.operation));
+    return in_flight_.add({
+        .route = frame.route,
+        .id = std::string(decoded.id),
+        .op = client::op_of(request.operation),
+        .trace = request.trace,
+        .local = consistency_of(request.operation) == client::Consistency::local,
+        .request = name,
+        .bytes = bytes_of(frame, decoded),
+        .deadline = deadline,
+        .caller = caller,
+        .taken = context_.now(),
+    });
+}
+
+RequestId Gateway::next_request() {
+    ++requests_taken_;
+    return {context_.self().node, options_.life << 32 | requests_taken_};
+}
+
+// A revision that this node has not applied may exist all the same: only the leader knows.
+client::Consistency Gateway::consistency_of(const client::Operation& operation) const {
+    const client::View view = client::view_of(operation);
+    const bool ahead = view.consistency == client::Consistency::local && view.as_of > applied_;
+    return ahead ? client::Consistency::linearizable : view.consistency;
+}
+
+std::uint32_t Gateway::lease_user_of(auth::Caller caller) const {
+    return caller ? lease_user(caller, access_->keys.keyring()) : 0;
+}
+
+// Copies what is kept of the request: its frame may share the memory of a whole burst.
+void Gateway::begin(RequestKey key, const client::Request& request, auth::Caller caller) {
+    const client::Operation& operation = request.operation;
+    const Op op = client::op_of(operation);
+    if (is_query(op))
+        return reads_.add(key, consistency_of(operation),
+                          query_of(operation, options_, lease_user_of(caller), read_keys_));
+    if (!takes_session(op) && op != kOp<client::OpenSession>)
+        return begin_other(key, operation, caller);
+    std::string bytes;
+    Command command = command_of(operation, options_, limits_, bytes);
+    command.author = author(caller);
+    if (takes_session(op)) command.traceparent = request.traceparent;
+    if (request.session) {
+        command.session = request.session->session;
+        command.seq = request.session->seq;
+    }
+    if (command.kind == CommandKind::set) return writes_.add(key, command);
+    // The decoder should have refused whatever the log cannot hold, but no request may stop a node.
+    if (const char* fault = validate(command);
+        fault || (command.kind == CommandKind::transaction && !read_transaction(command.value)))
+        return replies_.give(
+            key, Failure{ErrorCode::bad_request, std::string("the log cannot hold this write: ") +
+                                                     (fault ? fault : "a malformed transaction")});
+    writes_.add(key, command, expensive_steps(command));
+}
+
+void Gateway::begin_other(RequestKey key, const client::Operation& operation, auth::Caller caller) {
+    const Author by = author(caller);
+    const auto change = [&](MemberChange wanted) { members_.add(key, std::move(wanted), by.name); };
+    std::visit(
+        Overloaded{
+            [&](const client::Renew& renew) {
+                renewals_.add(key, {renew.many ? LeaseForm::renewed_many : LeaseForm::renewed_one,
+                                    client::read_renewal(renew), lease_user_of(caller)});
+            },
+            [&](const client::Heartbeat&) { reads_.add_heartbeat(key); },
+            [&](const client::Status&) { status_.add(key); },
+            [&](const client::Members&) { status_.add(key); },
+            [&](const client::Log& log) { log_.add(key, log); },
+            [&](const client::Elect& elect) { elections_.add(key, elect); },
+            [&](const client::Snapshot&) { snapshots_.add(key); },
+            [&](const client::Backup& backup) { backups_.add(key, backup); },
+            [&](const client::Demote& demote) { change(change_of(demote)); },
+            [&](const client::Add& add) { change(change_of(add)); },
+            [&](const client::Update& update) { change(change_of(update)); },
+            [&](const client::Remove& remove) {
+                change(change_of(ChangeKind::remove, remove.node));
+            },
+            [&](const client::Promote& promote) {
+                change(change_of(ChangeKind::promote, promote.node));
+            },
+            [&](const client::Audit& audit) { audits_.add(key, audit); },
+            [&](const client::Keys&) {
+                if (!caller) return replies_.give(key, needs_credential());
+                replies_.give(key, client::KeysReply{access_->keys.keyring()});
+            },
+            [&](const client::ChangeKey& wanted) {
+                if (!caller) return replies_.give(key, needs_credential());
+                const std::string bytes = auth::encode_change(client::read_change(wanted, limits_));
+                writes_.add(key, {.kind = CommandKind::keys, .value = bytes, .author = by});
+            },
+            [&](const client::Watch& watch) { watches_.add(key, watch); },
+            [&](const client::Cancel&) { watches_.cancel(key); },
+            [&](const client::KeepAlive&) { watches_.keep_alive(key); },
+            [&](const client::Incarnate& incarnate) {
+                change(change_of(incarnate, context_.random(kIndexEnd)));
+            },
+            []<class T>(const T&) {
+                static_assert(client::kInfo<T>.kind == OpKind::write ||
+                                  client::kInfo<T>.kind == OpKind::query ||
+                                  std::is_same_v<T, client::OpenSession>,
+                              "add a handler above");
+                CHECK(false, "begin() handles writes and queries");
+            },
+        },
+        operation);
+}
+
+// ---- requests that come before the cluster's version and settings
+
+// After a start, a request waits for the node to catch up if its answer needs that anyway, or if it
+// would be refused.
+//
+// A cluster that was just formed is about to speak the newest version. Requests that need that wait
+// for it, but not for long, and not if some member is known not to speak it. So do sessions: in
+// version 1 their ids may be used again in another cluster.
+bool Gateway::awaits_version(const client::Request& request) const {
+    if (versions_.cluster() >= kVersions.newest && catch_up_.done()) return false;
+    const Op op = client::op_of(request.operation);
+    const std::uint64_t wanted = std::max<std::uint64_t>(
+        {request.needs_version.value_or(0), op == kOp<client::OpenSession> ? 2U : 0U,
+         request.traceparent.empty() || !is_write(op) ? 0U : kKnowsTraceContext});
+    const bool too_old = versions_.cluster() < wanted && versions_.may_speak(wanted);
+    if (!catch_up_.done())
+        return too_old || is_write(op) || op == kOp<client::Renew> ||
+               (is_query(op) && consistency_of(request.operation) != client::Consistency::local);
+    return too_old && !version_wait_.timed_out();
+}
+
+// Until the node has caught up, only the largest possible setting is a reason for a refusal.
+void Gateway::set_limits() {
+    const auto limit = [&](std::string_view name, std::uint64_t in_force) {
+        return catch_up_.done() ? in_force : std::max(in_force, find_tunable(name)->most);
+    };
+    limits_ = {limit("key-bytes-max", options_.key_bytes_max),
+               limit("value-bytes-max", options_.value_bytes_max), options_.leases};
+}
+
+void Gateway::caught_up() {
+    version_wait_.on_caught_up();
+    set_limits();
+    retry_waiting();
+}
+
+void Gateway::retry_waiting() {
+    version_wait_.retry([this](RequestKey key, std::string_view body) {
+        const client::Decoded decoded = client::decode_request(body, limits_);
+        const auto* request = std::get_if<client::Request>(&decoded.outcome);
+        if (!request)  // the limits have changed
+            replies_.give(key, std::get<Failure>(decoded.outcome));
+        else if (awaits_version(*request))
+            return false;
+        else if (const auto refusal = versions_.refusal(request->needs_version.value_or(0)))
+            replies_.give(key, Failure{ErrorCode::unsupported, *refusal, {}});
+        else
+            begin(key, *request, in_flight_.find(key)->caller);
+        return true;
+    });
+    if (catch_up_.done()) version_wait_.start_timer();
+}
+
+// ---- authentication
+
+Author Gateway::author(auth::Caller caller) const {
+    return caller ? access_->author(caller) : Author();
+}
+
+// A client without a credential passes no gate, and may do everything except manage users.
+Failure Gateway::needs_credential() {
+    if (access_) return access_->unauthorized({}, "role admin");
+    return {ErrorCode::unsupported,
+            "this node runs without authentication: create key files with raftbus keys init "
+            "(docs/operations/security.md)"};
+}
+
+void Gateway::take_released() {
+    if (!access_) return;
+    while (const auto released = access_->release()) take(released->frame, released->deadline);
+}
+
+void Gateway::on_access_timer() {
+    take_released();
+    access_->check_watches();
+    if (versions_.cluster() < kKnowsKeys || stopping() || unserved_) return;
+    if (const auto change = access_->own_change(options_.timeout_default))
+        writes_.add(change->first, {.kind = CommandKind::keys, .value = change->second});
+}
+
+void Gateway::on(const KeyringChanged& changed, const Envelope&) {
+    if (access_) access_->on(changed);
+    take_released();
+}
+
+void Gateway::on(const NodeKeys& nodes, const Envelope&) {
+    if (access_) access_->keys.on(nodes);
 }
 
 // ---- messages of other actors
@@ -99,10 +384,10 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
 void Gateway::on(const LeaderChanged& leader, const Envelope&) {
     if (leader.term < leader_.term || leader == leader_) return;  // old, or known
     leader_ = leader;
-    if (leader.leader && !leader_since_) leader_since_ = context_.now();
+    if (leader.leader) version_wait_.on_leader();
     status_.on_leader_changed(leader);
     catch_up_.on_leader(leader.leader);
-    begin_early();
+    retry_waiting();
     writes_.on_leader_changed(leader);
     reads_.on_leader_changed(leader);
     elections_.on_leader_changed(leader);
@@ -111,9 +396,6 @@ void Gateway::on(const LeaderChanged& leader, const Envelope&) {
     if (access_) access_->keys.on_leader(leader.leader);
 }
 
-void Gateway::on(const ProposeRefused& refused, const Envelope&) {
-    writes_.on_refused(refused);
-}
 void Gateway::on(const OutcomesReady& ready, const Envelope&) {
     applied_ = std::max(applied_, ready.index);
     writes_.on_outcomes(ready);
@@ -131,20 +413,7 @@ void Gateway::on(const ReadIndexReply& reply, const Envelope& envelope) {
     if (access_) access_->keys.on(reply);
     take_released();
 }
-void Gateway::on(const ReadRefused& refused, const Envelope&) {
-    reads_.on_refused(refused);
-}
-void Gateway::on(const StateRead& state, const Envelope&) {
-    reads_.on_answers(state);
-}
 
-void Gateway::on(const LogRead& read, const Envelope&) {
-    log_.on_read(read);
-}
-
-void Gateway::on(const ElectionReport& report, const Envelope&) {
-    status_.on_report(report);
-}
 void Gateway::on(const StateReport& report, const Envelope&) {
     if (!applied_ && catch_up_.on_applied(report.applied)) caught_up();
     status_.on_report(report);
@@ -154,25 +423,12 @@ void Gateway::on(const ReplicatorReport& report, const Envelope&) {
     status_.on_report(report);
     watches_.on_report(report);
 }
-void Gateway::on(const CampaignReply& reply, const Envelope& envelope) {
-    elections_.on_campaign(reply, envelope.from.node);
-}
 
-void Gateway::on(const Introduction& introduction, const Envelope& envelope) {
-    status_.on_introduction(introduction, envelope.from.node);
-}
 void Gateway::on(const PeerUp& peer, const Envelope&) {
     status_.on_peer_up(peer.peer);
     writes_.on_peer_up(peer.peer);
     members_.on_peer_up(peer.peer);
     if (access_) access_->keys.on_peer_up(peer.peer);
-}
-
-void Gateway::on(const MembersChanged& changed, const Envelope&) {
-    members_.on_changed(changed, status_.described(changed.members));
-}
-void Gateway::on(const ChangeRefused& refused, const Envelope&) {
-    members_.on_refused(refused);
 }
 
 // Requests are left alone: the log will tell whether a proposal has reached it, and election
@@ -182,31 +438,15 @@ void Gateway::on(const PeerLost& peer, const Envelope&) {
 }
 
 void Gateway::on(const Stop&, const Envelope&) {
-    if (stopping_) return;
-    stopping_ = true;
+    if (stopping()) return;
+    phase_ = Phase::stopping;
     watches_.stop();
     stop_.start(kStopWithin);
 }
 
-void Gateway::on(const StateFlushed& flushed, const Envelope&) {
-    snapshots_.on_flushed(flushed);
-}
-
-void Gateway::on(const BackupRead& read, const Envelope&) {
-    backups_.on_read(read);
-}
-void Gateway::on(const Watching& watching, const Envelope&) {
-    watches_.on_news(watching);
-}
 void Gateway::on(const WatchEvents& events, const Envelope&) {
-    if (access_ && !access_->keys.recent()) check_watches();
+    if (access_ && !access_->keys.recent()) access_->check_watches();
     watches_.on_news(events);
-}
-void Gateway::on(const WatchEnded& ended, const Envelope&) {
-    watches_.on_news(ended);
-}
-void Gateway::on(const StreamsTaken& taken, const Envelope&) {
-    watches_.on_taken(taken);
 }
 
 // The outcomes of writes that are under way may be wrong as well.
@@ -228,7 +468,7 @@ void Gateway::on(const ClusterChanged& changed, const Envelope&) {
     versions_.cluster_speaks(changed.version);
     writes_.cluster_speaks(versions_.cluster());
     writes_.belongs_to(changed.incarnation);
-    begin_early();
+    retry_waiting();
     if (changed.expelled) watches_.expelled();
 }
 
@@ -244,7 +484,7 @@ void Gateway::on(const SettingsChanged& changed, const Envelope&) {
 
 void Gateway::on(const PeerSpeaks& speaks, const Envelope&) {
     versions_.peer_speaks(speaks.peer, {speaks.oldest, speaks.newest});
-    begin_early();
+    retry_waiting();
 }
 
 void Gateway::on(const RepliesTaken& taken, const Envelope&) {
@@ -253,22 +493,11 @@ void Gateway::on(const RepliesTaken& taken, const Envelope&) {
     reads_.on_room();
 }
 
-void Gateway::on(const PeersUnreachable& unreachable, const Envelope&) {
-    status_.on_unreachable(unreachable);
-}
-void Gateway::on(const ClientsConnected& connected, const Envelope&) {
-    status_.on_connected(connected);
-}
-
-void Gateway::on(const LongestTurn& turn, const Envelope&) {
-    status_.on_turn(turn);
-}
-
 // ---- time
 
 void Gateway::on_timer(TimerId id) {
-    if (confirm_.fired(id)) confirm_keys();
-    if (early_timer_.fired(id)) begin_early();
+    if (access_ && access_->on_timer(id)) on_access_timer();
+    if (version_wait_.fired(id)) retry_waiting();
     catch_up_.on_timer(id);
     if (deadline_.fired(id)) expire(in_flight_.due(context_.now(), kExpireAtOnce));
     if (stop_.fired(id)) {
@@ -289,38 +518,45 @@ void Gateway::expire(const std::vector<RequestKey>& keys) {
         const Failure failure = expired(key, *request);
         replies_.give(key, failure);
     }
-    if (early_keys_.size() < early_.size())  // their bodies no longer count against any limit
-        std::erase_if(early_, [&](const auto& early) { return !in_flight_.has(early.first); });
+    version_wait_.free_removed();
     elections_.prune();
 }
 
 Failure Gateway::expired(RequestKey key, const InFlightRequest& request) {
     if (request.held) return access_->expired(request);
-    if (early_keys_.erase(key) > 0) {
+    if (version_wait_.remove(key)) {
         if (leader_.leader && !catch_up_.done())
             return {ErrorCode::no_leader,
                     "this node has started and has not caught up with the leader yet: send the "
                     "request to another node, or again later"};
         return is_read(request.op) ? reads_.expired(false) : write_failures::not_taken();
     }
-    if (request.op == Op::renew)
-        return {leader_.leader ? ErrorCode::timeout : ErrorCode::no_leader,
-                "the lease was not renewed in time: send the request again",
-                {}};
-    if (is_write(request.op)) return writes_.expired(request);
-    if (is_read(request.op)) {
-        const Failure failure = reads_.expired(request.local);
-        const auto full = replies_.unread().full(request.route.view());
-        return full ? Failure{ErrorCode::busy, *full, {}} : failure;
+    switch (info_of(request.op).kind) {
+        case OpKind::write:
+        case OpKind::sessionless:
+            return writes_.expired(request);
+        case OpKind::query:
+        case OpKind::heartbeat: {
+            const Failure failure = reads_.expired(request.local);
+            const auto full = replies_.unread().full(request.route.view());
+            return full ? Failure{ErrorCode::busy, *full, {}} : failure;
+        }
+        case OpKind::renewal:
+            return {leader_.leader ? ErrorCode::timeout : ErrorCode::no_leader,
+                    "the lease was not renewed in time: send the request again"};
+        case OpKind::membership:
+            return members_.expired(key);
+        case OpKind::watch:
+            return watches_.expired(key);
+        case OpKind::election:
+            return {ErrorCode::no_leader, "the election produced no leader in time"};
+        case OpKind::snapshot:
+            return {ErrorCode::timeout, "the state is not flushed yet: the flush continues"};
+        case OpKind::backup:
+            return {ErrorCode::timeout, "the backup is not ready yet: allow it more time"};
+        case OpKind::local:
+            break;
     }
-    if (is_change(request.op)) return members_.expired(key);
-    if (request.op == Op::watch) return watches_.expired(key);
-    if (request.op == Op::elect)
-        return {ErrorCode::no_leader, "the election produced no leader in time", {}};
-    if (request.op == Op::snapshot)
-        return {ErrorCode::timeout, "the state is not flushed yet: the flush continues", {}};
-    if (request.op == Op::backup)
-        return {ErrorCode::timeout, "the backup is not ready yet: allow it more time", {}};
     return {
         ErrorCode::timeout, "the request timed out inside this node, which may be overloaded", {}};
 }
@@ -342,9 +578,9 @@ void Gateway::on_drained() {
     replies_.flush();
     watches_.send_waiting();
     restart_deadlines();
-    if (!stopping_ || stopped_ || in_flight_.size() > 0 || !watches_.idle()) return;
+    if (phase_ != Phase::stopping || in_flight_.size() > 0 || !watches_.idle()) return;
     CHECK(in_flight_.bytes() == 0, "without requests nothing counts for them");
-    stopped_ = true;
+    phase_ = Phase::stopped;
     stop_.stop();
     context_.tell(ActorName::bus, Stopped{});
 }

@@ -22,7 +22,6 @@
 //   gateways).
 #pragma once
 
-#include <set>
 #include <string>
 #include <variant>
 
@@ -42,6 +41,7 @@
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/gateway/snapshots.hpp"
 #include "actors/gateway/status.hpp"
+#include "actors/gateway/version_wait.hpp"
 #include "actors/gateway/watches/watches.hpp"
 #include "actors/gateway/writes.hpp"
 #include "actors/timer.hpp"
@@ -67,40 +67,49 @@ public:
 
     void on(const ClientRequests& requests, const Envelope& envelope);
     void on(const LeaderChanged& leader, const Envelope& envelope);
-    void on(const ProposeRefused& refused, const Envelope& envelope);
-    void on(const BodyPieceReply& reply, const Envelope&) { writes_.on_pieces(reply); }
     void on(const OutcomesReady& ready, const Envelope& envelope);
     void on(const ReadIndexReply& reply, const Envelope& envelope);
-    void on(const ReadRefused& refused, const Envelope& envelope);
-    void on(const StateRead& state, const Envelope& envelope);
-    void on(const LogRead& read, const Envelope& envelope);
-    void on(const ElectionReport& report, const Envelope& envelope);
     void on(const ReplicatorReport& report, const Envelope& envelope);
     void on(const StateReport& report, const Envelope& envelope);
-    void on(const CampaignReply& reply, const Envelope& envelope);
-    void on(const Introduction& introduction, const Envelope& envelope);
     void on(const PeerUp& peer, const Envelope& envelope);
     void on(const PeerLost& peer, const Envelope& envelope);
     void on(const Stop& stop, const Envelope& envelope);
-    void on(const StateFlushed& flushed, const Envelope& envelope);
-    void on(const MembersChanged& changed, const Envelope& envelope);
-    void on(const ChangeRefused& refused, const Envelope& envelope);
-    void on(const BackupRead& read, const Envelope& envelope);
     void on(const StateJudged& judged, const Envelope& envelope);
     void on(const ClusterChanged& changed, const Envelope& envelope);
     void on(const SettingsChanged& changed, const Envelope& envelope);
     void on(const PeerSpeaks& speaks, const Envelope& envelope);
     void on(const RepliesTaken& taken, const Envelope& envelope);
-    void on(const ClientsConnected& connected, const Envelope& envelope);
-    void on(const LongestTurn& turn, const Envelope& envelope);
-    void on(const PeersUnreachable& unreachable, const Envelope& envelope);
-
-    void on(const Watching& watching, const Envelope& envelope);
     void on(const WatchEvents& events, const Envelope& envelope);
-    void on(const WatchEnded& ended, const Envelope& envelope);
-    void on(const StreamsTaken& taken, const Envelope& envelope);
     void on(const KeyringChanged& changed, const Envelope& envelope);
     void on(const NodeKeys& nodes, const Envelope& envelope);
+
+    // Each of these messages concerns only one part.
+    void on(const ProposeRefused& refused, const Envelope&) { writes_.on_refused(refused); }
+    void on(const ReadRefused& refused, const Envelope&) { reads_.on_refused(refused); }
+    void on(const StateRead& state, const Envelope&) { reads_.on_answers(state); }
+    void on(const LogRead& read, const Envelope&) { log_.on_read(read); }
+    void on(const ElectionReport& report, const Envelope&) { status_.on_report(report); }
+    void on(const CampaignReply& reply, const Envelope& envelope) {
+        elections_.on_campaign(reply, envelope.from.node);
+    }
+    void on(const Introduction& introduction, const Envelope& envelope) {
+        status_.on_introduction(introduction, envelope.from.node);
+    }
+    void on(const MembersChanged& changed, const Envelope&) {
+        members_.on_changed(changed, status_.described(changed.members));
+    }
+    void on(const ChangeRefused& refused, const Envelope&) { members_.on_refused(refused); }
+    void on(const StateFlushed& flushed, const Envelope&) { snapshots_.on_flushed(flushed); }
+    void on(const BackupRead& read, const Envelope&) { backups_.on_read(read); }
+    void on(const Watching& watching, const Envelope&) { watches_.on_news(watching); }
+    void on(const WatchEnded& ended, const Envelope&) { watches_.on_news(ended); }
+    void on(const StreamsTaken& taken, const Envelope&) { watches_.on_taken(taken); }
+    void on(const PeersUnreachable& unreachable, const Envelope&) {
+        status_.on_unreachable(unreachable);
+    }
+    void on(const ClientsConnected& connected, const Envelope&) { status_.on_connected(connected); }
+    void on(const LongestTurn& turn, const Envelope&) { status_.on_turn(turn); }
+    void on(const BodyPieceReply& reply, const Envelope&) { writes_.on_pieces(reply); }
     void on(const AuditRead& page, const Envelope&) { audits_.on_read(page); }
     void on(const AskReport& ask, const Envelope&) {
         status_.report({.ask = ask.ask, .watches = watches_.size()});
@@ -118,11 +127,13 @@ public:
     std::size_t proposals_outstanding() const { return writes_.outstanding_count(); }
 
 private:
+    enum class Phase : std::uint8_t { running, stopping, stopped };
+    bool stopping() const { return phase_ != Phase::running; }
+
     void expire(const std::vector<RequestKey>& keys);
     client::Failure expired(RequestKey key, const InFlightRequest& request);
     void restart_deadlines();
 
-    // gateway_requests.cpp
     void take(const ClientFrame& frame, std::optional<Moment> held_until = {});
     Moment deadline_of(const client::Decoded& decoded) const;
     RequestKey admit(const ClientFrame& frame, const client::Decoded& decoded, Moment deadline,
@@ -135,18 +146,12 @@ private:
     bool awaits_version(const client::Request& request) const;
     void set_limits();
     void caught_up();
-    void wake_early();
-    void begin_early();
+    void retry_waiting();
 
-    // gateway_access.cpp
-    void set_up_access();
     Author author(auth::Caller caller) const;
-    void confirm_keys();
+    client::Failure needs_credential();
     void take_released();
-    void check_watches();
-    client::Failure keyless();
-    void list_keys(RequestKey key, const Author& by);
-    void change_keys(RequestKey key, const client::ChangeKey& wanted, const Author& by);
+    void on_access_timer();
 
     Context& context_;
     const GatewayOptions own_options_;
@@ -158,8 +163,7 @@ private:
     // Set while the state is damaged, or differs from the other nodes': the reply to every request
     // that needs it.
     std::optional<client::Failure> unserved_;
-    bool stopping_ = false;
-    bool stopped_ = false;
+    Phase phase_ = Phase::running;
 
     VersionGate versions_;
     CatchUp catch_up_;
@@ -177,25 +181,16 @@ private:
     GatewayAudits audits_;
     GatewayMembers members_;
     GatewayWatches watches_;
-    std::optional<GatewayAccess> access_;   // nullopt: this node has no keys
-    std::optional<RequestKey> own_change_;  // of the keyring, from this node's key file
-    Timer confirm_;
-
-    // Requests that wait for the cluster's version, as they came; and those still unanswered.
-    std::vector<std::pair<RequestKey, SharedBytes>> early_;
-    std::set<RequestKey> early_keys_;
-    std::size_t prune_early_at_ = InFlight::kPruneFrom;
-    std::optional<Moment> leader_since_;  // when this node had caught up with a leader
-    Timer early_timer_;
+    std::optional<GatewayAccess> access_;  // nullopt: this node has no keys
+    VersionWait version_wait_;
 
     Timer deadline_;
     Moment deadline_at_;  // when it fires, if it runs
     Timer stop_;
-    RAFTBUS_STATE(options_, limits_, requests_taken_, leader_, applied_, unserved_, stopping_,
-                  stopped_, versions_, catch_up_, in_flight_, replies_, writes_, reads_, renewals_,
-                  status_, log_, elections_, snapshots_, backups_, audits_, members_, watches_,
-                  access_, own_change_, confirm_, early_, early_keys_, prune_early_at_,
-                  leader_since_, early_timer_, deadline_, deadline_at_, stop_);
+    RAFTBUS_STATE(options_, limits_, requests_taken_, leader_, applied_, unserved_, phase_,
+                  versions_, catch_up_, in_flight_, replies_, writes_, reads_, renewals_, status_,
+                  log_, elections_, snapshots_, backups_, audits_, members_, watches_, access_,
+                  version_wait_, deadline_, deadline_at_, stop_);
 };
 
 }  // namespace raftbus

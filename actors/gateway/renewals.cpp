@@ -43,7 +43,7 @@ void GatewayRenewals::send_waiting() {
 
 void GatewayRenewals::send(Entry entry) {
     entry.sent = context_.now();
-    const RequestKey key = parts_.in_flight.add({.op = client::Op::no_op,
+    const RequestKey key = parts_.in_flight.add({.op = client::kOp<client::NoOp>,
                                                  .deadline = entry.deadline,
                                                  .caller = entry.caller,
                                                  .internal = true});

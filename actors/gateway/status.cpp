@@ -131,7 +131,7 @@ void GatewayStatus::answer(const Asked& asked) {
     for (const RequestKey key : asked.keys) {
         const InFlightRequest* request = in_flight_.find(key);
         if (request == nullptr) continue;
-        if (request->op == client::Op::status)
+        if (request->op == client::kOp<client::Status>)
             replies_.give(key, shown_to(request->caller, status));
         else
             replies_.give(key, client::MembersReply{members});

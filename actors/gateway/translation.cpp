@@ -40,8 +40,6 @@ public:
                 erase.condition.if_value};
     }
     Command operator()(const client::DeleteRange& erase) { return alone(step_of(erase), {}); }
-    Command operator()(const client::Increment& add) { return alone(step_of(add), add.condition); }
-    Command operator()(const client::Append& add) { return alone(step_of(add), add.condition); }
     Command operator()(const client::NoOp&) { return {}; }
     Command operator()(const client::Txn& txn) {
         client::TxnParts parts = client::read_txn(txn, limits_);
@@ -72,8 +70,12 @@ public:
         const Command command{CommandKind::setting, setting.name};
         return setting.value ? numbered(command, {*setting.value}) : command;
     }
-    Command operator()(const auto&) {
-        CHECK(false, "it is a write");
+    // Any other write is a transaction of one step.
+    template <class T>
+    Command operator()(const T& write) {
+        if constexpr (client::kInfo<T>.kind == client::OpKind::write)
+            return alone(step_of(write), write.condition);
+        CHECK(false, "the operation is not a write");
         return {};
     }
 
@@ -163,6 +165,45 @@ RangeQuery range_query_of(const client::Scan& scan, const GatewayOptions& option
     return query;
 }
 
+struct QueryMaker {
+    const GatewayOptions& options;
+    std::uint32_t lease_user;
+    ShortCopies& keys;
+
+    Query operator()(const client::Get& get) {
+        if (get.with_ttl) return TtlQuery{SharedBytes::copy(get.key)};
+        return GetQuery{keys.copy(get.key), get.as_of};
+    }
+    Query operator()(const client::Scan& scan) {
+        RangeQuery query = range_query_of(scan, options);
+        if (scan.as_of || scan.filters()) return query;
+        return std::move(query.scan);
+    }
+    Query operator()(const client::Count& count) {
+        RangeQuery query = range_query_of(count.scan, options);
+        query.scan.keys_only = true;
+        query.counted = 0;
+        return query;
+    }
+    Query operator()(const client::History& history) {
+        return HistoryQuery{SharedBytes::copy(history.get.key),
+                            std::min(history.limit, options.scan_items_max), options.scan_bytes_max,
+                            history.get.as_of, history.offset};
+    }
+    Query operator()(const client::ListLeases& list) {
+        LeaseQuery query{LeaseForm::list, {}, lease_user, list.after, list.limit};
+        if (list.lease) query.leases = {list.lease};
+        return query;
+    }
+    Query operator()(const client::ListQuotas&) { return QuotaQuery{}; }
+    template <class T>
+    Query operator()(const T&) {
+        static_assert(client::kInfo<T>.kind != client::OpKind::query, "add an overload above");
+        CHECK(false, "the operation is not a query");
+        return {};
+    }
+};
+
 }  // namespace
 
 Command command_of(const client::Operation& operation, const GatewayOptions& options,
@@ -178,8 +219,7 @@ std::uint64_t expensive_steps(const Command& command) {
         // The GETs of a branch share one limit on their bytes, so together they count as one step.
         const bool gets = std::ranges::count(steps, StepKind::get, &TransactionStep::kind) > 0;
         return gets + std::ranges::count_if(steps, [](const TransactionStep& step) {
-                   return step.kind == StepKind::append || step.kind == StepKind::count ||
-                          step.kind == StepKind::scan;
+                   return info_of(step.kind).has(StepInfo::kExpensive);
                });
     };
     return static_cast<std::uint64_t>(
@@ -189,32 +229,7 @@ std::uint64_t expensive_steps(const Command& command) {
 
 Query query_of(const client::Operation& operation, const GatewayOptions& options,
                std::uint32_t lease_user, ShortCopies& keys) {
-    if (const auto* get = std::get_if<client::Get>(&operation)) {
-        if (get->with_ttl) return TtlQuery{SharedBytes::copy(get->key)};
-        return GetQuery{keys.copy(get->key), get->as_of};
-    }
-    if (const auto* scan = std::get_if<client::Scan>(&operation)) {
-        RangeQuery query = range_query_of(*scan, options);
-        if (scan->as_of || scan->filters()) return query;
-        return std::move(query.scan);
-    }
-    if (const auto* count = std::get_if<client::Count>(&operation)) {
-        RangeQuery query = range_query_of(count->scan, options);
-        query.scan.keys_only = true;
-        query.counted = 0;
-        return query;
-    }
-    if (const auto* history = std::get_if<client::History>(&operation))
-        return HistoryQuery{SharedBytes::copy(history->get.key),
-                            std::min(history->limit, options.scan_items_max),
-                            options.scan_bytes_max, history->get.as_of, history->offset};
-    if (const auto* list = std::get_if<client::ListLeases>(&operation)) {
-        LeaseQuery query{LeaseForm::list, {}, lease_user, list->after, list->limit};
-        if (list->lease) query.leases = {list->lease};
-        return query;
-    }
-    CHECK(std::holds_alternative<client::ListQuotas>(operation), "it is a query");
-    return QuotaQuery{};
+    return std::visit(QueryMaker{options, lease_user, keys}, operation);
 }
 
 }  // namespace raftbus

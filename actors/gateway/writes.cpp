@@ -23,7 +23,7 @@ constexpr std::uint64_t kProposalsFrom = std::uint64_t{1} << 62;
 constexpr BatchNumber kPaced{UINT64_MAX};
 
 client::WriteReply success(client::Op op, const Written& written) {
-    if (op == client::Op::erase) return {written.revision, written.found};
+    if (op == client::kOp<client::Delete>) return {written.revision, written.found};
     return {written.revision, std::nullopt};
 }
 
@@ -218,7 +218,7 @@ void GatewayWrites::give(RequestKey key, client::Op op, const CommandOutcome& ou
                 replies_.give(key, write_failures::outcome_forgotten(what));
             else if constexpr (!std::is_same_v<O, Written>)
                 replies_.give(key, write_failures::not_done(what));
-            else if (op == client::Op::session)
+            else if (op == client::kOp<client::OpenSession>)
                 replies_.give(key, client::SessionReply{what.revision});
             else
                 replies_.give(key, success(op, what));

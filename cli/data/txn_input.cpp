@@ -5,7 +5,8 @@
 
 #include <algorithm>
 
-#include "messages/raft/versions.hpp"
+#include "messages/protocol/needed_version.hpp"
+#include "messages/protocol/protocol.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/input/file_kind.hpp"
@@ -43,6 +44,8 @@ constexpr TxnShape kTxnSteps[] = {
     {"INCREMENT", "key", "", "", "op by"},
     {"APPEND", "key value", "", "", "op"},
 };
+static_assert(std::size(kTxnSteps) + 1 == std::variant_size_v<client::TxnStep>,
+              "each step needs a shape; DELETE has two");
 
 [[noreturn]] void refuse_txn(const std::string& why, std::string_view advice) {
     throw Failure(Exit::refused, why, fmt::format("nothing was sent; {}", advice));
@@ -130,7 +133,7 @@ Value::Map txn_step(const Value::Map& given, const std::string& place) {
     if (shape == std::end(kTxnSteps))
         refuse_txn(place + (op ? "unknown op " + in_quotes(op->text().substr(0, 64))
                                : "the field 'op' is missing"),
-                   "op must be SET, DELETE, GET, SCAN, COUNT, INCREMENT or APPEND");
+                   "op must be " + client::step_names());
     if (shape->name == "DELETE" && !spelled_field(given, "key") &&
         (spelled_field(given, "prefix") || spelled_field(given, "start")))
         shape = &kTxnRangeDelete;
@@ -159,7 +162,6 @@ Value::Map read_transaction(Input input) {
     Value::Map given = txn_object(json, "the transaction is ");
     std::erase(given, Value::Map::value_type("op", "TXN"));
     Value::Map request{{"op", "TXN"}};
-    bool uses_ttl_fields = false;
     for (auto& [name, value] : txn_fields(given, kTxnWhole, "")) {
         if (name != "prev") {
             if (!std::holds_alternative<Value::List>(value.data)) value = Value::List{value};
@@ -169,13 +171,11 @@ Value::Map read_transaction(Input input) {
                 const Value::Map& fields = txn_object(part, place);
                 part = name == "if" ? txn_fields(fields, kTxnCondition, place)
                                     : txn_step(fields, place);
-                uses_ttl_fields |= part["keep_ttl"].is_true() || part["with_ttl"].is_true();
             }
         }
         request.emplace_back(name, std::move(value));
     }
-    // A node of an older release would ignore these fields.
-    if (uses_ttl_fields) request.emplace_back("needs_version", std::uint64_t{kKnowsBounds});
+    client::add_needed_version(request);
     return request;
 }
 

@@ -1,104 +1,52 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "messages/auth/gate.hpp"
 
+#include "messages/protocol/op_kinds.hpp"
+
 namespace raftbus::auth {
 namespace {
 
-struct Gate {
-    using enum Certainty;
-
+// Adds the permissions on the keys that an operation reads or writes.
+struct KeyNeeds {
     const client::Limits& limits;
     Needs& needs;
 
-    Certainty operator()(const client::Status&) { return none; }
-    Certainty operator()(const client::Members&) { return none; }
-    Certainty operator()(const client::Heartbeat&) { return none; }
-    Certainty operator()(const client::Cancel&) { return none; }
-    Certainty operator()(const client::KeepAlive&) { return none; }
-
-    Certainty operator()(const client::Get& get) {
-        needs.read(get.key);
-        return of(get.consistency);
-    }
-    Certainty operator()(const client::Scan& scan) {
+    void operator()(const client::Get& get) { needs.read(get.key); }
+    void operator()(const client::Scan& scan) {
         if (const auto* range = std::get_if<client::Range>(&scan.keys))
             needs.read_range(range->start, range->end);
         else
             needs.read_prefix(std::get<client::Prefix>(scan.keys).prefix);
-        return of(scan.consistency);
     }
-    Certainty operator()(const client::Count& count) { return (*this)(count.scan); }
-    Certainty operator()(const client::History& history) { return (*this)(history.get); }
-    Certainty operator()(const client::Watch& watch) {
+    void operator()(const client::Count& count) { (*this)(count.scan); }
+    void operator()(const client::History& history) { (*this)(history.get); }
+    void operator()(const client::Watch& watch) {
         watch.prefix ? needs.read_prefix(watch.key) : needs.read(watch.key);
-        return recent;
     }
-
-    Certainty operator()(const client::Set& set) { return write(set.key); }
-    Certainty operator()(const client::Delete& erase) { return write(erase.key); }
-    Certainty operator()(const client::Increment& increment) { return write(increment.key); }
-    Certainty operator()(const client::Append& append) { return write(append.key); }
-    Certainty operator()(const client::DeleteRange& erase) {
+    void operator()(const client::DeleteRange& erase) {
         if (const auto* range = std::get_if<client::Range>(&erase.keys)) {
             needs.write_range(range->start, range->end);
         } else {
             const std::string_view prefix = std::get<client::Prefix>(erase.keys).prefix;
             needs.write_range(prefix, client::end_of_prefix(prefix));
         }
-        return at_apply;
     }
-    // Whose a lease is, is looked at where it is kept.
-    Certainty operator()(const client::GrantLease& grant) {
-        return role(grant.lease ? Role::admin : Role::app, at_apply);
-    }
-    Certainty operator()(const client::Renew&) { return role(Role::app, at_apply); }
-    Certainty operator()(const client::Revoke&) { return role(Role::app, at_apply); }
-    Certainty operator()(const client::ListLeases&) { return role(Role::app, at_apply); }
-    Certainty operator()(const client::SetQuota&) { return inspect(at_apply); }
-    Certainty operator()(const client::ListQuotas&) { return inspect(at_apply); }
-    Certainty operator()(const client::Configure&) { return role(Role::operator_, at_apply); }
-    Certainty operator()(const client::NoOp&) { return role(Role::app, at_apply); }
-    Certainty operator()(const client::OpenSession&) { return role(Role::app, at_apply); }
     // Both branches count: a refusal must not tell which one would have been taken.
-    Certainty operator()(const client::Txn& txn) {
-        needs.role(Role::app);
+    void operator()(const client::Txn& txn) {
         const client::TxnParts parts = client::read_txn(txn, limits);
         for (const client::TxnCondition& condition : parts.conditions) add_needs(condition, needs);
         for (const auto* steps : {&parts.then, &parts.otherwise})
             for (const client::TxnStep& step : *steps) std::visit(*this, step);
-        return at_apply;
     }
-
-    Certainty operator()(const client::Snapshot&) { return role(Role::operator_, none); }
-    Certainty operator()(const client::Elect&) { return role(Role::operator_, confirmed); }
-    Certainty operator()(const client::Add&) { return role(Role::operator_, confirmed); }
-    Certainty operator()(const client::Remove&) { return role(Role::operator_, confirmed); }
-    Certainty operator()(const client::Promote&) { return role(Role::operator_, confirmed); }
-    Certainty operator()(const client::Demote&) { return role(Role::operator_, confirmed); }
-    Certainty operator()(const client::Update&) { return role(Role::operator_, confirmed); }
-
-    Certainty operator()(const client::Log&) { return inspect(confirmed); }
-    Certainty operator()(const client::Audit&) { return inspect(confirmed); }
-    Certainty operator()(const client::Backup&) { return inspect(recent); }
-
-    Certainty operator()(const client::Incarnate&) { return role(Role::admin, confirmed); }
-    Certainty operator()(const client::Keys&) { return role(Role::admin, confirmed); }
-    Certainty operator()(const client::ChangeKey&) { return role(Role::admin, at_apply); }
-
-    static Certainty of(client::Consistency consistency) {
-        return consistency == client::Consistency::local ? recent : at_apply;
-    }
-    Certainty write(std::string_view key) {
-        needs.write(key);
-        return at_apply;
-    }
-    Certainty role(Role least, Certainty certainty) {
-        needs.role(least);
-        return certainty;
-    }
-    Certainty inspect(Certainty certainty) {
-        needs.inspect();
-        return certainty;
+    // Any other operation writes one key, or accesses no particular key.
+    template <class T>
+    void operator()(const T& operation) {
+        constexpr client::OpInfo info = client::kInfo<T>;
+        if constexpr (client::HasKey<T> && info.kind == client::OpKind::write)
+            needs.write(operation.key);
+        else
+            static_assert(info.has(client::kAllKeys) || !client::NamesKeys<T>,
+                          "add an overload that requires permission for the operation's keys");
     }
 };
 
@@ -110,7 +58,14 @@ void add_needs(const client::TxnCondition& condition, Needs& needs) {
 }
 
 Certainty gate(const client::Operation& operation, const client::Limits& limits, Needs& needs) {
-    return std::visit(Gate{limits, needs}, operation);
+    const client::OpInfo& info = info_of(client::op_of(operation));
+    // Only an admin may restore a lease. The state machine checks who owns a lease.
+    const auto* grant = std::get_if<client::GrantLease>(&operation);
+    needs.role(grant && grant->lease ? Role::admin : info.role);
+    if (info.has(client::kAllKeys)) needs.inspect();
+    std::visit(KeyNeeds{limits, needs}, operation);
+    const bool local = client::view_of(operation).consistency == client::Consistency::local;
+    return local ? Certainty::recent : info.certainty;
 }
 
 }  // namespace raftbus::auth

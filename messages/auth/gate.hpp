@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// gate: what each request needs. An op without a line in gate.cpp does not compile.
+// gate: the permissions that a request needs: the role from the table of operations, and its keys.
 //
 // It takes the request as parsed, the very value that is carried out, so nothing can read it
 // differently afterwards. Pure. Must not know: who asks, which keys exist.
@@ -9,14 +9,6 @@
 #include "messages/protocol/codec.hpp"
 
 namespace raftbus::auth {
-
-// How sure a node must be of its keyring before it lets a request pass.
-enum class Certainty : std::uint8_t {
-    none,       // it shows no data, and has to work when the cluster does not
-    at_apply,   // it is checked again at its place in the log: writes and confirmed reads
-    recent,     // a majority has confirmed the keyring within the last second
-    confirmed,  // a majority has confirmed the keyring since the request arrived
-};
 
 // Tells `needs` what the operation needs. `limits` are those under which it was decoded.
 Certainty gate(const client::Operation& operation, const client::Limits& limits, Needs& needs);

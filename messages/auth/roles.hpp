@@ -21,6 +21,14 @@ enum class Role : std::uint8_t { watcher, app, operator_, admin };
 std::string_view to_string(Role role);
 std::optional<Role> role_from(std::string_view name);
 
+// How sure a node must be of its keyring before it lets a request pass.
+enum class Certainty : std::uint8_t {
+    none,       // it shows no data, and has to work when the cluster does not
+    at_apply,   // it is checked again at its place in the log: writes and confirmed reads
+    recent,     // a majority has confirmed the keyring within the last second
+    confirmed,  // a majority has confirmed the keyring since the request arrived
+};
+
 struct Grant {
     Role role = Role::watcher;
     // Prefixes; the empty one covers every key. What a name may write it may also read, since the

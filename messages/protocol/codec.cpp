@@ -7,56 +7,76 @@
 #include "messages/protocol/op_kinds.hpp"
 #include "messages/protocol/parcel.hpp"
 #include "messages/protocol/route.hpp"
-#include "messages/protocol/store_ops.hpp"
-#include "messages/raft/versions.hpp"
+#include "messages/protocol/txn.hpp"
 
 namespace raftbus::client {
 namespace {
 
-constexpr std::string_view kOps =
-    "SET, GET, DELETE, NO-OP, TXN, SESSION, SCAN, STATUS, HEARTBEAT, LOG, ELECT, MEMBERS, ADD, "
-    "REMOVE, PROMOTE, DEMOTE, UPDATE, SNAPSHOT, BACKUP, WATCH, CANCEL, KEEPALIVE, INCARNATE, "
-    "KEYS, CHANGE-KEY, AUDIT, COUNT, HISTORY, INCREMENT, APPEND, LEASE, RENEW, REVOKE, LEASES, "
-    "QUOTA, QUOTAS, CONFIG";
 constexpr std::uint64_t kProgressMinMs = 100;
 constexpr std::uint64_t kKeepaliveMinMs = 1'000;
-constexpr std::uint64_t kAddressesChangeSince = 2;             // version of the cluster
-constexpr std::uint64_t kNumbersEnd = std::uint64_t{1} << 53;  // for JavaScript's sake
 
-// Reads the fields of one op. Every function returns what it finds and leaves errors in the fields'
-// failure(), which is checked once, at the end.
-class Ops : public StoreOps {
+// The oldest cluster version that can execute the operation; 0: every version can.
+template <class T>
+std::uint32_t min_version(const T& operation) {
+    if constexpr (requires { operation.min_version(); })
+        return std::max(kInfo<T>.since, operation.min_version());
+    return kInfo<T>.since;
+}
+// Inside a transaction, a read is part of the log, so every node must understand its fields.
+template <class T>
+std::uint32_t min_step_version(const T& step) {
+    if constexpr (std::is_same_v<T, Get>) return step.with_ttl ? kKnowsBounds : 0;
+    if constexpr (std::is_same_v<T, Scan>) return step.reverse ? kKnowsLeases : 0;
+    return std::is_same_v<T, Count> ? kKnowsLeases : min_version(step);
+}
+
+// Selects the overload of OpDecoder::read() for the operation T.
+template <class T>
+struct As {};
+
+// Decodes the fields of one operation. Every function returns what it finds, and leaves errors in
+// the fields' failure(), which the caller checks once at the end.
+class OpDecoder {
 public:
-    using StoreOps::StoreOps;
+    // `fields` were found in `body`. For a step, `request` has the fields of its transaction.
+    OpDecoder(std::string_view body, Fields& fields, const Limits& limits,
+              Fields* request = nullptr)
+        : body_(body), fields_(fields), limits_(limits), request_(request ? *request : fields) {}
 
-    std::optional<Operation> read_any(std::string_view op) {
-        if (auto operation = read(op)) return operation;
-        if (op == "NO-OP" || op == "NOOP") return NoOp{};
-        if (op == "STATUS") return Status{};
-        if (op == "HEARTBEAT") return Heartbeat{};
-        if (op == "LOG") return log();
-        if (op == "ELECT") return elect();
-        if (op == "MEMBERS") return Members{};
-        if (op == "SNAPSHOT") return Snapshot{};
-        if (op == "ADD") return add();
-        if (op == "REMOVE") return Remove{member(op)};
-        if (op == "PROMOTE") return Promote{member(op)};
-        if (op == "WATCH") return watch();
-        if (op == "CANCEL") return cancel();
-        if (op == "DEMOTE")
-            return Demote{member(op), fields_.boolean(Field::learner).value_or(false),
-                          fields_.number(Field::disk).value_or(0)};
-        if (op == "BACKUP") return backup();
-        if (op == "KEEPALIVE") return KeepAlive{};
-        if (op == "INCARNATE")
-            return Incarnate{LogIndex(fields_.number(Field::above).value_or(0)),
-                             flag(Field::skip_only)};
-        if (op == "UPDATE") return update();
-        if (op == "KEYS") return Keys{};
-        if (op == "CHANGE-KEY") return key_change(), ChangeKey{body_};
-        if (op == "AUDIT") return audit();
-        unknown(op);
-        return std::nullopt;
+    // Decodes the alternative with this name into `result`. Returns false if there is no such name.
+    template <class... T>
+    bool decode(std::string_view name, std::variant<T...>& result) {
+        op_ = name;
+        return ((selected(As<T>()) && (keep(read(As<T>()), result), true)) || ...);
+    }
+    // The oldest cluster version that can execute the decoded operation.
+    std::uint32_t version() const { return version_; }
+
+    TxnParts txn_parts() {
+        return decode_txn(body_, fields_, limits_, [this](std::string_view map, Fields& fields) {
+            OpDecoder inner(map, fields, limits_, &fields_);
+            std::optional<TxnStep> step(std::in_place);
+            if (!inner.decode(fields.text(Field::op).value_or(""), *step)) {
+                inner.bad("the field 'op' (str) must be " + step_names());
+                step.reset();
+            }
+            if (fields.has(Field::if_revision) || fields.has(Field::if_value))
+                inner.bad("a transaction's conditions belong in its field 'if'");
+            if (fields.has(Field::at) || fields.has(Field::min_revision) ||
+                fields.has(Field::max_revision))
+                inner.bad(
+                    "a transaction reads only the current revision: send a read with 'at', "
+                    "'min_revision' or 'max_revision' on its own");
+            if (step && std::holds_alternative<DeleteRange>(*step) && fields.has(Field::limit))
+                inner.bad("in a transaction a range is deleted whole, without 'limit'");
+            return step;
+        });
+    }
+
+    std::vector<std::uint64_t> renewed() {
+        if (fields_.has(Field::leases)) return fields_.numbers(Field::leases, kRenewedMax);
+        if (!fields_.has(Field::lease)) missing("'lease' (uint) or 'leases' (array of uint)");
+        return {positive(Field::lease).value_or(0)};
     }
 
     auth::KeyChange key_change() {
@@ -65,16 +85,15 @@ public:
         change.name = fields_.text(Field::name).value_or("");
         change.key = fields_.text(Field::public_key).value_or("");
         change.life_ms = fields_.number(Field::expires_ms);
-        change.grace_ms = fields_.number(Field::grace_ms).value_or(0);
+        change.grace_ms = number(Field::grace_ms);
         const bool grants = change.action <= Action::grant && !auth::node_named(change.name);
         const auto role =
             auth::role_from(fields_.text(Field::role).value_or(grants ? "app" : "watcher"));
         if (!role) bad("field 'role' must be 'watcher', 'app', 'operator' or 'admin'");
         change.grant = {role.value_or(auth::Role::watcher),
                         fields_.list(Field::read, limits_.key_bytes_max),
-                        fields_.list(Field::write, limits_.key_bytes_max),
-                        fields_.number(Field::rate).value_or(0),
-                        fields_.number(Field::bytes_per_second).value_or(0)};
+                        fields_.list(Field::write, limits_.key_bytes_max), number(Field::rate),
+                        number(Field::bytes_per_second)};
         if (change.action > Action::grant && change.grant != auth::Grant())
             bad("only the actions 'add' and 'grant' take a role, prefixes and rates");
         if (std::string fault = auth::fault_in(change); !fault.empty()) bad(std::move(fault));
@@ -88,39 +107,204 @@ public:
         const auto seq = fields_.number(Field::seq);
         if (!seq) bad("a write with the field 'session' needs the field 'seq' (uint), too");
         if (!session) bad("a write with the field 'seq' needs the field 'session' (uint), too");
-        if (seq && (*seq == 0 || *seq >= kNumbersEnd))
+        if (seq && (*seq == 0 || *seq >= kIndexEnd))
             bad("field 'seq' must be from 1 and below 2^53");
         return SessionUse{session.value_or(0), seq.value_or(0)};
     }
 
 private:
-    Operation watch() {
+    template <class T>
+    bool selected(As<T>) const {
+        return op_ == kInfo<T>.name;
+    }
+    bool selected(As<NoOp>) const { return op_ == kInfo<NoOp>.name || op_ == "NOOP"; }
+    bool selected(As<Delete>) const { return op_ == kInfo<Delete>.name && !has_span(); }
+    bool selected(As<DeleteRange>) const { return op_ == kInfo<Delete>.name && has_span(); }
+
+    template <class T, class Variant>
+    void keep(const T& operation, Variant& result) {
+        version_ = min_version(operation);
+        result.template emplace<T>(operation);
+    }
+
+    // An operation without fields needs no function of its own.
+    template <class T>
+    requires std::is_empty_v<T> T read(As<T>) { return {}; }
+
+    // ---- keys
+
+    Set read(As<Set>) {
+        Set set{key(), {}, condition(), positive(Field::ttl_ms)};
+        set.value = value();
+        set.lease = lease_of_set();
+        set.previous = previous();
+        set.sequence = flag(Field::sequence);
+        set.keep_ttl = flag(Field::keep_ttl);
+        if (set.keep_ttl && (set.ttl_ms || set.lease || set.sequence))
+            bad("'keep_ttl' keeps the TTL or lease of an existing key, and cannot be combined with "
+                "'ttl_ms', 'lease', 'ephemeral' or 'sequence'");
+        if (set.lease && set.ttl_ms)
+            bad("SET takes either 'ttl_ms' or a lease, not both: a key with a lease is deleted "
+                "when the lease ends");
+        if (set.sequence && set.condition != Condition())
+            bad("a key with 'sequence' is new, and takes no condition");
+        if (set.sequence && set.key.size() + kSequenceDigits > limits_.key_bytes_max)
+            fields_.fail(ErrorCode::too_large,
+                         "with its 16 digits the key is " +
+                             std::to_string(set.key.size() + kSequenceDigits) +
+                             " bytes long; the limit is " + std::to_string(limits_.key_bytes_max));
+        return set;
+    }
+
+    std::uint64_t lease_of_set() {
+        const auto lease = positive(Field::lease);
+        if (!flag(Field::ephemeral)) return lease.value_or(0);
+        const std::uint64_t session = request_.number(Field::session).value_or(0);
+        if (lease) bad("SET takes either 'lease' or 'ephemeral', not both");
+        if (!session) bad("'ephemeral' needs the field 'session', of a SESSION with 'ttl_ms'");
+        return session;
+    }
+
+    // A transaction may ask for it on behalf of all its steps.
+    bool previous() {
+        return flag(Field::prev) ||
+               (request_.has(Field::prev) && request_.boolean(Field::prev).value_or(false));
+    }
+
+    Delete read(As<Delete>) { return {key(), condition(), previous()}; }
+    DeleteRange read(As<DeleteRange>) {
+        if (fields_.has(Field::key)) bad("DELETE takes either 'key' or a range of keys, not both");
+        if (condition() != Condition() || flag(Field::prev))
+            bad("a DELETE of a range takes no condition and no 'prev': put it into a TXN, which "
+                "can test and SCAN the range first");
+        return {span(), fields_.has(Field::limit) ? limit(0) : 0};
+    }
+    Increment read(As<Increment>) {
+        return {key(), fields_.integer(Field::by).value_or(1), condition()};
+    }
+    Append read(As<Append>) { return {key(), value(), condition()}; }
+
+    Get read(As<Get>) {
+        const bool with_ttl = flag(Field::with_ttl);
+        const Get get{key(), consistency(), as_of(), with_ttl};
+        if (with_ttl && get.as_of)
+            bad("'with_ttl' reports the current TTL, and cannot be combined with 'at': HISTORY "
+                "reports the TTL that an earlier value had");
+        return get;
+    }
+    History read(As<History>) {
+        const Get get{key(), consistency(), as_of()};
+        return {get, limit(History().limit), fields_.number(Field::offset)};
+    }
+    Scan read(As<Scan>) {
+        Scan scan{.keys = span()};
+        scan.limit = limit(scan.limit);
+        scan.keys_only = flag(Field::keys_only);
+        scan.consistency = consistency();
+        scan.reverse = flag(Field::reverse);
+        scan.as_of = as_of();
+        scan.min_revision = fields_.number(Field::min_revision).value_or(scan.min_revision);
+        scan.max_revision = fields_.number(Field::max_revision).value_or(scan.max_revision);
+        return scan;
+    }
+    Count read(As<Count>) { return {read(As<Scan>())}; }
+
+    Txn read(As<Txn>) {
+        const TxnParts parts = txn_parts();
+        const std::size_t size =
+            parts.conditions.size() + parts.then.size() + parts.otherwise.size();
+        std::uint32_t version = 0;
+        if (size > kPlainTxnPartsMax ||
+            !std::ranges::all_of(parts.conditions, &TxnCondition::on_key))
+            version = kKnowsLeases;
+        for (const auto* steps : {&parts.then, &parts.otherwise})
+            for (const TxnStep& step : *steps)
+                std::visit(
+                    [&](const auto& one) { version = std::max(version, min_step_version(one)); },
+                    step);
+        return {body_, static_cast<std::uint32_t>(parts.conditions.size()),
+                static_cast<std::uint32_t>(parts.then.size()),
+                static_cast<std::uint32_t>(parts.otherwise.size()), version};
+    }
+
+    // ---- sessions, leases, quotas and settings
+
+    OpenSession read(As<OpenSession>) { return {positive(Field::ttl_ms).value_or(0)}; }
+    GrantLease read(As<GrantLease>) {
+        const std::uint64_t ttl_ms = needed(Field::ttl_ms);
+        if (!fields_.has(Field::left_ms)) return {ttl_ms};
+        op_ = "LEASE with 'left_ms'";
+        return {ttl_ms, needed(Field::lease), needed(Field::left_ms),
+                positive(Field::owner).value_or(0)};
+    }
+    Renew read(As<Renew>) {
+        if (fields_.has(Field::lease) && fields_.has(Field::leases))
+            bad("RENEW takes either 'lease' or 'leases', not both");
+        return {body_, fields_.has(Field::leases), static_cast<std::uint32_t>(renewed().size())};
+    }
+    Revoke read(As<Revoke>) { return {needed(Field::lease)}; }
+    ListLeases read(As<ListLeases>) {
+        return {positive(Field::lease).value_or(0), number(Field::after),
+                std::min<std::uint64_t>(limit(kRenewedMax), kRenewedMax)};
+    }
+
+    SetQuota read(As<SetQuota>) {
+        const auto prefix = fields_.bytes(Field::prefix, limits_.key_bytes_max);
+        if (!prefix) missing("'prefix' (bin or str); the empty one means all keys");
+        const SetQuota quota{prefix.value_or(""), number(Field::keys_max),
+                             number(Field::bytes_max)};
+        if (!fields_.has(Field::keys_max) && !fields_.has(Field::bytes_max))
+            missing("'keys_max' or 'bytes_max' (uint); 0 for both removes the quota");
+        if (std::max(quota.keys_max, quota.bytes_max) >= kIndexEnd)
+            bad("a quota must be below 2^53");
+        return quota;
+    }
+
+    Configure read(As<Configure>) {
+        const Configure setting{fields_.text(Field::name).value_or(""),
+                                fields_.number(Field::value)};
+        const Tunable* tunable = find_tunable(setting.name);
+        if (!tunable) {
+            std::string names;
+            for (const Tunable& one : kTunables)
+                names.append(names.empty() ? "" : ", ") += one.name;
+            missing("'name' (str), one of " + names);
+        } else if (setting.value && !tunable->admits(*setting.value)) {
+            bad(std::string(setting.name) + " must be from " + std::to_string(tunable->least) +
+                " to " + std::to_string(tunable->most));
+        }
+        return setting;
+    }
+
+    // ---- watches
+
+    Watch read(As<Watch>) {
         Watch watch;
-        if (!fields_.has(Field::id)) missing("WATCH", "'id', which all its replies carry");
+        if (!fields_.has(Field::id)) missing("'id', which all its replies carry");
         const auto key = fields_.bytes(Field::key, limits_.key_bytes_max);
         const auto prefix = fields_.bytes(Field::prefix, limits_.key_bytes_max);
         if (key && prefix)
             bad("WATCH takes either 'key' or 'prefix', not both");
         else if (!key && !prefix)
-            missing("WATCH", "'key' or 'prefix' (bin or str)");
+            missing("'key' or 'prefix' (bin or str)");
         else if (key && key->empty())
             bad("field 'key' must not be empty; an empty 'prefix' watches every key");
         watch.key = key ? *key : prefix.value_or(std::string_view());
         watch.prefix = prefix.has_value();
         watch.from = fields_.number(Field::from);
-        if (watch.from && *watch.from >= kNumbersEnd) bad("field 'from' must be below 2^53");
+        if (watch.from && *watch.from >= kIndexEnd) bad("field 'from' must be below 2^53");
         watch.progress_ms = fields_.number(Field::progress_ms);
         if (watch.progress_ms &&
-            (*watch.progress_ms < kProgressMinMs || *watch.progress_ms >= kNumbersEnd))
+            (*watch.progress_ms < kProgressMinMs || *watch.progress_ms >= kIndexEnd))
             bad("field 'progress_ms' must be from 100 and below 2^53");
         watch.keepalive_ms = fields_.number(Field::keepalive_ms);
         if (watch.keepalive_ms &&
-            (*watch.keepalive_ms < kKeepaliveMinMs || *watch.keepalive_ms >= kNumbersEnd))
+            (*watch.keepalive_ms < kKeepaliveMinMs || *watch.keepalive_ms >= kIndexEnd))
             bad("field 'keepalive_ms' must be from 1000 and below 2^53");
-        watch.from_part = fields_.number(Field::from_part).value_or(0);
+        watch.from_part = number(Field::from_part);
         if (watch.from_part > 0 && !watch.from)
-            missing("WATCH", "'from' (uint) along with 'from_part': the revision it counts in");
-        watch.incarnation = fields_.number(Field::incarnation).value_or(0);
+            missing("'from' (uint) along with 'from_part': the revision it counts in");
+        watch.incarnation = number(Field::incarnation);
         watch.previous = flag(Field::prev);
         watch.only = only();
         return watch;
@@ -131,67 +315,72 @@ private:
         if (*name != "set" && *name != "delete") bad("field 'only' must be 'set' or 'delete'");
         return *name == "set" ? WatchOnly::sets : WatchOnly::deletes;
     }
+    Cancel read(As<Cancel>) {
+        if (!fields_.has(Field::id)) missing("'id', that of the watch");
+        return {};
+    }
+
+    // ---- administration
+
+    ChangeKey read(As<ChangeKey>) {
+        key_change();  // only to validate it
+        return {body_};
+    }
     auth::Action action() {
         using enum auth::Action;
         const auto name = fields_.text(Field::action);
         for (const auth::Action one : {add, grant, rotate, revoke, suspend, resume})
             if (name == to_string(one)) return one;
-        missing("CHANGE-KEY", "'action' (str): add, grant, rotate, revoke, suspend or resume");
+        missing("'action' (str): add, grant, rotate, revoke, suspend or resume");
         return add;
     }
 
-    Operation audit() {
-        return Audit{LogIndex(fields_.number(Field::from).value_or(0)),
-                     fields_.bytes(Field::key, limits_.key_bytes_max).value_or(""),
-                     fields_.bytes(Field::by, limits_.key_bytes_max).value_or(""),
-                     fields_.number(Field::offset)};
+    Audit read(As<Audit>) {
+        return {LogIndex(number(Field::from)),
+                fields_.bytes(Field::key, limits_.key_bytes_max).value_or(""),
+                fields_.bytes(Field::by, limits_.key_bytes_max).value_or(""),
+                fields_.number(Field::offset)};
     }
 
-    Operation cancel() {
-        if (!fields_.has(Field::id)) missing("CANCEL", "'id', that of the watch");
-        return Cancel{};
-    }
-    Operation log() {
-        Log log;
-        log.from = LogIndex(fields_.number(Field::from).value_or(0));
-        log.limit = limit(log.limit);
-        return log;
-    }
-    Operation elect() {
+    Log read(As<Log>) { return {LogIndex(number(Field::from)), limit(Log().limit)}; }
+    Elect read(As<Elect>) {
         const auto node = fields_.number(Field::node);
-        if (!node) return Elect{};
-        return Elect{node_id(*node)};
+        return {node ? std::optional(node_id(*node)) : std::nullopt};
     }
     // The leader judges the endpoints: it knows the membership.
-    Operation add() {
-        Add add{.node = member("ADD"), .peer = endpoint(Field::peer)};
-        add.client = endpoint(Field::client);
-        add.learner = fields_.boolean(Field::learner).value_or(false);
-        return add;
+    Add read(As<Add>) {
+        return {member(), endpoint(Field::peer), endpoint(Field::client), flag(Field::learner)};
     }
-    Operation update() {
-        const Update update{member("UPDATE"), fields_.text(Field::peer).value_or(""),
+    Remove read(As<Remove>) { return {member()}; }
+    Promote read(As<Promote>) { return {member()}; }
+    Demote read(As<Demote>) { return {member(), flag(Field::learner), number(Field::disk)}; }
+    Incarnate read(As<Incarnate>) {
+        return {LogIndex(number(Field::above)), flag(Field::skip_only)};
+    }
+    Update read(As<Update>) {
+        const Update update{member(), fields_.text(Field::peer).value_or(""),
                             fields_.text(Field::client).value_or("")};
         if (update.peer.empty() && update.client.empty())
-            missing("UPDATE", "'peer' or 'client' (str), the node's new endpoint: tcp://HOST:PORT");
+            missing("'peer' or 'client' (str), the node's new endpoint: tcp://HOST:PORT");
         return update;
     }
 
-    Operation backup() {
-        const Backup backup{fields_.number(Field::backup).value_or(0),
-                            fields_.number(Field::offset).value_or(0),
+    Backup read(As<Backup>) {
+        const Backup backup{number(Field::backup), number(Field::offset),
                             fields_.text(Field::consistency) == "local"};
-        if (backup.offset >= kNumbersEnd) bad("field 'offset' must be below 2^53");
+        if (backup.offset >= kIndexEnd) bad("field 'offset' must be below 2^53");
         if (backup.offset != 0 && backup.backup == 0)
-            missing("BACKUP", "'backup' (uint) along with 'offset': which backup");
+            missing("'backup' (uint) along with 'offset': which backup");
         return backup;
     }
+
+    // ---- fields
 
     std::string_view endpoint(Field field) {
         const auto endpoint = fields_.text(field);
         if (!endpoint || endpoint->empty())
-            missing("ADD", "'" + std::string(to_string(field)) +
-                               "' (str), the node's endpoint: tcp://HOST:PORT");
+            missing("'" + std::string(to_string(field)) +
+                    "' (str), the node's endpoint: tcp://HOST:PORT");
         return endpoint.value_or(std::string_view());
     }
     NodeId node_id(std::uint64_t number) {
@@ -200,16 +389,112 @@ private:
             bad("field 'node' must be a node's id, at most " + std::to_string(node_max));
         return NodeId(static_cast<NodeId::rep>(number));
     }
-    NodeId member(std::string_view op) {
+    NodeId member() {
         const auto number = fields_.number(Field::node);
-        if (!number) missing(op, "'node' (uint), the node's id");
+        if (!number) missing("'node' (uint), the node's id");
         if (number && *number == 0) bad("field 'node' must be a node's id, from 1");
         return node_id(number.value_or(0));
     }
 
-    void unknown(std::string_view op) {
-        bad("unknown op '" + printable(op) + "'; the ops, in upper case, are " + std::string(kOps));
+    std::string_view key() {
+        const auto key = fields_.bytes(Field::key, limits_.key_bytes_max);
+        if (!key)
+            missing("'key' (bin or str)");
+        else if (key->empty())
+            bad("field 'key' must not be empty");
+        return key.value_or(std::string_view());
     }
+
+    std::string_view value() {
+        const auto value = fields_.bytes(Field::value, limits_.value_bytes_max);
+        if (!value) missing("'value' (bin or str)");
+        return value.value_or(std::string_view());
+    }
+
+    bool has_span() const {
+        return fields_.has(Field::prefix) || fields_.has(Field::start) || fields_.has(Field::end);
+    }
+    KeySpan span() {
+        const auto prefix = fields_.bytes(Field::prefix, limits_.key_bytes_max);
+        // The last key and a zero byte make the start of the next page. That key may have been
+        // written under a higher limit, so the bounds of a range do not depend on the limit in
+        // force.
+        constexpr std::uint64_t kBoundBytesMax = find_tunable("key-bytes-max")->most + 1;
+        const auto start = fields_.bytes(Field::start, kBoundBytesMax);
+        const auto end = fields_.bytes(Field::end, kBoundBytesMax);
+        const bool no_end = flag(Field::no_end);
+        if (prefix && (start || end))
+            bad(std::string(op_) + " takes either 'prefix' or 'start' and 'end', not both");
+        else if (no_end && (end || !start))
+            bad("the field 'no_end' needs 'start', and replaces 'end'");
+        else if (prefix)
+            return Prefix{*prefix};
+        else if (start && (end || no_end))
+            return Range{*start, end};
+        else if (start)
+            missing("'end' (bin or str), or 'no_end', along with 'start'");
+        else if (end)
+            missing("'start' (bin or str) along with 'end'");
+        else
+            missing("'prefix', or 'start' and 'end' (bin or str)");
+        return Range{};
+    }
+
+    Condition condition() {
+        return {fields_.number(Field::if_revision),
+                fields_.bytes(Field::if_value, limits_.value_bytes_max)};
+    }
+
+    std::uint64_t limit(std::uint64_t otherwise) {
+        const std::uint64_t limit = fields_.number(Field::limit).value_or(otherwise);
+        if (limit == 0) bad("field 'limit' must be at least 1");
+        return limit;
+    }
+
+    // Reads a number from 1 and below 2^53, which JavaScript represents exactly.
+    std::optional<std::uint64_t> positive(Field field) {
+        const auto number = fields_.number(field);
+        if (number && (*number == 0 || *number >= kIndexEnd))
+            bad("field '" + std::string(to_string(field)) + "' must be from 1 and below 2^53");
+        return number;
+    }
+
+    std::uint64_t needed(Field field) {
+        const auto number = positive(field);
+        if (!number) missing("'" + std::string(to_string(field)) + "' (uint)");
+        return number.value_or(0);
+    }
+
+    Consistency consistency() {
+        const auto name = fields_.text(Field::consistency);
+        if (!name || *name == "linearizable") return Consistency::linearizable;
+        if (*name == "local") return Consistency::local;
+        if (*name != "lease")
+            bad("field 'consistency' must be 'linearizable', 'lease' or 'local', not '" +
+                printable(*name) + "'");
+        else if (!limits_.leases)
+            fields_.fail(ErrorCode::unsupported,
+                         "consistency 'lease' needs a cluster that runs with leader leases (node "
+                         "option lease-duration)");
+        return Consistency::lease;
+    }
+
+    LogIndex as_of() { return LogIndex(positive(Field::at).value_or(0)); }
+    // These two read an optional field, which defaults to 0 or false.
+    std::uint64_t number(Field field) { return fields_.number(field).value_or(0); }
+    bool flag(Field field) { return fields_.has(field) && fields_.boolean(field).value_or(false); }
+
+    void bad(std::string message) { fields_.fail(ErrorCode::bad_request, std::move(message)); }
+    void missing(std::string_view what) {
+        if (!fields_.failure()) bad(std::string(op_) + " needs the field " + std::string(what));
+    }
+
+    std::string_view body_;
+    Fields& fields_;
+    const Limits& limits_;
+    Fields& request_;      // the fields of the whole request
+    std::string_view op_;  // the operation's name, for error messages
+    std::uint32_t version_ = 0;
 };
 
 // W3C Trace Context §3.2. Later versions may add parts.
@@ -235,20 +520,6 @@ std::string_view traceparent_in(Fields& fields) {
     return given;
 }
 
-// The oldest version of the cluster that can carry it out.
-std::uint64_t version_for(const Operation& operation) {
-    if (op_of(operation) == Op::update) return kAddressesChangeSince;
-    if (const auto* incarnate = std::get_if<Incarnate>(&operation))
-        return incarnate->skip_only ? kKnowsBounds : 0;
-    if (is_plain(operation)) return 0;
-    const auto* grant = std::get_if<GrantLease>(&operation);
-    const auto* set = std::get_if<Set>(&operation);
-    const auto* txn = std::get_if<Txn>(&operation);
-    return (grant && grant->lease) || (set && set->keep_ttl) || (txn && txn->uses_ttl_fields)
-               ? kKnowsBounds
-               : kKnowsLeases;
-}
-
 }  // namespace
 
 Decoded decode_request(std::string_view body, const Limits& limits) {
@@ -256,19 +527,22 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
     Decoded decoded{fields.id(), Request{}};
     auto& request = std::get<Request>(decoded.outcome);
     if (!fields.failure()) {
-        if (const auto op = fields.text(Field::op)) {
-            Ops ops(body, fields, limits);
-            if (const auto operation = ops.read_any(*op)) request.operation = *operation;
-            if (takes_session(op_of(request.operation))) request.session = ops.session();
-        } else {
+        OpDecoder decoder(body, fields, limits);
+        const auto op = fields.text(Field::op);
+        if (!op)
             fields.fail(ErrorCode::bad_request,
-                        "the field 'op' (str) is missing; the ops are " + std::string(kOps));
-        }
+                        "the field 'op' (str) is missing; the ops are " + operation_names());
+        else if (!decoder.decode(*op, request.operation))
+            fields.fail(ErrorCode::bad_request, "unknown op '" + printable(*op) +
+                                                    "'; the ops, in upper case, are " +
+                                                    operation_names());
+        else if (takes_session(op_of(request.operation)))
+            request.session = decoder.session();
         request.timeout_ms = fields.number(Field::timeout_ms);
         if (request.timeout_ms && *request.timeout_ms == 0)
             fields.fail(ErrorCode::bad_request, "field 'timeout_ms' must be at least 1");
         request.needs_version = fields.number(Field::needs_version);
-        if (const std::uint64_t version = version_for(request.operation))
+        if (const std::uint64_t version = decoder.version())
             request.needs_version = std::max(request.needs_version.value_or(0), version);
         request.trace = fields.boolean(Field::trace).value_or(false);
         if (fields.has(Field::traceparent)) request.traceparent = traceparent_in(fields);
@@ -279,50 +553,44 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
 
 TxnParts read_txn(const Txn& txn, const Limits& limits) {
     Fields fields(txn.map);
-    return Ops(txn.map, fields, limits).txn_parts();
+    return OpDecoder(txn.map, fields, limits).txn_parts();
 }
 
 std::vector<std::uint64_t> read_renewal(const Renew& renew) {
     Fields fields(renew.map);
-    return StoreOps(renew.map, fields, {}).renewed();
+    return OpDecoder(renew.map, fields, {}).renewed();
 }
 
 auth::KeyChange read_change(const ChangeKey& change, const Limits& limits) {
     Fields fields(change.map);
-    return Ops(change.map, fields, limits).key_change();
+    return OpDecoder(change.map, fields, limits).key_change();
 }
 
 Failure not_whole(ClientFault fault) {
     if (fault == ClientFault::routing_id)
         return {ErrorCode::bad_request,
                 "this node's libzmq ignores the routing ids that the node gives out, so replies "
-                "could reach another client: run the node with libzmq 4.3",
-                {}};
+                "could reach another client: run the node with libzmq 4.3"};
     if (fault == ClientFault::parcel)
         return {ErrorCode::bad_request,
                 "'parcel' must be an array of 1 to " + std::to_string(kParcelBodiesMax) +
-                    " requests, with nothing after it: no request was executed",
-                {}};
+                    " requests, with nothing after it: no request was executed"};
     if (fault == ClientFault::frames)
         return {ErrorCode::bad_request,
                 "the message has more frames than the limit of " +
                     std::to_string(kClientFramesMax - 1) +
-                    " (those of proxies, the empty one and the body)",
-                {}};
+                    " (those of proxies, the empty one and the body)"};
     if (fault == ClientFault::bytes)
         return {ErrorCode::too_large,
                 "the frames of the message hold more bytes than the limit of twice what one frame "
-                "may hold",
-                {}};
+                "may hold"};
     if (fault == ClientFault::route_bytes)
         return {ErrorCode::too_large,
                 "the frames before the body hold more than the limit of " +
-                    std::to_string(kRouteBytesMax) + " bytes",
-                {}};
+                    std::to_string(kRouteBytesMax) + " bytes"};
     return {ErrorCode::bad_request,
             "no empty frame before the body, or no body after it: send ['', body], an empty frame "
-            "and then one frame with a msgpack map (a REQ socket adds the empty frame itself)",
-            {}};
+            "and then one frame with a msgpack map (a REQ socket adds the empty frame itself)"};
 }
 
 }  // namespace raftbus::client

@@ -4,18 +4,15 @@
 namespace raftbus::client {
 namespace {
 
-// clang-format off
-constexpr std::string_view kNames[] = {
-    "op", "id", "timeout_ms", "trace", "session", "seq", "key", "value", "if_revision", "if_value",
-    "ttl_ms", "consistency", "prefix", "start", "end", "limit", "keys_only", "from", "node", "peer",
-    "client", "learner", "progress_ms", "backup", "offset", "needs_version", "from_part",
-    "incarnation", "keepalive_ms", "above", "disk", "action", "name", "public_key", "role", "read",
-    "write", "expires_ms", "grace_ms", "rate", "bytes_per_second", "by", "traceparent", "at",
-    "prev", "lease", "leases", "sequence", "ephemeral", "reverse", "min_revision", "max_revision",
-    "only", "after", "keys_max", "bytes_max", "no_end", "left_ms", "owner", "skip_only",
-    "with_ttl", "keep_ttl"};
-// clang-format on
-static_assert(std::size(kNames) == kFieldCount);
+constexpr auto kNames = [] {
+    std::array<std::string_view, kFieldCount> names;
+    std::size_t start = 0;
+    for (std::string_view& name : names) {
+        name = kFieldList.substr(start, kFieldList.find(',', start) - start);
+        start += name.size() + std::string_view(", ").size();
+    }
+    return names;
+}();
 
 // An open-addressed table of the names: their places, from 1.
 constexpr std::size_t kSlots = 256;

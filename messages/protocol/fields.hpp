@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 // fields: the fields of one client request, found but not yet interpreted.
 //
-// Owns: the names of all fields, the walk over the map, and the checks of a field's type. The first
+// Owns: the walk over the map, the lookup of names, and the checks of a field's type. The first
 // error is kept; after it, fields may read as empty. Must not know: which op has which fields.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -17,71 +18,7 @@
 
 namespace raftbus::client {
 
-enum class Field : std::uint8_t {
-    op,
-    id,
-    timeout_ms,
-    trace,
-    session,
-    seq,
-    key,
-    value,
-    if_revision,
-    if_value,
-    ttl_ms,
-    consistency,
-    prefix,
-    start,
-    end,
-    limit,
-    keys_only,
-    from,
-    node,
-    peer,
-    client,
-    learner,
-    progress_ms,
-    backup,
-    offset,
-    needs_version,
-    from_part,
-    incarnation,
-    keepalive_ms,
-    above,
-    disk,
-    action,
-    name,
-    public_key,
-    role,
-    read,
-    write,
-    expires_ms,
-    grace_ms,
-    rate,
-    bytes_per_second,
-    by,
-    traceparent,
-    at,
-    prev,
-    lease,
-    leases,
-    sequence,
-    ephemeral,
-    reverse,
-    min_revision,
-    max_revision,
-    only,
-    after,
-    keys_max,
-    bytes_max,
-    no_end,
-    left_ms,
-    owner,
-    skip_only,
-    with_ttl,
-    keep_ttl,
-};
-inline constexpr std::size_t kFieldCount = 62;
+inline constexpr std::size_t kFieldCount = std::ranges::count(kFieldList, ',') + 1;
 std::string_view to_string(Field field);
 
 class Fields {

@@ -7,11 +7,12 @@
 #include <algorithm>
 
 #include "messages/protocol/value.hpp"
+#include "messages/raft/versions.hpp"
 
 namespace raftbus::client {
 
 // The cluster version from which nodes know the fields `keep_ttl` and `with_ttl`.
-inline constexpr std::uint64_t kTtlFieldsVersion = 9;
+inline constexpr std::uint64_t kTtlFieldsVersion = kKnowsBounds;
 
 // Raises the request's `needs_version` if the request or one of its steps has such a field.
 inline void add_needed_version(Value::Map& request) {

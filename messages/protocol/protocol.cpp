@@ -1,33 +1,41 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "messages/protocol/protocol.hpp"
 
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <span>
+
+#include "messages/protocol/op_kinds.hpp"
+
 namespace raftbus::client {
 namespace {
 
 static_assert(std::is_trivially_copyable_v<Operation>, "requests are moved about a lot");
 
-template <class Kind, Op op>
-constexpr bool kNumbered =
-    std::is_same_v<std::variant_alternative_t<static_cast<std::size_t>(op), Operation>, Kind>;
-static_assert(kNumbered<Set, Op::set> && kNumbered<Get, Op::get> && kNumbered<Delete, Op::erase> &&
-              kNumbered<NoOp, Op::no_op> && kNumbered<Scan, Op::scan> &&
-              kNumbered<Status, Op::status> && kNumbered<Heartbeat, Op::heartbeat> &&
-              kNumbered<Log, Op::log> && kNumbered<Elect, Op::elect> &&
-              kNumbered<Members, Op::members> && kNumbered<Snapshot, Op::snapshot> &&
-              kNumbered<Add, Op::add> && kNumbered<Remove, Op::remove> &&
-              kNumbered<Promote, Op::promote> && kNumbered<OpenSession, Op::session> &&
-              kNumbered<Txn, Op::txn> && kNumbered<Watch, Op::watch> &&
-              kNumbered<Cancel, Op::cancel> && kNumbered<Demote, Op::demote> &&
-              kNumbered<Backup, Op::backup> && kNumbered<KeepAlive, Op::keep_alive> &&
-              kNumbered<Incarnate, Op::incarnate> && kNumbered<Update, Op::update> &&
-              kNumbered<Keys, Op::keys> && kNumbered<ChangeKey, Op::change_key> &&
-              kNumbered<Audit, Op::audit> && kNumbered<DeleteRange, Op::erase_range> &&
-              kNumbered<Count, Op::count> && kNumbered<History, Op::history> &&
-              kNumbered<Increment, Op::increment> && kNumbered<Append, Op::append> &&
-              kNumbered<GrantLease, Op::lease> && kNumbered<Renew, Op::renew> &&
-              kNumbered<Revoke, Op::revoke> && kNumbered<ListLeases, Op::leases> &&
-              kNumbered<SetQuota, Op::quota> && kNumbered<ListQuotas, Op::quotas> &&
-              kNumbered<Configure, Op::config>);
+static_assert(std::ranges::max(kOperations.rows, {}, &OpInfo::since).since <= kVersions.newest,
+              "raise kVersions in messages/raft/versions.hpp");
+
+std::string joined_names(std::span<const OpInfo> rows) {
+    std::string names;
+    for (const OpInfo& row : rows)
+        if (!row.has(kInternal)) names.append(names.empty() ? "" : ", ") += row.name;
+    return names;
+}
+template <class... T>
+constexpr std::array<OpInfo, sizeof...(T)> rows_of(const std::variant<T...>&) {
+    return {kInfo<T>...};
+}
+
+// Turns "NO-OP" into "NoOp".
+std::string camel_case(std::string_view name) {
+    std::string text;
+    for (std::size_t i = 0; i < name.size(); ++i)
+        if (name[i] != '-')
+            text +=
+                i == 0 || name[i - 1] == '-' ? name[i] : static_cast<char>(std::tolower(name[i]));
+    return text;
+}
 
 std::string span_text(const KeySpan& keys) {
     if (const auto* prefix = std::get_if<Prefix>(&keys)) return printable(prefix->prefix) + "*";
@@ -36,12 +44,17 @@ std::string span_text(const KeySpan& keys) {
 }
 
 struct Line {
-    std::string operator()(const Set& set) const {
-        return "Set " + printable(set.key) + " (" + std::to_string(set.value.size()) + " B)";
+    // By default, a line has the operation's name, its key or node, and the size of its value.
+    template <class T>
+    std::string operator()(const T& operation) const {
+        std::string line = camel_case(kInfo<T>.name);
+        if constexpr (HasKey<T>) line += " " + printable(operation.key);
+        if constexpr (requires { operation.node; })
+            line += " n" + std::to_string(operation.node.value);
+        if constexpr (requires { operation.value; })
+            line += " (" + std::to_string(operation.value.size()) + " B)";
+        return line;
     }
-    std::string operator()(const Get& get) const { return "Get " + printable(get.key); }
-    std::string operator()(const Delete& erase) const { return "Delete " + printable(erase.key); }
-    std::string operator()(const NoOp&) const { return "NoOp"; }
     std::string operator()(const Scan& scan) const { return "Scan " + span_text(scan.keys); }
     std::string operator()(const DeleteRange& erase) const {
         return "Delete " + span_text(erase.keys);
@@ -52,46 +65,20 @@ struct Line {
     std::string operator()(const History& history) const {
         return "History " + printable(history.get.key);
     }
-    std::string operator()(const Increment& add) const { return "Increment " + printable(add.key); }
-    std::string operator()(const Append& append) const {
-        return "Append " + printable(append.key) + " (" + std::to_string(append.value.size()) +
-               " B)";
-    }
     std::string operator()(const GrantLease& lease) const {
         return "Lease of " + std::to_string(lease.ttl_ms) + " ms";
     }
-    std::string operator()(const Renew&) const { return "Renew"; }
-    std::string operator()(const Revoke&) const { return "Revoke"; }
-    std::string operator()(const ListLeases&) const { return "Leases"; }
     std::string operator()(const SetQuota& quota) const {
         return "Quota " + printable(quota.prefix) + "*";
     }
-    std::string operator()(const ListQuotas&) const { return "Quotas"; }
     std::string operator()(const Configure& setting) const {
         return "Config " + printable(setting.name);
     }
-    std::string operator()(const Status&) const { return "Status"; }
-    std::string operator()(const Heartbeat&) const { return "Heartbeat"; }
     std::string operator()(const Log& log) const {
         return "Log from " + std::to_string(log.from.value);
     }
     std::string operator()(const Elect& elect) const {
         return elect.node ? "Elect n" + std::to_string(elect.node->value) : "Elect";
-    }
-    std::string operator()(const Members&) const { return "Members"; }
-    std::string operator()(const Snapshot&) const { return "Snapshot"; }
-    std::string operator()(const Add& add) const {
-        return "Add n" + std::to_string(add.node.value);
-    }
-    std::string operator()(const Remove& remove) const {
-        return "Remove n" + std::to_string(remove.node.value);
-    }
-    std::string operator()(const Promote& promote) const {
-        return "Promote n" + std::to_string(promote.node.value);
-    }
-    std::string operator()(const OpenSession&) const { return "Session"; }
-    std::string operator()(const Demote& demote) const {
-        return "Demote n" + std::to_string(demote.node.value);
     }
     std::string operator()(const Backup& backup) const {
         return backup.backup ? "Backup from " + std::to_string(backup.offset) : "Backup";
@@ -104,27 +91,22 @@ struct Line {
         return "Watch " + printable(watch.key) + (watch.prefix ? "*" : "") +
                (watch.from ? " from " + std::to_string(*watch.from) : "");
     }
-    std::string operator()(const Keys&) const { return "Keys"; }
-    std::string operator()(const ChangeKey&) const { return "ChangeKey"; }
     std::string operator()(const Audit&) const { return "Audit"; }
-    std::string operator()(const Cancel&) const { return "Cancel"; }
     std::string operator()(const KeepAlive&) const { return "KeepAlive"; }
     std::string operator()(const Incarnate& incarnate) const {
         return "Incarnate above " + std::to_string(incarnate.above.value);
-    }
-    std::string operator()(const Update& update) const {
-        return "Update n" + std::to_string(update.node.value);
     }
 };
 
 }  // namespace
 
-std::string_view to_string(ErrorCode code) {
-    constexpr std::string_view names[] = {
-        "BAD_REQUEST",  "TOO_LARGE", "CONDITION_FAILED", "NO_LEADER",       "BUSY",
-        "NO_SPACE",     "TIMEOUT",   "UNSUPPORTED",      "SESSION_EXPIRED", "COMPACTED",
-        "BAD_REVISION", "DAMAGED",   "UNAUTHORIZED",     "LEASE_EXPIRED",   "QUOTA_EXCEEDED"};
-    return names[static_cast<std::size_t>(code)];
+std::string operation_names() {
+    return joined_names(kOperations.rows);
+}
+
+std::string step_names() {
+    std::string names = joined_names(rows_of(TxnStep()));
+    return names.replace(names.rfind(','), 1, " or");
 }
 
 std::string to_text(const Operation& operation) {

@@ -20,10 +20,25 @@
 #include "messages/local/watches.hpp"
 #include "messages/protocol/key_prefix.hpp"
 #include "messages/raft/membership.hpp"
+#include "messages/raft/versions.hpp"
 #include "messages/settings.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus::client {
+
+// The fields of all requests. Each enumerator is spelled like the field's name on the wire.
+#define RAFTBUS_REQUEST_FIELDS(...)                  \
+    enum class Field : std::uint8_t { __VA_ARGS__ }; \
+    inline constexpr std::string_view kFieldList = #__VA_ARGS__
+RAFTBUS_REQUEST_FIELDS(op, id, timeout_ms, trace, session, seq, key, value, if_revision, if_value,
+                       ttl_ms, consistency, prefix, start, end, limit, keys_only, from, node, peer,
+                       client, learner, progress_ms, backup, offset, needs_version, from_part,
+                       incarnation, keepalive_ms, above, disk, action, name, public_key, role, read,
+                       write, expires_ms, grace_ms, rate, bytes_per_second, by, traceparent, at,
+                       prev, lease, leases, sequence, ephemeral, reverse, min_revision,
+                       max_revision, only, after, keys_max, bytes_max, no_end, left_ms, owner,
+                       skip_only, with_ttl, keep_ttl);
+#undef RAFTBUS_REQUEST_FIELDS
 
 enum class Consistency : std::uint8_t { linearizable, lease, local };
 
@@ -35,6 +50,8 @@ struct Condition {
 };
 
 // ---- operations
+//
+// An operation has min_version() if some of its fields need a newer cluster than its row states.
 
 struct Prefix {
     std::string_view prefix;  // empty: every key
@@ -55,6 +72,9 @@ struct Set {
     bool sequence = false;                // the revision is appended to the key
     bool keep_ttl = false;                // the key keeps its expiry time or its lease
     bool plain() const { return !lease && !previous && !sequence && !keep_ttl; }
+    std::uint32_t min_version() const {
+        return plain() ? 0 : keep_ttl ? kKnowsBounds : kKnowsLeases;
+    }
 };
 inline constexpr std::size_t kSequenceDigits = 16;
 struct Get {
@@ -67,6 +87,7 @@ struct Delete {
     std::string_view key;
     Condition condition;
     bool previous = false;
+    std::uint32_t min_version() const { return previous ? kKnowsLeases : 0; }
 };
 struct DeleteRange {
     KeySpan keys;
@@ -107,6 +128,7 @@ struct GrantLease {
     std::uint64_t ttl_ms = 0;
     // A restore chooses the id, the remaining time and the owner's place in the keyring.
     std::uint64_t lease = 0, left_ms = 0, owner = 0;
+    std::uint32_t min_version() const { return lease ? kKnowsBounds : 0; }
 };
 // A valid renewal, whose leases read_renewal() lists.
 struct Renew {
@@ -159,6 +181,7 @@ struct Promote {
 };
 struct OpenSession {
     std::uint64_t ttl_ms = 0;  // of a lease with the session's id, and its end; 0: it has none
+    std::uint32_t min_version() const { return ttl_ms ? kKnowsLeases : 0; }
 };
 struct Demote {
     NodeId node;
@@ -184,7 +207,7 @@ struct TxnCondition {
     bool on_key() const { return !on_prefix() && !lease; }
     bool operator==(const TxnCondition&) const = default;
 };
-// Their conditions and consistency are ignored.
+// The operations that a transaction may contain. Their conditions and consistency are ignored.
 using TxnStep = std::variant<Set, Delete, Get, Scan, DeleteRange, Count, Increment, Append>;
 // If all conditions hold the steps of `then` are carried out, or else those of `otherwise`.
 struct TxnParts {
@@ -196,10 +219,10 @@ struct TxnParts {
 struct Txn {
     std::string_view map;  // the request
     std::uint32_t conditions = 0, then = 0, otherwise = 0;
-    bool plain = true;             // a cluster before kKnowsLeases can carry it out
-    bool uses_ttl_fields = false;  // a step has keep_ttl or with_ttl, which need kKnowsBounds
+    std::uint32_t version = 0;  // the oldest cluster version that supports all of its parts
+    std::uint32_t min_version() const { return version; }
 };
-// Conditions and steps of one transaction; and of a plain one.
+// Conditions and steps of one transaction; and the limit before kKnowsLeases.
 inline constexpr std::size_t kTxnPartsMax = 1'024;
 inline constexpr std::size_t kPlainTxnPartsMax = 128;
 
@@ -230,6 +253,7 @@ struct Update {
 struct Incarnate {
     LogIndex above;
     bool skip_only = false;  // the incarnation continues, with revisions above `above`
+    std::uint32_t min_version() const { return skip_only ? kKnowsBounds : 0; }
 };
 
 struct Keys {};
@@ -243,65 +267,129 @@ struct Audit {
     std::optional<std::uint64_t> offset = {};  // the number of records of `from` to skip
 };
 
-using Operation =
-    std::variant<Set, Get, Delete, NoOp, Scan, Status, Heartbeat, Log, Elect, Members, Snapshot,
-                 Add, Remove, Promote, OpenSession, Txn, Watch, Cancel, Demote, Backup, KeepAlive,
-                 Incarnate, Update, Keys, ChangeKey, Audit, DeleteRange, Count, History, Increment,
-                 Append, GrantLease, Renew, Revoke, ListLeases, SetQuota, ListQuotas, Configure>;
+// ---- the table of operations
 
-// An operation's number in Operation.
-enum class Op : std::uint8_t {
-    set,
-    get,
-    erase,
-    no_op,
-    scan,
-    status,
+// Selects the part of the gateway that executes an operation.
+enum class OpKind : std::uint8_t {
+    write,        // takes one index of the log; a session deduplicates it
+    sessionless,  // takes one index of the log, but cannot belong to a session
+    query,        // is answered by the state machine, and changes nothing
+    membership,   // changes the cluster's configuration
+    local,        // is answered from what this node knows, without the leader
     heartbeat,
-    log,
-    elect,
-    members,
-    snapshot,
-    add,
-    remove,
-    promote,
-    session,
-    txn,
+    renewal,
     watch,
-    cancel,
-    demote,
+    election,
+    snapshot,
     backup,
-    keep_alive,
-    incarnate,
-    update,
-    keys,
-    change_key,
-    audit,
-    erase_range,
-    count,
-    history,
-    increment,
-    append,
-    lease,
-    renew,
-    revoke,
-    leases,
-    quota,
-    quotas,
-    config
 };
-// As on the wire, in the order of Op; only a DELETE of a range has a name of its own here.
-inline constexpr std::string_view kOpNames[] = {
-    "SET",       "GET",       "DELETE",  "NO-OP",      "SCAN",   "STATUS",       "HEARTBEAT",
-    "LOG",       "ELECT",     "MEMBERS", "SNAPSHOT",   "ADD",    "REMOVE",       "PROMOTE",
-    "SESSION",   "TXN",       "WATCH",   "CANCEL",     "DEMOTE", "BACKUP",       "KEEPALIVE",
-    "INCARNATE", "UPDATE",    "KEYS",    "CHANGE-KEY", "AUDIT",  "DELETE-RANGE", "COUNT",
-    "HISTORY",   "INCREMENT", "APPEND",  "LEASE",      "RENEW",  "REVOKE",       "LEASES",
-    "QUOTA",     "QUOTAS",    "CONFIG"};
-static_assert(std::size(kOpNames) == std::variant_size_v<Operation>);
+
+// Determines whether a client may repeat a request whose outcome is unknown.
+enum class Retry : std::uint8_t {
+    in_session,  // only with the same session and sequence number
+    read,        // always
+    idempotent,  // always, but the request changes the cluster and may take long
+    once,        // never
+};
+
+enum OpFlag : unsigned {
+    kAllKeys = 1,   // it reveals any key, so the user needs permission to read all keys
+    kLong = 2,      // its reply may be long, and cannot be postponed like that of a query
+    kState = 4,     // it needs this node's state, although it is neither a write nor a query
+    kInternal = 8,  // its name is for metrics and logs; clients send another operation's name
+};
+
+struct OpInfo {
+    std::string_view name;  // the value of the field `op`
+    OpKind kind;
+    auth::Role role;            // the lowest role that may send it; gate.cpp checks its keys
+    auth::Certainty certainty;  // how current the keyring must be for that check
+    Retry retry;
+    std::uint32_t since = 0;  // an older cluster version refuses it; 0: no version does
+    unsigned flags = 0;       // a set of OpFlag
+    constexpr bool has(OpFlag flag) const { return (flags & flag) != 0; }
+};
+
+template <class T>
+struct Row {
+    OpInfo info;
+};
+template <class... T>
+struct OpTable {
+    using Variant = std::variant<T...>;
+    constexpr explicit OpTable(Row<T>... all) : rows{all.info...} {}
+    template <class Wanted>
+    static constexpr std::size_t position_of() {
+        static_assert((std::is_same_v<T, Wanted> + ...) == 1, "an operation needs exactly one row");
+        std::size_t position = 0;
+        (void)((!std::is_same_v<T, Wanted> && ++position) && ...);
+        return position;
+    }
+    OpInfo rows[sizeof...(T)];
+};
+
+// Add new rows at the end: recordings store the position of a row.
+inline constexpr OpTable kOperations = [] {
+    using enum OpKind;
+    using enum Retry;
+    using enum auth::Role;
+    using enum auth::Certainty;
+    return OpTable{
+        Row<Set>{{"SET", write, app, at_apply, in_session}},
+        Row<Get>{{"GET", query, watcher, at_apply, read}},
+        Row<Delete>{{"DELETE", write, app, at_apply, in_session}},
+        Row<NoOp>{{"NO-OP", write, app, at_apply, in_session}},
+        Row<Scan>{{"SCAN", query, watcher, at_apply, read}},
+        Row<Status>{{"STATUS", local, watcher, none, read}},
+        Row<Heartbeat>{{"HEARTBEAT", heartbeat, watcher, none, read}},
+        Row<Log>{{"LOG", local, operator_, confirmed, read, 0, kAllKeys | kLong}},
+        Row<Elect>{{"ELECT", election, operator_, confirmed, once}},
+        Row<Members>{{"MEMBERS", local, watcher, none, read}},
+        Row<Snapshot>{{"SNAPSHOT", snapshot, operator_, none, idempotent}},
+        Row<Add>{{"ADD", membership, operator_, confirmed, idempotent}},
+        Row<Remove>{{"REMOVE", membership, operator_, confirmed, idempotent}},
+        Row<Promote>{{"PROMOTE", membership, operator_, confirmed, idempotent}},
+        Row<OpenSession>{{"SESSION", sessionless, app, at_apply, idempotent}},
+        Row<Txn>{{"TXN", write, app, at_apply, in_session, 0, kLong}},
+        Row<Watch>{{"WATCH", watch, watcher, recent, once, 0, kState}},
+        Row<Cancel>{{"CANCEL", local, watcher, none, once}},
+        Row<Demote>{{"DEMOTE", membership, operator_, confirmed, idempotent}},
+        Row<Backup>{{"BACKUP", backup, operator_, recent, once, 0, kAllKeys | kLong | kState}},
+        Row<KeepAlive>{{"KEEPALIVE", local, watcher, none, once}},
+        Row<Incarnate>{{"INCARNATE", membership, admin, confirmed, once}},
+        Row<Update>{{"UPDATE", membership, operator_, confirmed, idempotent, kKnowsUpdate}},
+        Row<Keys>{{"KEYS", local, admin, confirmed, read, 0, kLong}},
+        Row<ChangeKey>{{"CHANGE-KEY", sessionless, admin, at_apply, once}},
+        Row<Audit>{{"AUDIT", local, operator_, confirmed, read, 0, kAllKeys | kLong | kState}},
+        Row<DeleteRange>{
+            {"DELETE-RANGE", write, app, at_apply, in_session, kKnowsLeases, kInternal}},
+        Row<Count>{{"COUNT", query, watcher, at_apply, read}},
+        Row<History>{{"HISTORY", query, watcher, at_apply, read}},
+        Row<Increment>{{"INCREMENT", write, app, at_apply, in_session, kKnowsLeases}},
+        Row<Append>{{"APPEND", write, app, at_apply, in_session, kKnowsLeases}},
+        Row<GrantLease>{{"LEASE", write, app, at_apply, in_session, kKnowsLeases}},
+        Row<Renew>{{"RENEW", renewal, app, at_apply, read, kKnowsLeases, kLong | kState}},
+        Row<Revoke>{{"REVOKE", write, app, at_apply, in_session, kKnowsLeases}},
+        Row<ListLeases>{{"LEASES", query, app, at_apply, read}},
+        Row<SetQuota>{{"QUOTA", write, operator_, at_apply, in_session, kKnowsLeases, kAllKeys}},
+        Row<ListQuotas>{{"QUOTAS", query, operator_, at_apply, read, 0, kAllKeys}},
+        Row<Configure>{{"CONFIG", write, operator_, at_apply, in_session, kKnowsLeases}},
+    };
+}();
+using Operation = decltype(kOperations)::Variant;
+
+// The position of an operation in the table, and in Operation.
+enum class Op : std::uint8_t {};
+template <class T>
+inline constexpr Op kOp = static_cast<Op>(kOperations.position_of<T>());
 inline Op op_of(const Operation& operation) {
     return static_cast<Op>(operation.index());
 }
+constexpr const OpInfo& info_of(Op op) {
+    return kOperations.rows[static_cast<std::size_t>(op)];
+}
+template <class T>
+inline constexpr OpInfo kInfo = info_of(kOp<T>);
 
 // A write's place in its session: sent again under the same number it is not executed again.
 struct SessionUse {
@@ -337,8 +425,14 @@ enum class ErrorCode : std::uint8_t {
     lease_expired,
     quota_exceeded,
 };
-// As on the wire: "BAD_REQUEST".
-std::string_view to_string(ErrorCode code);
+// The names on the wire, in the order of ErrorCode.
+inline constexpr std::string_view kErrorNames[] = {
+    "BAD_REQUEST",  "TOO_LARGE", "CONDITION_FAILED", "NO_LEADER",       "BUSY",
+    "NO_SPACE",     "TIMEOUT",   "UNSUPPORTED",      "SESSION_EXPIRED", "COMPACTED",
+    "BAD_REVISION", "DAMAGED",   "UNAUTHORIZED",     "LEASE_EXPIRED",   "QUOTA_EXCEEDED"};
+constexpr std::string_view to_string(ErrorCode code) {
+    return kErrorNames[static_cast<std::size_t>(code)];
+}
 // False: certain not to have been executed, and never to be.
 constexpr bool may_be_executed(ErrorCode code) {
     return code == ErrorCode::timeout;
@@ -361,6 +455,10 @@ struct Failure {
 
 // ---- words
 
+// The names that clients may send, for error messages: "SET, GET, ...".
+std::string operation_names();
+// The names that a transaction may contain: "SET, DELETE, ... or APPEND".
+std::string step_names();
 // The operation on one line, values as their size: "Set colour (3 B)".
 std::string to_text(const Operation& operation);
 // `text` in printable ASCII, at most `length_max` of its bytes: other bytes become \xNN.

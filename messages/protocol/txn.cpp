@@ -19,7 +19,7 @@ MsgpackValue find(std::string_view body, std::string_view wanted) {
     return {};
 }
 
-bool names_a_key_twice(const std::vector<TxnStep>& earlier, const Operation& next) {
+bool names_a_key_twice(const std::vector<TxnStep>& earlier, const TxnStep& next) {
     const auto* set = std::get_if<Set>(&next);
     return set && set->sequence && std::ranges::any_of(earlier, [&](const TxnStep& step) {
                const auto* other = std::get_if<Set>(&step);
@@ -72,19 +72,13 @@ private:
 
     void add_step(std::vector<TxnStep>& steps, const MsgpackValue& map) {
         Fields fields(map.raw);
-        std::optional<Operation> operation;
-        if (!fields.failure()) operation = read_step_(map.raw, fields);
-        if (operation && names_a_key_twice(steps, *operation))
+        std::optional<TxnStep> step;
+        if (!fields.failure()) step = read_step_(map.raw, fields);
+        if (step && names_a_key_twice(steps, *step))
             fields.fail(ErrorCode::bad_request,
                         "an earlier SET with 'sequence' has the same 'key', and both would get "
                         "this revision: let their keys differ");
-        if (pass_on(fields) || !operation) return;
-        std::visit(
-            [&](auto& step) {
-                if constexpr (std::is_constructible_v<TxnStep, decltype(step)>)
-                    steps.emplace_back(step);
-            },
-            *operation);
+        if (!pass_on(fields) && step) steps.push_back(*step);
     }
 
     TxnCondition condition(const MsgpackValue& map) {

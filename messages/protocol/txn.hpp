@@ -14,7 +14,7 @@
 namespace raftbus::client {
 
 // Reads one step from its map and the fields found in it; their failure() says what is wrong.
-using ReadTxnStep = std::function<std::optional<Operation>(std::string_view map, Fields& fields)>;
+using ReadTxnStep = std::function<std::optional<TxnStep>(std::string_view map, Fields& fields)>;
 
 // `body` is the request's map. What is wrong becomes the failure of `fields`, with its place:
 // "then[2]: field 'key' must not be empty". The result points into `body`.

@@ -27,6 +27,8 @@ struct Versions {
 
 // Known by this release.
 inline constexpr Versions kVersions{1, 9};
+// From this version on, the addresses of a member can change.
+inline constexpr std::uint32_t kKnowsUpdate = 2;
 // From this version on, nodes know each other by their data directories
 // (actors/replicator/leader/formation.hpp).
 inline constexpr std::uint32_t kKnowsDisks = 3;

@@ -270,10 +270,10 @@ mutate(session_of_another storage/kv/commands/permission.cpp
     REPLACE [[sessions.owner(command.session).value_or(caller.holder) != caller.holder]] BY false)
 mutate(snapshot_without_roles storage/kv/layers.cpp
     REPLACE [[table_.note(std::string(1, auth::Keyring::kSpace), parts_.keyring.encode());]])
-mutate(read_outlives_role actors/gateway/gateway_access.cpp
+mutate(read_outlives_role actors/gateway/auth/access.cpp
     REPLACE [[!caller || !reads]] BY true)
-mutate(watch_outlives_role actors/gateway/gateway_access.cpp
-    REPLACE [[needs.met()]] BY true)
+mutate(watch_outlives_role actors/gateway/auth/access.cpp
+    AFTER [[auth::gate(watch.asked, limits_, needs); if (]] REPLACE [[needs.met()]] BY true)
 
 # ---- leases, ranges, the past
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/gateway/auth/access.hpp"
 
+#include "actors/gateway/watches/watch_failures.hpp"
+#include "actors/gateway/watches/watches.hpp"
+#include "messages/protocol/op_kinds.hpp"
 namespace raftbus {
 namespace {
 
@@ -18,12 +21,15 @@ constexpr std::uint64_t kSecondsPerLine = 60;
 }  // namespace
 
 GatewayAccess::GatewayAccess(Context& context, const auth::Founding& founding,
-                             const client::Limits& limits, InFlight& in_flight, Replies& replies)
+                             const client::Limits& limits, InFlight& in_flight, Replies& replies,
+                             GatewayWatches& watches, TimerId confirm)
     : keys(context, founding),
       context_(context),
       limits_(limits),
       in_flight_(in_flight),
-      replies_(replies) {
+      replies_(replies),
+      watches_(watches),
+      confirm_(context, confirm) {
     replies.charge_by([this](auth::Caller caller, std::uint64_t bytes) { charge(caller, bytes); });
 }
 
@@ -43,7 +49,7 @@ auth::Caller GatewayAccess::pass(const Arrival& arrival) {
     auth::Needs needs(holder(caller).grant);
     const auth::Certainty certainty = auth::gate(request->operation, limits_, needs);
     const bool passes_its_watch =
-        client::op_of(request->operation) == client::Op::cancel && account(caller).held > 0;
+        std::holds_alternative<client::Cancel>(request->operation) && account(caller).held > 0;
     if (!arrival.released && (!needs.met() || !sure_enough(certainty) || passes_its_watch))
         hold(arrival, caller, arrival.deadline);
     else if (!needs.met())
@@ -74,6 +80,65 @@ void GatewayAccess::turn_away(const Arrival& arrival, auth::Caller caller) {
         account(caller).held_bytes + arrival.frame.body->size() > kStrangerBytesMax;
     if (arrival.released || revoked || crowded) return refuse(arrival, unauthorized(caller, {}));
     hold(arrival, caller, std::min(arrival.deadline, context_.now() + kStrangerPatience));
+}
+
+Author GatewayAccess::author(auth::Caller caller) const {
+    const std::int64_t now_ms = std::max<std::int64_t>(context_.wall_time().value / 1000, 0);
+    return {holder(caller).name, caller.rotations, static_cast<std::uint64_t>(now_ms)};
+}
+
+// ---- the keyring
+
+bool GatewayAccess::on_timer(TimerId id) {
+    if (!confirm_.fired(id)) return false;
+    start();
+    keys.tick();
+    return true;
+}
+
+std::optional<std::pair<RequestKey, std::string>> GatewayAccess::own_change(Duration timeout) {
+    if (own_change_ && in_flight_.has(*own_change_)) return std::nullopt;
+    const auto change = keys.to_propose();
+    if (!change) return std::nullopt;
+    own_change_ = in_flight_.add({.op = client::kOp<client::ChangeKey>,
+                                  .deadline = context_.now() + timeout,
+                                  .internal = true});
+    return std::pair(*own_change_, auth::encode_change(*change));
+}
+
+// The state machine checks writes when it applies them. A read in progress is checked here, because
+// it could return data that is newer than the change.
+void GatewayAccess::on(const KeyringChanged& changed) {
+    const auth::Keyring before = keys.on(changed);
+    for (const RequestKey key : in_flight_.all()) {
+        const InFlightRequest& request = *in_flight_.find(key);
+        const auth::Caller caller = request.caller;
+        const bool reads = is_read(request.op) ||
+                           (info_of(request.op).has(client::kLong) && !is_write(request.op));
+        if (!caller || !reads || holder(caller) == before.holder(caller)) continue;
+        if (!honours(caller))
+            replies_.give(key, unauthorized(caller, {}));
+        else if (!auth::shows_as_much(holder(caller).grant, before.holder(caller).grant))
+            replies_.give(key,
+                          Failure{ErrorCode::busy,
+                                  "the user's permissions have just changed: retry the request"});
+    }
+    check_watches();
+    watches_.end_if([&](const GatewayWatches::Named& watch) -> std::optional<Failure> {
+        auth::Needs needs(holder(watch.caller).grant);
+        auth::gate(watch.asked, limits_, needs);
+        if (needs.met()) return std::nullopt;
+        return unauthorized(watch.caller, needs.missing());
+    });
+}
+
+void GatewayAccess::check_watches() {
+    const bool recent = keys.recent();
+    watches_.end_if([&](const GatewayWatches::Named& watch) -> std::optional<Failure> {
+        if (!honours(watch.caller)) return unauthorized(watch.caller, {});
+        if (!recent) return watch_failures::over(watch_failures::kUnconfirmed, watch.told);
+        return std::nullopt;
+    });
 }
 
 // ---- limits
@@ -121,14 +186,15 @@ void GatewayAccess::hold(const Arrival& arrival, auth::Caller caller, Moment dea
                                 "too many requests are waiting for a quorum to confirm their "
                                 "credentials: retry, or use another node"});
     frame.body = SharedBytes::copy(frame.body->view());  // it shares the memory of a whole burst
-    const RequestKey key = in_flight_.add({.route = frame.route,
-                                           .id = std::string(arrival.decoded.id),
-                                           .op = client::Op::status,  // needs nothing so far
-                                           .bytes = bytes,
-                                           .deadline = deadline,
-                                           .caller = caller,
-                                           .held = true,
-                                           .taken = context_.now()});
+    const RequestKey key =
+        in_flight_.add({.route = frame.route,
+                        .id = std::string(arrival.decoded.id),
+                        .op = client::kOp<client::Status>,  // needs nothing so far
+                        .bytes = bytes,
+                        .deadline = deadline,
+                        .caller = caller,
+                        .held = true,
+                        .taken = context_.now()});
     ++account(caller).held;
     account(caller).held_bytes += frame.body->size();
     held_bytes_ += frame.body->size();

@@ -4,22 +4,41 @@
 //
 // A refusal is held, too, unless the name is revoked: this node may lag behind the entry that
 // permits the request. Owns: the held requests, the rate limits of names, the count of refusals and
-// their lines in the log. Must not know: how a request is carried out.
+// their lines in the log; ending the reads and watches that a new keyring forbids. Must not know:
+// how a request is carried out.
 #pragma once
 
 #include "actors/gateway/auth/keys.hpp"
 #include "actors/gateway/requests/replies.hpp"
+#include "actors/timer.hpp"
 #include "messages/auth/budget.hpp"
 #include "messages/auth/gate.hpp"
+#include "storage/kv/commands/command.hpp"
 
 namespace raftbus {
+
+class GatewayWatches;
 
 class GatewayAccess {
 public:
     GatewayAccess(Context& context, const auth::Founding& founding, const client::Limits& limits,
-                  InFlight& in_flight, Replies& replies);
+                  InFlight& in_flight, Replies& replies, GatewayWatches& watches, TimerId confirm);
 
     GatewayKeys keys;
+
+    // Starts to confirm the keyring periodically.
+    void start() { confirm_.start(Confirmations::kEvery); }
+    // Returns true if the timer was this one's, and a confirmation has been requested.
+    bool on_timer(TimerId id);
+    // Installs a new keyring, and ends the reads and watches that it forbids.
+    void on(const KeyringChanged& changed);
+    // Ends the watches whose credentials are invalid, or have not been confirmed recently.
+    void check_watches();
+    // If the keyring lacks something from this node's key file, puts an internal request in flight,
+    // and returns it with its encoded change. Only one such request is in flight at a time.
+    std::optional<std::pair<RequestKey, std::string>> own_change(Duration timeout);
+    // Identifies the caller in a command, so that every node can check its permissions.
+    Author author(auth::Caller caller) const;
 
     struct Arrival {
         const ClientFrame& frame;
@@ -76,11 +95,14 @@ private:
     const client::Limits& limits_;
     InFlight& in_flight_;
     Replies& replies_;
+    GatewayWatches& watches_;
+    Timer confirm_;
+    std::optional<RequestKey> own_change_;  // the last request that own_change() made
     std::vector<Account> accounts_;  // by the place in the keyring; the first is for strangers
     std::deque<Held> held_;
     std::uint64_t held_bytes_ = 0;
     std::uint64_t refused_ = 0;
-    RAFTBUS_STATE(keys, accounts_, held_, held_bytes_, refused_);
+    RAFTBUS_STATE(keys, confirm_, own_change_, accounts_, held_, held_bytes_, refused_);
 };
 
 }  // namespace raftbus

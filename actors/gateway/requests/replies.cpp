@@ -54,7 +54,7 @@ void Replies::note_refusal(const client::Failure& failure, const InFlightRequest
 
 void Replies::note_slow(const InFlightRequest& request) {
     if (!worth_a_note(next_slow_note_, &request)) return;
-    const std::string op(client::kOpNames[static_cast<std::size_t>(request.op)]);
+    const std::string op(info_of(request.op).name);
     context_.note({.kind = Incident::slow_request,
                    .took = context_.now() - request.taken,
                    .request = request.request,

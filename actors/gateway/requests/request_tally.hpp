@@ -38,7 +38,7 @@ public:
             for (std::size_t error = 0; error < times_[op].size(); ++error)
                 if (!times_[op][error].counts.empty())
                     all.push_back(
-                        {std::string(op ? client::kOpNames[op - 1] : "none"),
+                        {std::string(op ? client::kOperations.rows[op - 1].name : "none"),
                          std::string(error ? to_string(client::ErrorCode(error - 1)) : "OK"),
                          times_[op][error]});
         return all;
@@ -50,7 +50,7 @@ private:
         return value ? 1 + static_cast<std::size_t>(*value) : 0;
     }
 
-    std::array<std::vector<TimeBuckets>, 1 + std::size(client::kOpNames)> times_;
+    std::array<std::vector<TimeBuckets>, 1 + std::size(client::kOperations.rows)> times_;
     RAFTBUS_STATE(times_);
 };
 
