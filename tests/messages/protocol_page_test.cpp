@@ -3,6 +3,8 @@
 // docs/protocol-vectors.json, the bodies that every client's author can check against.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <cstdlib>
 #include <fstream>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -10,6 +12,7 @@
 
 #include "messages/protocol/codec.hpp"
 #include "messages/protocol/fields.hpp"
+#include "messages/protocol/op_kinds.hpp"
 #include "messages/protocol/replies.hpp"
 
 namespace raftbus::client {
@@ -35,6 +38,61 @@ std::string to_hex(std::string_view bytes) {
 nlohmann::json vectors(const char* part) {
     std::ifstream file(RAFTBUS_SOURCE_DIR "/docs/protocol-vectors.json");
     return nlohmann::json::parse(file).at(part);
+}
+
+// The words of `text` that consist of capitals and hyphens, as the names of operations do.
+std::set<std::string> names_in(std::string text) {
+    std::ranges::replace_if(
+        text, [](char c) { return c == ',' || c == '.'; }, ' ');
+    std::istringstream words(text);
+    std::set<std::string> names;
+    for (std::string word; words >> word;)
+        if (word.size() > 1 && word.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ-") == word.npos)
+            names.insert(word);
+    return names;
+}
+
+// The sections "operations" and "errors", exactly as the file must contain them.
+std::string tables_text() {
+    constexpr const char* kRetryNames[] = {"in_session", "read", "idempotent", "once"};
+    std::string text;
+    const auto add = [&](const nlohmann::ordered_json& row) {
+        text += (text.ends_with('[') ? "\n    " : ",\n    ") + row.dump();
+    };
+    text += "  \"operations\": [";
+    for (const OpInfo& op : kOperations.rows)
+        if (!op.has(kInternal))
+            add({{"name", op.name},
+                 {"role", to_string(op.role)},
+                 {"retry", kRetryNames[static_cast<std::size_t>(op.retry)]},
+                 {"since", std::max(op.since, 1U)},
+                 {"in_txn", names_in(step_names()).contains(std::string(op.name))}});
+    text += "\n  ],\n  \"errors\": [";
+    for (std::uint8_t code = 0; code < std::size(kErrorNames); ++code)
+        add({{"name", kErrorNames[code]},
+             {"executed", may_be_executed(ErrorCode{code}) ? "unknown" : "no"}});
+    return text + "\n  ],\n";
+}
+
+// RAFTBUS_REWRITE=1 writes the tables into the file.
+TEST(ProtocolVectors, ListTheOperationsAndErrorsOfTheNode) {
+    constexpr const char* kPath = RAFTBUS_SOURCE_DIR "/docs/protocol-vectors.json";
+    std::ifstream file(kPath);
+    std::string text(std::istreambuf_iterator<char>(file), {});
+    const std::size_t start = text.find("  \"operations\": [");
+    const std::size_t size = text.find("  \"requests\": [") - start;
+    if (std::getenv("RAFTBUS_REWRITE") != nullptr)
+        std::ofstream(kPath) << text.replace(start, size, tables_text());
+    else
+        EXPECT_EQ(text.substr(start, size), tables_text());
+}
+
+TEST(Operations, ExactlyTheWritesAreRetriedInASessionAndQueriesAreReads) {
+    for (std::uint8_t row = 0; row < std::size(kOperations.rows); ++row) {
+        const OpInfo& info = info_of(Op{row});
+        EXPECT_EQ(info.retry == Retry::in_session, takes_session(Op{row})) << info.name;
+        EXPECT_TRUE(info.retry == Retry::read || !is_read(Op{row})) << info.name;
+    }
 }
 
 TEST(ProtocolVectors, RequestsAreReadAsWritten) {
@@ -137,7 +195,7 @@ TEST(ProtocolPage, NamesEveryFieldOfRequestsAndEveryError) {
         const std::string name = '`' + std::string(to_string(static_cast<Field>(i))) + '`';
         EXPECT_NE(text.find(name), std::string::npos) << name;
     }
-    for (int i = 0; i <= static_cast<int>(ErrorCode::bad_revision); ++i) {
+    for (std::size_t i = 0; i < std::size(kErrorNames); ++i) {
         const auto code = static_cast<ErrorCode>(i);
         const std::size_t row = text.find("\n| `" + std::string(to_string(code)) + "` |");
         ASSERT_NE(row, std::string::npos) << to_string(code);
@@ -145,6 +203,28 @@ TEST(ProtocolPage, NamesEveryFieldOfRequestsAndEveryError) {
         const char* executed = may_be_executed(code) ? "| unknown |" : "| no |";
         EXPECT_NE(line.find(executed), std::string::npos) << line;
     }
+}
+
+// The part of `text` between `from` and the next `to`.
+std::string between(const std::string& text, std::string_view from, std::string_view to) {
+    const std::string rest = text.substr(text.find(from)).substr(from.size());
+    return rest.substr(0, rest.find(to));
+}
+
+TEST(ProtocolPage, ItsListsOfOperationsMatchTheTable) {
+    const std::string text = page();
+    std::istringstream section(between(text, "\n## Operations\n", "\n## "));
+    std::string headings;
+    for (std::string line; std::getline(section, line);)
+        if (line.starts_with("### ")) headings += line + " ";
+    EXPECT_EQ(names_in(headings), names_in(operation_names() + " NOOP"));
+
+    std::set<std::string> in_session;
+    for (const OpInfo& op : kOperations.rows)
+        if (op.kind == OpKind::write && !op.has(kInternal)) in_session.emplace(op.name);
+    EXPECT_EQ(names_in(between(text, "| `session`, `seq` |", "\n")), in_session);
+    EXPECT_EQ(names_in(between(text, "An operation is a map with `op`", ".")),
+              names_in(step_names()));
 }
 
 TEST(ProtocolPage, EveryHexDumpIsATestVector) {

@@ -45,6 +45,16 @@ TEST(Core, ReadsEachErrorOfANodeAsItsCode) {
     }
 }
 
+TEST(Core, RetriesEachOperationAsTheTableOfTheNodeAllows) {
+    constexpr Request::Kind kByRetry[] = {Request::Kind::write, Request::Kind::read,
+                                          Request::Kind::repeatable, Request::Kind::once};
+    for (const client::OpInfo& op : client::kOperations.rows) {
+        if (op.has(client::kInternal)) continue;
+        const Request request(Value::Map{{"op", op.name}}, Duration(1));
+        EXPECT_EQ(request.kind, kByRetry[static_cast<std::size_t>(op.retry)]) << op.name;
+    }
+}
+
 TEST(Core, ARequestThatIsPackedFieldByFieldReadsAsItsMap) {
     for (const std::size_t size : {0, 255, 256, 70'000}) {
         const std::string value(size, '\xff');

@@ -8,11 +8,11 @@ import { ABORTED, failure, RaftbusError, type Fields } from "./values.js";
 import { now, sleep } from "./waiter.js";
 import { Window } from "./window.js";
 
-const WRITES = new Set(["SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND", "LEASE",
-  "REVOKE", "QUOTA", "CONFIG"]);
+export const WRITES = new Set(["SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND",
+  "LEASE", "REVOKE", "QUOTA", "CONFIG"]);
 // A renewal is repeated like a read; one that has failed may have lengthened its lease all the same.
-const READS = new Set(["GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS",
-  "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT"]);
+export const READS = new Set(["GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS",
+  "STATUS", "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT"]);
 // A node that is slow with these is not waited for.
 const QUICK = new Set([...WRITES, ...READS, "SESSION"]);
 export const REPEATABLE = new Set([...QUICK, "SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"]);

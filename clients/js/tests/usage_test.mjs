@@ -13,7 +13,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { curveKeyPair } from "zeromq";
 import { Client, Op, Txn, When } from "raftbus";
-import { REPEATABLE, SETTLING } from "./node_modules/raftbus/dist/calls.js";
+import { READS, REPEATABLE, SETTLING, WRITES } from "./node_modules/raftbus/dist/calls.js";
 import { PASSING } from "./node_modules/raftbus/dist/nodes.js";
 import { ZmtpTransport } from "./node_modules/raftbus/dist/zmtp_transport.js";
 
@@ -207,15 +207,15 @@ test("no module imports itself through others", () => {
   for (const file of readdirSync(SOURCE)) visit(file, []);
 });
 
-test("the lists of operations and errors match the node", async (client) => {
-  const { reply } = await client.request("unknown").catch((error) => error);
-  const operations = new Set(reply.message.match(/\b[A-Z][A-Z-]+\b/g)).add("NOOP");
-  deepEqual(without(REPEATABLE, operations), []);
-  deepEqual(without(operations, REPEATABLE),
-    ["BACKUP", "CANCEL", "CHANGE-KEY", "ELECT", "INCARNATE", "KEEPALIVE", "WATCH"]);
+test("the lists of operations and errors match the node", () => {
+  const vectors = JSON.parse(readFileSync("protocol-vectors.json"));
+  const names = (rows) => new Set(rows.map(({ name }) => name));
+  const retried = (...ways) => names(vectors.operations.filter(({ retry }) => ways.includes(retry)));
+  deepEqual(WRITES, retried("in_session").add("NOOP"));
+  deepEqual(READS, retried("read"));
+  deepEqual(REPEATABLE, retried("in_session", "read", "idempotent").add("NOOP"));
+  const operations = names(vectors.operations);
   const methods = new Set(read("operations.ts").match(/(?<=")[A-Z-]+(?=")/g));
-  deepEqual(without(operations, methods), ["CANCEL", "KEEPALIVE", "NOOP", "SESSION"]);
-  const vectors = JSON.stringify(JSON.parse(readFileSync("protocol-vectors.json")));
-  const errors = new Set(vectors.match(/(?<="error":")\w+/g));
-  deepEqual(without([...SETTLING, ...PASSING], errors), ["UNREACHABLE"]);
+  deepEqual(without(operations, methods), ["CANCEL", "KEEPALIVE", "SESSION"]);
+  deepEqual(without([...SETTLING, ...PASSING], names(vectors.errors)), ["UNREACHABLE"]);
 });

@@ -11,7 +11,6 @@ import graphlib
 import json
 import os
 import pathlib
-import re
 import subprocess
 import sys
 import textwrap
@@ -239,17 +238,19 @@ class Structure(WithClient):
         self.assertIn("_client", graphlib.TopologicalSorter(imports).static_order())
 
     def test_the_lists_of_operations_and_errors_match_the_node(self):
-        with self.assertRaises(Error) as refusal:
-            self.client.request("unknown")
-        operations = set(re.findall(r"\b[A-Z][A-Z-]+\b", refusal.exception.reply["message"]))
-        self.assertLessEqual(_calls.REPEATABLE - {"NOOP"}, operations)
-        self.assertEqual(operations - _calls.REPEATABLE, {
-            "ELECT", "BACKUP", "INCARNATE", "CHANGE-KEY", "WATCH", "CANCEL", "KEEPALIVE"})
+        vectors = json.loads(pathlib.Path("protocol-vectors.json").read_text())
+
+        def retried(*ways):
+            return {op["name"] for op in vectors["operations"] if op["retry"] in ways}
+
+        self.assertEqual(_calls.WRITES - {"NOOP"}, retried("in_session"))
+        self.assertEqual(_calls.READS, retried("read"))
+        self.assertEqual(_calls.REPEATABLE - {"NOOP"}, retried("in_session", "read", "idempotent"))
+        operations = {op["name"] for op in vectors["operations"]}
         source = (PACKAGE / "_operations.py").read_text()
         self.assertEqual({op for op in operations if f'"{op}"' not in source},
                          {"SESSION", "CANCEL", "KEEPALIVE"})  # the client sends these by itself
-        vectors = json.dumps(json.loads(pathlib.Path("protocol-vectors.json").read_text()))
-        errors = set(re.findall(r'"error": "(\w+)"', vectors))
+        errors = {error["name"] for error in vectors["errors"]}
         self.assertEqual((_calls.SETTLING | _nodes.PASSING) - errors, {"UNREACHABLE"})
 
 
