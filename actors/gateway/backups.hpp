@@ -22,8 +22,7 @@ public:
         if (asked_.size() >= kAskedMax)
             return replies_.give(key, client::Failure{client::ErrorCode::busy,
                                                       "too many pieces of backups are being read "
-                                                      "from this node: ask for fewer at once",
-                                                      {}});
+                                                      "from this node: ask for fewer at once"});
         asked_[++last_ask_] = key;
         context_.tell(ActorName::state_machine, ReadBackup{last_ask_, backup.backup, backup.offset,
                                                            kPieceBytes, backup.local});
@@ -47,16 +46,13 @@ private:
     static client::Failure failure(BackupFault why) {
         if (why == BackupFault::busy)
             return {client::ErrorCode::busy,
-                    "another backup is being read from this node: ask another node, or try later",
-                    {}};
+                    "another backup is being read from this node: ask another node, or try later"};
         if (why == BackupFault::no_room)
             return {client::ErrorCode::no_space,
-                    "this node's disk is full: ask another node, or free some space",
-                    {}};
+                    "this node's disk is full: ask another node, or free some space"};
         if (why == BackupFault::damaged) return state_damaged();
         return {client::ErrorCode::bad_request,
-                "field 'backup': this node no longer has that backup: begin another one",
-                {}};
+                "field 'backup': this node no longer has that backup: begin another one"};
     }
 
     Context& context_;

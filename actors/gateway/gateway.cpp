@@ -145,19 +145,19 @@ void Gateway::take(const ClientFrame& frame, std::optional<Moment> held_until) {
     if (stopping())
         return replies_.refuse(
             frame.route, decoded.id,
-            {ErrorCode::busy, "this node is stopping: send the request to another one", {}});
+            {ErrorCode::busy, "this node is stopping: send the request to another one"});
     if (const auto full = in_flight_.full(frame.route.view(), bytes_of(frame, decoded)))
-        return replies_.refuse(frame.route, decoded.id, {ErrorCode::busy, *full, {}});
+        return replies_.refuse(frame.route, decoded.id, {ErrorCode::busy, *full});
 
     const auto& request = std::get<client::Request>(decoded.outcome);
     const bool waits = awaits_version(request);
     if (request.needs_version && !waits)
         if (const auto refusal = versions_.refusal(*request.needs_version))
-            return replies_.refuse(frame.route, decoded.id, {ErrorCode::unsupported, *refusal, {}});
+            return replies_.refuse(frame.route, decoded.id, {ErrorCode::unsupported, *refusal});
     const Op op = client::op_of(request.operation);
     if (info_of(op).has(client::kLong) || decoded.id.size() >= kInlineBytesMax)
         if (const auto full = replies_.unread().full(frame.route.view()))
-            return replies_.refuse(frame.route, decoded.id, {ErrorCode::busy, *full, {}});
+            return replies_.refuse(frame.route, decoded.id, {ErrorCode::busy, *full});
     const bool damaged = unserved_ && unserved_->code == ErrorCode::damaged;
     if (unserved_ && (needs_state(op) || (damaged && op == kOp<client::Snapshot>)))
         return replies_.refuse(frame.route, decoded.id, *unserved_);
@@ -335,7 +335,7 @@ void Gateway::retry_waiting() {
         else if (awaits_version(*request))
             return false;
         else if (const auto refusal = versions_.refusal(request->needs_version.value_or(0)))
-            replies_.give(key, Failure{ErrorCode::unsupported, *refusal, {}});
+            replies_.give(key, Failure{ErrorCode::unsupported, *refusal});
         else
             begin(key, *request, in_flight_.find(key)->caller);
         return true;
@@ -539,7 +539,7 @@ Failure Gateway::expired(RequestKey key, const InFlightRequest& request) {
         case OpKind::heartbeat: {
             const Failure failure = reads_.expired(request.local);
             const auto full = replies_.unread().full(request.route.view());
-            return full ? Failure{ErrorCode::busy, *full, {}} : failure;
+            return full ? Failure{ErrorCode::busy, *full} : failure;
         }
         case OpKind::renewal:
             return {leader_.leader ? ErrorCode::timeout : ErrorCode::no_leader,

@@ -163,7 +163,7 @@ void GatewayMembers::on_refused(const ChangeRefused& refused) {
     if (wanted->may_happen)
         replies_.give(wanted->key, unknown(refused.message));
     else
-        replies_.give(wanted->key, Failure{code_of(refused.why), refused.message, {}});
+        replies_.give(wanted->key, Failure{code_of(refused.why), refused.message});
     prune();
 }
 
@@ -190,10 +190,9 @@ Failure GatewayMembers::expired(RequestKey key) {
     const Wanted wanted = *found;
     wanted_.erase(found);
     if (wanted.asked || wanted.may_happen) return unknown(wanted.obstacle);
-    if (!wanted.obstacle.empty()) return {ErrorCode::busy, wanted.obstacle, {}};
+    if (!wanted.obstacle.empty()) return {ErrorCode::busy, wanted.obstacle};
     return {ErrorCode::no_leader,
-            "no leader accepted the change before its deadline: nothing was changed",
-            {}};
+            "no leader accepted the change before its deadline: nothing was changed"};
 }
 
 void GatewayMembers::prune() {

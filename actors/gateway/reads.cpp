@@ -54,6 +54,23 @@ client::Failure revision_too_large(const RevisionTooLarge& large) {
                 "with the field 'offset'"};
 }
 
+// Removes the reads, with their queries, for which `removes(key, query)` is true.
+template <class Removes>
+void erase_reads(std::vector<RequestKey>& reads, std::vector<Query>& queries, Removes removes) {
+    CHECK(reads.size() == queries.size());
+    std::size_t kept = 0;
+    for (std::size_t i = 0; i < reads.size(); ++i) {
+        if (removes(reads[i], queries[i])) continue;
+        if (kept != i) {
+            reads[kept] = reads[i];
+            queries[kept] = std::move(queries[i]);
+        }
+        ++kept;
+    }
+    reads.resize(kept);
+    queries.resize(kept);
+}
+
 }  // namespace
 
 GatewayReads::Group::Group() : patience(kConfirmationPatience) {}
@@ -209,24 +226,13 @@ void GatewayReads::send_put_off() {
 
 // Parks the reads of clients with too much unread, and drops those that were answered.
 void GatewayReads::park_if_full(Reading& reading) {
-    std::size_t kept = 0;
-    for (std::size_t i = 0; i < reading.reads.size(); ++i) {
-        const InFlightRequest* request = in_flight_.find(reading.reads[i]);
-        if (request == nullptr) continue;
-        const std::string_view route = request->route.view();
-        if (replies_.unread().full(route)) {
-            parked_.park(
-                route, {reading.reads[i], std::move(reading.queries[i]), reading.at, reading.kind});
-            continue;
-        }
-        if (kept != i) {
-            reading.reads[kept] = reading.reads[i];
-            reading.queries[kept] = std::move(reading.queries[i]);
-        }
-        ++kept;
-    }
-    reading.reads.resize(kept);
-    reading.queries.resize(kept);
+    erase_reads(reading.reads, reading.queries, [&](RequestKey key, Query& query) {
+        const InFlightRequest* request = in_flight_.find(key);
+        if (request == nullptr) return true;
+        if (!replies_.unread().full(request->route.view())) return false;
+        parked_.park(request->route.view(), {key, std::move(query), reading.at, reading.kind});
+        return true;
+    });
 }
 
 void GatewayReads::on_room() {
@@ -268,9 +274,9 @@ void GatewayReads::on_refused(const ReadRefused& refused) {
     Asked asked = std::move(found.mapped());
     std::optional<client::Failure> failure;
     if (refused.why == Refusal::busy)
-        failure = {ErrorCode::busy, "too many reads are waiting to be confirmed", {}};
+        failure = {ErrorCode::busy, "too many reads are waiting to be confirmed"};
     if (refused.why == Refusal::unsupported)
-        failure = {ErrorCode::unsupported, "the leader does not hold a lease", {}};
+        failure = {ErrorCode::unsupported, "the leader does not hold a lease"};
     if (!failure) {
         wait_again(std::move(asked));
         return hold();
@@ -402,18 +408,7 @@ void GatewayReads::prune(Group& group) const {
 }
 
 void GatewayReads::prune(std::vector<RequestKey>& reads, std::vector<Query>& queries) const {
-    CHECK(reads.size() == queries.size());
-    std::size_t kept = 0;
-    for (std::size_t i = 0; i < reads.size(); ++i) {
-        if (!in_flight_.has(reads[i])) continue;
-        if (kept != i) {
-            reads[kept] = reads[i];
-            queries[kept] = std::move(queries[i]);
-        }
-        ++kept;
-    }
-    reads.resize(kept);
-    queries.resize(kept);
+    erase_reads(reads, queries, [&](RequestKey key, Query&) { return !in_flight_.has(key); });
 }
 
 client::Failure GatewayReads::expired(bool local) {
@@ -429,8 +424,8 @@ client::Failure GatewayReads::expired(bool local) {
                 {}};
     ++expired_;
     if (!leader_.leader)
-        return {ErrorCode::no_leader, "no leader was available before the deadline", {}};
-    return {ErrorCode::timeout, "the read timed out, and is safe to retry", {}};
+        return {ErrorCode::no_leader, "no leader was available before the deadline"};
+    return {ErrorCode::timeout, "the read timed out, and is safe to retry"};
 }
 
 }  // namespace raftbus

@@ -576,18 +576,16 @@ Failure not_whole(ClientFault fault) {
                 "'parcel' must be an array of 1 to " + std::to_string(kParcelBodiesMax) +
                     " requests, with nothing after it: no request was executed"};
     if (fault == ClientFault::frames)
-        return {ErrorCode::bad_request,
-                "the message has more frames than the limit of " +
-                    std::to_string(kClientFramesMax - 1) +
-                    " (those of proxies, the empty one and the body)"};
+        return {ErrorCode::bad_request, "the message has more frames than the limit of " +
+                                            std::to_string(kClientFramesMax - 1) +
+                                            " (those of proxies, the empty one and the body)"};
     if (fault == ClientFault::bytes)
         return {ErrorCode::too_large,
                 "the frames of the message hold more bytes than the limit of twice what one frame "
                 "may hold"};
     if (fault == ClientFault::route_bytes)
-        return {ErrorCode::too_large,
-                "the frames before the body hold more than the limit of " +
-                    std::to_string(kRouteBytesMax) + " bytes"};
+        return {ErrorCode::too_large, "the frames before the body hold more than the limit of " +
+                                          std::to_string(kRouteBytesMax) + " bytes"};
     return {ErrorCode::bad_request,
             "no empty frame before the body, or no body after it: send ['', body], an empty frame "
             "and then one frame with a msgpack map (a REQ socket adds the empty frame itself)"};
