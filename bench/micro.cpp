@@ -18,6 +18,7 @@
 #include "messages/protocol/replies.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/kv/commands/command.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "storage/log/log.hpp"
 
@@ -151,7 +152,7 @@ void LogAppend(benchmark::State& state) {
     const bool synced = state.range(1) != 0;
     const Directory directory;
     const auto disk = open_posix_disk(directory.path());
-    auto opened = Log::open(**disk, {.segment_bytes = 64 << 20});
+    auto opened = Log::open(**disk, {.segment_bytes = 64 << 20}, kCommandPolicy);
     const std::unique_ptr<Log> log = std::move(*opened);
     const Batch shape = batch_of(1, count);
     std::uint64_t next = 1;

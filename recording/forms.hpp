@@ -25,7 +25,8 @@ struct StateOf {
         object.with_state(use);
     }
     static void lead(Replicator& r) {
-        r.role_.emplace<Leader>(r.context_, r.options_, r.log_, r.fence_, r.speaks_, r.proposals_);
+        r.role_.emplace<Leader>(r.context_, r.options_, r.policy_, r.log_, r.fence_, r.speaks_,
+                                r.proposals_);
     }
 };
 

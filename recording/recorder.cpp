@@ -3,6 +3,7 @@
 
 #include "actors/election/election.hpp"
 #include "actors/replicator/replicator.hpp"
+#include "storage/kv/commands/command_body.hpp"
 
 namespace raftbus::recording {
 
@@ -29,7 +30,7 @@ std::unique_ptr<Actor> Recorder::make_election(Context& context, HardState saved
 std::unique_ptr<Actor> Recorder::make_replicator(Context& context, const RecoveredLog& recovered,
                                                  LogIndex applied, WallTime clock,
                                                  const StoredConfiguration& configured) {
-    return make(replicator_, context, recovered, applied, clock, configured);
+    return make(replicator_, context, kCommandPolicy, recovered, applied, clock, configured);
 }
 
 void Recorder::maybe_take_picture(const Context& context) {

@@ -11,6 +11,7 @@
 #include "sim/sim_base.hpp"
 #include "sim/sim_process.hpp"
 #include "sim/sim_value_disk.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "storage/startup.hpp"
 
 namespace raftbus::sim {
@@ -65,7 +66,7 @@ void SimNode::open_process() {
     options.values =
         std::make_shared<ValueFiles>(std::make_unique<SimValueDisk>(disk_), options_.segment_bytes,
                                      options_.state.values.threshold);
-    auto opened = Log::open(disk, options);
+    auto opened = Log::open(disk, options, kCommandPolicy);
     if (!opened) {
         refusal_ = opened.error().message;
         return;

@@ -5,6 +5,7 @@
 
 #include "sim/sim_base.hpp"
 #include "sim/sim_node.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "storage/log/recovery.hpp"
 #include "storage/sole_survivor.hpp"
 
@@ -52,7 +53,7 @@ void SimNode::empty(Term term, const std::optional<Identity>& identity) {
     for (const std::string& name : disk_.list()) disk_.remove(name);
     base_ = new_base();
     CHECK(!identity || save_identity(disk_, *identity), "an empty disk has room");
-    const auto log = Log::open(disk_, log_options());
+    const auto log = Log::open(disk_, log_options(), kCommandPolicy);
     CHECK(log.ok() && (*log)->stage(HardState{term, NodeId()}), "an empty disk has room");
     (*log)->sync();
     disk_.kill();

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "messages/check.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "storage/log/recovery.hpp"
 
 namespace raftbus {
@@ -43,13 +44,13 @@ void forget_first_start(Disk& disk) {
 
 Result<std::unique_ptr<Log>> open_log(Disk& disk, const Identity& identity, LogOptions options) {
     options.identity = identity_hash(identity);
-    auto log = Log::open(disk, options);
+    auto log = Log::open(disk, options, kCommandPolicy);
     if (!log || (*log)->recovered().hard_state.term >= identity.rejoin_term) return log;
     if (!(*log)->stage(HardState{identity.rejoin_term, NodeId()}))
         return Error{"no disk space for the term; free some space and restart the node"};
     (*log)->sync();
     log->reset();
-    return Log::open(disk, options);
+    return Log::open(disk, options, kCommandPolicy);
 }
 
 Result<bool> judge_together(const RecoveredLog& log, EntryId applied, bool installed) {

@@ -12,10 +12,12 @@ namespace raftbus {
 
 template class ActorOf<Replicator, ReplicatorInbox>;
 
-Replicator::Replicator(Context& context, const RaftOptions& options, const RecoveredLog& recovered,
-                       LogIndex applied, WallTime clock, const StoredConfiguration& configured)
+Replicator::Replicator(Context& context, const RaftOptions& options, const BodyPolicy& policy,
+                       const RecoveredLog& recovered, LogIndex applied, WallTime clock,
+                       const StoredConfiguration& configured)
     : context_(context),
       options_(options),
+      policy_(policy),
       self_(context.self().node),
       started_in_(recovered.hard_state.term),
       log_(context, options, recovered, applied, clock, configured),
@@ -82,7 +84,7 @@ void Replicator::on(const Lead& lead, const Envelope&) {
     CHECK(saved_term_ == fence_, "a candidate's own vote is saved before it counts");
     CHECK(!leads());
     CHECK(lead.term > started_in_, "each campaign enters a new term");
-    role_.emplace<Leader>(context_, options_, log_, lead.term, speaks_, proposals_)
+    role_.emplace<Leader>(context_, options_, policy_, log_, lead.term, speaks_, proposals_)
         .begin(lead.nearly_full);
     heartbeat_timer_.start(options_.heartbeat);
     if (diverged_) leading()->lead_until_replaced();

@@ -51,8 +51,9 @@ class Replicator : public ActorOf<Replicator, ReplicatorInbox> {
 public:
     // `recovered`: what storage found at start. `applied`, `clock`, `configured`: the last index,
     // the time and the last configuration of the state machine. `options` outlives this.
-    Replicator(Context& context, const RaftOptions& options, const RecoveredLog& recovered,
-               LogIndex applied, WallTime clock, const StoredConfiguration& configured = {});
+    Replicator(Context& context, const RaftOptions& options, const BodyPolicy& policy,
+               const RecoveredLog& recovered, LogIndex applied, WallTime clock,
+               const StoredConfiguration& configured = {});
 
     void start() override;
     void on_timer(TimerId timer) override;
@@ -139,6 +140,7 @@ private:
     // identity
     Context& context_;
     const RaftOptions& options_;
+    const BodyPolicy policy_;
     const NodeId self_;
     Term started_in_;  // since it was started, this process has led only later terms
     // durable, through storage

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
 #include "messages/bytes.hpp"
@@ -17,7 +18,7 @@
 namespace raftbus {
 
 enum class BatchKind : std::uint8_t {
-    commands,  // the body holds `count` commands (storage/kv/commands/command.hpp)
+    commands,  // the body holds `count` commands of the state machine
     no_op,     // a new leader's first entry (Raft §8); empty body, count 1
     config,    // the body is a configuration (messages/raft/membership.hpp), count 1
     tick,  // advances the time and nothing else; empty body. Count 1 or, from version 2 on, any: a
@@ -39,7 +40,7 @@ struct BatchHeader {
     NodeId leader;            // that leader
     WallTime time;  // of the cluster when it was made (actors/replicator/leader/cluster_clock.hpp);
                     // never decreases in a log
-    NodeId origin;               // the node whose gateway packed the body and answers the clients
+    NodeId origin;  // the node whose gateway packed the body and answers the clients
     ProposalNumber proposal;     // the origin's number for it
     std::uint32_t body_crc = 0;  // CRC32C of the body, computed by the origin's gateway
     RAFTBUS_FIELDS(BatchHeader, kind, first, count, term, leader, time, origin, proposal, body_crc);
@@ -57,6 +58,17 @@ struct Batch {
     EntryId last() const { return {header.last(), header.term}; }
     // What the batch costs in memory, on the wire and in the log, roughly.
     std::size_t bytes() const { return body.size() + 64; }
+};
+
+// The questions that Raft asks about a body of commands. Only the state machine knows the format of
+// such a body, so it supplies these functions. They are pure, and accept any bytes.
+struct BodyPolicy {
+    // The body consists of exactly `count` commands that can be applied, and of at least one.
+    bool (*valid)(std::string_view body, std::uint32_t count);
+    // All checksums inside the body match. The leader asks only about bodies from other nodes.
+    bool (*checksums_match)(std::string_view body);
+    // The commands are needed to free space, so a log that is nearly full still accepts them.
+    bool (*allowed_when_full)(std::string_view body);
 };
 
 // True if the batches follow each other without a gap from `first` on and their terms never

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "messages/check.hpp"
-#include "storage/kv/commands/command_body.hpp"
 #include "storage/log/applied_mark.hpp"
 #include "storage/log/batch_index.hpp"
 #include "storage/log/format.hpp"
@@ -49,18 +48,20 @@ Claim essential_claim() {
     return Claim::essential;
 }
 
-Claim claim_of(const std::vector<Batch>& batches) {
-    const auto essential = [](const Batch& batch) {
-        return batch.header.kind != BatchKind::commands || all_may_use_last_room(batch.body.view());
+Claim claim_of(const std::vector<Batch>& batches, const BodyPolicy& policy) {
+    const auto essential = [&](const Batch& batch) {
+        return batch.header.kind != BatchKind::commands ||
+               policy.allowed_when_full(batch.body.view());
     };
     return std::ranges::all_of(batches, essential) ? Claim::essential : Claim::ordinary;
 }
 
 class SegmentedLog : public Log {
 public:
-    SegmentedLog(Disk& disk, const LogOptions& options, Recovery recovery)
+    SegmentedLog(Disk& disk, const LogOptions& options, const BodyPolicy& policy, Recovery recovery)
         : disk_(disk),
           options_(options),
+          policy_(policy),
           recovered_(report_of(recovery)),
           index_(std::move(recovery.index)),
           hard_state_(recovery.hard_state),
@@ -101,7 +102,7 @@ public:
         if (truncates) records.push_back(make_truncate_record(truncate_from));
         const FilePin offered = offered_.file;  // until the log has it
         for (const Batch& batch : batches) records.push_back(record_of(batch));
-        if (!writer_.make_room(records, [&] { return claim_of(batches); })) return false;
+        if (!writer_.make_room(records, [&] { return claim_of(batches, policy_); })) return false;
 
         auto record = records.begin();
         if (truncates) {
@@ -235,6 +236,7 @@ private:
 
     Disk& disk_;
     const LogOptions options_;
+    const BodyPolicy policy_;
     RecoveredLog recovered_;
     BatchIndex index_;      // with what is staged
     HardState hard_state_;  // as saved or staged
@@ -245,11 +247,12 @@ private:
 
 }  // namespace
 
-Result<std::unique_ptr<Log>> Log::open(Disk& disk, const LogOptions& options) {
+Result<std::unique_ptr<Log>> Log::open(Disk& disk, const LogOptions& options,
+                                       const BodyPolicy& policy) {
     Result<Recovery> recovery = recover_log(disk, options);
     if (!recovery) return recovery.error();
     return std::unique_ptr<Log>(
-        std::make_unique<SegmentedLog>(disk, options, std::move(recovery.value())));
+        std::make_unique<SegmentedLog>(disk, options, policy, std::move(recovery.value())));
 }
 
 }  // namespace raftbus

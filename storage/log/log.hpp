@@ -86,8 +86,9 @@ RecoveredLog report_of(const Recovery& recovery);
 class Log {
 public:
     // Reads all segments. The error names the file and offset of the damage, and what to do about
-    // it.
-    static Result<std::unique_ptr<Log>> open(Disk& disk, const LogOptions& options);
+    // it. `policy` decides which commands may use the last free space.
+    static Result<std::unique_ptr<Log>> open(Disk& disk, const LogOptions& options,
+                                             const BodyPolicy& policy);
     virtual ~Log() = default;
 
     virtual const RecoveredLog& recovered() const = 0;

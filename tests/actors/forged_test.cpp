@@ -27,7 +27,7 @@ class Forged : public ::testing::Test {
 protected:
     void begin(RecoveredLog log = {}) {
         options_ = stage_options(3);
-        replicator_.emplace(context_, options_, log, LogIndex(0), WallTime());
+        replicator_.emplace(context_, options_, kCommandPolicy, log, LogIndex(0), WallTime());
         replicator_->start();
     }
     // Election's part: fence, save, open.

@@ -4,6 +4,7 @@
 
 #include "actors/replicator/replicator.hpp"
 #include "messages/crc32c.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/makers.hpp"
@@ -26,8 +27,8 @@ protected:
         configuration.version = version;
         configuration.incarnation.id = 7;
         const EntryId first{LogIndex(1), Term(1)};
-        actor.emplace(node, options, RecoveredLog{{Term(1), {}}, first, first}, first.index,
-                      WallTime(),
+        actor.emplace(node, options, kCommandPolicy, RecoveredLog{{Term(1), {}}, first, first},
+                      first.index, WallTime(),
                       StoredConfiguration{first.index,
                                           SharedBytes::own(encode_configuration(configuration))});
         actor->start();

@@ -7,6 +7,7 @@
 #include "actors/election/vote_tally.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "messages/crc32c.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/fake_context.hpp"
 
@@ -24,7 +25,8 @@ protected:
         options_.disk = kOwn;
         options_.members = {{NodeId(1)}, {NodeId(2)}, {NodeId(3)}};
         context_.next_random = 41;
-        replicator_.emplace(context_, options_, RecoveredLog{}, LogIndex(), WallTime());
+        replicator_.emplace(context_, options_, kCommandPolicy, RecoveredLog{}, LogIndex(),
+                            WallTime());
         replicator_->start();
     }
     void give(const AnyMessage& message, Address from) {

@@ -6,6 +6,7 @@
 #include "actors/election/election.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "messages/reminder.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/makers.hpp"
 #include "tests/testing/stage.hpp"
@@ -104,7 +105,7 @@ TEST_F(NobodyLeads, SaysNothingOnceALeaderIsHeard) {
 TEST(TermInTheWay, ALeaderNamesTheNodeWhoseTermEndsItsOwn) {
     FakeContext context(replicator(1));
     RaftOptions options = stage_options(3);
-    Replicator leader(context, options, RecoveredLog{}, LogIndex(0), WallTime());
+    Replicator leader(context, options, kCommandPolicy, RecoveredLog{}, LogIndex(0), WallTime());
     leader.start();
     const auto give = [&](const AnyMessage& message, Address sender) {
         ASSERT_TRUE(leader.receive(from(sender), message));

@@ -9,6 +9,7 @@
 #include "actors/replicator/leader/quorum.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "messages/text.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/makers.hpp"
 #include "tests/testing/stage.hpp"
@@ -89,7 +90,7 @@ class Members : public ::testing::Test {
 protected:
     void begin(const RecoveredLog& log = {}, const std::vector<Member>& members = kThree.members) {
         options_.members = members;
-        replicator_.emplace(context_, options_, log, LogIndex(0), WallTime(0));
+        replicator_.emplace(context_, options_, kCommandPolicy, log, LogIndex(0), WallTime(0));
         replicator_->start();
     }
     template <class M>

@@ -57,7 +57,8 @@ protected:
 
     FakeContext node{replicator(1)};
     RaftOptions options = stage_options(3);
-    Replicator actor{node, options, RecoveredLog{}, LogIndex(), WallTime(), StoredConfiguration{}};
+    Replicator actor{node,       options,    kCommandPolicy,       RecoveredLog{},
+                     LogIndex(), WallTime(), StoredConfiguration{}};
     ProposalNumber proposal;
 };
 

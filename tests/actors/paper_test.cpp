@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/replicator/replicator.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/makers.hpp"
@@ -33,7 +34,7 @@ class Figure2 : public ::testing::Test {
 protected:
     void begin(RecoveredLog log = {}) {
         options_ = stage_options(3);
-        replicator_.emplace(context_, options_, log, LogIndex(0), WallTime());
+        replicator_.emplace(context_, options_, kCommandPolicy, log, LogIndex(0), WallTime());
         replicator_->start();
     }
     // Election's part: fence, save, open.

@@ -5,6 +5,7 @@
 
 #include "actors/election/election.hpp"
 #include "actors/replicator/replicator.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/makers.hpp"
 #include "tests/testing/stage.hpp"
@@ -24,7 +25,7 @@ Batch batch_at(std::uint64_t index, std::uint64_t term) {
 class ReplicatorBounds : public ::testing::Test {
 protected:
     void begin(const RecoveredLog& log = {}) {
-        replicator_.emplace(context_, options_, log, LogIndex(0), WallTime());
+        replicator_.emplace(context_, options_, kCommandPolicy, log, LogIndex(0), WallTime());
         replicator_->start();
     }
     template <class M>

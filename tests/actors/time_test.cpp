@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/replicator/replicator.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/makers.hpp"
@@ -30,14 +31,15 @@ protected:
         options_.versions = {1, 1};  // no entry that raises the version
         RecoveredLog log;
         log.newest_time = in_log;
-        replicator_.emplace(context_, options_, log, LogIndex(0), in_state);
+        replicator_.emplace(context_, options_, kCommandPolicy, log, LogIndex(0), in_state);
         replicator_->start();
         lead(1);
     }
     // Starts as one of three nodes. After `delay`, node 2 sends an entry with the time kNewest.
     void follow_first_leader(Duration delay = {}) {
         options_ = stage_options(3);
-        replicator_.emplace(context_, options_, RecoveredLog{}, LogIndex(0), WallTime());
+        replicator_.emplace(context_, options_, kCommandPolicy, RecoveredLog{}, LogIndex(0),
+                            WallTime());
         give(Fence{Term(1)}, election(1));
         give(TermSaved{Term(1)}, election(1));
         Batch theirs = batch(1, 1, 1);
@@ -164,7 +166,8 @@ TEST_F(TimeInTheLog, IsNeverASecondOldWhileSomethingCanExpire) {
 
 TEST_F(TimeInTheLog, IgnoresTruncatedEntries) {
     options_ = stage_options(3);
-    replicator_.emplace(context_, options_, RecoveredLog{}, LogIndex(0), WallTime());
+    replicator_.emplace(context_, options_, kCommandPolicy, RecoveredLog{}, LogIndex(0),
+                        WallTime());
     const auto timed = [](Batch batch, std::int64_t time) {
         batch.header.time = WallTime(time);
         return batch;

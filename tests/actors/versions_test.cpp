@@ -7,6 +7,7 @@
 #include "actors/gateway/auth/version_gate.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "messages/text.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/gateway_scene.hpp"
 
@@ -31,7 +32,8 @@ protected:
         replicator_->on_drained();
     }
     void lead() {
-        replicator_.emplace(context_, options_, RecoveredLog{}, LogIndex(), WallTime());
+        replicator_.emplace(context_, options_, kCommandPolicy, RecoveredLog{}, LogIndex(),
+                            WallTime());
         replicator_->start();
         give(Fence{Term(1)}, at(1, ActorName::election));
         give(TermSaved{Term(1)}, at(1, ActorName::election));
@@ -163,7 +165,7 @@ TEST_F(Raising, VersionOneHasNoIncarnations) {
 }
 
 TEST_F(Raising, TheGatewayIsToldThatThisNodeWasRemoved) {
-    replicator_.emplace(context_, options_, RecoveredLog{}, LogIndex(), WallTime());
+    replicator_.emplace(context_, options_, kCommandPolicy, RecoveredLog{}, LogIndex(), WallTime());
     replicator_->start();
     EXPECT_TRUE(context_.take<ClusterChanged>().empty());
     give(RemovalTold{LogIndex(9), NodeId(2)}, at(1, ActorName::bus));

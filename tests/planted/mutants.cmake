@@ -200,7 +200,7 @@ mutate(clock_sleeps sim/faults/nemesis_machines.cpp
              machine.clock().set_rate(cluster_.now(), NodeClock::kTrueRate);
          });]])
 mutate(proposal_not_read actors/replicator/leader/leader_proposals.cpp
-    REPLACE [[intact && holds_commands(body, propose.count)]]
+    REPLACE [[intact && policy_.valid(body, propose.count)]]
     BY [[propose.count != 0]])
 mutate(rival_leader_believed actors/replicator/replicator.cpp
     REPLACE [[!known || known == envelope.from.node]] BY true)

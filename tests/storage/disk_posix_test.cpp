@@ -13,6 +13,7 @@
 
 #include "messages/random.hpp"
 #include "storage/disk/posix_disk.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "storage/log/log.hpp"
 #include "tests/testing/log_scene.hpp"
 #include "tests/testing/temp_directory.hpp"
@@ -306,7 +307,7 @@ TEST_F(DiskPosixTest, carries_a_log_over_restarts) {
     std::vector<Batch> batches;
     for (int round = 0; round < 3; ++round) {
         const auto disk = open();
-        auto log = Log::open(*disk, options);
+        auto log = Log::open(*disk, options, kCommandPolicy);
         ASSERT_TRUE(log.ok());
         for (int i = 0; i < 50; ++i) {
             batches.push_back(make_batch(batches.size() + 1, 1, std::string(2000, 'd')));

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/kv/commands/command_body.hpp"
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
@@ -107,7 +108,8 @@ public:
 
 TEST(LogTest, segments_for_large_syncs_are_only_reserved) {
     NotedDisk disk;
-    const auto log = std::move(Log::open(disk, {.identity = 1, .segment_bytes = 1 << 20}).value());
+    const auto log = std::move(
+        Log::open(disk, {.identity = 1, .segment_bytes = 1 << 20}, kCommandPolicy).value());
     std::uint64_t next = 1;
     const auto fill = [&](std::size_t bytes) {  // until two new segments were begun
         const std::size_t before = disk.wanted.size();

@@ -10,6 +10,7 @@
 
 #include "sim/sim_base.hpp"
 #include "sim/sim_disk.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
 #include "storage/log/log.hpp"
@@ -279,7 +280,8 @@ TEST(DirectorySnapshot, NothingIsWrittenOutsideOfItsDirectory) {
 class Startup : public ::testing::Test {
 protected:
     Log& open_log() {
-        log = std::move(Log::open(disk, {.identity = 1, .segment_bytes = 4096}).value());
+        log = std::move(
+            Log::open(disk, {.identity = 1, .segment_bytes = 4096}, kCommandPolicy).value());
         return *log;
     }
     void append(std::uint64_t count) {

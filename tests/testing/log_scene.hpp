@@ -9,6 +9,7 @@
 
 #include "messages/crc32c.hpp"
 #include "sim/sim_disk.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "storage/log/format.hpp"
 #include "storage/log/log.hpp"
 
@@ -47,7 +48,7 @@ public:
     // Opens the log. If it was open, this is a restart of the process, without a loss of power.
     Result<Done> try_open() {
         log.reset();
-        auto opened = Log::open(disk, options);
+        auto opened = Log::open(disk, options, kCommandPolicy);
         if (!opened) return opened.error();
         log = std::move(opened.value());
         return Done{};

@@ -8,6 +8,7 @@
 
 #include "messages/raft/versions.hpp"
 #include "storage/disk/posix_disk.hpp"
+#include "storage/kv/commands/command_body.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "storage/startup.hpp"
 #include "tests/testing/commands.hpp"
@@ -44,8 +45,10 @@ public:
         of_state.layers.values = options;
         of_state.values = std::make_shared<ValueFiles>(open_posix_value_disk(path(), disk.get()),
                                                        kSegmentBytes, options.threshold);
-        log = std::move(
-            Log::open(*disk, {.segment_bytes = kSegmentBytes, .values = of_state.values}).value());
+        log =
+            std::move(Log::open(*disk, {.segment_bytes = kSegmentBytes, .values = of_state.values},
+                                kCommandPolicy)
+                          .value());
         state = std::move(KvRocksdb::open(path() + "/state", of_state).value());
         CHECK(bring_together(*log, *state).ok());
         for (const Batch& batch : log->read(state->applied().index.next(), UINT64_MAX))

@@ -16,10 +16,12 @@ constexpr int kDepartingTimeouts = 10;
 
 }  // namespace
 
-Leader::Leader(Context& context, const RaftOptions& options, RaftLog& log, Term term,
-               const std::map<NodeId, Versions>& speaks, std::map<NodeId, ProposalDedup>& answered)
+Leader::Leader(Context& context, const RaftOptions& options, const BodyPolicy& policy, RaftLog& log,
+               Term term, const std::map<NodeId, Versions>& speaks,
+               std::map<NodeId, ProposalDedup>& answered)
     : context_(context),
       options_(options),
+      policy_(policy),
       self_(context.self().node),
       term_(term),
       log_(log),

@@ -38,8 +38,9 @@ class Leader {
 public:
     // `speaks`: the versions that peers know, as far as
     // they were heard. `answered`: the proposals of each gateway. Both outlive this.
-    Leader(Context& context, const RaftOptions& options, RaftLog& log, Term term,
-           const std::map<NodeId, Versions>& speaks, std::map<NodeId, ProposalDedup>& answered);
+    Leader(Context& context, const RaftOptions& options, const BodyPolicy& policy, RaftLog& log,
+           Term term, const std::map<NodeId, Versions>& speaks,
+           std::map<NodeId, ProposalDedup>& answered);
     // Call it first. Appends the new leader's no-op (Raft §8), and sends the first heartbeats.
     // `voter_nearly_full`: as in Lead.
     void begin(bool voter_nearly_full);
@@ -181,6 +182,7 @@ private:
     // identity
     Context& context_;
     const RaftOptions& options_;
+    const BodyPolicy policy_;
     const NodeId self_;
     const Term term_;
     // volatile

@@ -8,7 +8,6 @@
 #include "actors/replicator/leader/leader.hpp"
 #include "messages/crc32c.hpp"
 #include "messages/text.hpp"
-#include "storage/kv/commands/command_body.hpp"
 
 namespace raftbus {
 
@@ -16,8 +15,8 @@ std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& e
     if (propose.term != term_) return Refusal::not_leader;
     const std::string_view body = propose.body.view();
     const bool intact = envelope.from.node == self_ ||
-                        (crc32c(body) == propose.body_crc && values_match_their_checksums(body));
-    if (!context_.found(intact && holds_commands(body, propose.count))) {
+                        (crc32c(body) == propose.body_crc && policy_.checksums_match(body));
+    if (!context_.found(intact && policy_.valid(body, propose.count))) {
         context_.log(LogLevel::error, "a proposal that cannot be read: " + to_text(envelope.from));
         return Refusal::unsupported;
     }
@@ -49,7 +48,7 @@ std::optional<Refusal> Leader::refusal_for_room(std::string_view body) {
     const std::uint64_t own = body.size() + Batch().bytes(), all = outstanding_bytes() + own;
     Room room = room_for(all, /*essential=*/false);
     if (room == Room::enough) return std::nullopt;
-    const bool essential = context_.found(all_may_use_last_room(body));
+    const bool essential = context_.found(policy_.allowed_when_full(body));
     if (essential) room = room_for(all, essential);
     if (room == Room::enough) return std::nullopt;
     if (room == Room::not_known_yet) return Refusal::transferring;  // the gateway tries again

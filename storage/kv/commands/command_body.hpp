@@ -11,6 +11,7 @@
 #include <optional>
 #include <string_view>
 
+#include "messages/raft/batch.hpp"
 #include "storage/kv/commands/command.hpp"
 
 namespace raftbus {
@@ -27,6 +28,9 @@ bool values_match_their_checksums(std::string_view body);
 bool may_use_last_room(const Command& command);
 // The same for all commands of a body.
 bool all_may_use_last_room(std::string_view body);
+
+inline constexpr BodyPolicy kCommandPolicy{holds_commands, values_match_their_checksums,
+                                           all_may_use_last_room};
 
 // Walks over the commands of a body. Call next() no more often than the header counts commands.
 class CommandBody {
