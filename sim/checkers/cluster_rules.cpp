@@ -11,10 +11,6 @@
 namespace raftbus::sim {
 namespace {
 
-std::string named(NodeId node, const std::string& what) {
-    return to_text(node) + ": " + what;
-}
-
 std::uint64_t key_of(EntryId entry) {
     return splitmix(entry.index.value) ^ entry.term.value;
 }

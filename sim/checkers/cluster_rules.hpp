@@ -16,10 +16,10 @@
 #include <unordered_map>
 #include <vector>
 
-#include "actors/invariants.hpp"
 #include "actors/replicator/log_tail.hpp"
 #include "messages/catalog.hpp"
 #include "sim/checkers/disk_record.hpp"
+#include "sim/invariants.hpp"
 
 namespace raftbus::sim {
 

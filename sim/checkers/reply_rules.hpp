@@ -8,8 +8,8 @@
 #include <map>
 #include <optional>
 
-#include "actors/invariants.hpp"
 #include "messages/catalog.hpp"
+#include "sim/invariants.hpp"
 
 namespace raftbus::sim {
 

@@ -4,8 +4,8 @@
 // Must not know: how values are collected.
 #pragma once
 
-#include "actors/invariants.hpp"
 #include "sim/cluster.hpp"
+#include "sim/invariants.hpp"
 
 namespace raftbus::sim {
 

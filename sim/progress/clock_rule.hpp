@@ -10,7 +10,7 @@
 
 #include <map>
 
-#include "actors/invariants.hpp"
+#include "sim/invariants.hpp"
 #include "sim/sim_node.hpp"
 
 namespace raftbus::sim {

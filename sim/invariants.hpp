@@ -44,6 +44,8 @@ NodeView view_of(NodeId node, const Election& election, const Replicator& replic
 
 // The rule that is broken, in words; nullopt if all hold.
 using Broken = std::optional<std::string>;
+// Prefixes a broken rule with its node: "n1: the term fell".
+std::string named(NodeId node, std::string_view rule);
 
 // The state rules.
 Broken check_state(const NodeView& node);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "actors/invariants.hpp"
+#include "sim/invariants.hpp"
 
 #include "actors/election/election.hpp"
 #include "actors/gateway/gateway.hpp"
@@ -8,13 +8,10 @@
 #include "storage/kv/state.hpp"
 
 namespace raftbus {
-namespace {
 
 std::string named(NodeId node, std::string_view rule) {
     return to_text(node) + ": " + std::string(rule);
 }
-
-}  // namespace
 
 NodeView view_of(NodeId node, const Election& election, const Replicator& replicator,
                  const HardState& stored, EntryId stored_last) {
@@ -98,9 +95,9 @@ Broken check_state_machine(NodeId node, const KvState& state) {
 Broken check_storage(NodeId node, const Log& log, const KvState& state) {
     const EntryId before = log.before_first(), last = log.last();
     if (last.index < before.index || last.term < before.term)
-        return to_text(node) + ": its log ends before it begins";
+        return named(node, "its log ends before it begins");
     if (before.index > state.flushed().index)
-        return to_text(node) + ": compacts entries that are not flushed";
+        return named(node, "compacts entries that are not flushed");
     return std::nullopt;
 }
 
