@@ -38,7 +38,7 @@ Observed observed(const Replicator& replicator) {
     return {{log.tail().before_first(), log.tail().term_starts(), log.last()},
             log.commit(),
             replicator.leads(),
-            &log.configurations().in_force().configuration};
+            &log.configuration()};
 }
 
 // nullopt while something is under way whose beginning was not recorded.

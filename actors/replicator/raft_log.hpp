@@ -31,6 +31,8 @@ public:
     const LogTail& tail() const { return tail_; }
     EntryId last() const { return tail_.last(); }
     const Configurations& configurations() const { return configurations_; }
+    // The configuration in force, which is the newest one in the log.
+    const Configuration& configuration() const { return configurations_.in_force().configuration; }
     // The last configuration that is known to be committed.
     const Configurations::Entry& committed_configuration() const {
         return configurations_.at(commit_);

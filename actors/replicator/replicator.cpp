@@ -66,9 +66,8 @@ void Replicator::on(const Fence& fence, const Envelope&) {
     const bool forgetful = log_.last().index < options_.rejoin_at || !fit_to_vote();
     context_.tell(
         ActorName::election,
-        Fenced{fence.term,
-               LogStatus{log_.last(), log_.configurations().in_force().configuration, since_leader,
-                         fit, removed_, forgetful, diverged_, log_.short_of_space()}});
+        Fenced{fence.term, LogStatus{log_.last(), log_.configuration(), since_leader, fit, removed_,
+                                     forgetful, diverged_, log_.short_of_space()}});
 }
 
 // Design rule 3.
@@ -458,7 +457,7 @@ void Replicator::on_drained() {
 }
 
 void Replicator::on(const AskReport& ask, const Envelope& envelope) {
-    const Configuration& configuration = log_.configurations().in_force().configuration;
+    const Configuration& configuration = log_.configuration();
     const bool member = !removed_ && !has_wrong_directory() && configuration.find(self_);
     // `formed` is appended only after the entry with the id was committed.
     const Configuration& committed = log_.committed_configuration().configuration;

@@ -9,8 +9,7 @@ namespace raftbus {
 
 // The log is empty: this may be a first start, or the disk was lost.
 bool Replicator::unformed() const {
-    return options_.disk && log_.last().index == LogIndex(0) &&
-           !log_.configurations().in_force().configuration.cluster;
+    return options_.disk && log_.last().index == LogIndex(0) && !log_.configuration().cluster;
 }
 
 // The node is being rebuilt, and gets the log from its beginning. Up to this index its peers, and
@@ -23,7 +22,7 @@ bool Replicator::rebuilding() const {
 // node has acknowledged from there.
 bool Replicator::has_wrong_directory() const {
     if (!options_.disk || rebuilding()) return false;
-    const Configuration& configuration = log_.configurations().in_force().configuration;
+    const Configuration& configuration = log_.configuration();
     if (unformed()) return newcomer_.is_kept_out();
     const std::uint64_t bound = configuration.disk_of(self_);
     return configuration.cluster && bound && bound != options_.disk;
@@ -33,7 +32,7 @@ bool Replicator::has_wrong_directory() const {
 // bound no longer. A candidate that needs its vote compares the directory.
 bool Replicator::fit_to_vote() const {
     if (unformed()) return newcomer_.may_form(context_.now());
-    const Configuration& configuration = log_.configurations().in_force().configuration;
+    const Configuration& configuration = log_.configuration();
     return !options_.disk || !configuration.disk_of(self_) ||
            configuration.counts(self_, options_.disk);
 }

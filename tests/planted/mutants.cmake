@@ -89,7 +89,7 @@ mutate(truncated_time_kept storage/log/recovery.cpp
 
 mutate(full_log_stays_full storage/log/writer.cpp
     REPLACE [[claim == Claim::none]] BY true)
-mutate(room_of_absent_peer actors/replicator/leader/leader_proposals.cpp
+mutate(room_of_absent_peer actors/replicator/leader/leader.cpp
     AFTER [[voter_sets_,]] REPLACE room_of
     BY [[std::function<Room(NodeId)>([&](NodeId node) {
              return node != self_ && fits(peers_.at(node).room) ? Room::enough : room_of(node);
@@ -199,7 +199,7 @@ mutate(clock_sleeps sim/faults/nemesis_machines.cpp
          after(strike.lasts, [&machine, this] {
              machine.clock().set_rate(cluster_.now(), NodeClock::kTrueRate);
          });]])
-mutate(proposal_not_read actors/replicator/leader/leader_proposals.cpp
+mutate(proposal_not_read actors/replicator/leader/leader.cpp
     REPLACE [[intact && policy_.valid(body, propose.count)]]
     BY [[propose.count != 0]])
 mutate(rival_leader_believed actors/replicator/replicator.cpp

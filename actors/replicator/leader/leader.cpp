@@ -27,15 +27,13 @@ Leader::Leader(Context& context, const RaftOptions& options, const BodyPolicy& p
       log_(log),
       time_(log.cluster_time(), context.wall_time(), context.now()),
       changes_(context, options, log),
+      formation_(context, options, log, speaks),
       no_op_(log.last().index.next()),
-      forming_(options.disk != 0 && unformed(log)),
       last_at_heartbeat_(no_op_),
       transfer_(context, options, log, term),
       digests_(context, term),
-      speaks_(speaks),
       snapshots_(context, options, term),
-      answered_(answered),
-      throttle_(options.throttle.round_bytes) {}
+      queue_(context, options, log, answered) {}
 
 void Leader::begin(bool voter_nearly_full) {
     voter_nearly_full_ = voter_nearly_full;
@@ -47,12 +45,14 @@ void Leader::begin(bool voter_nearly_full) {
 // After every burst. Each step uses what the steps before it have appended, committed or found out,
 // so that nothing waits for another burst.
 void Leader::drained() {
-    continue_forming();  // before any commit: the first one needs the cluster's id
+    // The first commit needs the cluster's id.
+    if (const auto next = formation_.form(peers_)) append_configuration(*next);
     advance_commit();
     append_waiting();
     // The members change one step at a time, and each step needs the commit of the last one.
-    continue_reconfiguration();
-    complete_configuration();
+    if (const auto next = changes_.next(members_view())) append_configuration(*next);
+    if (committed_in_term() && !transfer_.under_way())
+        if (const auto next = formation_.complete(peers_)) append_configuration(*next);
     resign_if_not_voter();
     // A round gives its reads the commit index of now. A leader that is the only voter confirms it
     // at once, so this comes before the reads are answered.
@@ -104,6 +104,144 @@ LogIndex Leader::compact_to(const Flushed& flushed) {
     return std::min(to, snapshots_.holds_log_at().value_or(to));
 }
 
+// ---- proposals
+
+std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& envelope) {
+    if (propose.term != term_) return Refusal::not_leader;
+    const std::string_view body = propose.body.view();
+    const bool intact = envelope.from.node == self_ ||
+                        (crc32c(body) == propose.body_crc && policy_.checksums_match(body));
+    if (!context_.found(intact && policy_.valid(body, propose.count))) {
+        context_.log(LogLevel::error, "a proposal that cannot be read: " + to_text(envelope.from));
+        return Refusal::unsupported;
+    }
+    if (transfer_.under_way()) return Refusal::transferring;
+    if (const auto refusal = refusal_for_room(body)) return refusal;
+    const BatchHeader header{.kind = BatchKind::commands,
+                             .count = propose.count,
+                             .origin = envelope.from.node,
+                             .proposal = propose.proposal,
+                             .body_crc = propose.body_crc};
+    const AcceptedProposal accepted{{header, propose.body}, envelope.request, context_.now()};
+    const bool is_huge = huge(accepted.batch);
+    const bool large = body.size() / propose.count >= options_.throttle.command_bytes;
+    const bool waits = is_huge || (large && (queue_.has_throttled() || something_is_behind()));
+    if (log_.uncommitted_bytes() + (waits ? queue_.bytes() : 0) > options_.uncommitted_bytes_max)
+        return Refusal::busy;
+    if (is_huge && queue_.jammed()) return Refusal::busy;
+    if (waits)
+        queue_.add(accepted, is_huge);
+    else
+        append(accepted);
+    return std::nullopt;
+}
+
+std::optional<Refusal> Leader::refusal_for_room(std::string_view body) {
+    if (log_.out_of_space()) return Refusal::no_space;
+    const std::uint64_t own = body.size() + Batch().bytes(), all = outstanding_bytes() + own;
+    Room room = room_for(all, /*essential=*/false);
+    if (room == Room::enough) return std::nullopt;
+    const bool essential = context_.found(policy_.allowed_when_full(body));
+    if (essential) room = room_for(all, essential);
+    if (room == Room::enough) return std::nullopt;
+    if (room == Room::not_known_yet) return Refusal::transferring;  // the gateway tries again
+    if (room_for(own, essential) == Room::lacking)
+        log_.want_room();
+    else if (essential)
+        return Refusal::busy;
+    return Refusal::no_space;
+}
+
+// Once some node lacks the room, only peers that keep up count. The free space of a peer that waits
+// for a snapshot commits nothing.
+Leader::Room Leader::room_for(std::uint64_t bytes, bool essential) const {
+    const auto fits = [&](const LogRoom& log) {
+        return (essential || !log.nearly_full) && bytes <= log.room.value_or(bytes);
+    };
+    const auto no_doubt = [&](const auto& one) {
+        return fits(one.second.room) && (one.second.disk || !voter_nearly_full_);
+    };
+    const bool own = fits(log_.room());
+    if (own && std::ranges::all_of(peers_, no_doubt)) return Room::enough;
+    const auto room_of = [&](NodeId node) {
+        if (node == self_) return own ? Room::enough : Room::lacking;
+        const PeerProgress& peer = peers_.at(node);
+        if (!peer.responsive(context_.now(), options_.election_timeout_min) || !fits(peer.room) ||
+            snapshots_.sending_to(node))
+            return Room::lacking;
+        const bool keeps_up = !peer.probing() && (!peer.room.room || peer.next() > log_.commit());
+        return keeps_up ? Room::enough : Room::not_known_yet;
+    };
+    return reached_by_majorities(voter_sets_, room_of);
+}
+
+void Leader::append(const AcceptedProposal& accepted) {
+    append(accepted.batch.header, accepted.batch.body, accepted.request);
+    if (auto peer = peers_.find(accepted.batch.header.origin); peer != peers_.end())
+        peer->second.commit_wanted = log_.last().index;
+}
+
+void Leader::append_waiting() {
+    if (transfer_.under_way()) return;
+    queue_.release(something_is_behind(), body_has_arrived(),
+                   [this](const AcceptedProposal& proposal) { append(proposal); });
+}
+
+// A peer that makes no progress would gain nothing from a slower load.
+bool Leader::something_is_behind() const {
+    constexpr Duration kStuckAfter = 2s;
+    if (!options_.throttle.enabled) return false;
+    if (log_.state_overloaded() || snapshots_.holds_log_at()) return true;
+    return std::ranges::any_of(peers_, [&](const auto& one) {
+        const PeerProgress& peer = one.second;
+        return peer.connected && peer.advanced && context_.now() - *peer.advanced < kStuckAfter &&
+               (peer.overloaded || peer.next() <= log_.commit());
+    });
+}
+
+// ---- huge bodies
+
+bool Leader::huge(const Batch& batch) const {
+    return batch.body.size() >= options_.pieces.huge_bytes &&
+           batch.header.kind == BatchKind::commands &&
+           log_.committed_configuration().configuration.version >= kKnowsPieces;
+}
+
+// Returns whether a huge body has reached enough nodes for its entry to be appended.
+bool Leader::body_has_arrived() {
+    if (!queue_.in_transfer()) return false;
+    const BodyName name = queue_.in_transfer()->header.body_name();
+    const auto gets = [&](const PeerProgress& peer) {
+        return peer.body && peer.body->name() == name;
+    };
+    const auto has = [&](const PeerProgress& peer) { return gets(peer) && peer.body->ready(); };
+    const auto lacks = [&](const auto& one) { return gets(one.second) && !has(one.second); };
+    return queue_.finish_transfer(reached_by_quorum(int{queue_.sideloaded()}, has),
+                                  std::ranges::any_of(peers_, lacks));
+}
+
+// Sends pieces of the batch's body, in place of any other. True: the peer has all of it.
+bool Leader::send_body(NodeId node, PeerProgress& peer, const Batch& batch) {
+    const BodyName name = batch.header.body_name();
+    if (!peer.body || peer.body->name() != name)
+        peer.body.emplace(term_, name, batch.body, options_.pieces, context_.now());
+    while (auto piece = peer.body->next(context_.now()))
+        context_.send({node, ActorName::replicator}, *std::move(piece));
+    return peer.body->ready();
+}
+
+// The body of an entry that the peer lacks comes first.
+void Leader::send_body_ahead(NodeId node, PeerProgress& peer) {
+    const bool keeps_up = peer.connected && !peer.probing() && !peer.huge_batch &&
+                          peer.next() > std::max(log_.commit(), last_huge_);
+    if (queue_.in_transfer() && keeps_up) send_body(node, peer, *queue_.in_transfer());
+}
+
+void Leader::on(const BodyPieceReply& reply, NodeId from) {
+    const auto found = peers_.find(from);
+    if (found != peers_.end() && found->second.body) found->second.body->on(reply, context_.now());
+}
+
 // ---- entries
 
 void Leader::append(BatchHeader header, SharedBytes body, RequestId request) {
@@ -133,7 +271,7 @@ void Leader::append_tick_if_due() {
 // Raft §5.3, §5.4.2: only entries of this term are committed by counting, and all earlier ones with
 // them. This node's log counts as far as it is durable, like any other.
 void Leader::advance_commit() {
-    if (forming_ && !log_.configurations().in_force().configuration.cluster) return;
+    if (forming() && !log_.configuration().cluster) return;
     const LogIndex replicated =
         reached_by_quorum(log_.durable(), [](const PeerProgress& peer) { return peer.match(); });
     if (replicated > log_.commit() && log_.tail().term_at(replicated) == term_)
@@ -294,6 +432,35 @@ void Leader::connection_changed(NodeId node, bool connected) {
     if (connected) digests_.peer_up(node);
 }
 
+// A peer that answers from another data directory does not have what the previous one acknowledged.
+void Leader::answered_with(NodeId node, PeerProgress& peer, std::uint64_t disk) {
+    if (peer.disk == disk) return;
+    if (peer.disk) reset_progress(node, peer);
+    peer.disk = disk;
+}
+
+// Earlier acknowledgements of the peer are void, so the leader probes again where its log ends.
+void Leader::reset_progress(NodeId node, PeerProgress& peer) {
+    const bool connected = peer.connected;
+    const auto disk = peer.disk;
+    peer = PeerProgress(log_.last().index.next(), context_.now());
+    peer.connected = connected;
+    peer.disk = disk;
+    snapshots_.forget(node);
+}
+
+// A follower keeps what it has acknowledged in a term. If it lacks some of that, it was given an
+// older copy of its data, or its disk has lost writes. It counts once it has acknowledged it again.
+void Leader::lacks_acknowledged(NodeId node, PeerProgress& peer) {
+    context_.log(LogLevel::error, to_text(node) +
+                                      " lacks entries that it had acknowledged, up to " +
+                                      std::to_string(peer.match().value) +
+                                      ": its data directory is an older copy, or its disk has lost "
+                                      "writes. The leader resends the entries; to be safe, stop "
+                                      "that node and run raftbus repair on its directory");
+    reset_progress(node, peer);
+}
+
 // ---- heartbeats and reads
 
 void Leader::start_round(RequestId request) {
@@ -380,8 +547,7 @@ bool Leader::lease_holds() const {
 void Leader::leave() {
     for (const WaitingRead& read : rounds_.abandon()) refuse(read, Refusal::not_leader);
     changes_.leave();
-    for (auto* waiting : {&throttled_, &huge_})
-        while (!waiting->empty()) release_first(*waiting);
+    queue_.clear();
 }
 
 // ---- who else should lead
@@ -401,17 +567,12 @@ void Leader::state_became_unfit() {
 }
 
 void Leader::resign_if_not_voter() {
-    const Configuration& now = log_.configurations().in_force().configuration;
-    if (now.voter(self_) || !changes_.settled(no_op_)) return;
+    if (log_.configuration().voter(self_) || !changes_.settled(no_op_)) return;
     transfer_.resign(Incident::no_voter, "this node is no longer a voter: handing over",
                      transfer_view());
 }
 
 // ---- membership
-
-bool Leader::member(NodeId node) const {
-    return log_.configurations().in_force().configuration.find(node) != nullptr;
-}
 
 void Leader::on(const ChangeMembers& ask, const Envelope& envelope) {
     const auto next = changes_.on(ask, envelope, members_view());
@@ -426,14 +587,10 @@ void Leader::append_gap(LogIndex end) {
     append({.kind = BatchKind::tick, .count = end.distance_from(last), .origin = self_});
 }
 
-void Leader::continue_reconfiguration() {
-    if (const auto next = changes_.next(members_view())) append_configuration(*next);
-}
-
 // An incarnation whose revisions must be greater than all earlier ones begins after a gap; the
 // cluster's first one only gets an id.
 void Leader::append_configuration(Configuration configuration, const std::string& by) {
-    const Configuration& now = log_.configurations().in_force().configuration;
+    const Configuration& now = log_.configuration();
     CHECK(configuration.version >= now.version, "the cluster's version never decreases");
     CHECK(!now.cluster || configuration.cluster == now.cluster, "a cluster keeps its id");
     CHECK(!now.joint() || !configuration.joint(), "one change at a time");
@@ -459,7 +616,7 @@ void Leader::append_configuration(Configuration configuration, const std::string
 // A configuration is in force as soon as it is appended. What majorities of the one before have
 // confirmed says nothing about this one's, so the lease ends.
 void Leader::follow_configuration() {
-    forget_demoted(log_.configurations().in_force().configuration);
+    forget_demoted(log_.configuration());
     const auto& [index, configuration] = log_.configurations().in_force();
     voter_sets_ = configuration.voter_sets();
     rounds_.configuration_changed();
@@ -469,9 +626,21 @@ void Leader::follow_configuration() {
         peers_.try_emplace(member.node, log_.last().index.next(), context_.now());
     }
     for (auto& [node, peer] : peers_)
-        if (!member(node) && !departing_.contains(node))
+        if (!log_.configuration().find(node) && !departing_.contains(node))
             departing_[node] = {
                 index, context_.now() + options_.election_timeout_max * kDepartingTimeouts, {}};
+}
+
+// A voter that becomes a learner may have lost its log.
+void Leader::forget_demoted(const Configuration& configuration) {
+    for (auto& [node, peer] : peers_) {
+        const bool voted = std::ranges::any_of(voter_sets_, [node = node](const auto& voters) {
+            return std::ranges::binary_search(voters, node);
+        });
+        if (!voted || configuration.voter(node) || !configuration.find(node)) continue;
+        reset_progress(node, peer);
+        peer.disk.reset();
+    }
 }
 
 // A peer that was removed is sent entries until it knows that its removal is committed, or for some
@@ -485,7 +654,7 @@ void Leader::forget_departed_peers() {
             departing.told_in = rounds_.newest().next();
         const bool knows = departing.told_in && peer.round_acked() >= departing.told_in;
         if (knows || context_.now() >= departing.until) {
-            CHECK(!member(node), "a member's progress is never forgotten");
+            CHECK(!log_.configuration().find(node), "a member's progress is never forgotten");
             snapshots_.forget(node);
             peers_.erase(node);
             left = departing_.erase(left);

@@ -5,14 +5,13 @@
 //
 // Owns: each peer's progress; the entries that it appends, and their time; removed peers that are
 // still to be told. Its parts own the rest: HeartbeatRounds, LeadershipTransfer, Reconfiguration,
-// SnapshotSender, DigestCheck, WriteThrottle. Must not know: the fence. The caller has made sure
-// that messages are of this term.
+// Formation, ProposalQueue, SnapshotSender, DigestCheck. Must not know: the fence, or the format of
+// commands. The caller has made sure that messages are of this term.
 // Sends: AppendEntries, Heartbeat, BodyPiece (peers' replicators); ReadIndexReply, ReadRefused
-//   (gateways); QuorumLost (election); Sideload (storage); and what its parts send.
+//   (gateways); QuorumLost (election); and what its parts send.
 // Implements: Raft §5.3, §5.4.2, §6, §8; Diss. §4.2.2, §6.2, §6.4, §10.2.1.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <optional>
 
@@ -23,21 +22,20 @@
 #include "actors/replicator/leader/heartbeat_rounds.hpp"
 #include "actors/replicator/leader/leadership_transfer.hpp"
 #include "actors/replicator/leader/peer_progress.hpp"
-#include "actors/replicator/leader/proposal_dedup.hpp"
+#include "actors/replicator/leader/proposal_queue.hpp"
 #include "actors/replicator/leader/quorum.hpp"
 #include "actors/replicator/leader/reconfiguration.hpp"
 #include "actors/replicator/leader/slow_followers.hpp"
 #include "actors/replicator/leader/snapshot_sender.hpp"
 #include "actors/replicator/leader/tick_schedule.hpp"
-#include "actors/replicator/leader/write_throttle.hpp"
 #include "actors/replicator/raft_log.hpp"
 
 namespace raftbus {
 
 class Leader {
 public:
-    // `speaks`: the versions that peers know, as far as
-    // they were heard. `answered`: the proposals of each gateway. Both outlive this.
+    // `speaks` holds the versions of each peer that was heard, and `answered` the answers to each
+    // gateway's proposals. Both outlive the leader.
     Leader(Context& context, const RaftOptions& options, const BodyPolicy& policy, RaftLog& log,
            Term term, const std::map<NodeId, Versions>& speaks,
            std::map<NodeId, ProposalDedup>& answered);
@@ -50,7 +48,7 @@ public:
     void on(const InstallSnapshotReply& reply, NodeId from);
     void on(const SnapshotRead& read) { snapshots_.on(read); }
     void on(const BodyPieceReply& reply, NodeId from);
-    void on(const Sideloaded& done);
+    void on(const Sideloaded& done) { queue_.on(done); }
     // Appends the body, now or soon. Returns why it never will; nullopt: it is accepted.
     std::optional<Refusal> propose(const Propose& propose, const Envelope& envelope);
     void on(const ReadIndex& read, const Envelope& envelope);
@@ -77,9 +75,8 @@ public:
 
     Term term() const { return term_; }
     bool hands_over() const { return transfer_.under_way(); }
-    LogIndex no_op() const { return no_op_; }
     // The cluster is being formed: nothing may be proposed before its id is committed.
-    bool forming() const { return forming_; }
+    bool forming() const { return formation_.under_way(); }
     // How far the log may be compacted after this flush: peers may still need a part of it.
     LogIndex compact_to(const Flushed& flushed);
     // Reads may be answered without asking the peers (Diss. §6.4.1); false without leases.
@@ -97,20 +94,6 @@ private:
         RAFTBUS_STATE(final, until, told_in);
     };
 
-    struct Accepted {  // a proposal
-        Batch batch;   // without its place, term and time
-        RequestId request;
-        Moment since;
-        RAFTBUS_STATE(batch, request, since);
-    };
-    struct Ahead {  // the first huge body is on its way
-        Moment began;
-        bool sideloaded = false;         // on this node
-        std::optional<Moment> due = {};  // a majority has it: it is appended by then
-        RAFTBUS_STATE(began, sideloaded, due);
-    };
-    static constexpr TimerId kRestTimer = 2;  // of the replicator; it only brings a burst
-
     // `header` says what the batch is; its place, term, leader and time are filled in.
     void append(BatchHeader header, SharedBytes body = {}, RequestId request = {});
     void append_gap(LogIndex end);
@@ -118,10 +101,7 @@ private:
     void follow_configuration();
     void forget_demoted(const Configuration& configuration);
 
-    // in leader_proposals.cpp
-    void append(const Accepted& accepted);
-    void hold(const Accepted& accepted);
-    Accepted release_first(std::deque<Accepted>& waiting);
+    void append(const AcceptedProposal& accepted);
     void append_waiting();
     bool something_is_behind() const;
     // An entry that no majority can store would block the log for good: neither a new leader's
@@ -129,28 +109,18 @@ private:
     enum class Room : std::uint8_t { lacking, not_known_yet, enough };
     Room room_for(std::uint64_t bytes, bool essential) const;
     std::optional<Refusal> refusal_for_room(std::string_view body);
-    std::uint64_t outstanding_bytes() const { return log_.uncommitted_bytes() + waiting_bytes_; }
+    std::uint64_t outstanding_bytes() const { return log_.uncommitted_bytes() + queue_.bytes(); }
     bool huge(const Batch& batch) const;
     bool body_has_arrived();
     bool send_body(NodeId node, PeerProgress& peer, const Batch& batch);
     void send_body_ahead(NodeId node, PeerProgress& peer);
 
-    // in leader_formation.cpp
-    static bool unformed(const RaftLog& log);
-    void continue_forming();
-    void complete_configuration();
-    bool incomplete(const Configuration& now) const;
-    bool of_older_release(const Configuration& now) const;
-    Formation formation() const;
-    bool answers(const PeerProgress& peer) const;
-    void begin_anew(NodeId node, PeerProgress& peer);
+    void reset_progress(NodeId node, PeerProgress& peer);
     void lacks_acknowledged(NodeId node, PeerProgress& peer);
     void answered_with(NodeId node, PeerProgress& peer, std::uint64_t disk);
 
-    void continue_reconfiguration();
     void resign_if_not_voter();
     void forget_departed_peers();
-    bool member(NodeId node) const;
     Reconfiguration::View members_view() const {
         return {peers_, no_op_, last_at_heartbeat_, transfer_.under_way()};
     }
@@ -193,31 +163,25 @@ private:
     std::map<NodeId, PeerProgress> peers_;
     std::map<NodeId, Departing> departing_;
     Reconfiguration changes_;
+    Formation formation_;
     LogIndex no_op_;
-    bool forming_ = false;
     bool voter_nearly_full_ = false;  // so peers that have not answered yet may have no room
     LogIndex last_at_heartbeat_;      // the log's end when the heartbeat timer fired last
     HeartbeatRounds rounds_;
     LeadershipTransfer transfer_;
     DigestCheck digests_;
-    const std::map<NodeId, Versions>& speaks_;
     SnapshotSender snapshots_;
     SlowFollowers slow_;
-    // proposals that are accepted and not appended yet
-    std::map<NodeId, ProposalDedup>& answered_;
-    std::deque<Accepted> throttled_, huge_;
-    std::uint64_t waiting_bytes_ = 0;  // of both
-    WriteThrottle throttle_;
-    std::optional<Ahead> ahead_;
+    ProposalQueue queue_;
     LogIndex last_huge_;  // of the entries that this leader has appended
-    RAFTBUS_STATE(voter_sets_, time_, ticks_, peers_, departing_, changes_, no_op_, forming_,
-                  last_at_heartbeat_, rounds_, transfer_, digests_, snapshots_, slow_, throttled_,
-                  huge_, waiting_bytes_, throttle_, ahead_, last_huge_, voter_nearly_full_);
+    RAFTBUS_STATE(voter_sets_, time_, ticks_, peers_, departing_, changes_, formation_, no_op_,
+                  last_at_heartbeat_, rounds_, transfer_, digests_, snapshots_, slow_, queue_,
+                  last_huge_, voter_nearly_full_);
 };
 
 template <class T, class Of>
 T Leader::reached_by_quorum(T own, Of of) const {
-    const Configuration& configuration = log_.configurations().in_force().configuration;
+    const Configuration& configuration = log_.configuration();
     return reached_by_majorities(voter_sets_, [&](NodeId voter) {
         if (voter == self_) return configuration.counts(self_, options_.disk) ? own : T();
         const PeerProgress& peer = peers_.at(voter);

@@ -25,11 +25,11 @@ LeadershipTransfer::LeadershipTransfer(Context& context, const RaftOptions& opti
 
 void LeadershipTransfer::begin(NodeId wanted, const View& view) {
     const NodeId target = wanted ? wanted : best_successor(view);
-    const Member* member = in_force().find(target);
+    const Member* member = log_.configuration().find(target);
     const auto peer = view.peers.find(target);
     if (peer == view.peers.end() || !member || !member->voter) return;
     CHECK(target != context_.self().node, "a leader is not one of its peers");
-    if (!peer->second.counts(target, in_force())) return;  // it could not be elected
+    if (!peer->second.counts(target, log_.configuration())) return;  // it could not be elected
     if (view.digests.differs(target)) {
         context_.log(LogLevel::warning,
                      to_text(target) + " cannot lead, because its state has diverged");
@@ -61,7 +61,7 @@ NodeId LeadershipTransfer::best_successor(const View& view) const {
     for (const NodeId voter : view.voters) {
         const auto peer = view.peers.find(voter);
         if (peer == view.peers.end() || view.digests.differs(voter)) continue;
-        if (!peer->second.counts(voter, in_force())) continue;
+        if (!peer->second.counts(voter, log_.configuration())) continue;
         if (best == view.peers.end() || rank(best->second) < rank(peer->second)) best = peer;
     }
     return best == view.peers.end() ? NodeId() : best->first;

@@ -65,7 +65,6 @@ private:
         RAFTBUS_STATE(target, deadline, told);
     };
 
-    const Configuration& in_force() const { return log_.configurations().in_force().configuration; }
     NodeId best_successor(const View& view) const;
 
     Context& context_;

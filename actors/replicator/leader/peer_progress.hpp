@@ -32,6 +32,10 @@ public:
     LogIndex next() const { return next_; }
     bool probing() const { return probing_; }
     Moment heard() const { return heard_; }
+    // The peer is connected, and has answered within the last `timeout`.
+    bool responsive(Moment now, Duration timeout) const {
+        return connected && now - heard_ <= timeout;
+    }
     void heard_at(Moment now) { heard_ = now; }
     std::uint64_t in_flight_bytes() const { return in_flight_.bytes(); }
 

@@ -137,8 +137,8 @@ bool Reconfiguration::under_way(const MemberChange& wanted) const {
 bool Reconfiguration::hears(NodeId node, const View& view) const {
     if (node == context_.self().node) return true;
     const auto peer = view.peers.find(node);
-    return peer != view.peers.end() && peer->second.connected &&
-           context_.now() - peer->second.heard() <= options_.election_timeout_min;
+    return peer != view.peers.end() &&
+           peer->second.responsive(context_.now(), options_.election_timeout_min);
 }
 
 std::string Reconfiguration::out_of_reach(const Configuration& configuration,
