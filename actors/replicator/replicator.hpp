@@ -63,8 +63,8 @@ public:
     void on(const Fence&, const Envelope&);
     void on(const TermSaved&, const Envelope&);
     void on(const Lead&, const Envelope&);
-    void on(const Appended&, const Envelope&);
-    void on(const AppendRefused&, const Envelope&);
+    void on(const Appended& done, const Envelope&) { log_.on(done); }
+    void on(const AppendRefused& refused, const Envelope&) { log_.on(refused); }
     void on(const LogRoom& room, const Envelope&) { log_.on(room); }
     void on(const LogRead&, const Envelope&);
     void on(const Applied&, const Envelope&);

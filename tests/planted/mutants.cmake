@@ -166,14 +166,14 @@ mutate(demoted_counted actors/replicator/leader/leader.cpp
                  if (!member.voter && std::ranges::count(counted.back(), member.node))
                      voter_sets_.front().push_back(member.node);]])
 mutate(rejoin_too_early actors/replicator/replicator.cpp
-    REPLACE [[log_.last().index < options_.rejoin_at]]
+    AFTER [[forgetful =]] REPLACE [[rebuilding()]]
     BY [[options_.rejoin_at && !log_.last().index]])
 # Three guards keep such a node out, and each of them is enough.
 mutate(emptied_disk_counts messages/raft/membership.cpp
     REPLACE [[disk == disk_of(node)]] BY [[disk_of(node) != 0]])
 mutate(emptied_disk_counts messages/raft/membership.cpp
     REPLACE [[Stranger::another_disk]] BY [[Stranger::no]])
-mutate(emptied_disk_counts actors/replicator/replicator_identity.cpp
+mutate(emptied_disk_counts actors/replicator/replicator.cpp
     REPLACE [[bound != options_.disk]] BY false)
 
 # ---- watches
