@@ -187,8 +187,8 @@ mutate(removed_watch_silent actors/gateway/gateway.cpp
     REPLACE [[if (changed.expelled) watches_.expelled();]])
 mutate(removed_watch_silent actors/gateway/watches/watches.cpp
     REPLACE [[end_all(watch_failures::kLeaderless);]] BY [[return;]])
-mutate(events_not_numbered actors/gateway/watches/watch_news.cpp
-    REPLACE [[++watched.seq]] BY [[watched.seq]])
+mutate(events_not_numbered actors/gateway/watches/watches.cpp
+    AFTER [[watched.parts++,]] REPLACE [[++watched.seq]] BY [[watched.seq]])
 
 # ---- machines that sleep, peers that forge, a restore
 

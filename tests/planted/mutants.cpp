@@ -223,7 +223,7 @@ std::vector<Bug> mutants() {
          {}},
         {"events_not_numbered",
          "the number of an event cannot show that one was lost",
-         "watch_news.cpp",
+         "watches.cpp",
          1000,
          {}},
         {"rival_leader_believed",

@@ -21,6 +21,8 @@ constexpr Duration kLookAfter = 60s;
 constexpr std::size_t kContinueAtOnce = 8;
 // Bytes of a watch, besides its key, its id and its route, which is stored twice.
 constexpr std::uint64_t kWatchOverhead = 512;
+// The limits of a client's queue are checked again after this much weight of events.
+constexpr std::uint64_t kCheckedEvery = 64;
 
 // True if the route has frames that the client or a proxy has added.
 bool proxied(std::string_view route) {
@@ -39,7 +41,7 @@ GatewayWatches::GatewayWatches(Context& context, const GatewayOptions& options, 
       replies_(replies),
       streams_(context, options.streams, *this, timers.retry),
       progress_timer_(context, timers.progress),
-      more_news_(context, timers.news),
+      inbox_(context, timers.news),
       leaderless_(context, timers.leaderless) {}
 
 // ---- requests
@@ -163,9 +165,7 @@ void GatewayWatches::cancel(RequestKey key) {
     if (client == clients_.end()) return none();
     const auto id = client->second.ids.find(request->id);
     if (id == client->second.ids.end()) return none();
-    const WatchNumber number = id->second;
-    const Watched watched = remove(watches_.find(number));
-    context_.tell(ActorName::state_machine, Unwatch{number});
+    const Watched watched = remove(watches_.find(id->second));
     if (watched.request) (void)in_flight_.take(*watched.request);  // one reply answers both
     (void)in_flight_.take(key);
     say(watched, client::CancelledReply{});
@@ -188,26 +188,166 @@ void GatewayWatches::heard(std::string_view route) {
 Failure GatewayWatches::expired(RequestKey key) {
     const auto at = unanswered_.find(key);
     CHECK(at != unanswered_.end(), "a watch is kept until its request is answered");
-    const WatchNumber number = at->second;
-    remove(watches_.find(number));
-    context_.tell(ActorName::state_machine, Unwatch{number});
+    remove(watches_.find(at->second));
     return {ErrorCode::timeout, "this node could not begin the watch in time", {}};
+}
+
+// ---- updates from the state machine
+
+void GatewayWatches::on_news(const WatchEvents& events) {
+    if (inbox_.full()) return divert_to_catch_up(events);
+    if (!inbox_.empty() || !take(events)) inbox_.push(events);
+}
+
+// A watch whose first answer still waits has to get what follows it.
+void GatewayWatches::divert_to_catch_up(const WatchEvents& events) {
+    WatchEvents rest;
+    for (const WatchShare& share : events.shares) {
+        const auto at = watches_.find(share.watch);
+        if (at == watches_.end()) continue;
+        if (share.events.empty() || at->second.request) {
+            rest.shares.push_back(share);
+            continue;
+        }
+        leave_behind(at);
+    }
+    if (rest.shares.empty()) return;
+    if (std::ranges::any_of(rest.shares, [](const WatchShare& one) { return !one.events.empty(); }))
+        rest.events = events.events;
+    inbox_.push(std::move(rest));
+}
+
+bool GatewayWatches::take(LogIndex applied) {
+    applied_ = std::max(applied_, applied);
+    return true;
+}
+
+bool GatewayWatches::take(const Watching& watching) {
+    const auto at = watches_.find(watching.watch);
+    if (at == watches_.end()) return true;  // it was ended meanwhile
+    Watched& watched = at->second;
+    watched.told = std::max(watched.told, watching.after);
+    watched.incarnation = watching.incarnation;
+    watched.checked = true;
+    if (!watched.request) return true;  // it was left behind, and continues
+    unanswered_.erase(*watched.request);
+    const auto request = in_flight_.take(*std::exchange(watched.request, std::nullopt));
+    CHECK(request.has_value(), "a watch whose request has expired is gone");
+    say(watched, client::WatchingReply{watching.after, watching.incarnation});
+    return true;
+}
+
+bool GatewayWatches::take(const WatchEvents& events) {
+    return inbox_.for_each_share(events,
+                                 [&](const WatchShare& share) { send_share(events, share); });
+}
+
+void GatewayWatches::send_share(const WatchEvents& events, const WatchShare& share) {
+    const auto at = watches_.find(share.watch);
+    if (at == watches_.end()) return;
+    Watched& watched = at->second;
+    CHECK(!watched.request, "a watch begins before it is told of changes");
+    std::uint64_t unchecked = kCheckedEvery;
+    for (std::size_t i = 0; i < share.events.size(); ++i) {
+        const WatchEvent& event = events.events.at(share.events[i]);
+        if (LogIndex(event.revision) != watched.revision) watched.parts = 0;
+        watched.revision = LogIndex(event.revision);
+        const bool last = i + 1 == share.events.size();
+        const bool more =
+            last ? share.more : events.events.at(share.events[i + 1]).revision == event.revision;
+        const WatchNumber mark = last && share.past ? share.watch : WatchNumber();
+        if (watched.revision == watched.from && watched.parts < watched.from_part) {
+            ++watched.parts;
+            if (mark)
+                context_.tell(ActorName::state_machine, WatchCredit{mark});  // nothing to wait for
+            continue;
+        }
+        if (unchecked >= kCheckedEvery || event.pairs.size() >= ClientStreams::kShortBytes) {
+            unchecked = 0;
+            if (streams_.full(watched.route, event.pairs.size())) {
+                watched.told = std::max(watched.told, watched.revision.previous());
+                watched.present = false;
+                return leave_behind(at);
+            }
+        }
+        const std::uint64_t weight = WatchInbox::weight_of(event);
+        unchecked += weight;
+        inbox_.spend(weight);
+        say(watched, client::WatchEventReply{event, more, watched.parts++, ++watched.seq}, mark);
+    }
+    watched.told = std::max(watched.told, share.up_to);
+    watched.present = !share.past;
+    if (!share.events.empty()) watched.spoke = context_.now();
+}
+
+// The watch gets a new number: what the state machine has sent to the old one is ignored.
+void GatewayWatches::leave_behind(ByNumber::iterator at) {
+    const WatchNumber before = at->first;
+    context_.tell(ActorName::state_machine, Unwatch{before});
+    Watched watched = std::move(at->second);
+    watched.told = told(watched);
+    watched.present = false;
+    if (watched.revision > watched.told) {  // the client has the first parts of that revision
+        if (watched.from != watched.revision) watched.from_part = 0;
+        watched.from = std::exchange(watched.revision, {});
+        watched.from_part = std::max(watched.from_part, watched.parts);
+    }
+    const SharedBytes route = watched.route;
+    due_.erase({watched.due, before});
+    watches_.erase(at);
+    last_watch_ = last_watch_.next();
+    Client& client = clients_.find(watched.route.view())->second;
+    client.ids.at(watched.id) = last_watch_;
+    client.left_behind.insert(last_watch_);
+    schedule(last_watch_, watches_[last_watch_] = std::move(watched));
+    streams_.await_room(route);
+}
+
+bool GatewayWatches::take(const WatchEnded& ended) {
+    const auto at = watches_.find(ended.watch);
+    if (at == watches_.end()) return true;
+    Watched& watched = at->second;
+    if (ended.why == WatchEnd::compacted || ended.why == WatchEnd::forgotten || !watched.request)
+        end(at, watch_failures::compacted(ended), EndedBy::state_machine);
+    else if (!watched.checked)
+        ask_newest_(*watched.request);  // this node may lag behind: the leader knows
+    else if (ended.why == WatchEnd::ahead)
+        end(at, watch_failures::ahead(watched.from, watched.newest), EndedBy::state_machine);
+    else
+        end(at, watch_failures::other_incarnation(watched.incarnation, ended, watched.newest),
+            EndedBy::state_machine);
+    return true;
+}
+
+// Once this node has applied everything up to `newest`, it knows the incarnation for certain. A
+// watch that names none is told the one in which it begins.
+void GatewayWatches::on_newest(RequestKey key, LogIndex newest) {
+    const auto found = unanswered_.find(key);
+    if (found == unanswered_.end()) return;
+    const auto at = watches_.find(found->second);
+    CHECK(at != watches_.end());
+    Watched& watched = at->second;
+    watched.checked = true;
+    watched.newest = newest;
+    if (watched.from > newest.next())
+        return end(at, watch_failures::ahead(watched.from, newest), EndedBy::state_machine);
+    ask(at->first, watched, watched.from,
+        watched.incarnation == 0 ? watched.from.previous() : newest);
 }
 
 // ---- ends
 
 void GatewayWatches::end(ByNumber::iterator at, const Failure& failure, EndedBy by) {
-    CHECK(at != watches_.end());
-    if (by == EndedBy::gateway) context_.tell(ActorName::state_machine, Unwatch{at->first});
-    const Watched watched = remove(at);
+    const Watched watched = remove(at, by);
     if (watched.request) return replies_.give(*watched.request, failure);
     Failure last = failure;
     last.seq = watched.seq + 1;
     say(watched, last);
 }
 
-GatewayWatches::Watched GatewayWatches::remove(ByNumber::iterator at) {
+GatewayWatches::Watched GatewayWatches::remove(ByNumber::iterator at, EndedBy by) {
     CHECK(at != watches_.end());
+    if (by == EndedBy::gateway) context_.tell(ActorName::state_machine, Unwatch{at->first});
     Watched watched = std::move(at->second);
     due_.erase({watched.due, at->first});
     if (watched.request) unanswered_.erase(*watched.request);
@@ -236,16 +376,14 @@ void GatewayWatches::expelled() {
 }
 
 void GatewayWatches::end_all(std::string_view why) {
-    while (!watches_.empty()) {
-        const auto at = watches_.begin();
-        end(at, over(why, at->second), EndedBy::gateway);
-    }
+    while (!watches_.empty()) interrupt(watches_.begin(), why);
     CHECK(bytes_ == 0, "without watches nothing counts for them");
     CHECK(clients_.empty());
 }
 
-Failure GatewayWatches::over(std::string_view why, const Watched& watched) const {
-    return watch_failures::over(why, told(watched));
+// Ends a watch that its client may resume.
+void GatewayWatches::interrupt(ByNumber::iterator at, std::string_view why) {
+    end(at, watch_failures::over(why, told(at->second)));
 }
 
 std::uint64_t GatewayWatches::bytes_of(const Watched& watched) {
@@ -253,7 +391,7 @@ std::uint64_t GatewayWatches::bytes_of(const Watched& watched) {
 }
 
 void GatewayWatches::end_all(const client::Failure& failure) {
-    while (!watches_.empty()) end(watches_.begin(), failure, EndedBy::gateway);
+    while (!watches_.empty()) end(watches_.begin(), failure);
 }
 
 void GatewayWatches::end_if(const std::function<std::optional<Failure>(const Named&)>& judge) {
@@ -264,8 +402,7 @@ void GatewayWatches::end_if(const std::function<std::optional<Failure>(const Nam
                 judge({watched.caller, {watched.key.view(), watched.prefix}, told(watched)}))
             ending.emplace_back(number, *std::move(failure));
     }
-    for (const auto& [number, failure] : ending)
-        end(watches_.find(number), failure, EndedBy::gateway);
+    for (const auto& [number, failure] : ending) end(watches_.find(number), failure);
 }
 
 // ---- what became of the messages
@@ -291,9 +428,7 @@ void GatewayWatches::on_gone(const SharedBytes& route) {
         const auto client = clients_.find(route.view());
         if (client == clients_.end()) return;
         CHECK(!client->second.ids.empty(), "a client without watches is forgotten");
-        const WatchNumber number = client->second.ids.begin()->second;
-        const Watched watched = remove(watches_.find(number));
-        context_.tell(ActorName::state_machine, Unwatch{number});
+        const Watched watched = remove(watches_.find(client->second.ids.begin()->second));
         if (watched.request) (void)in_flight_.take(*watched.request);
     }
 }
@@ -302,8 +437,7 @@ void GatewayWatches::on_stuck(const SharedBytes& route) {
     for (;;) {
         const auto client = clients_.find(route.view());
         if (client == clients_.end()) return;
-        const auto at = watches_.find(client->second.ids.begin()->second);
-        end(at, over(watch_failures::kFellBehind, at->second), EndedBy::gateway);
+        interrupt(watches_.find(client->second.ids.begin()->second), watch_failures::kFellBehind);
     }
 }
 
@@ -330,9 +464,8 @@ bool GatewayWatches::silent(const Watched& watched) const {
 }
 
 void GatewayWatches::end_silent(ByNumber::iterator at) {
-    const auto why =
-        at->second.keepalive ? watch_failures::kSilent : watch_failures::kSilentBehindProxy;
-    end(at, over(why, at->second), EndedBy::gateway);
+    interrupt(at,
+              at->second.keepalive ? watch_failures::kSilent : watch_failures::kSilentBehindProxy);
 }
 
 void GatewayWatches::schedule(WatchNumber number, Watched& watched) {
@@ -370,7 +503,7 @@ void GatewayWatches::on_leader_changed(const LeaderChanged& leader) {
 void GatewayWatches::on_timer(TimerId id) {
     if (leaderless_.fired(id)) end_all(watch_failures::kLeaderless);
     streams_.on_timer(id);
-    if (more_news_.fired(id)) take_news();
+    inbox_.on_timer(id, [this](const auto& update) { return take(update); });
     if (!progress_timer_.fired(id)) return;
     awaits_report_ = true;
     context_.tell(ActorName::replicator, AskReport{});
@@ -396,8 +529,7 @@ void GatewayWatches::restart_timer() {
 }
 
 void GatewayWatches::send_waiting() {
-    said_ = 0;
-    if (!news_.empty() && !more_news_.running()) more_news_.start(Duration(0));
+    inbox_.end_turn();
     streams_.send_waiting();
     restart_timer();
 }

@@ -22,20 +22,19 @@
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
 
-#include <deque>
 #include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
-#include <variant>
 
 #include "actors/context.hpp"
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/gateway/requests/streams.hpp"
+#include "actors/gateway/watches/watch_inbox.hpp"
 #include "actors/timer.hpp"
 
 namespace raftbus {
@@ -65,7 +64,7 @@ public:
     // too much for one turn waits, together with all that follows.
     template <class New>
     void on_news(const New& news) {
-        if (!news_.empty() || !take(news)) news_.emplace_back(news);
+        if (!inbox_.empty() || !take(news)) inbox_.push(news);
     }
     // If too many events wait already, the watches return to the past, and read it at their pace.
     void on_news(const WatchEvents& events);
@@ -92,9 +91,7 @@ public:
     // Drops all messages that were not sent yet.
     void drop() {
         streams_.drop_all();
-        news_.clear();
-        waiting_events_ = 0;
-        share_ = 0;
+        inbox_.clear();
     }
     // True if nothing is left to be sent.
     bool idle() const { return streams_.empty(); }
@@ -156,8 +153,7 @@ private:
     bool take(const Watching& watching);
     bool take(const WatchEnded& ended);
     bool take(LogIndex applied);
-    void take_news();
-    void tell(const WatchEvents& events, const WatchShare& share);
+    void send_share(const WatchEvents& events, const WatchShare& share);
     std::optional<client::Failure> refusal(const InFlightRequest& request,
                                            const client::Watch& watch);
     bool make_room();
@@ -166,15 +162,15 @@ private:
     bool silent(const Watched& watched) const;
     void end_silent(ByNumber::iterator at);
     static std::uint64_t bytes_of(const Watched& watched);
-    client::Failure over(std::string_view why, const Watched& watched) const;
     void leave_behind(ByNumber::iterator at);
-    void return_to_the_past(const WatchEvents& events);
+    void divert_to_catch_up(const WatchEvents& events);
     // What the gateway ends, the state machine has to be told.
     enum class EndedBy : std::uint8_t { gateway, state_machine };
-    void end(ByNumber::iterator at, const client::Failure& failure, EndedBy by);
+    void end(ByNumber::iterator at, const client::Failure& failure, EndedBy by = EndedBy::gateway);
+    void interrupt(ByNumber::iterator at, std::string_view why);
     void end_all(std::string_view why);
     Moment last_heard(const Watched& watched) const;
-    Watched remove(ByNumber::iterator at);
+    Watched remove(ByNumber::iterator at, EndedBy by = EndedBy::gateway);
     LogIndex told(const Watched& watched) const;
     void schedule(WatchNumber number, Watched& watched);
     void maybe_speak(WatchNumber number, std::optional<Duration> leader_age);
@@ -190,13 +186,9 @@ private:
     Timer progress_timer_;
     Moment progress_at_;          // when it fires, if it runs
     bool awaits_report_ = false;  // it has fired, and the replicator is asked for the leader's age
-    std::deque<std::variant<WatchEvents, Watching, WatchEnded, LogIndex>> news_;
-    std::size_t share_ = 0;             // the next one of the WatchEvents that are being told
-    std::uint64_t said_ = 0;            // events told in this turn
-    std::uint64_t waiting_events_ = 0;  // in news_, counted once for each watch
-    Timer more_news_;                   // the next turn for news_
-    NodeId leader_;                     // 0: none is known
-    Timer leaderless_;                  // runs while watches wait for one
+    WatchInbox inbox_;
+    NodeId leader_;     // 0: none is known
+    Timer leaderless_;  // runs while watches wait for one
     ByNumber watches_;
     ByRoute<Client> clients_;               // those with watches; looked up, never iterated
     ByRoute<std::uint64_t> by_connection_;  // numbers of watches; looked up, never iterated
@@ -209,10 +201,9 @@ private:
     absl::btree_map<RequestKey, WatchNumber> unanswered_;  // those that have not begun
     WatchNumber last_watch_;
     LogIndex applied_;
-    RAFTBUS_STATE(streams_, progress_timer_, progress_at_, awaits_report_, news_, share_, said_,
-                  waiting_events_, more_news_, leader_, leaderless_, watches_, clients_,
-                  by_connection_, bytes_, by_name_, expelled_, room_again_, due_, unanswered_,
-                  last_watch_, applied_);
+    RAFTBUS_STATE(streams_, progress_timer_, progress_at_, awaits_report_, inbox_, leader_,
+                  leaderless_, watches_, clients_, by_connection_, bytes_, by_name_, expelled_,
+                  room_again_, due_, unanswered_, last_watch_, applied_);
 };
 
 template <class Reply>
