@@ -9,31 +9,24 @@
 namespace raftbus {
 
 void ConfigurationNews::tell(const Partners& partners) {
-    const Known now = known(partners);
+    const LogIndex in_force = log_.configurations().in_force().index;
+    const Configured configured{{in_force, log_.tail().term_at(in_force).value_or(Term())},
+                                log_.committed_configuration().index};
+    const Known now{configured, partners.peers ? partners.peers->size() : 0, partners.leader};
     if (bus_told_ == now) return;  // nor is there anything new for the others
     connections_ = connections(partners);
     const Reconfigured news = this->news();
-    tell_election(now.configured, news);
+    // Election takes the voters only as a hint: votes are judged under the fence.
+    if (std::exchange(election_told_, configured) != configured)
+        context_.tell(ActorName::election, news);
     tell_gateway();
-    tell_bus(now, news);
+    bus_told_ = now;
+    context_.tell(ActorName::bus, news);  // The bus learns whom to connect to, and whom to refuse.
 }
 
 void ConfigurationNews::removed() {
     removed_ = true;
     tell_gateway();
-}
-
-ConfigurationNews::Known ConfigurationNews::known(const Partners& partners) const {
-    const LogIndex in_force = log_.configurations().in_force().index;
-    return {{{in_force, log_.tail().term_at(in_force).value_or(Term())},
-             log_.committed_configuration().index},
-            partners.peers ? partners.peers->size() : 0,
-            partners.leader};
-}
-
-// The voters, as a hint: votes themselves are judged under the fence.
-void ConfigurationNews::tell_election(const Configured& now, const Reconfigured& news) {
-    if (std::exchange(election_told_, now) != now) context_.tell(ActorName::election, news);
 }
 
 // What is committed about the cluster, and whether this node still belongs to it.
@@ -46,12 +39,6 @@ void ConfigurationNews::tell_gateway() {
         context_.log(LogLevel::info, "the cluster version is " + std::to_string(news.version));
     gateway_told_ = news;
     context_.tell(ActorName::gateway, news);
-}
-
-// Whom to connect to, and whom to refuse.
-void ConfigurationNews::tell_bus(const Known& now, const Reconfigured& news) {
-    bus_told_ = now;
-    context_.tell(ActorName::bus, news);
 }
 
 Reconfigured ConfigurationNews::news() const {

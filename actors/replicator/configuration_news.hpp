@@ -53,12 +53,9 @@ private:
         RAFTBUS_STATE(configured, peers, leader);
     };
 
-    Known known(const Partners& partners) const;
     Reconfigured news() const;
     std::vector<Member> connections(const Partners& partners) const;
-    void tell_election(const Configured& now, const Reconfigured& news);
     void tell_gateway();
-    void tell_bus(const Known& now, const Reconfigured& news);
 
     Context& context_;
     const RaftLog& log_;

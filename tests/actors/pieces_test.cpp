@@ -275,38 +275,36 @@ TEST(PeerProgress, ASlowPeerIsNotALostMessage) {
     EXPECT_FALSE(peer.answered(Round(1), LogIndex(3))) << "4..9 were sent after the round";
 }
 
-// ---- read_confirmation
+// ---- heartbeat_rounds
 
 WaitingRead waiting(std::uint64_t number) {
     return {from({NodeId(1), ActorName::gateway}), ReadNumber(number), kNow, LogIndex(0)};
 }
 
-TEST(ReadConfirmation, ARoundConfirmsWhatHadArrivedBeforeIt) {
-    ReadConfirmation reads;
-    reads.add(waiting(1));
-    reads.round_started(Round(5), LogIndex(10));
-    reads.add(waiting(2));
-    EXPECT_TRUE(reads.wants_round());
-    EXPECT_TRUE(reads.confirmed(Round(4)).empty());
-    const auto done = reads.confirmed(Round(5));
+TEST(HeartbeatRounds, ARoundConfirmsWhatHadArrivedBeforeIt) {
+    HeartbeatRounds rounds;
+    const Round earlier = rounds.begin(kNow, LogIndex(9));
+    rounds.add(waiting(1));
+    const Round round = rounds.begin(kNow, LogIndex(10));
+    rounds.add(waiting(2));
+    EXPECT_TRUE(rounds.wanted());
+    EXPECT_TRUE(rounds.confirm(earlier).empty());
+    const auto done = rounds.confirm(round);
     ASSERT_EQ(done.size(), 1u);
     EXPECT_EQ(done[0].read, ReadNumber(1));
     EXPECT_EQ(done[0].index, LogIndex(10));
-    reads.round_started(Round(6), LogIndex(12));
-    EXPECT_EQ(reads.confirmed(Round(6)).at(0).index, LogIndex(12));
+    EXPECT_EQ(rounds.confirm(rounds.begin(kNow, LogIndex(12))).at(0).index, LogIndex(12));
 }
 
-TEST(ReadConfirmation, AbandonReturnsAllReads) {
-    ReadConfirmation reads;
-    reads.add(waiting(1));
-    reads.round_started(Round(1), LogIndex(1));
-    reads.add(waiting(2));
-    EXPECT_EQ(reads.abandon().size(), 2u);
-    EXPECT_FALSE(reads.wants_round());
-    EXPECT_TRUE(reads.confirmed(Round(9)).empty());
+TEST(HeartbeatRounds, AbandonReturnsAllReads) {
+    HeartbeatRounds rounds;
+    rounds.add(waiting(1));
+    const Round round = rounds.begin(kNow, LogIndex(1));
+    rounds.add(waiting(2));
+    EXPECT_EQ(rounds.abandon().size(), 2u);
+    EXPECT_FALSE(rounds.wanted());
+    EXPECT_TRUE(rounds.confirm(round).empty());
 }
-
-// ---- heartbeat_rounds
 
 TEST(HeartbeatRounds, ALeaseCountsFromWhenItsRoundWasSent) {
     HeartbeatRounds rounds;

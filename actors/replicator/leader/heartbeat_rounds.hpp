@@ -4,16 +4,29 @@
 //
 // Owns: when each round was sent; the reads that wait for one (Raft §8, Diss. §6.4); the time from
 // which a lease counts (Diss. §6.4.1). Must not know: peers, what a majority is.
+//
+// A linearizable read is answered once a majority has answered a round that began after the read
+// arrived, and with the commit index of that moment. Rounds are numbered, so a late answer to an
+// earlier round confirms nothing.
 #pragma once
 
 #include <deque>
 #include <optional>
 #include <vector>
 
-#include "actors/replicator/leader/read_confirmation.hpp"
+#include "messages/envelope.hpp"
+#include "messages/fields.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
+
+struct WaitingRead {
+    Envelope asked;
+    ReadNumber read;
+    Moment arrived;
+    LogIndex index;  // the answer: the commit index
+    RAFTBUS_STATE(asked, read, arrived, index);
+};
 
 class HeartbeatRounds {
 public:
@@ -27,13 +40,13 @@ public:
     void promise(Round round);
     Round newest() const { return newest_; }
 
-    void add(WaitingRead read) { reads_.add(std::move(read)); }
+    void add(WaitingRead read) { arrived_.push_back(std::move(read)); }
     // Some reads wait for a round to begin.
-    bool wanted() const { return reads_.wants_round(); }
+    bool wanted() const { return !arrived_.empty(); }
     // The client request that they serve; none if there are several.
-    RequestId request() const { return reads_.request(); }
+    RequestId request() const;
     // Returns all reads that wait, to be refused.
-    std::vector<WaitingRead> abandon() { return reads_.abandon(); }
+    std::vector<WaitingRead> abandon();
 
     // A lease of this length has not run out.
     bool lease_holds(Duration lease, Moment now) const;
@@ -46,12 +59,18 @@ private:
         Moment when;
         RAFTBUS_STATE(round, when);
     };
+    struct InRound {
+        Round round;
+        WaitingRead read;
+        RAFTBUS_STATE(round, read);
+    };
     Round newest_;
     static constexpr std::size_t kUnpromisedMax = 256;
-    std::deque<Sent> unpromised_;  // ascending; of many, only the oldest
-    Moment promised_at_;           // when the newest promised round was sent; 0: none is
-    ReadConfirmation reads_;
-    RAFTBUS_STATE(newest_, unpromised_, promised_at_, reads_);
+    std::deque<Sent> unpromised_;       // ascending; of many, only the oldest
+    Moment promised_at_;                // when the newest promised round was sent; 0: none is
+    std::vector<WaitingRead> arrived_;  // These reads wait for a round to begin.
+    std::deque<InRound> in_round_;      // These reads wait for the answers; ascending by round.
+    RAFTBUS_STATE(newest_, unpromised_, promised_at_, arrived_, in_round_);
 };
 
 }  // namespace raftbus
