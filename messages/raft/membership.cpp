@@ -7,6 +7,7 @@
 #include "messages/endpoint.hpp"
 #include "messages/msgpack/fields.hpp"
 #include "messages/raft/versions.hpp"
+#include "messages/text.hpp"
 
 namespace raftbus {
 namespace {
@@ -14,9 +15,9 @@ namespace {
 // Voters and learners: every node is connected to every other.
 constexpr std::size_t kMembersMax = 64;
 
-const Member* among(const std::vector<Member>& members, NodeId node) {
-    const auto found = std::find_if(members.begin(), members.end(),
-                                    [&](const Member& member) { return member.node == node; });
+// Returns a pointer to the node's entry, or null. It is const if `members` is.
+auto* among(auto& members, NodeId node) {
+    const auto found = std::ranges::find(members, node, &Member::node);
     return found == members.end() ? nullptr : &*found;
 }
 
@@ -28,8 +29,7 @@ std::vector<NodeId> voters_of(const std::vector<Member>& members) {
 }
 
 void insert_sorted(std::vector<Member>& members, Member member) {
-    const auto at = std::find_if(members.begin(), members.end(),
-                                 [&](const Member& other) { return other.node > member.node; });
+    const auto at = std::ranges::upper_bound(members, member.node, {}, &Member::node);
     members.insert(at, std::move(member));
 }
 
@@ -48,6 +48,16 @@ std::string named(NodeId node) {
 void forget(Configuration& configuration, NodeId node) {
     auto& removed = configuration.removed;
     removed.insert(std::upper_bound(removed.begin(), removed.end(), node), node);
+}
+
+// Says which other member uses an endpoint of `wanted`; empty if none does.
+std::string endpoint_in_use(const Configuration& now, const Member& wanted) {
+    for (const Member& member : now.members)
+        for (const std::string& endpoint : {wanted.peer, wanted.client})
+            if (member.node != wanted.node && !endpoint.empty() &&
+                (endpoint == member.peer || endpoint == member.client))
+                return endpoint + " is in use by " + named(member.node);
+    return {};
 }
 
 std::string why_not_to_add(const Configuration& now, const Member& wanted) {
@@ -70,11 +80,7 @@ std::string why_not_to_add(const Configuration& now, const Member& wanted) {
     if (now.members.size() >= kMembersMax)
         return "this cluster has " + std::to_string(now.members.size()) +
                " members, including learners, which is the maximum: remove one first";
-    for (const Member& member : now.members)
-        for (const std::string& endpoint : {wanted.peer, wanted.client})
-            if (endpoint == member.peer || endpoint == member.client)
-                return endpoint + " is in use by " + named(member.node);
-    return {};
+    return endpoint_in_use(now, wanted);
 }
 
 Result<Configuration> plan_add(Configuration now, Member wanted) {
@@ -98,17 +104,15 @@ Result<Configuration> plan_remove(Configuration now, NodeId node) {
 }
 
 Result<Configuration> plan_promote(Configuration now, NodeId node) {
-    for (Member& member : now.members) {
-        if (member.node != node) continue;
-        member.promote = true;
-        return now;
-    }
-    return Error{named(node) + " is not a member of this cluster: ADD it first"};
+    Member* known = among(now.members, node);
+    if (!known) return Error{named(node) + " is not a member of this cluster: ADD it first"};
+    known->promote = true;
+    return now;
 }
 
 // For a member that has lost its data, say: it counts for nothing until it has caught up.
 Result<Configuration> plan_demote(Configuration now, const Member& wanted) {
-    const Member* known = among(now.members, wanted.node);
+    Member* known = among(now.members, wanted.node);
     if (!known) return Error{named(wanted.node) + " is not a member of this cluster"};
     if (known->voter) {
         if (voters_of(now.members).size() == 1)
@@ -116,12 +120,9 @@ Result<Configuration> plan_demote(Configuration now, const Member& wanted) {
                          " is the last voter, and a cluster needs at least one"};
         now.before = now.members;
     }
-    for (Member& member : now.members) {
-        if (member.node != wanted.node) continue;
-        member.voter = false;
-        member.promote = wanted.voter;
-        member.disk = wanted.disk;  // 0: whichever it returns with, as for a new node
-    }
+    known->voter = false;
+    known->promote = wanted.voter;
+    known->disk = wanted.disk;  // 0: whichever it returns with, as for a new node
     return now;
 }
 
@@ -143,25 +144,18 @@ std::string why_not_to_update(const Configuration& now, const MemberChange& chan
     // A node knows its own address best: the member that was known there has moved, too, or is
     // down. So two members can exchange their addresses.
     if (change.kind == ChangeKind::moved) return {};
-    for (const Member& member : now.members)
-        for (const std::string& endpoint : {wanted.peer, wanted.client})
-            if (member.node != wanted.node && !endpoint.empty() &&
-                (endpoint == member.peer || endpoint == member.client))
-                return endpoint + " is in use by " + named(member.node);
-    return {};
+    return endpoint_in_use(now, wanted);
 }
 
 // The voters stay the same, so one configuration is enough (docs/internals/design.md).
 Result<Configuration> plan_update(Configuration now, const MemberChange& change) {
     if (std::string why = why_not_to_update(now, change); !why.empty()) return Error{why};
-    for (Member& member : now.members) {
-        if (member.node != change.member.node) continue;
-        if (!change.member.peer.empty()) member.peer = change.member.peer;
-        if (!change.member.client.empty()) member.client = change.member.client;
-        if (member.peer == member.client)
-            return Error{"the peer and client endpoints must differ, but " + member.peer +
-                         " would be used for both"};
-    }
+    Member& member = *among(now.members, change.member.node);
+    if (!change.member.peer.empty()) member.peer = change.member.peer;
+    if (!change.member.client.empty()) member.client = change.member.client;
+    if (member.peer == member.client)
+        return Error{"the peer and client endpoints must differ, but " + member.peer +
+                     " would be used for both"};
     return now;
 }
 
@@ -240,8 +234,7 @@ bool Configuration::counts(NodeId node, std::uint64_t disk) const {
 }
 
 Configuration configuration_of(std::vector<Member> members) {
-    std::sort(members.begin(), members.end(),
-              [](const Member& a, const Member& b) { return a.node < b.node; });
+    std::ranges::sort(members, {}, &Member::node);
     return {.members = std::move(members)};
 }
 
@@ -335,10 +328,9 @@ Configuration promoted(const Configuration& now, NodeId learner) {
     CHECK(!now.joint(), "one change at a time");
     Configuration joint = now;
     joint.before = now.members;
-    for (Member& member : joint.members) {
-        if (member.node != learner) continue;
-        member.voter = true;
-        member.promote = false;
+    if (Member* member = among(joint.members, learner)) {
+        member->voter = true;
+        member->promote = false;
     }
     return joint;
 }
@@ -369,10 +361,7 @@ Stranger stranger(const Configuration& own, LogIndex in_force, NodeId node,
 }
 
 std::string id_text(std::uint64_t id) {
-    constexpr std::string_view digits = "0123456789abcdef";
-    std::string text;
-    for (int shift = 60; shift >= 0; shift -= 4) text.push_back(digits[(id >> shift) & 0xf]);
-    return text;
+    return hex(id);
 }
 
 std::string endpoint_fault(std::string_view endpoint) {

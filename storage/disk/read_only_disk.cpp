@@ -2,7 +2,6 @@
 // read_only_disk: a data directory that is only read.
 #include <fcntl.h>
 #include <sys/file.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -11,6 +10,7 @@
 #include <system_error>
 
 #include "messages/check.hpp"
+#include "storage/disk/posix_calls.hpp"
 #include "storage/disk/posix_disk.hpp"
 
 namespace raftbus {
@@ -53,12 +53,7 @@ private:
 
 class DiskToRead final : public Disk {
 public:
-    DiskToRead(fs::path path, int lock) : path_(std::move(path)), lock_(lock) {}
-    ~DiskToRead() override {
-        if (lock_ >= 0) ::close(lock_);
-    }
-    DiskToRead(const DiskToRead&) = delete;
-    DiskToRead& operator=(const DiskToRead&) = delete;
+    DiskToRead(fs::path path, posix::Fd lock) : path_(std::move(path)), lock_(std::move(lock)) {}
 
     std::vector<std::string> list() override {
         std::vector<std::string> names;
@@ -99,7 +94,7 @@ public:
 
 private:
     const fs::path path_;
-    const int lock_;  // -1 if there is no lock file
+    const posix::Fd lock_;  // -1 if there is no lock file
 };
 
 }  // namespace
@@ -112,8 +107,8 @@ Result<std::unique_ptr<Disk>> open_disk_to_read(const std::string& directory) {
     const std::string path = (fs::path(directory) / DiskToRead::kLockFile).string();
     const int lock = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (lock < 0 && errno != ENOENT)
-        return Error{"cannot open " + path + ": " + std::generic_category().message(errno)};
-    auto disk = std::make_unique<DiskToRead>(directory, lock);
+        return Error{"cannot open " + path + ": " + posix::error_text(errno)};
+    auto disk = std::make_unique<DiskToRead>(directory, posix::Fd(lock));
     if (lock >= 0 && ::flock(lock, LOCK_EX | LOCK_NB) != 0) {
         std::ifstream holder(path);
         std::string pid;

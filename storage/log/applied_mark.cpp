@@ -2,6 +2,7 @@
 #include "storage/log/applied_mark.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <string>
 
 #include "messages/check.hpp"
@@ -23,11 +24,9 @@ std::string to_file(std::uint64_t identity, EntryId applied) {
 // The number after "\nNAME="; 0 if it is missing.
 std::uint64_t number_in(const std::string& text, const std::string& name) {
     const std::size_t at = text.find("\n" + name + "=");
-    if (at == std::string::npos) return 0;
     std::uint64_t number = 0;
-    for (std::size_t i = at + name.size() + 2; i < text.size() && text[i] >= '0' && text[i] <= '9';
-         ++i)
-        number = number * 10 + static_cast<std::uint64_t>(text[i] - '0');
+    if (at != std::string::npos)
+        std::from_chars(text.data() + at + name.size() + 2, text.data() + text.size(), number);
     return number;
 }
 

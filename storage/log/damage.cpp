@@ -17,13 +17,8 @@ constexpr std::string_view kOffset = ", offset ";
 }  // namespace
 
 std::string damage_text(std::string_view file, std::uint64_t offset, std::string_view what) {
-    std::string text(file);
-    text += kOffset;
-    text += std::to_string(offset) + ": ";
-    text += what;
-    text += ". ";
-    text += kWhatToDo;
-    return text;
+    return std::string(file) + std::string(kOffset) + std::to_string(offset) + ": " +
+           std::string(what) + ". " + std::string(kWhatToDo);
 }
 
 Damage damage_from(std::string_view text) {

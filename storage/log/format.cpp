@@ -13,7 +13,6 @@ namespace raftbus {
 namespace {
 
 constexpr std::string_view kSegmentPrefix = "seg-";
-constexpr std::size_t kNumberDigits = 16;
 constexpr std::size_t kSummedAgainMax = 8 << 10;  // bytes; for fewer that is faster
 constexpr char kZeros[kRecordAlignment] = {};
 
@@ -271,21 +270,15 @@ Result<EntryId> parse_restart(std::string_view payload) {
 }
 
 std::string segment_name(std::uint64_t number) {
-    constexpr std::string_view digits = "0123456789abcdef";
-    std::string name(kSegmentPrefix);
-    for (std::size_t i = kNumberDigits; i-- > 0;) name.push_back(digits[(number >> (4 * i)) & 0xf]);
-    return name;
+    return std::string(kSegmentPrefix) + id_text(number);
 }
 
+// A name is valid only if its number gives the same name again.
 std::optional<std::uint64_t> segment_number(std::string_view name) {
-    if (name.size() != kSegmentPrefix.size() + kNumberDigits) return std::nullopt;
     if (!name.starts_with(kSegmentPrefix)) return std::nullopt;
     std::uint64_t number = 0;
-    const char* first = name.data() + kSegmentPrefix.size();
-    const auto [stop, error] = std::from_chars(first, name.data() + name.size(), number, 16);
-    if (error != std::errc{} || stop != name.data() + name.size()) return std::nullopt;
-    if (name != segment_name(number)) return std::nullopt;  // upper case
-    return number;
+    std::from_chars(name.data() + kSegmentPrefix.size(), name.data() + name.size(), number, 16);
+    return name == segment_name(number) ? std::optional(number) : std::nullopt;
 }
 
 }  // namespace raftbus

@@ -19,11 +19,9 @@ constexpr const char* kIdentityFile = "identity";
 constexpr std::string_view kVersion = "1";
 constexpr std::string_view kChecksumKey = "crc32c=";
 
-std::string hex(std::uint32_t value) {
-    constexpr std::string_view digits = "0123456789abcdef";
-    std::string text;
-    for (int shift = 28; shift >= 0; shift -= 4) text.push_back(digits[(value >> shift) & 0xf]);
-    return text;
+// The last line of the file is this checksum of all others, in eight digits.
+std::string checksum_of(std::string_view text) {
+    return id_text(crc32c(text)).substr(8) + "\n";
 }
 
 void check_word(std::string_view word) {
@@ -49,7 +47,7 @@ std::string to_file(const Identity& identity) {
         text += "member=" + std::to_string(m.node.value) + (m.voter ? " voter " : " learner ") +
                 m.peer + "\n";
     }
-    return text + std::string(kChecksumKey) + hex(crc32c(text)) + "\n";
+    return text + std::string(kChecksumKey) + checksum_of(text);
 }
 
 // Removes the text up to `separator` from the front, and the separator; returns that text.
@@ -60,21 +58,14 @@ std::string_view take(std::string_view& text, char separator) {
     return head;
 }
 
-// A Strong number, from 1.
-template <class Number>
-bool parse_number(std::string_view text, Number& number) {
-    const auto [stop, error] =
-        std::from_chars(text.data(), text.data() + text.size(), number.value);
-    return error == std::errc{} && stop == text.data() + text.size() && number;
-}
-
-bool parse_id(std::string_view text, std::uint64_t& id) {
-    const auto [stop, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
-    return error == std::errc{} && stop == text.data() + text.size() && id;
+// Accepts only numbers from 1.
+bool parse_number(std::string_view text, auto& number, int base = 10) {
+    const auto [stop, error] = std::from_chars(text.begin(), text.end(), number, base);
+    return error == std::errc{} && stop == text.end() && number;
 }
 
 bool parse_member(std::string_view text, Member& member) {
-    if (!parse_number(take(text, ' '), member.node)) return false;
+    if (!parse_number(take(text, ' '), member.node.value)) return false;
     const std::string_view kind = take(text, ' ');
     member.voter = kind == "voter";
     member.peer = text;
@@ -86,7 +77,7 @@ Result<Identity> parse(std::string_view text) {
     const std::size_t checked = text.rfind(kChecksumKey);
     if (checked == std::string_view::npos) return Error{"the checksum is missing"};
     std::string_view checksum = text.substr(checked + kChecksumKey.size());
-    if (checksum != hex(crc32c(text.substr(0, checked))) + "\n")
+    if (checksum != checksum_of(text.substr(0, checked)))
         return Error{"the checksum does not match: it was damaged, or edited"};
     Identity identity;
     for (std::string_view rest = text.substr(0, checked); !rest.empty();) {
@@ -99,12 +90,12 @@ Result<Identity> parse(std::string_view text) {
                          ": it was written by a newer release, so run that one"};
         if (key == "cluster") identity.cluster = value;
         if (key == "joining") identity.joining = value == "yes";
-        if (key == "node" && !parse_number(value, identity.node))
+        if (key == "node" && !parse_number(value, identity.node.value))
             return Error{"the node is not a number"};
-        if (key == "rejoin" && (!parse_number(take(value, ' '), identity.rejoin_at) ||
-                                !parse_number(value, identity.rejoin_term)))
+        if (key == "rejoin" && (!parse_number(take(value, ' '), identity.rejoin_at.value) ||
+                                !parse_number(value, identity.rejoin_term.value)))
             return Error{"the point at which it rejoins could not be read"};
-        if (key == "disk" && !parse_id(value, identity.disk))
+        if (key == "disk" && !parse_number(value, identity.disk, 16))
             return Error{"the id of the directory could not be read"};
         if (key == "member" && !parse_member(value, identity.members.emplace_back()))
             return Error{"a member could not be read"};

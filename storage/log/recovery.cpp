@@ -34,27 +34,19 @@ class Replay {
 public:
     Replay(Disk& disk, const LogOptions& options) : disk_(disk), options_(options) {}
 
-    Result<Recovery> run() {
-        if (Status s = judge(); !s) return s.error();
-        if (Status s = find_end(); !s) return s.error();
-        return std::move(result_);
-    }
-
-    Result<Recovery> look() {
-        if (Status s = judge(); !s) return s.error();
-        return std::move(result_);
-    }
-
-private:
-    Status judge() {
+    // Only with `for_writing` are files changed, so that the log can continue at its end.
+    Result<Recovery> run(bool for_writing) {
         if (Status s = find_segments(); !s) return s.error();
         if (Status s = set_blanks_aside(); !s) return s.error();
         for (std::uint64_t number : segments_)
             if (Status s = replay_segment(number); !s) return s.error();
         if (!times_.empty()) result_.newest_time = times_.back().time;
-        return judge_end();
+        if (Status s = judge_end(); !s) return s.error();
+        if (Status s = for_writing ? find_end() : Done{}; !s) return s.error();
+        return std::move(result_);
     }
 
+private:
     SegmentId id(std::uint64_t number) const { return {options_.identity, number}; }
 
     std::string content(std::uint64_t number) {
@@ -380,11 +372,11 @@ private:
 }  // namespace
 
 Result<Recovery> recover_log(Disk& disk, const LogOptions& options) {
-    return Replay(disk, options).run();
+    return Replay(disk, options).run(/*for_writing=*/true);
 }
 
 Result<Recovery> judge_log(Disk& disk, const LogOptions& options) {
-    return Replay(disk, options).look();
+    return Replay(disk, options).run(/*for_writing=*/false);
 }
 
 }  // namespace raftbus
