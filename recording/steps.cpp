@@ -178,8 +178,8 @@ std::vector<SharedBytes> bodies_in(const Step& step) {
 
 // ---- pictures
 
-std::string picture_of(const RaftOptions& options, bool named) {
-    return written(options, named ? Form::named : Form::sizes);
+std::string picture_of(const RaftOptions& options) {
+    return written(options, Form::sizes);
 }
 std::string picture_of(const Election& election, bool named) {
     return written(election, named ? Form::named : Form::sizes);

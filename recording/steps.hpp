@@ -157,7 +157,7 @@ std::vector<SharedBytes> bodies_in(const Step& step);
 // ---- pictures
 
 // `named`: structs are maps instead of arrays, for people to read; that cannot be restored.
-std::string picture_of(const RaftOptions& options, bool named = false);
+std::string picture_of(const RaftOptions& options);
 std::string picture_of(const Election& election, bool named = false);
 std::string picture_of(const Replicator& replicator, bool named = false);
 // Fills an object that was just constructed. Fails if its members are not those of the picture.

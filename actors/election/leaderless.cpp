@@ -1,17 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/election/leaderless.hpp"
 
+#include "actors/election/failover.hpp"
 #include "messages/check.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus {
-namespace {
-
-std::string number(std::size_t count) {
-    return std::to_string(count);
-}
-
-}  // namespace
 
 // The first line comes late enough that one or two elections pass without any.
 Leaderless::Leaderless(const RaftOptions& options)
@@ -22,12 +16,9 @@ std::optional<std::string> Leaderless::line(Moment now, const View& view) {
     std::string text = "no contact with a leader for " + lasting_text(reminder_.lasted(now)) +
                        "; this node is in term " + std::to_string(view.term.value);
     if (!why_not_.empty()) text += " and does not campaign: " + why_not_;
-    std::size_t within_reach = 1;
-    for (const NodeId voter : view.voters)
-        if (voter != view.self) within_reach += view.connected.contains(voter) ? 1 : 0;
-    if (within_reach * 2 <= view.voters.size())
-        text += "; it is connected to fewer than a majority of the " + number(view.voters.size()) +
-                " voters";
+    if (!majority_connected(view.voters, view.connected))
+        text += "; it is connected to fewer than a majority of the " +
+                std::to_string(view.voters.size()) + " voters";
     for (const NodeId voter : view.voters)
         if (voter != view.self) text += "; " + to_text(voter) + ": " + said_by(voter, view);
     return text;

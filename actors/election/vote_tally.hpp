@@ -15,15 +15,12 @@ class VoteTally {
 public:
     VoteTally() = default;  // for a picture to fill
     explicit VoteTally(const Configuration& configuration)
-        : configuration_(configuration),
-          voters_(configuration.voters()),
-          voter_sets_(configuration.voter_sets()) {}
+        : configuration_(configuration), voter_sets_(configuration.voter_sets()) {}
 
     // Only the first answer of each voter counts, and only if it names the data directory, `disk`,
     // that the voter is bound to.
     void count(NodeId voter, bool granted, std::uint64_t disk = 0) {
-        if (!configuration_.counts(voter, disk)) return;
-        if (std::find(voters_.begin(), voters_.end(), voter) == voters_.end()) return;
+        if (!configuration_.counts(voter, disk) || !configuration_.voter(voter)) return;
         if (granted_.contains(voter) || denied_.contains(voter)) return;
         (granted ? granted_ : denied_).insert(voter);
     }
@@ -39,7 +36,7 @@ public:
         });
     }
 
-    const std::vector<NodeId>& voters() const { return voters_; }
+    std::vector<NodeId> voters() const { return configuration_.voters(); }
     const std::set<NodeId>& granted() const { return granted_; }
 
 private:
@@ -49,11 +46,10 @@ private:
     }
 
     Configuration configuration_;
-    std::vector<NodeId> voters_;
     std::vector<std::vector<NodeId>> voter_sets_;
     std::set<NodeId> granted_;
     std::set<NodeId> denied_;
-    RAFTBUS_STATE(configuration_, voters_, voter_sets_, granted_, denied_);
+    RAFTBUS_STATE(configuration_, voter_sets_, granted_, denied_);
 };
 
 }  // namespace raftbus

@@ -36,9 +36,8 @@ public:
     // the log has to be written again; nullopt if a later request has done so.
     std::optional<LogIndex> refused(StorageNumber request) {
         CHECK(!outstanding_.empty());
-        CHECK(outstanding_.front().request == request, "storage answers in order");
         const LogIndex from = outstanding_.front().from;
-        outstanding_.pop_front();
+        acknowledged(request);
         const bool superseded = std::any_of(outstanding_.begin(), outstanding_.end(),
                                             [&](const Asked& later) { return later.from <= from; });
         return superseded ? std::nullopt : std::optional(from);

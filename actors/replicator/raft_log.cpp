@@ -183,8 +183,8 @@ void RaftLog::feed_state_machine() {
             reading_ = next_request();
             context_.tell(ActorName::storage,
                           ReadLog{*reading_, handed_.next(), options_.append_bytes_max});
-        } else {
-            if (!hand_over(std::move(batches), limit)) break;
+        } else if (!hand_over(std::move(batches), limit)) {
+            break;
         }
     }
     // What a slow state machine was not given yet may leave memory, too: it is on the disk.

@@ -150,11 +150,11 @@ void Replicator::term_seen(Term seen, NodeId by) {
     context_.tell(ActorName::election, TermSeen{term});
 }
 
-// Messages of a leader whose term is not saved yet wait for TermSaved, so that the leader need not
-// repeat them. The newest ones are kept.
+// Takes a leader's message that was not admitted. If its term is not saved yet, it waits for
+// TermSaved, so that the leader need not repeat it. The newest messages are kept.
 void Replicator::hold(const Envelope& envelope, FromLeader message) {
     const Term term = std::visit([](const auto& m) { return m.term; }, message);
-    CHECK(term > saved_term_, "messages of a saved term are handled at once");
+    if (term <= saved_term_ || expelled(envelope.from.node)) return;
     // A term that is entered in several steps (far_terms.hpp): it would be held at each of them.
     if (term != limit_term_jump(term, fence_)) return;
     constexpr std::size_t kHeldMax = 32;
@@ -163,19 +163,14 @@ void Replicator::hold(const Envelope& envelope, FromLeader message) {
 }
 
 void Replicator::release_held() {
-    std::deque<Held> held;
-    held.swap(held_);
-    for (const Held& h : held)
+    for (const Held& h : std::exchange(held_, {}))
         std::visit([&](const auto& message) { on(message, h.envelope); }, h.message);
 }
 
 // ---- following
 
 void Replicator::on(const AppendEntries& append, const Envelope& envelope) {
-    if (!admit(append.term, envelope)) {
-        if (append.term > saved_term_ && !expelled(envelope.from.node)) hold(envelope, append);
-        return;
-    }
+    if (!admit(append.term, envelope)) return hold(envelope, append);
     if (reject_rival_leader(envelope)) return;
     leader_commit_ = std::max(leader_commit_, append.commit);
     const Batch* alone = append.batches.size() == 1 ? &append.batches.front() : nullptr;
@@ -187,19 +182,12 @@ void Replicator::on(const AppendEntries& append, const Envelope& envelope) {
 }
 
 void Replicator::follow(const AppendEntries& append, const Envelope& envelope) {
-    if (!following().on(append, envelope)) {
-        context_.log(LogLevel::error, "dropped damaged entries from " + to_text(envelope.from));
-        return;
-    }
-    leader_heard(envelope.from.node);
+    if (following().on(append, envelope)) return leader_heard(envelope.from.node);
+    context_.log(LogLevel::error, "dropped damaged entries from " + to_text(envelope.from));
 }
 
 void Replicator::on(const Heartbeat& heartbeat, const Envelope& envelope) {
-    if (!admit(heartbeat.term, envelope)) {
-        if (heartbeat.term > saved_term_ && !expelled(envelope.from.node))
-            hold(envelope, heartbeat);
-        return;
-    }
+    if (!admit(heartbeat.term, envelope)) return hold(envelope, heartbeat);
     if (reject_rival_leader(envelope)) return;
     const bool fit =
         log_.storage_answers(options_.storage_stall) && !log_.out_of_space() && !diverged_;
@@ -288,9 +276,8 @@ std::optional<Refusal> Replicator::answer_to(const Propose& propose, const Envel
 
 void Replicator::release_early() {
     if (before_formation_.empty() || (leads() && leading()->forming())) return;
-    std::deque<std::pair<Propose, Envelope>> early;
-    early.swap(before_formation_);
-    for (const auto& [propose, envelope] : early) on(propose, envelope);
+    for (const auto& [propose, envelope] : std::exchange(before_formation_, {}))
+        on(propose, envelope);
 }
 
 void Replicator::on(const ReadIndex& read, const Envelope& envelope) {

@@ -13,8 +13,6 @@ template class ActorOf<StorageActor, StorageActor::Inbox>;
 
 namespace {
 
-using namespace std::chrono_literals;
-
 constexpr TimerId kRetryTimer = 1;
 constexpr TimerId kIdleTimer = 2;
 constexpr TimerId kTrimTimer = 3;
@@ -66,14 +64,6 @@ void StorageActor::take(const Append& append, const Envelope& envelope) {
         burst_.push_back({envelope, Appended{append.request}});
     else
         burst_.push_back({envelope, AppendRefused{append.request}});
-}
-
-void StorageActor::on(const ReadLog& read, const Envelope& envelope) {
-    burst_.push_back({envelope, read});
-}
-
-void StorageActor::on(const Compact& compact, const Envelope& envelope) {
-    burst_.push_back({envelope, compact});
 }
 
 void StorageActor::on(const Sideload& sideload, const Envelope&) {

@@ -40,9 +40,9 @@ public:
     void start() override { look_ahead(); }
     void on(const SaveHardState& save, const Envelope& envelope);
     void on(const Append& append, const Envelope& envelope);
-    void on(const ReadLog& read, const Envelope& envelope);
+    void on(const ReadLog& read, const Envelope& asked) { burst_.push_back({asked, read}); }
     void on(const RestartLog& restart, const Envelope& envelope);
-    void on(const Compact& compact, const Envelope& envelope);
+    void on(const Compact& compact, const Envelope& asked) { burst_.push_back({asked, compact}); }
     void on(const Sideload& sideload, const Envelope& envelope);
     void on_job_done(JobId job) override;
     void on_timer(TimerId id) override;

@@ -35,8 +35,8 @@ inline constexpr std::uint32_t kKnowsDisks = 3;
 // From this version on, states refer to large values, and snapshots carry those as attachments
 // (storage/values/transfer.hpp).
 inline constexpr std::uint32_t kKnowsReferences = 4;
-// From this version on, huge bodies travel in pieces (actors/bodies/), and commands may carry the
-// checksums of their values.
+// From this version on, huge bodies travel in pieces (actors/body_transfer.hpp), and commands may
+// carry the checksums of their values.
 inline constexpr std::uint32_t kKnowsPieces = 5;
 // From this version on, the state may have a keyring, and commands name their authors.
 inline constexpr std::uint32_t kKnowsKeys = 6;

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <deque>
+#include <utility>
 #include <variant>
 
 #include "actors/timer.hpp"
@@ -29,15 +30,22 @@ public:
     bool empty() const { return updates_.empty(); }
     // Too many events wait already.
     bool full() const { return !empty() && waiting_weight_ >= kWaitingWeightMax; }
-    void push(Update update);
+    void push(Update update) {
+        waiting_weight_ += total_weight(update);
+        updates_.push_back(std::move(update));
+    }
     // If `id` is the timer of the inbox, passes the updates in order to `handle` until it returns
     // false. The update for which it does so stays first.
     template <class Handle>
     void on_timer(TimerId id, Handle handle) {
         if (!timer_.fired(id)) return;
-        while (!empty() && std::visit(handle, updates_.front())) pop();
+        for (; !empty() && std::visit(handle, updates_.front()); updates_.pop_front())
+            waiting_weight_ -= total_weight(updates_.front());
     }
-    void clear();
+    void clear() {
+        updates_.clear();
+        waiting_weight_ = next_share_ = 0;
+    }
 
     // Passes the shares of `events` to `send`, as far as the budget of the turn allows. If it
     // returns false, the next call must pass the same events, and continues with the next share.
@@ -63,7 +71,14 @@ private:
     static constexpr std::uint64_t kWeightPerTurn = 8'192;  // A full turn takes a few milliseconds.
     static constexpr std::uint64_t kWaitingWeightMax = 8 * kWeightPerTurn;
 
-    void pop();
+    static std::uint64_t total_weight(const Update& update) {
+        const auto* events = std::get_if<WatchEvents>(&update);
+        if (!events) return 0;
+        std::uint64_t weight = events->shares.size();
+        for (const WatchEvent& event : events->events) weight += weight_of(event) - 1;
+        for (const WatchShare& share : events->shares) weight += share.events.size();
+        return weight;
+    }
 
     std::deque<Update> updates_;
     std::size_t next_share_ = 0;        // The position in the WatchEvents that are being sent.

@@ -73,10 +73,9 @@ void Leader::drained() {
 }
 
 void Leader::on_heartbeat_timer() {
-    if (!hears_quorum()) {  // another node may lead already: this one does nothing but step down
-        context_.tell(ActorName::election, QuorumLost{term_});
-        return;
-    }
+    // Without a quorum another node may lead already, so this one does nothing but step down.
+    if (context_.now() - quorum_heard() > options_.election_timeout_min)
+        return context_.tell(ActorName::election, QuorumLost{term_});
     for (auto& [node, peer] : peers_) {
         peer.probe_again();
         snapshots_.relieve_if_stuck(node, peer, log_.commit());
@@ -505,14 +504,11 @@ Moment Leader::quorum_heard() const {
     return reached_by_quorum(context_.now(), [](const PeerProgress& peer) { return peer.heard(); });
 }
 
-bool Leader::hears_quorum() const {
-    return context_.now() - quorum_heard() <= options_.election_timeout_min;
-}
-
 void Leader::on(const ReadIndex& read, const Envelope& envelope) {
     WaitingRead waiting{envelope, read.read, context_.now(), log_.commit()};
     if (read.mode == ReadMode::lease) {
-        if (!options_.lease) return refuse(waiting, Refusal::unsupported);
+        if (!options_.lease)
+            return context_.reply(envelope, ReadRefused{read.read, Refusal::unsupported});
         if (lease_holds()) return answer(waiting);
     }
     rounds_.add(std::move(waiting));
@@ -535,30 +531,19 @@ void Leader::answer(const WaitingRead& read) {
     context_.reply(read.asked, ReadIndexReply{read.read, read.index, term_, took});
 }
 
-void Leader::refuse(const WaitingRead& read, Refusal why) {
-    context_.reply(read.asked, ReadRefused{read.read, why});
-}
-
 bool Leader::lease_holds() const {
     return options_.lease && committed_in_term() && !transfer_.lease_given_up() &&
            rounds_.lease_holds(*options_.lease, context_.now());
 }
 
 void Leader::leave() {
-    for (const WaitingRead& read : rounds_.abandon()) refuse(read, Refusal::not_leader);
+    for (const WaitingRead& read : rounds_.abandon())
+        context_.reply(read.asked, ReadRefused{read.read, Refusal::not_leader});
     changes_.leave();
     queue_.clear();
 }
 
 // ---- who else should lead
-
-void Leader::on(const TransferLeadership& wish) {
-    transfer_.begin(wish.target, transfer_view());
-}
-
-void Leader::on(const CompareDigestReply& reply, NodeId from) {
-    digests_.on(reply, from, digests_view());
-}
 
 void Leader::state_became_unfit() {
     transfer_.resign(Incident::state_unfit,

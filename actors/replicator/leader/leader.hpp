@@ -52,10 +52,12 @@ public:
     // Appends the body, now or soon. Returns why it never will; nullopt: it is accepted.
     std::optional<Refusal> propose(const Propose& propose, const Envelope& envelope);
     void on(const ReadIndex& read, const Envelope& envelope);
-    void on(const TransferLeadership& wish);
+    void on(const TransferLeadership& wish) { transfer_.begin(wish.target, transfer_view()); }
     void on(const ChangeMembers& ask, const Envelope& envelope);
     void on(const LogRead& read);
-    void on(const CompareDigestReply& reply, NodeId from);
+    void on(const CompareDigestReply& reply, NodeId from) {
+        digests_.on(reply, from, digests_view());
+    }
     // This node's state is damaged, or differs from the others': hands over and steps down.
     void state_became_unfit();
     // The same, but no other node could win the election: leads until one that is fit has as long a
@@ -143,8 +145,6 @@ private:
     void start_round(RequestId request = {});
     void confirm_reads();
     void answer(const WaitingRead& read);
-    void refuse(const WaitingRead& read, Refusal why);
-    bool hears_quorum() const;
     // The greatest value that majorities reach, given this node's and, by `of`, each peer's.
     template <class T, class Of>
     T reached_by_quorum(T own, Of of) const;
