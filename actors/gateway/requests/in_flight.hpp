@@ -111,13 +111,14 @@ public:
     // After a picture has filled it: a picture holds no pointers.
     void link_again();
 
-private:
     struct StringHash {
         using is_transparent = void;
         std::size_t operator()(std::string_view text) const {
             return std::hash<std::string_view>{}(text);
         }
     };
+
+private:
     // Requests of each client, by connection: frames that a client adds to its route do not make it
     // another client. Its order has no effect.
     using Clients = std::unordered_map<std::string, std::uint64_t, StringHash, std::equal_to<>>;

@@ -133,14 +133,8 @@ private:
         Moment heard;                              // when its last request arrived
         RAFTBUS_STATE(ids, left_behind, heard);
     };
-    struct StringHash {
-        using is_transparent = void;
-        std::size_t operator()(std::string_view text) const {
-            return std::hash<std::string_view>{}(text);
-        }
-    };
     template <class Value>
-    using ByRoute = std::unordered_map<std::string, Value, StringHash, std::equal_to<>>;
+    using ByRoute = std::unordered_map<std::string, Value, InFlight::StringHash, std::equal_to<>>;
 
     // ClientStreams::Listener
     void on_left(WatchNumber mark) override;
