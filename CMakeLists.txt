@@ -31,7 +31,7 @@ include(cmake/dependencies.cmake)
 include(cmake/library.cmake)
 include(cmake/unity.cmake)
 
-add_compile_options(-Wall -Wextra -Wpedantic -Wno-missing-field-initializers)
+add_compile_options(-Wall -Wextra -Wpedantic -Werror=switch -Wno-missing-field-initializers)
 if(RAFTBUS_SANITIZE)
     add_compile_options(-fsanitize=${RAFTBUS_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
     add_link_options(-fsanitize=${RAFTBUS_SANITIZE})

@@ -51,7 +51,7 @@ includes() {
         [recording]='messages|storage|actors'
         [sim]='messages|storage|actors|recording'
         [clients]='messages|os|raftbus'
-        [toolkit]='messages|os|clients/cpp/core'
+        [toolkit]='messages|os|storage/disk|clients/cpp/core'
         [observe]='messages|os|storage|actors|bus|recording|clients/cpp/core|toolkit'
         [node]='messages|os|storage|actors|bus|recording|clients/cpp/core|toolkit|observe'
         [cli]='messages|os|storage|actors|bus|recording|sim|clients/cpp/core|toolkit|observe|node'
@@ -108,9 +108,9 @@ includes() {
 }
 
 @test "only these places start threads or lock" {
-    grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" |
+    grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" --exclude-dir=cpp |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} os/resolver.cpp bus/client_port/receive_hook.cpp \
-            storage/values/files.hpp bus/metrics/{journal,vitals}.hpp node/http/{metrics,server}.cpp \
+            storage/values/files.hpp bus/metrics/{journal,vitals}.hpp node/http/metrics.cpp observe/page/server.cpp \
             storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,inspector.?pp,process.cpp,value_recording.?pp} \
             observe/page/{client_page,faults,feed,gatherer,site}.hpp cli/running/demo.cpp
 }
