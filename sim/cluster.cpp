@@ -4,17 +4,17 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/election/election.hpp"
 #include "actors/replicator/replicator.hpp"
-#include "actors/state_machine/state_machine.hpp"
 #include "messages/text.hpp"
 #include "sim/checkers/value_rules.hpp"
+#include "storage/sole_survivor.hpp"
 
 namespace raftbus::sim {
 namespace {
-// The most units of work of one indivisible step in these runs: an answer with all keys that is
-// begun just before the turn is used up.
-constexpr std::uint64_t kStepWork = 8'000;
+
+// These actors are notified when a connection to a peer is made or lost.
+constexpr auto kLinkUsers = {ActorName::election, ActorName::replicator, ActorName::gateway};
+
 }  // namespace
 
 Cluster::Cluster(ClusterOptions options)
@@ -41,8 +41,6 @@ Cluster::Cluster(ClusterOptions options)
         born_.push_back(n <= options_.nodes);
     }
 }
-
-Cluster::~Cluster() = default;
 
 // ---- time
 
@@ -75,11 +73,6 @@ void Cluster::start(std::uint32_t node) {
     if (born(node)) this->node(node).boot();
 }
 
-std::uint32_t Cluster::born_from(std::uint32_t node) const {
-    while (!born(node)) node = node % static_cast<std::uint32_t>(size()) + 1;
-    return node;
-}
-
 void Cluster::join(std::uint32_t node) {
     const auto known = configuration();
     if (born(node) || !known) return;
@@ -89,14 +82,14 @@ void Cluster::join(std::uint32_t node) {
     for (Member& member : members)
         if (member.node == NodeId(node)) member.voter = false;
     born_[node - 1] = true;
-    note(to_text(NodeId(node)) + " joins");
+    report(to_text(NodeId(node)) + " joins");
     this->node(node).boot();
 }
 
 std::optional<Configuration> Cluster::configuration() const {
     const auto leads = leader();
     if (!leads) return std::nullopt;
-    return node(*leads).replicator().log().configurations().in_force().configuration;
+    return node(*leads).configuration();
 }
 
 std::optional<NodeId> Cluster::some_member(Random& random) const {
@@ -104,6 +97,13 @@ std::optional<NodeId> Cluster::some_member(Random& random) const {
     std::erase_if(members, [&](const Member& member) { return !node(member.node).runs(); });
     if (members.empty()) return std::nullopt;
     return members[random.below(members.size())].node;
+}
+
+NodeId Cluster::some_node(Random& random, bool prefer_member) const {
+    if (const auto member = prefer_member ? some_member(random) : std::nullopt) return *member;
+    auto node = static_cast<std::uint32_t>(random.below(size()) + 1);
+    while (!born(node)) node = node % static_cast<std::uint32_t>(size()) + 1;
+    return NodeId(node);
 }
 
 void Cluster::crash(std::uint32_t node, Crash what) {
@@ -116,7 +116,7 @@ void Cluster::kill(std::uint32_t node) {
 
 void Cluster::stop(std::uint32_t node) {
     if (!this->node(node).runs()) return;
-    note(to_text(NodeId(node)) + " is told to stop");
+    report(to_text(NodeId(node)) + " is told to stop");
     stopping_.insert(NodeId(node));
     tell_actors(NodeId(node), Stop{}, {ActorName::election});
 }
@@ -131,6 +131,61 @@ std::optional<NodeId> Cluster::leader() const {
     return newest ? std::optional(newest->id()) : std::nullopt;
 }
 
+// ---- machines that are down
+
+void Cluster::empty(std::uint32_t node, Term term, LogIndex rejoin_at, std::uint64_t disk) {
+    CHECK(!this->node(node).alive());
+    report(to_text(NodeId(node)) + " is emptied");
+    RaftOptions& options = node_options_[node - 1].raft;
+    options.rejoin_at = rejoin_at;
+    if (const auto known = configuration()) options.members = known->everybody();
+    std::optional<Identity> identity;
+    if (options_.identities)
+        identity = {.cluster = {},
+                    .node = NodeId(node),
+                    .members = {},
+                    .rejoin_at = rejoin_at,
+                    .rejoin_term = term,
+                    .disk = disk ? disk : random_.next() | 1};
+    this->node(node).empty(term, identity);
+    rules_.on_emptied(NodeId(node), term, rejoin_at, identity ? identity->disk : 0);
+}
+
+void Cluster::lose_disk(std::uint32_t node) {
+    empty(node, Term(), LogIndex());
+}
+
+void Cluster::recover(std::uint32_t survivor) {
+    report(to_text(NodeId(survivor)) + " becomes the only voter");
+    const SoleSurvivor plan = node(survivor).survive_alone(random_.next());
+    rules_.on_recovered(NodeId(survivor), plan.term);
+}
+
+void Cluster::retire(std::uint32_t node) {
+    CHECK(!this->node(node).alive());
+    born_[node - 1] = false;
+}
+
+void Cluster::move(std::uint32_t node, std::uint64_t place) {
+    peering_.places().move(NodeId(node), place);
+    moved(node);
+}
+
+void Cluster::swap_places(std::uint32_t a, std::uint32_t b) {
+    peering_.places().swap(NodeId(a), NodeId(b));
+    moved(a);
+    moved(b);
+}
+
+void Cluster::moved(std::uint32_t node) {
+    CHECK(!this->node(node).alive());
+    const Member& here = places().at(NodeId(node));
+    node_options_[node - 1].gateway.client = here.client;
+    node_options_[node - 1].gateway.moved =
+        Member{.node = NodeId(node), .peer = here.peer, .client = here.client};
+    report(to_text(NodeId(node)) + " is at " + here.peer + " now");
+}
+
 // ---- network
 
 void Cluster::cut(std::uint32_t a, std::uint32_t b, Network::Cut how) {
@@ -142,8 +197,7 @@ void Cluster::cut_one_way(std::uint32_t from, std::uint32_t to, Network::Cut how
     if (from != to) network_.cut(NodeId(from), NodeId(to), how);
 }
 
-void Cluster::part(const std::vector<std::uint32_t>& some, const std::vector<std::uint32_t>& others,
-                   Network::Cut how) {
+void Cluster::part(const Nodes& some, const Nodes& others, Network::Cut how) {
     for (const std::uint32_t a : some)
         for (const std::uint32_t b : others) cut(a, b, how);
 }
@@ -151,6 +205,11 @@ void Cluster::part(const std::vector<std::uint32_t>& some, const std::vector<std
 void Cluster::heal(std::uint32_t a, std::uint32_t b) {
     network_.mend(NodeId(a), NodeId(b));
     network_.mend(NodeId(b), NodeId(a));
+}
+
+void Cluster::reunite(const Nodes& some, const Nodes& others) {
+    for (const std::uint32_t a : some)
+        for (const std::uint32_t b : others) heal(a, b);
 }
 
 void Cluster::heal() {
@@ -198,8 +257,7 @@ void Cluster::post_between(const Envelope& envelope, const AnyMessage& message,
         fate.copy_due.reset();
         if (fate.what == Network::Fate::What::overtaken) return;
     }
-    if (fate.copy_due)
-        to.expect_stray(*fate.copy_due, mail_.put_stray(pipe, letter), envelope.to.actor);
+    if (fate.copy_due) to.expect_stray(*fate.copy_due, mail_.put_stray(letter), envelope.to.actor);
     letter.due = fate.due;
     switch (fate.what) {
         case Network::Fate::What::lost:
@@ -208,7 +266,7 @@ void Cluster::post_between(const Envelope& envelope, const AnyMessage& message,
             to.expect_letter(mail_.put(pipe, std::move(letter)), pipe);
             return;
         case Network::Fate::What::overtaken:
-            to.expect_stray(fate.due, mail_.put_stray(pipe, std::move(letter)), envelope.to.actor);
+            to.expect_stray(fate.due, mail_.put_stray(std::move(letter)), envelope.to.actor);
             return;
         case Network::Fate::What::held:
             parcels_.emplace(fate.parcel, std::pair(pipe, std::move(letter)));
@@ -216,7 +274,7 @@ void Cluster::post_between(const Envelope& envelope, const AnyMessage& message,
     }
 }
 
-void Cluster::on_released(NodeId, NodeId to, std::uint64_t parcel, Moment due) {
+void Cluster::on_released(NodeId to, std::uint64_t parcel, Moment due) {
     auto found = parcels_.extract(parcel);
     if (!found) return;
     auto& [pipe, letter] = found.mapped();
@@ -271,8 +329,7 @@ void Cluster::follow(NodeId node, const Reconfigured& reconfigured) {
         if (reached)
             on_peer_up(node, peer);
         else
-            tell_actors(node, PeerLost{peer},
-                        {ActorName::election, ActorName::replicator, ActorName::gateway});
+            tell_actors(node, PeerLost{peer}, kLinkUsers);
     }
 }
 
@@ -280,15 +337,13 @@ void Cluster::follow(NodeId node, const Reconfigured& reconfigured) {
 void Cluster::hear(SimNode& node, const AnyMessage& message) {
     if (auto* replies = message.get_if<ClientReplies>()) {
         if (listener_)
-            for (const ClientFrame& frame : replies->frames) listener_->on_reply(node.id(), frame);
+            for (const ClientFrame& frame : replies->frames) listener_->on_reply(frame);
     } else if (auto* streams = message.get_if<StreamReplies>()) {
         hear_streams(node.id(), *streams);
     } else if (auto* reconfigured = message.get_if<Reconfigured>()) {
         follow(node.id(), *reconfigured);
     } else if (message.get_if<Stopped>() && stopping_.erase(node.id())) {
-        schedule_.add(now(), [this, id = node.id(), life = node.life()] {
-            if (this->node(id).life() == life) stop_when_idle(id);
-        });
+        stop_when_idle(node, now());
     }
 }
 
@@ -300,7 +355,7 @@ void Cluster::hear_streams(NodeId node, const StreamReplies& replies) {
     for (const StreamFrame& frame : replies.frames) {
         if (frame.stream == stopped) continue;
         using Heard = ClientEvents::Heard;
-        const Heard heard = listener_ ? listener_->on_stream(node, frame) : Heard::taken;
+        const Heard heard = listener_ ? listener_->on_stream(frame) : Heard::taken;
         if (heard == Heard::taken) {
             ++counts[frame.stream];
         } else {
@@ -311,13 +366,12 @@ void Cluster::hear_streams(NodeId node, const StreamReplies& replies) {
     tell_actors(node, taken, {ActorName::gateway});
 }
 
-// Storage finishes its burst first.
-void Cluster::stop_when_idle(NodeId id) {
-    SimNode& node = this->node(id);
-    if (!node.alive()) return;
-    if (node.disk().busy_until() <= now()) return node.stop();
-    schedule_.add(node.disk().busy_until(), [this, id, life = node.life()] {
-        if (this->node(id).life() == life) stop_when_idle(id);
+// Stops the node's process at `at`, or when storage has finished its burst.
+void Cluster::stop_when_idle(SimNode& node, Moment at) {
+    schedule_.add(at, [this, &node, life = node.life()] {
+        if (node.life() != life || !node.alive()) return;
+        if (node.disk().busy_until() <= now()) return node.stop();
+        stop_when_idle(node, node.disk().busy_until());
     });
 }
 
@@ -336,27 +390,27 @@ void Cluster::send(Address from, Address to, const AnyMessage& message) {
     post(sender, envelope, message, now());
 }
 
+void Cluster::change_members(const ChangeMembers& request) {
+    const NodeId node = leader().value();
+    send({node, ActorName::gateway}, {node, ActorName::replicator}, request);
+}
+
 void Cluster::request(NodeId node, ClientFrame frame) {
     tell_actors(node, ClientRequests{{std::move(frame)}}, {ActorName::gateway});
 }
 
 void Cluster::on_peer_up(NodeId at, NodeId peer) {
     if (!peering_.reaches(at, peer)) return;
-    tell_actors(at, PeerUp{peer}, {ActorName::election, ActorName::replicator, ActorName::gateway});
-    if (options_.identities || options_.versions_told) greet(at, peer);
-}
-
-// As the first message of a peer's process does.
-void Cluster::greet(NodeId at, NodeId peer) {
+    tell_actors(at, PeerUp{peer}, kLinkUsers);
+    if (!options_.identities && !options_.versions_told) return;
+    // A real node learns this from the first message of the peer's process.
     const Preamble& said = peering_.preamble(peer);
     tell_actors(at, PeerSpeaks{peer, said.oldest, said.version, said.formed},
                 {ActorName::replicator, ActorName::gateway});
 }
 
 void Cluster::on_peer_lost(NodeId at, NodeId peer) {
-    if (!peering_.wants(at, peer)) return;
-    tell_actors(at, PeerLost{peer},
-                {ActorName::election, ActorName::replicator, ActorName::gateway});
+    if (peering_.wants(at, peer)) tell_actors(at, PeerLost{peer}, kLinkUsers);
 }
 
 void Cluster::on_link_broken(NodeId from, NodeId to) {
@@ -388,12 +442,12 @@ void Cluster::stepped(SimNode& node, ActorName actor) {
             demand(rules_.on_step(node.id(), node.election(), node.replicator(), now()));
             if (actor != ActorName::replicator) return;
             demand(reply_rules_.on_step(node.id(), node.replicator()));
-            if (!options_.by_hand) demand(clock_rule_.on_step(node, node.clock().at(now())));
-            if (options_.node.raft.lease) demand(check_leases());
+            if (!options_.by_hand) demand(node_rules_.check_clock(node, node.clock().at(now())));
+            if (options_.node.raft.lease) demand(check_leases(nodes_));
             return;
         case ActorName::state_machine:
             demand(check_turn(node));
-            demand(memory_rule_.check(node.id(), node.kv(), rules_.committed()));
+            demand(node_rules_.check_memory(node, rules_.committed()));
             demand(check_damage(*this, node));
             demand(check_state_machine(node.id(), node.kv()));
             if (node.kv().installed()) demand(rules_.on_installed(node.id(), node.kv().applied()));
@@ -405,15 +459,6 @@ void Cluster::stepped(SimNode& node, ActorName actor) {
         case ActorName::bus:
             return;
     }
-}
-
-// Nothing may hold up a node's main thread: long work continues in later turns.
-Broken Cluster::check_turn(const SimNode& node) const {
-    const std::uint64_t work = node.state_machine().last_work(),
-                        most = options_.node.work_max + kStepWork;
-    if (work <= most) return std::nullopt;
-    return to_text(node.id()) + ": one turn of its state machine takes " + std::to_string(work) +
-           " units of work; it may take " + std::to_string(most);
 }
 
 void Cluster::on_starting(SimNode& node) {
@@ -433,7 +478,7 @@ void Cluster::on_starting(SimNode& node) {
 }
 
 void Cluster::on_up(SimNode& node) {
-    note(to_text(node.id()) + " is up");
+    report(to_text(node.id()) + " is up");
     if (!options_.by_hand) network_.on_node_up(node.id());
 }
 
@@ -444,44 +489,11 @@ void Cluster::on_down(SimNode& node) {
     if (!options_.by_hand) network_.on_node_down(node.id());
 }
 
-// While a leader's lease holds, no node leads a newer term, and a majority of voters will not elect
-// one. Such a voter has promised so, in whatever term it is, and has not voted in a newer one; or
-// it is down, and will promise before it does anything else.
-Broken Cluster::check_leases() const {
-    for (const auto& node : nodes_) {
-        const Leader* leading =
-            node->alive() ? std::as_const(*node).replicator().leading() : nullptr;
-        if (!leading || !leading->lease_holds()) continue;
-        const auto bound = [&](NodeId voter) {
-            const SimNode& other = this->node(voter);
-            const bool acts = other.alive() && other.state() != SimNode::State::starting;
-            if (voter == node->id() || !acts) return true;
-            const Election& election = other.election();
-            const bool voted_since = election.term() > leading->term() && election.vote();
-            return other.replicator().promises() && !voted_since;
-        };
-        for (const auto& other : nodes_) {
-            const Leader* newer =
-                other->alive() ? std::as_const(*other).replicator().leading() : nullptr;
-            if (newer && newer->term() > leading->term())
-                return to_text(node->id()) + ": holds a lease while " + to_text(other->id()) +
-                       " leads a newer term";
-        }
-        const SimNode& holder = *node;
-        for (const auto& voters :
-             holder.replicator().log().configurations().in_force().configuration.voter_sets())
-            if (static_cast<std::size_t>(std::count_if(voters.begin(), voters.end(), bound)) <=
-                voters.size() / 2)
-                return to_text(node->id()) + ": holds a lease that no majority has promised";
-    }
-    return std::nullopt;
-}
-
 void Cluster::demand(Broken broken) {
     if (broken && options_.step_rules) throw RuleBroken(*broken);
 }
 
-void Cluster::note(const std::string& event) {
+void Cluster::report(const std::string& event) const {
     if (options_.observer) options_.observer->on_event(now(), event);
 }
 

@@ -19,10 +19,9 @@
 
 #include "sim/checkers/cluster_rules.hpp"
 #include "sim/checkers/reply_rules.hpp"
-#include "sim/memory_rule.hpp"
 #include "sim/network/network.hpp"
 #include "sim/network/peering.hpp"
-#include "sim/progress/clock_rule.hpp"
+#include "sim/node_rules.hpp"
 #include "sim/sim_node.hpp"
 
 namespace raftbus::sim {
@@ -52,11 +51,11 @@ struct ClusterOptions {
 // Hears what nodes answer their clients.
 class ClientEvents {
 public:
-    // A frame came out of the node's client socket.
-    virtual void on_reply(NodeId node, const ClientFrame& frame) = 0;
+    // A frame came out of a node's client socket.
+    virtual void on_reply(const ClientFrame& frame) = 0;
     enum class Heard { taken, full, gone };
     // A message of a stream. Unless it is taken, it was not sent.
-    virtual Heard on_stream(NodeId node, const StreamFrame& frame) = 0;
+    virtual Heard on_stream(const StreamFrame& frame) = 0;
 
 protected:
     ~ClientEvents() = default;
@@ -64,9 +63,10 @@ protected:
 
 class Cluster final : private World, private NetworkEvents {
 public:
+    using Nodes = std::vector<std::uint32_t>;
+
     // All nodes are down at first.
     explicit Cluster(ClusterOptions options);
-    ~Cluster();
 
     // ---- time
 
@@ -74,6 +74,9 @@ public:
     void run(Duration time);
     // Runs until it holds; false if it does not within the limit.
     bool run_until(const std::function<bool()>& holds, Duration limit);
+    void after(Duration wait, std::function<void()> action) {
+        schedule_.add(now() + wait, std::move(action));
+    }
     Schedule& events() { return schedule_; }
 
     // ---- nodes
@@ -82,8 +85,6 @@ public:
     void start(std::uint32_t node);
     // It was among the first members, or has joined.
     bool born(std::uint32_t node) const { return born_.at(node - 1); }
-    // The next one that was born, from this one on in a circle.
-    std::uint32_t born_from(std::uint32_t node) const;
     // A spare machine's first start, with an empty disk. It knows the members as the leader does,
     // as a node would that has asked to be added; nothing happens while nobody leads.
     void join(std::uint32_t node);
@@ -106,6 +107,8 @@ public:
     std::optional<Configuration> configuration() const;
     // One of its members that runs; nullopt while there is no leader.
     std::optional<NodeId> some_member(Random& random) const;
+    // Draws a node that was born. With `prefer_member`, some_member() is tried first.
+    NodeId some_node(Random& random, bool prefer_member = false) const;
     // Nodes are known by their data directories, too.
     bool identities() const { return options_.identities; }
     // The machine loses power.
@@ -132,8 +135,9 @@ public:
     void cut(std::uint32_t a, std::uint32_t b, Network::Cut how = Network::Cut::loses);
     void cut_one_way(std::uint32_t from, std::uint32_t to, Network::Cut how = Network::Cut::loses);
     // Cuts every link between the two groups.
-    void part(const std::vector<std::uint32_t>& some, const std::vector<std::uint32_t>& others,
-              Network::Cut how = Network::Cut::loses);
+    void part(const Nodes& some, const Nodes& others, Network::Cut how = Network::Cut::loses);
+    // Heals every link between the two groups.
+    void reunite(const Nodes& some, const Nodes& others);
     void heal(std::uint32_t a, std::uint32_t b);
     void heal();  // all links
     Network& network() { return network_; }
@@ -149,6 +153,10 @@ public:
 
     // Sends a message as if `from` had.
     void send(Address from, Address to, const AnyMessage& message);
+    // Sends the request to the leader, which must exist, as if from the leader's own gateway.
+    void change_members(const ChangeMembers& request);
+    // Makes the node start an election.
+    void campaign(NodeId node) { tell_actors(node, Campaign{}, {ActorName::election}); }
     Mail& letters() { return mail_; }
 
     // ---- observations
@@ -159,6 +167,8 @@ public:
     std::uint64_t hash() const { return hash_; }
     std::uint64_t messages() const { return messages_; }
     const ClusterOptions& options() const { return options_; }
+    // Passes the description of an event to the observer.
+    void report(const std::string& event) const;
     // Every message that is handed to an actor, before it takes it.
     std::function<void(const Delivery&)> on_delivery;
 
@@ -181,26 +191,22 @@ private:
     void on_peer_up(NodeId at, NodeId peer) override;
     void on_peer_lost(NodeId at, NodeId peer) override;
     void on_link_broken(NodeId from, NodeId to) override;
-    void on_released(NodeId from, NodeId to, std::uint64_t parcel, Moment due) override;
+    void on_released(NodeId to, std::uint64_t parcel, Moment due) override;
 
     void post_inside(SimNode& node, Mail::PipeNumber pipe, Letter letter);
     void post_between(const Envelope& envelope, const AnyMessage& message, Mail::PipeNumber pipe,
                       Letter letter);
-    void stop_when_idle(NodeId node);
+    void stop_when_idle(SimNode& node, Moment at);
     void follow(NodeId node, const Reconfigured& reconfigured);
     bool admitted(NodeId from, NodeId to);
     void refuse(NodeId from, NodeId to, RefusalCause cause);
     void moved(std::uint32_t node);
-    void greet(NodeId at, NodeId peer);
     void tell_later(NodeId from, NodeId to, const AnyMessage& told);
     void hear(SimNode& node, const AnyMessage& message);
     void hear_streams(NodeId node, const StreamReplies& replies);
     void tell_actors(NodeId node, const AnyMessage& message,
                      std::initializer_list<ActorName> actors);
-    Broken check_leases() const;
-    Broken check_turn(const SimNode& node) const;
     void demand(Broken broken);
-    void note(const std::string& event);
 
     ClusterOptions options_;
     Schedule schedule_;
@@ -209,8 +215,7 @@ private:
     Network network_;
     ClusterRules rules_;
     ReplyRules reply_rules_;
-    MemoryRule memory_rule_;
-    ClockRule clock_rule_;
+    NodeRules node_rules_;
     std::vector<NodeOptions> node_options_;  // by node
     std::vector<std::unique_ptr<SimNode>> nodes_;
     std::vector<bool> born_;  // by node

@@ -118,6 +118,12 @@ public:
     // it until the process dies. For what that does to the file see SimFile::fail_sync.
     void fail_sync_after(std::uint64_t good) { good_syncs_ = good; }
 
+    // Removes the limit on free space, and cancels the failure of a sync that has not happened yet.
+    void heal() {
+        set_room(UINT64_MAX);
+        fail_sync_after(UINT64_MAX);
+    }
+
     // A sync has failed, and the process has not died of it yet.
     bool failed() const { return failed_; }
 

@@ -1,17 +1,25 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "sim/sim_node.hpp"
 
+#include <algorithm>
+#include <deque>
+
 #include "actors/election/election.hpp"
 #include "actors/gateway/gateway.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "actors/state_machine/state_machine.hpp"
 #include "actors/storage/storage_actor.hpp"
 #include "messages/text.hpp"
+#include "recording/data/recorder.hpp"
+#include "recording/recorder.hpp"
 #include "sim/checkers/refinement.hpp"
+#include "sim/draws.hpp"
 #include "sim/sim_base.hpp"
-#include "sim/sim_process.hpp"
+#include "sim/sim_context.hpp"
 #include "sim/sim_value_disk.hpp"
 #include "storage/kv/commands/command_body.hpp"
+#include "storage/log/recovery.hpp"
+#include "storage/sole_survivor.hpp"
 #include "storage/startup.hpp"
 
 namespace raftbus::sim {
@@ -23,12 +31,129 @@ constexpr std::size_t kBurst = 64;
 
 }  // namespace
 
+// An actor and what waits for it.
+struct SimNode::Slot {
+    Slot(World& world, SimNode& node, ActorName name, std::uint64_t seed)
+        : context(world, node, name, seed) {}
+
+    SimContext context;
+    std::unique_ptr<Actor> actor;
+    Moment busy_until;
+    bool wakes = false;  // will be woken
+    std::vector<Waiting> waiting;
+};
+
+// Everything that ends with the process.
+struct SimNode::Process {
+    Process(NodeId node, bool replays_data, Observer* observer)
+        : data([&](recording::Part part) { return new_tape(node, part, replays_data, observer); }) {
+    }
+    // Null if nothing is recorded.
+    recording::Tape* new_tape(NodeId node, recording::Part part, bool refines, Observer* observer) {
+        if (!refines && !(observer && observer->records())) return nullptr;
+        return &refinements.emplace_back(node, part, refines, observer);
+    }
+
+    std::deque<Refinement> refinements;
+    recording::DataRecorder data;
+    RaftOptions raft;
+    NodeId owner;
+    std::unique_ptr<Log> log;
+    std::unique_ptr<KvState> state;
+    GatewayOptions gateway;
+    std::optional<recording::Recorder> recorder;
+    std::array<std::unique_ptr<Slot>, kActorCount> slots;
+    std::array<std::deque<std::pair<JobId, std::function<void()>>>, 3> jobs;  // by thread
+    std::array<Moment, 3> jobs_until;
+};
+
 SimNode::SimNode(World& world, NodeId id, const NodeOptions& options, std::uint64_t seed)
     : world_(world), id_(id), options_(options), random_(seed), base_(new_base()) {
     if (Tamper* tamper = world.tamper()) wrapped_disk_ = tamper->wrap(id, disk_);
 }
 
 SimNode::~SimNode() = default;
+
+// ---- the data directory
+
+std::shared_ptr<SimBase> SimNode::new_base() {
+    return std::make_shared<SimBase>([this] { return disk_.room_for_flush(); },
+                                     [this] { return disk_.takes_snapshots(); });
+}
+
+std::uint64_t SimNode::log_identity() const {
+    return identity_hash(Identity{.cluster = {}, .node = id_, .members = {}});
+}
+
+LogOptions SimNode::log_options() const {
+    return {.identity = log_identity(),
+            .segment_bytes = options_.segment_bytes,
+            .keep_bytes = options_.keep_bytes,
+            .keep_entries = options_.keep_entries};
+}
+
+// As a real node does, except that it does not look whose directory it is: then its log has to
+// refuse another node's. nullopt: refusal_ says why not.
+std::optional<Identity> SimNode::identify(Disk& disk) {
+    if (!options_.identified) {
+        Identity none{.cluster = {}, .node = id_, .members = {}};
+        none.rejoin_at = options_.raft.rejoin_at;
+        return none;
+    }
+    const auto known = load_identity(disk);
+    if (!known) {
+        refusal_ = known.error().message;
+        return std::nullopt;
+    }
+    if (*known) return **known;
+    Identity fresh{.cluster = {}, .node = id_, .members = {}};
+    fresh.disk = random_.next() | 1;
+    if (save_identity(disk, fresh)) return fresh;
+    refusal_ = "there is no room for its identity";
+    return std::nullopt;
+}
+
+void SimNode::empty(Term term, const std::optional<Identity>& identity) {
+    disk_.begin(std::max(world_.schedule().now(), disk_.busy_until()));
+    for (const std::string& name : disk_.list()) disk_.remove(name);
+    base_ = new_base();
+    CHECK(!identity || save_identity(disk_, *identity), "an empty disk has room");
+    const auto log = Log::open(disk_, log_options(), kCommandPolicy);
+    CHECK(log.ok() && (*log)->stage(HardState{term, NodeId()}), "an empty disk has room");
+    (*log)->sync();
+    disk_.kill();
+}
+
+DataDirectory SimNode::directory() const {
+    const auto state = std::make_shared<SimBase>();
+    state->become(*base_);
+    return {disk_.copy(), state};
+}
+
+void SimNode::put_back(const DataDirectory& directory) {
+    CHECK(!alive());
+    disk_.begin(std::max(world_.schedule().now(), disk_.busy_until()));
+    disk_.put_back(directory.files);
+    base_ = new_base();
+    base_->become(*directory.state);
+    disk_.kill();
+}
+
+SoleSurvivor SimNode::survive_alone(std::uint64_t random) {
+    CHECK(!alive());
+    disk_.begin(std::max(world_.schedule().now(), disk_.busy_until()));
+    Inspection found;
+    found.identity = identify(disk_);
+    found.identity->members = options_.raft.members;
+    found.log = report_of(judge_log(disk_, log_options()).value());
+    found.state = base_->progress();
+    const Result<SoleSurvivor> plan = plan_sole_survivor(found, random);
+    CHECK(plan.ok(), plan.error().message);
+    const Status done = become_sole_survivor(disk_, found, *plan, log_options());
+    CHECK(done.ok(), done.error().message);
+    disk_.kill();
+    return *plan;
+}
 
 // ---- life and death
 
@@ -296,8 +421,7 @@ void SimNode::handle(ActorName actor, Waiting waiting) {
                 take(actor, *letter);
             return;
         case Todo::stray:
-            if (const auto letter = world_.mail().take_stray(waiting.which).second)
-                take(actor, *letter);
+            if (const auto letter = world_.mail().take_stray(waiting.which)) take(actor, *letter);
             return;
         case Todo::timer: {
             const auto id = static_cast<TimerId>(waiting.which >> 32 & 0xffff);
@@ -348,8 +472,7 @@ void SimNode::drain(ActorName actor) {
     slot(actor).context.begin_drained();
     guarded(actor, [&] { slot(actor).actor->on_drained(); });
     if (!alive() || !failure_.empty()) return;
-    const Duration work(random_.below(world_.pace().burst_max.count() + 1));
-    slot(actor).busy_until = leaves_at(actor) + work;
+    slot(actor).busy_until = leaves_at(actor) + up_to(random_, world_.pace().burst_max);
     if (actor == ActorName::state_machine) hold_thread_up();
 }
 
@@ -380,7 +503,7 @@ void SimNode::expect_stray(Moment due, std::uint64_t number, ActorName receiver)
 
 void SimNode::start_timer(ActorName actor, TimerId id, std::uint32_t setting, Duration after) {
     if (!world_.runs_by_itself()) return;
-    const Duration late(random_.below(world_.pace().timer_max.count() + 1));
+    const Duration late = up_to(random_, world_.pace().timer_max);
     world_.schedule().add(world_.schedule().now() + clock_.truly(after) + late, *this,
                           what(Todo::timer, actor),
                           of_this_life(std::uint64_t(id) << 32 | setting));
@@ -392,7 +515,7 @@ void SimNode::start_job(ActorName actor, JobId id, Thread thread, std::function<
     const Duration longest =
         thread == Thread::jobs ? world_.pace().job_max : read_takes(world_.pace(), random_);
     Moment& until = process_->jobs_until[which];
-    until = std::max(until, world_.schedule().now()) + Duration(random_.below(longest.count() + 1));
+    until = std::max(until, world_.schedule().now()) + up_to(random_, longest);
     process_->jobs[which].emplace_back(id, std::move(work));
     world_.schedule().add(until, *this, what(Todo::job, actor), of_this_life(which));
 }
@@ -440,6 +563,10 @@ const Replicator& SimNode::replicator() const {
     return process_->recorder->replicator();
 }
 
+const Configuration& SimNode::configuration() const {
+    return replicator().log().configurations().in_force().configuration;
+}
+
 const Gateway& SimNode::gateway() const {
     return process_->data.gateway();
 }
@@ -466,22 +593,6 @@ KvState& SimNode::kv() {
 
 Log& SimNode::log() {
     return *process_->log;
-}
-
-std::string_view to_string(SimNode::State state) {
-    switch (state) {
-        case SimNode::State::down:
-            return "down";
-        case SimNode::State::starting:
-            return "starting";
-        case SimNode::State::up:
-            return "up";
-        case SimNode::State::paused:
-            return "paused";
-        case SimNode::State::refused:
-            return "refused";
-    }
-    return "?";
 }
 
 }  // namespace raftbus::sim

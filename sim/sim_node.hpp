@@ -75,6 +75,8 @@ public:
     NodeId id() const { return id_; }
     State state() const { return state_; }
     bool alive() const { return process_ != nullptr; }
+    // Returns true if the process is alive and has started its actors.
+    bool acts() const { return alive() && state_ != State::starting; }
     bool runs() const { return state_ == State::up; }
     const std::string& refusal() const { return refusal_; }
     // In the headers of its log's files.
@@ -121,6 +123,7 @@ public:
     std::optional<std::string> refine();
     const Election& election() const;
     const Replicator& replicator() const;
+    const Configuration& configuration() const;  // The configuration in force in the node's log.
     const StateMachine& state_machine() const;
     const Gateway& gateway() const;
     const KvState& kv() const;
@@ -192,7 +195,5 @@ private:
     std::uint64_t traced_ = 0;
     std::unique_ptr<Process> process_;
 };
-
-std::string_view to_string(SimNode::State state);
 
 }  // namespace raftbus::sim

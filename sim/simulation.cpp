@@ -102,14 +102,12 @@ Simulation::Simulation(const RunOptions& options)
     : plan_(make_plan(options)),
       cluster_(cluster_options(plan_)),
       begin_(cluster_.now()),
-      nemesis_(std::make_unique<Nemesis>(cluster_, plan_)),
-      workload_(std::make_unique<Workload>(cluster_, plan_.workload)),
+      nemesis_(cluster_, plan_),
+      workload_(cluster_, plan_.workload),
       phase_end_(begin_ + options.duration) {
     cluster_.start();
-    workload_->start();
+    workload_.start();
 }
-
-Simulation::~Simulation() = default;
 
 void Simulation::advance(Duration time) {
     const Moment end = cluster_.now() + time;
@@ -136,19 +134,19 @@ void Simulation::advance_to(Moment end) {
             if (cluster_.now() >= phase_end_) end_faults();
             return;
         case Phase::recovery:
-            if (cluster_.run_until([this] { return workload_->idle() && converged(); },
+            if (cluster_.run_until([this] { return workload_.idle() && converged(); },
                                    end - cluster_.now()))
                 begin_reading();
             else if (cluster_.now() >= phase_end_ && !recovery_gets_time())
                 this->end(Ending::stuck, what_is_missing());
             return;
         case Phase::reading:
-            if (cluster_.run_until([this] { return workload_->idle() && all_are_told(); },
+            if (cluster_.run_until([this] { return workload_.idle() && all_are_told(); },
                                    end - cluster_.now()))
                 begin_ageing();
             else if (cluster_.now() >= phase_end_ && !watchers_get_on())
-                this->end(Ending::stuck, workload_->idle() ? "watches do not come to the end"
-                                                           : "clients get no answers");
+                this->end(Ending::stuck, workload_.idle() ? "watches do not come to the end"
+                                                          : "clients get no answers");
             return;
         case Phase::ageing:
             if (cluster_.run_until([this] { return nothing_is_due(); }, end - cluster_.now()))
@@ -164,14 +162,14 @@ void Simulation::advance_to(Moment end) {
 }
 
 void Simulation::end_faults() {
-    workload_->stop();
-    nemesis_->heal();
+    workload_.stop();
+    nemesis_.heal();
     for (std::uint32_t n = 1; n <= cluster_.size(); ++n)
         if (cluster_.born(n) && cluster_.node(n).state() == SimNode::State::refused &&
-            !nemesis_->lost().contains(NodeId(n)) && !nemesis_->rebuilds(NodeId(n)))
+            !nemesis_.is_lost(NodeId(n)) && !nemesis_.rebuilds(NodeId(n)))
             return end(Ending::wrong,
                        to_text(NodeId(n)) + " does not start again: " + cluster_.node(n).refusal());
-    workload_->add(Set{"the last write", {}}, workload_->keys().front());
+    workload_.add(Set{"the last write", {}}, workload_.keys().front());
     phase_ = Phase::recovery;
     phase_end_ = cluster_.now() + kRecovery;
 }
@@ -186,7 +184,7 @@ bool Simulation::converged() const {
     for (const Member& member : configuration->members) {
         const SimNode& node = cluster_.node(member.node);
         if (member.promote) return false;
-        if (!node.alive() && nemesis_->lost().contains(member.node)) continue;
+        if (!node.alive() && nemesis_.is_lost(member.node)) continue;
         if (!node.runs() || !is_known(member)) return false;
         const RaftLog& own = node.replicator().log();
         if (own.last() != log.last() || own.commit() != log.last().index ||
@@ -206,7 +204,7 @@ bool Simulation::recovery_gets_time() {
     const auto configuration = cluster_.configuration();
     phase_end_ += kRecovery;
     for (const NodeId former : configuration->removed)
-        if (cluster_.node(former).runs() && !workload_->idle()) return true;
+        if (cluster_.node(former).runs() && !workload_.idle()) return true;
     return std::ranges::any_of(configuration->members, [&](const Member& member) {
         const SimNode& node = cluster_.node(member.node);
         return node.runs() && node.kv().applied().index.next() < first;
@@ -221,7 +219,7 @@ bool Simulation::is_known(const Member& member) const {
 
 std::string Simulation::what_is_missing() const {
     if (!cluster_.leader()) return "no leader";
-    if (!workload_->idle()) return "clients get no answers";
+    if (!workload_.idle()) return "clients get no answers";
     const auto configuration = cluster_.configuration();  // there is a leader
     for (const Member& member : configuration->members)
         if (cluster_.node(member.node).runs() && !is_known(member))
@@ -230,7 +228,7 @@ std::string Simulation::what_is_missing() const {
 }
 
 void Simulation::begin_reading() {
-    for (const std::string& key : workload_->keys()) workload_->add(Get{}, key);
+    for (const std::string& key : workload_.keys()) workload_.add(Get{}, key);
     phase_ = Phase::reading;
     phase_end_ = cluster_.now() + kRecovery;
     converged_at_ = cluster_.now();
@@ -239,13 +237,13 @@ void Simulation::begin_reading() {
 }
 
 bool Simulation::all_are_told() const {
-    return workload_->watchers().all_told(converged_commit_);
+    return workload_.watchers().all_told(converged_commit_);
 }
 
 // Clients whose connections often break need long for a long past. True: they have more time.
 bool Simulation::watchers_get_on() {
-    const std::uint64_t before = std::exchange(watched_, workload_->watchers().progress());
-    if (!workload_->idle() || watched_ == before) return false;
+    const std::uint64_t before = std::exchange(watched_, workload_.watchers().progress());
+    if (!workload_.idle() || watched_ == before) return false;
     phase_end_ = cluster_.now() + kRecovery;
     return true;
 }
@@ -298,18 +296,17 @@ std::optional<std::string> Simulation::what_outlasted() {
         return state.values().index().find(key) || state.get(key);
     };
     try {
-        if (const auto wrong = workload_->renewed_keys().outlasted(there)) return wrong;
-        return workload_->timed_keys().outlasted(there);
+        return workload_.timed_keys().outlasted(there);
     } catch (const StateDamaged&) {
         return std::nullopt;  // a bit of it has changed, and was not read since
     }
 }
 
 void Simulation::judge() {
-    const History history = workload_->history();
+    const History history = workload_.history();
     if (const auto missing = missing_write(history, cluster_.rules().committed()))
         return end(Ending::wrong, *missing);
-    if (const auto broken = workload_->watchers().judge(cluster_.rules().committed()))
+    if (const auto broken = workload_.watchers().judge(cluster_.rules().committed()))
         return end(Ending::wrong, *broken);
     if (const auto broken = check_values(cluster_)) return end(Ending::wrong, *broken);
     if (const auto broken = check_revisions(history)) return end(Ending::wrong, *broken);
@@ -334,9 +331,9 @@ const RunResult& Simulation::result() {
     result_.hash = cluster_.hash();
     result_.steps = cluster_.events().steps();
     result_.messages = cluster_.messages();
-    result_.answered = workload_->answered();
-    result_.refused = workload_->refused();
-    result_.unknown = workload_->unknown();
+    result_.answered = workload_.answered();
+    result_.refused = workload_.refused();
+    result_.unknown = workload_.unknown();
     result_.terms_led = cluster_.rules().terms_led();
     result_.committed = 0;  // a tick may cover a gap of very many indexes, and is one entry
     for (const Committed& c : cluster_.rules().committed())

@@ -6,7 +6,6 @@
 // with a time expire; and the clients' history is judged.
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
 
@@ -41,7 +40,6 @@ struct RunResult {
 class Simulation {
 public:
     explicit Simulation(const RunOptions& options);
-    ~Simulation();
 
     // Continues for `time`, which is virtual, or to the end.
     void advance(Duration time);
@@ -59,8 +57,8 @@ public:
     const Plan& plan() const { return plan_; }
     Cluster& cluster() { return cluster_; }
     const Cluster& cluster() const { return cluster_; }
-    Workload& workload() { return *workload_; }
-    const Workload& workload() const { return *workload_; }
+    Workload& workload() { return workload_; }
+    const Workload& workload() const { return workload_; }
 
     // How long the cluster may take to make progress after everything has healed.
     static constexpr Duration kRecovery = std::chrono::seconds(30);
@@ -88,8 +86,8 @@ private:
     const Plan plan_;
     Cluster cluster_;
     const Moment begin_;
-    std::unique_ptr<Nemesis> nemesis_;
-    std::unique_ptr<Workload> workload_;
+    Nemesis nemesis_;
+    Workload workload_;
     Phase phase_ = Phase::faults;
     Moment phase_end_;
     Moment next_look_;  // at the garbage on the disks

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "messages/msgpack/reader.hpp"
 #include "messages/protocol/value_codec.hpp"
+#include "sim/cluster.hpp"
 
 namespace raftbus::sim {
 namespace {
@@ -28,15 +28,6 @@ std::string_view consistency_of(Reading reading) {
     }
     return {};
 }
-
-}  // namespace
-
-Member simulated_member(NodeId node, bool voter) {
-    const std::string host = "tcp://machine-" + std::to_string(node.value);
-    return {node, voter, host + ":7239", host + ":7238"};
-}
-
-namespace {
 
 using Fields = Value::Map;
 
@@ -105,8 +96,8 @@ OpFields fields_of(const Ask& ask, std::string_view key, Reading reading, const 
             },
             [](const NoOperation&) { return OpFields{"NO-OP"}; },
             [](const AskStatus&) { return OpFields{"STATUS"}; },
-            [](const AskLog& log) {
-                return OpFields{"LOG", {{"from", log.from}}};
+            [](const AskLog&) {
+                return OpFields{"LOG", {{"from", std::uint64_t{0}}}};
             },
             [](const AskHeartbeat&) { return OpFields{"HEARTBEAT"}; },
             [&](const AskElection& elect) { return on_node("ELECT", elect.node); },
@@ -142,6 +133,11 @@ OpFields fields_of(const Ask& ask, std::string_view key, Reading reading, const 
 
 }  // namespace
 
+Member simulated_member(NodeId node, bool voter) {
+    const std::string host = "tcp://machine-" + std::to_string(node.value);
+    return {node, voter, host + ":7239", host + ":7238"};
+}
+
 // The fields keep their order: the run of a seed depends on every byte that is sent.
 std::string pack_request(std::uint64_t id, const Ask& ask, std::string_view key, Reading reading,
                          Duration timeout, const Manner& manner) {
@@ -158,72 +154,32 @@ std::string pack_request(std::uint64_t id, const Ask& ask, std::string_view key,
     return pack(std::move(request));
 }
 
-namespace {
-
-template <class Field>
-bool each_field(MsgpackReader& reader, Field field) {
-    MsgpackValue map;
-    if (!reader.enter(map) || map.kind != MsgpackKind::map) return false;
-    for (std::uint64_t i = 0; i < map.number; ++i) {
-        MsgpackValue name, value;
-        if (!reader.read(name) || !reader.read(value)) return false;
-        field(name.bytes, value);
-    }
-    return true;
+Value unpack_reply(std::string_view body) {
+    Result<Value> reply = unpack(body);
+    if (!reply || !std::holds_alternative<Value::Map>(reply->data))
+        throw RuleBroken("a reply that is not one");
+    return std::move(*reply);
 }
 
-// An array of [key, value, revision].
-std::vector<ReplyItem> unpack_items(std::string_view raw) {
-    std::vector<ReplyItem> items;
-    MsgpackReader reader(raw);
-    MsgpackValue array, item, key, value, revision;
-    if (!reader.enter(array) || array.kind != MsgpackKind::array) return items;
-    for (std::uint64_t i = 0; i < array.number; ++i)
-        if (reader.enter(item) && reader.read(key) && reader.read(value) && reader.read(revision))
-            items.push_back({std::string(key.bytes), std::string(value.bytes), revision.number});
-    return items;
+std::string refusal_text(const Value& reply) {
+    return std::string(reply["error"].text()) + " " + std::string(reply["message"].text());
 }
 
-std::vector<ReplyFields> unpack_results(std::string_view raw) {
-    std::vector<ReplyFields> results;
-    MsgpackReader reader(raw);
-    MsgpackValue array, map;
-    if (!reader.enter(array) || array.kind != MsgpackKind::array) return results;
-    for (std::uint64_t i = 0; i < array.number; ++i)
-        if (reader.read(map)) results.push_back(unpack_reply(map.raw).value_or(ReplyFields()));
-    return results;
+bool is_transient(const Value& reply) {
+    constexpr std::string_view kCodes[] = {"NO_LEADER", "BUSY", "NO_SPACE", "UNSUPPORTED",
+                                           "DAMAGED"};
+    return std::ranges::count(kCodes, reply["error"].text()) != 0;
 }
 
-}  // namespace
+SharedBytes attempt_route(std::string_view name, std::size_t client, std::uint64_t attempt) {
+    return SharedBytes::own(std::string(name) + "-" + std::to_string(client) + "-" +
+                            std::to_string(attempt));
+}
 
-std::optional<ReplyFields> unpack_reply(std::string_view body) {
-    ReplyFields reply;
-    MsgpackReader reader(body);
-    const bool whole = each_field(reader, [&](std::string_view name, const MsgpackValue& value) {
-        if (name == "id") reply.id = value.number;
-        if (name == "ok") reply.ok = value.boolean;
-        if (name == "error") reply.error = value.bytes;
-        if (name == "message") reply.message = value.bytes;
-        if (name == "revision") reply.revision = value.number;
-        if (name == "found") reply.found = value.boolean;
-        if (name == "value") reply.value = value.bytes;
-        if (name == "member") reply.member = value.boolean;
-        if (name == "items") reply.items = unpack_items(value.raw);
-        if (name == "session") reply.session = value.number;
-        if (name == "succeeded") reply.succeeded = value.boolean;
-        if (name == "watching") reply.watching = value.boolean;
-        if (name == "progress") reply.progress = value.boolean;
-        if (name == "more") reply.more = value.boolean;
-        if (name == "event") reply.event = value.bytes;
-        if (name == "key") reply.key = value.bytes;
-        if (name == "first") reply.first = value.number;
-        if (name == "seq") reply.seq = value.number;
-        if (name == "part") reply.part = value.number;
-        if (name == "incarnation") reply.incarnation = value.number;
-        if (name == "results") reply.results = unpack_results(value.raw);
-    });
-    if (!whole) return std::nullopt;
-    return reply;
+std::pair<std::size_t, std::uint64_t> client_and_attempt(const SharedBytes& route) {
+    const std::string text(route.view());
+    return {std::stoul(text.substr(text.find('-') + 1)),
+            std::stoull(text.substr(text.rfind('-') + 1))};
 }
 
 }  // namespace raftbus::sim

@@ -10,9 +10,9 @@
 #include <string>
 #include <string_view>
 #include <variant>
-#include <vector>
 
 #include "messages/protocol/protocol.hpp"
+#include "messages/protocol/value.hpp"
 #include "sim/checkers/history.hpp"
 
 namespace raftbus::sim {
@@ -21,9 +21,7 @@ namespace raftbus::sim {
 struct ScanAll {};
 struct NoOperation {};
 struct AskStatus {};
-struct AskLog {
-    std::uint64_t from = 0;
-};
+struct AskLog {};
 struct AskHeartbeat {};
 struct AskElection {
     NodeId node;
@@ -73,37 +71,15 @@ inline constexpr std::string_view kPair[] = {"pair/0", "pair/1"};
 std::string pack_request(std::uint64_t id, const Ask& ask, std::string_view key, Reading reading,
                          Duration timeout, const Manner& manner = {});
 
-struct ReplyItem {
-    std::string key;
-    std::string value;
-    std::uint64_t revision = 0;
-};
-// The fields of a reply, as far as they are there.
-struct ReplyFields {
-    std::uint64_t id = 0;
-    bool ok = false;
-    std::string error;
-    std::string message;
-    std::uint64_t revision = 0;
-    bool found = false;
-    std::string value;
-    std::vector<ReplyItem> items;
-    bool member = false;
-    std::uint64_t session = 0;
-    bool succeeded = false;            // a transaction
-    std::vector<ReplyFields> results;  // its
-    // A watch.
-    bool watching = false;
-    bool progress = false;
-    bool more = false;
-    std::string event;
-    std::string key;
-    std::uint64_t first = 0;
-    std::uint64_t seq = 0;
-    std::uint64_t part = 0;
-    std::uint64_t incarnation = 0;
-};
-// nullopt if it is not a reply.
-std::optional<ReplyFields> unpack_reply(std::string_view body);
+// Throws RuleBroken if `body` is not a map in msgpack.
+Value unpack_reply(std::string_view body);
+// Returns the error code and the message of a refusal, for a report.
+std::string refusal_text(const Value& reply);
+// Returns true if the request was certainly not executed, and may succeed at another node or later.
+bool is_transient(const Value& reply);
+
+// The route "NAME-CLIENT-ATTEMPT" leads a reply back to one attempt of one client.
+SharedBytes attempt_route(std::string_view name, std::size_t client, std::uint64_t attempt);
+std::pair<std::size_t, std::uint64_t> client_and_attempt(const SharedBytes& route);
 
 }  // namespace raftbus::sim

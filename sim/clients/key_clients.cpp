@@ -30,12 +30,11 @@ void KeyClients::tick() {
     commits_.emplace_back(cluster_.now(), cluster_.rules().commit());
     if (names_.empty() || random_.below(8) == 0) change_keys();
     try_a_name();
-    cluster_.events().add(cluster_.now() + Duration(random_.below(200'000)), [this] { tick(); });
+    cluster_.after(Duration(random_.below(200'000)), [this] { tick(); });
 }
 
 void KeyClients::send(const std::string& key, const Value::Map& request) {
-    const auto node = static_cast<std::uint32_t>(1 + random_.below(cluster_.size()));
-    cluster_.request(NodeId(cluster_.born_from(node)),
+    cluster_.request(cluster_.some_node(random_),
                      {.route = SharedBytes::own(std::string(kPrefix) + key),
                       .body = SharedBytes::own(pack(request)),
                       .public_key = SharedBytes::copy(key)});
@@ -125,8 +124,7 @@ Value::Map KeyClients::draw_write(Asked& asked) {
     return request;
 }
 
-void KeyClients::on_reply(std::string_view body) {
-    const Value reply = unpack(body).value();
+void KeyClients::on_reply(const Value& reply) {
     const bool ok = reply["ok"].is_true();
     if (!ok && reply["error"].text() != "UNAUTHORIZED") return;
     if (reply["id"].empty()) {

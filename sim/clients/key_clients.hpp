@@ -27,7 +27,7 @@ public:
     void start() { tick(); }
     void stop() { stopped_ = true; }
     // A reply, or a message of a watch. Throws RuleBroken.
-    void on_reply(std::string_view body);
+    void on_reply(const Value& reply);
 
 private:
     struct Name {

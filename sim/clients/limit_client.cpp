@@ -19,7 +19,7 @@ void LimitClient::start(bool bulky) {
 
 void LimitClient::later() {
     waits_ = false;
-    cluster_.events().add(cluster_.now() + Duration(random_.below(400'000)), [this] { ask(); });
+    cluster_.after(Duration(random_.below(400'000)), [this] { ask(); });
 }
 
 // A request is sent once, and given up if no reply comes.
@@ -28,18 +28,17 @@ void LimitClient::ask() {
     ++id_;
     Value::Map request = draw_request();
     request.insert(request.end(), {{"id", id_}, {"timeout_ms", kLimitTimeoutMs}});
-    const auto any = static_cast<std::uint32_t>(1 + random_.below(cluster_.size()));
-    cluster_.request(cluster_.some_member(random_).value_or(NodeId(cluster_.born_from(any))),
+    const NodeId any = cluster_.some_node(random_);
+    cluster_.request(cluster_.some_member(random_).value_or(any),
                      {SharedBytes::copy(kRoute), SharedBytes::own(pack(request))});
     waits_ = true;
     const Duration timeout = std::chrono::milliseconds(2 * kLimitTimeoutMs);
-    cluster_.events().add(cluster_.now() + timeout, [this, id = id_] {
+    cluster_.after(timeout, [this, id = id_] {
         if (waits_ && id_ == id) later();
     });
 }
 
-void LimitClient::on_reply(std::string_view body) {
-    const Value reply = unpack(body).value();
+void LimitClient::on_reply(const Value& reply) {
     if (!waits_ || reply["id"].number() != id_) return;
     if (const std::uint64_t session = reply["session"].number()) sessions_.push_back(session);
     if (sessions_.size() > kSessionsKept) sessions_.pop_front();

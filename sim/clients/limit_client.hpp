@@ -23,7 +23,7 @@ public:
     void start(bool bulky);
     void stop() { stopped_ = true; }
     bool idle() const { return !waits_; }
-    void on_reply(std::string_view body);
+    void on_reply(const Value& reply);
 
 private:
     void later();

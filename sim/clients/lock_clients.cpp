@@ -17,10 +17,7 @@ constexpr Duration kAgainAfter{100'000};    // after a request that was refused 
 constexpr Duration kSilenceMax{1'500'000};  // then another node is asked
 constexpr std::uint64_t kSignOfLifeMs = 200;
 
-bool not_executed(const std::string& error) {
-    return error == "NO_LEADER" || error == "BUSY" || error == "NO_SPACE" ||
-           error == "UNSUPPORTED" || error == "DAMAGED";
-}
+const Value kNoReply = Value::Map{{"error", "TIMEOUT"}};
 
 }  // namespace
 
@@ -40,12 +37,15 @@ bool LockClients::idle() const {
 
 // ---- what a client does
 
-void LockClients::later(std::size_t number, Duration wait_max) {
-    One& one = all_[number];
-    const Duration wait(1 + one.random.below(static_cast<std::uint64_t>(wait_max.count())));
-    cluster_.events().add(cluster_.now() + wait, [this, number, attempt = one.attempt] {
-        if (all_[number].attempt == attempt) next(number);
+void LockClients::during_attempt(std::size_t number, Duration wait, std::function<void()> action) {
+    cluster_.after(wait, [=, this, attempt = all_[number].attempt] {
+        if (all_[number].attempt == attempt) action();
     });
+}
+
+void LockClients::later(std::size_t number, Duration wait_max) {
+    const Duration wait = between(all_[number].random, Duration(1), wait_max);
+    during_attempt(number, wait, [=, this] { next(number); });
 }
 
 void LockClients::next(std::size_t number) {
@@ -106,86 +106,67 @@ void LockClients::give_back(std::size_t number, bool again) {
 
 // ---- requests and replies
 
-NodeId LockClients::some_node(One& one) const {
-    if (const auto member = calm_ ? cluster_.some_member(one.random) : std::nullopt) return *member;
-    return NodeId(
-        cluster_.born_from(static_cast<std::uint32_t>(one.random.below(cluster_.size()) + 1)));
-}
-
 void LockClients::send(std::size_t number, const Ask& ask, Duration timeout, std::uint64_t ttl_ms) {
     One& one = all_[number];
     const std::uint64_t attempt = ++one.attempt;
     one.sent = cluster_.now();
-    const std::string route = "locker-" + std::to_string(number) + "-" + std::to_string(attempt);
     const Manner manner{.session = {}, .ttl_ms = ttl_ms};
-    const ClientFrame frame{SharedBytes::copy(route),
+    const ClientFrame frame{attempt_route("locker", number, attempt),
                             SharedBytes::own(pack_request(attempt, ask, one.key,
                                                           Reading::linearizable, timeout, manner))};
-    const Duration way(one.random.below(options_.way_max.count() + 1));
-    if (!loses(one))
-        cluster_.events().add(one.sent + way, [this, node = some_node(one), frame] {
-            cluster_.request(node, frame);
-        });
+    const Duration way = up_to(one.random, options_.way_max);
+    if (!chance(one.random, options_.lost)) {
+        const NodeId node = cluster_.some_node(one.random, calm_);
+        cluster_.after(way, [=, this] { cluster_.request(node, frame); });
+    }
     const Duration patience = one.does == Does::waits ? kSilenceMax : timeout + kGraceOfNode;
-    cluster_.events().add(one.sent + patience, [this, number, attempt] {
-        if (all_[number].attempt == attempt) receive(number, {.error = "TIMEOUT"});
-    });
-}
-
-std::pair<std::size_t, std::uint64_t> LockClients::of(const SharedBytes& route) const {
-    const std::string text(route.view().substr(std::string_view("locker-").size()));
-    const std::size_t dash = text.find('-');
-    return {std::stoul(text.substr(0, dash)), std::stoull(text.substr(dash + 1))};
+    during_attempt(number, patience, [=, this] { receive(number, kNoReply); });
 }
 
 void LockClients::on_reply(const ClientFrame& frame) {
-    const auto [number, attempt] = of(frame.route);
-    const auto reply = unpack_reply(frame.body->view());
-    if (!reply) throw RuleBroken("a reply that is not one");
+    const auto [number, attempt] = client_and_attempt(frame.route);
+    const Value reply = unpack_reply(frame.body->view());
     One& one = all_.at(number);
-    if (one.attempt != attempt || loses(one)) return;
-    const Duration way(one.random.below(options_.way_max.count() + 1));
-    cluster_.events().add(cluster_.now() + way,
-                          [this, number = number, attempt = attempt, reply = *reply] {
-                              if (all_[number].attempt == attempt) receive(number, reply);
-                          });
+    if (one.attempt != attempt || chance(one.random, options_.lost)) return;
+    during_attempt(number, up_to(one.random, options_.way_max),
+                   [this, number = number, reply] { receive(number, reply); });
 }
 
 ClientEvents::Heard LockClients::on_stream(const StreamFrame& frame) {
-    const auto [number, attempt] = of(frame.route);
+    const auto [number, attempt] = client_and_attempt(frame.route);
     if (all_.at(number).attempt != attempt) return ClientEvents::Heard::gone;
-    const auto reply = unpack_reply(frame.body.view());
-    if (!reply) throw RuleBroken("a reply that is not one");
-    receive(number, *reply);
+    receive(number, unpack_reply(frame.body.view()));
     return ClientEvents::Heard::taken;
 }
 
-void LockClients::receive(std::size_t number, const ReplyFields& reply) {
+void LockClients::receive(std::size_t number, const Value& reply) {
     One& one = all_[number];
     if (one.does == Does::waits) return told(number, reply);
     ++one.attempt;  // it is answered
-    const bool answers = reply.ok || reply.error == "CONDITION_FAILED";
-    if (!answers && reply.error != "TIMEOUT" && !not_executed(reply.error))
-        throw RuleBroken("a good request is refused: " + reply.error + " " + reply.message);
+    const bool answers = reply["ok"].is_true() || reply["error"].text() == "CONDITION_FAILED";
+    if (!answers && reply["error"].text() != "TIMEOUT" && !is_transient(reply))
+        throw RuleBroken("a good request is refused: " + refusal_text(reply));
     if (!answers) {
         // It may have the lock, or get it yet: under this name it does not want it.
-        if (one.does == Does::takes && reply.error == "TIMEOUT") return give_back(number, true);
+        if (one.does == Does::takes && reply["error"].text() == "TIMEOUT")
+            return give_back(number, true);
         return later(number, kAgainAfter);
     }
     if (one.does == Does::takes) return taken(number, reply);
     if (one.does == Does::holds) return renewed(number, reply);
-    if (reply.ok && reply.found) freed_[one.key] = std::max(freed_[one.key], reply.revision);
+    if (reply["ok"].is_true() && reply["found"].is_true())
+        freed_[one.key] = std::max(freed_[one.key], reply["revision"].number());
     one.does = one.again ? Does::takes : Does::nothing;
     later(number, one.again ? kAgainAfter : kThinkMax);
 }
 
-void LockClients::taken(std::size_t number, const ReplyFields& reply) {
+void LockClients::taken(std::size_t number, const Value& reply) {
     One& one = all_[number];
-    if (!reply.ok) {
-        one.held_at = reply.revision;
+    if (!reply["ok"].is_true()) {
+        one.held_at = reply["revision"].number();
         return wait(number);
     }
-    const std::uint64_t token = reply.revision;
+    const std::uint64_t token = reply["revision"].number();
     if (!tokens_.insert(token).second)
         throw RuleBroken("two holders of locks have the token " + std::to_string(token));
     if (token <= one.newest)
@@ -197,15 +178,15 @@ void LockClients::taken(std::size_t number, const ReplyFields& reply) {
     renewed(number, reply);
 }
 
-void LockClients::renewed(std::size_t number, const ReplyFields& reply) {
+void LockClients::renewed(std::size_t number, const Value& reply) {
     One& one = all_[number];
-    if (!reply.ok) {
+    if (!reply["ok"].is_true()) {
         if (cluster_.now() < one.certain_until)
             throw RuleBroken(one.key + " is lost before its time is over");
         one.does = Does::nothing;
         return later(number, kThinkMax);
     }
-    one.held_at = reply.revision;
+    one.held_at = reply["revision"].number();
     one.certain_until = one.sent + certain(one.ttl_ms);
     check_alone(one);
     later(number, certain(one.ttl_ms) / 3);
@@ -222,29 +203,27 @@ void LockClients::check_alone(const One& one) const {
 
 // A watch. Silence, or a refusal, sends the client to another node, and back from an earlier
 // revision if that one is gone.
-void LockClients::told(std::size_t number, const ReplyFields& reply) {
+void LockClients::told(std::size_t number, const Value& reply) {
     One& one = all_[number];
     const Moment now = cluster_.now();
-    if (reply.error == "TIMEOUT") {
+    if (reply["error"].text() == "TIMEOUT") {
         if (now - one.heard >= kSilenceMax) return wait(number);
-        cluster_.events().add(one.heard + kSilenceMax, [this, number, attempt = one.attempt] {
-            if (all_[number].attempt == attempt) told(number, {.error = "TIMEOUT"});
-        });
-        return;
+        return during_attempt(number, one.heard + kSilenceMax - now,
+                              [=, this] { told(number, kNoReply); });
     }
     one.heard = now;
-    const bool gone = reply.event == "delete" || reply.event == "expire";
-    if (gone || reply.error == "COMPACTED" || reply.error == "BAD_REVISION") {
+    const bool gone = reply["event"].text() == "delete" || reply["event"].text() == "expire";
+    if (gone || reply["error"].text() == "COMPACTED" || reply["error"].text() == "BAD_REVISION") {
         ++one.attempt;
         one.does = Does::takes;
         return later(number, kAgainAfter);
     }
-    if (!reply.ok) {
+    if (!reply["ok"].is_true()) {
         ++one.attempt;
         return later(number, kAgainAfter);
     }
     const std::uint64_t freed = freed_[one.key];
-    if (reply.progress && freed > one.held_at && reply.revision >= freed)
+    if (reply["progress"].is_true() && freed > one.held_at && reply["revision"].number() >= freed)
         throw RuleBroken("a client that waits for " + one.key + " is not told that it is free");
 }
 

@@ -62,6 +62,8 @@ private:
     };
 
     void next(std::size_t number);
+    // Runs `action` after `wait`, unless the client has begun another attempt by then.
+    void during_attempt(std::size_t number, Duration wait, std::function<void()> action);
     void later(std::size_t number, Duration wait);
     void want_some(std::size_t number);
     void take(std::size_t number);
@@ -69,20 +71,15 @@ private:
     void keep(std::size_t number);
     void give_back(std::size_t number, bool again);
     void send(std::size_t number, const Ask& ask, Duration timeout, std::uint64_t ttl_ms = 0);
-    void receive(std::size_t number, const ReplyFields& reply);
-    void taken(std::size_t number, const ReplyFields& reply);
-    void renewed(std::size_t number, const ReplyFields& reply);
-    void told(std::size_t number, const ReplyFields& reply);
+    void receive(std::size_t number, const Value& reply);
+    void taken(std::size_t number, const Value& reply);
+    void renewed(std::size_t number, const Value& reply);
+    void told(std::size_t number, const Value& reply);
     void check_alone(const One& one) const;
     // How long the cluster certainly keeps a key with that time to live.
     Duration certain(std::uint64_t ttl_ms) const {
         return Duration(static_cast<std::int64_t>(ttl_ms) * 1'000 * 1'000'000 /
                         options_.fastest_clock);
-    }
-    NodeId some_node(One& one) const;
-    std::pair<std::size_t, std::uint64_t> of(const SharedBytes& route) const;
-    bool loses(One& one) const {
-        return options_.lost != 0 && one.random.below(1'000'000) < options_.lost;
     }
 
     Cluster& cluster_;

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "sim/clients/store_clients.hpp"
 
+#include <algorithm>
+
 #include "messages/protocol/value_codec.hpp"
+#include "sim/clients/client_frames.hpp"
 
 namespace raftbus::sim {
 namespace {
@@ -9,6 +12,18 @@ namespace {
 constexpr std::size_t kStoreClients = 2;
 constexpr std::uint64_t kStoreTimeoutMs = 1'500;
 constexpr std::uint64_t kAreaEvents = 150;  // then a client takes another prefix: models stay small
+constexpr std::string_view kSharedCounter = "store/counter";
+constexpr std::string_view kLeased = "store/leased/";
+
+bool is_query(const Value& request) {
+    const std::string_view op = request["op"].text();
+    return op == "GET" || op == "SCAN" || op == "COUNT" || op == "HISTORY";
+}
+
+bool is_on_lease(const Value& request) {
+    return request["op"].text() == "LEASE" || !request["lease"].empty() ||
+           request["prefix"].text().starts_with(kLeased);
+}
 
 // A reply, or a request, for a person.
 std::string shown(const Value& value) {
@@ -24,13 +39,6 @@ std::string shown(const Value& value) {
     return value.empty()          ? "nil"
            : value.text().empty() ? std::to_string(value.number())
                                   : std::string(value.text());
-}
-
-// False: the same request may be answered otherwise, at another node or later.
-bool is_final(const Value& reply) {
-    constexpr std::string_view kPassing[] = {"NO_LEADER", "BUSY",    "NO_SPACE",
-                                             "TIMEOUT",   "DAMAGED", "UNSUPPORTED"};
-    return std::ranges::count(kPassing, reply["error"].text()) == 0;
 }
 
 }  // namespace
@@ -50,7 +58,7 @@ void StoreClients::begin_area() {
 // Often at once, so that renewals follow each other closely.
 void StoreClients::later(Area& area) {
     const Duration wait(random_.below(random_.below(3) == 0 ? 5'000 : 250'000));
-    cluster_.events().add(cluster_.now() + wait, [this, &area] { ask(area); });
+    cluster_.after(wait, [this, &area] { ask(area); });
 }
 
 void StoreClients::ask(Area& area) {
@@ -65,8 +73,8 @@ void StoreClients::ask(Area& area) {
 
 void StoreClients::send(Area& area) {
     if (!area.node) {
-        const auto any = static_cast<std::uint32_t>(1 + random_.below(cluster_.size()));
-        area.node = cluster_.some_member(random_).value_or(NodeId(cluster_.born_from(any)));
+        const NodeId any = cluster_.some_node(random_);
+        area.node = cluster_.some_member(random_).value_or(any);
     }
     Value::Map request = std::get<Value::Map>(area.request.data);
     attempts_.erase(area.attempt);
@@ -74,21 +82,21 @@ void StoreClients::send(Area& area) {
     request.insert(request.end(), {{"id", area.attempt}, {"timeout_ms", kStoreTimeoutMs}});
     cluster_.request(area.node, {SharedBytes::copy(area.prefix), SharedBytes::own(pack(request))});
     const Duration patience = std::chrono::milliseconds(kStoreTimeoutMs / (1 + random_.below(4)));
-    cluster_.events().add(cluster_.now() + patience, [this, &area, attempt = area.attempt] {
+    cluster_.after(patience, [this, &area, attempt = area.attempt] {
         if (area.request.empty() || area.attempt != attempt) return;
         area.node = {};
         send(area);
     });
 }
 
-void StoreClients::on_reply(std::string_view body) {
-    const Value reply = unpack(body).value();
+void StoreClients::on_reply(const Value& reply) {
     const std::uint64_t id = reply["id"].number();
     if (const auto watching = watches_.find(id); watching != watches_.end()) {
         if (!reply["event"].empty()) watching->second.told.push_back(reply);
         return judge_watch(watching->second);
     }
-    if (const auto attempt = attempts_.extract(id); attempt && is_final(reply))
+    const auto attempt = attempts_.extract(id);
+    if (attempt && !is_transient(reply) && reply["error"].text() != "TIMEOUT")
         receive(*attempt.mapped(), reply);
 }
 
@@ -129,6 +137,234 @@ void StoreClients::judge_watch(Watching& watching) {
             throw RuleBroken("a watch with previous values was told " + shown(told) + " and not " +
                              shown(happened));
     }
+}
+
+// ---- requests
+
+Value::Map StoreClients::draw_request(Area& area) {
+    if (!area.session) return {{"op", "SESSION"}};
+    const std::uint64_t drawn = random_.below(40);
+    Value::Map request;
+    if (drawn == 0) {
+        request = {{"op", "QUOTA"}, {"prefix", area.prefix}, {"keys_max", random_.below(3) * 3}};
+    } else if (drawn == 1) {
+        request = {{"op", "CONFIG"},
+                   {"name", "history-revisions"},
+                   {"value", random_.below(4) * random_.below(200)}};
+    } else if (drawn < 4) {
+        request = {{"op", "INCREMENT"}, {"key", kSharedCounter}};
+        ++increments_;
+    } else {
+        request = drawn < 13   ? draw_on_lease(area)
+                  : drawn < 23 ? draw_read(area)
+                  : drawn < 28 ? draw_transaction(area)
+                               : draw_step(area, true);
+    }
+    request.insert(request.end(), {{"session", area.session}, {"seq", ++area.seq}});
+    return request;
+}
+
+std::string StoreClients::some_prefix(const Area& area) {
+    return area.prefix + std::array{"", "a", "b"}[random_.below(3)];
+}
+
+std::string StoreClients::some_key(const Area& area) {
+    return some_prefix(area) + std::to_string(random_.below(3));
+}
+
+// Mostly a recent one.
+std::uint64_t StoreClients::some_revision(const Area& area) {
+    const std::vector<Value>& events = area.model.events();
+    const std::size_t back =
+        random_.below(1 + random_.below(std::min<std::size_t>(events.size(), 30)));
+    return events[events.size() - 1 - back]["revision"].number() - random_.below(2);
+}
+
+Value::Map StoreClients::draw_step(const Area& area, bool alone) {
+    const bool previous = random_.below(2) == 0;
+    const std::string value =
+        std::to_string(last_id_) + std::string(random_.below(3) * random_.below(30), 'x');
+    switch (random_.below(12)) {
+        case 0:
+            return {{"op", "DELETE"}, {"key", some_key(area)}, {"prev", previous}};
+        case 1:
+            if (!alone || previous) return {{"op", "DELETE"}, {"prefix", some_prefix(area)}};
+            return {
+                {"op", "DELETE"}, {"prefix", some_prefix(area)}, {"limit", 1 + random_.below(3)}};
+        case 2:
+        case 3:
+            return {{"op", "INCREMENT"}, {"key", some_key(area)}, {"by", random_.below(10)}};
+        case 4:
+            return {
+                {"op", "APPEND"}, {"key", some_key(area)}, {"value", previous ? "y" : value + "y"}};
+        case 5:
+            return {{"op", "SET"},
+                    {"key", some_prefix(area) + std::to_string(++named_ % 5)},
+                    {"value", value},
+                    {"sequence", true}};
+        default:
+            return {{"op", "SET"}, {"key", some_key(area)}, {"value", value}, {"prev", previous}};
+    }
+}
+
+// Under a quota a transaction gets no credit for a range that it deletes: so that comes alone.
+Value::Map StoreClients::draw_transaction(const Area& area) {
+    Value::List conditions;
+    if (random_.below(3) == 0)
+        conditions.push_back(
+            Value::Map{{"prefix", some_prefix(area)}, {"count", random_.below(3)}});
+    if (modern_ && area.model.newest() && random_.below(2) == 0)
+        conditions.push_back(Value::Map{
+            {"prefix", area.prefix}, {"unchanged_since", std::max(modern_, some_revision(area))}});
+    const auto branch = [&] {
+        Value::List steps;
+        for (std::uint64_t left = random_.below(5); left > 0; --left)
+            steps.push_back(draw_step(area, false));
+        const auto ranged =
+            std::ranges::find_if(steps, [](const Value& step) { return !step["prefix"].empty(); });
+        if (ranged != steps.end()) steps = {*ranged};
+        steps.push_back(Value::Map{{"op", random_.below(2) ? "SCAN" : "COUNT"},
+                                   {"prefix", some_prefix(area)},
+                                   {"reverse", true}});
+        return steps;
+    };
+    return {{"op", "TXN"}, {"if", conditions}, {"then", branch()}, {"else", branch()}};
+}
+
+Value::Map StoreClients::draw_read(const Area& area) {
+    const char* const op = std::array{"GET", "SCAN", "SCAN", "COUNT", "HISTORY"}[random_.below(5)];
+    Value::Map request{{"op", op},
+                       {"key", some_key(area)},
+                       {"prefix", some_prefix(area)},
+                       {"limit", 1 + random_.below(8)},
+                       {"reverse", random_.below(2) == 0},
+                       {"consistency", random_.below(4) == 0 ? "local" : "linearizable"}};
+    if (!area.model.newest()) return request;
+    if (random_.below(3) != 0) request.emplace_back("at", some_revision(area));
+    if (random_.below(4) == 0) request.emplace_back("min_revision", some_revision(area));
+    return request;
+}
+
+Value::Map StoreClients::draw_on_lease(const Area& area) {
+    const Lease& lease = area.lease;
+    if (!lease.id || (lease.gone && random_.below(2) == 0))
+        return {{"op", "LEASE"}, {"ttl_ms", 300 + random_.below(2'200)}};
+    const std::string keys = std::string(kLeased) + std::to_string(lease.id) + "/";
+    const std::uint64_t drawn = random_.below(12);
+    if (drawn == 0) return {{"op", "REVOKE"}, {"lease", lease.id}};
+    if (drawn < 4)
+        return {{"op", "SET"},
+                {"key", keys + std::to_string(lease.keys)},
+                {"value", keys},
+                {"lease", lease.id}};
+    if (drawn < 7) return {{"op", "COUNT"}, {"prefix", keys}};
+    return {{"op", "RENEW"}, {"lease", lease.id}};
+}
+
+// ---- answers
+
+bool StoreClients::judge(Area& area, const Value& reply) {
+    const Value& request = area.request;
+    const std::string_view op = request["op"].text();
+    const bool ok = reply["ok"].is_true();
+    if (op == "SESSION") return (area.session = reply["session"].number()) != 0;
+    if (is_on_lease(request)) return judge_lease(area, reply);
+    if (is_query(request)) return judge_read(area, reply);
+    if (op == "CONFIG") return ok;
+    if (op == "QUOTA" && reply["error"].text() == "QUOTA_EXCEEDED") return true;  // too many
+    if (reply["error"].text() == "TOO_LARGE")  // only a second range can exceed the limit
+        return !request["if"].list().empty() &&
+               limits_.walked_keys_max < CommandLimits().walked_keys_max;
+    if (request["key"].text() == kSharedCounter) return ok && judge_counter(reply);
+    const std::uint64_t revision = reply["revision"].number();
+    if (ok && revision <= area.model.newest()) return false;
+    return has_all_of(area.model.write(request, revision), reply);
+}
+
+// No increment is lost, and none counts twice.
+bool StoreClients::judge_counter(const Value& reply) {
+    const std::uint64_t value = std::stoull(std::string(reply["value"].text()));
+    const auto [at, fresh] = counted_.emplace(reply["revision"].number(), value);
+    if (!modern_) modern_ = at->first;
+    return fresh && value <= increments_ &&
+           (at == counted_.begin() || std::prev(at)->second < value) &&
+           (std::next(at) == counted_.end() || value < std::next(at)->second);
+}
+
+bool StoreClients::judge_read(const Area& area, const Value& reply) const {
+    const Value& request = area.request;
+    const std::uint64_t asked = request["at"].number(), at = reply["at"].number();
+    if (reply["error"].text() == "COMPACTED")  // also a long read whose pin was not kept
+        return reply["first"].number() > asked;
+    if (!reply["ok"].is_true()) return false;
+    if (request["op"].text() == "HISTORY") return judge_history(area, reply);
+    const bool local = request["consistency"].text() == "local";
+    if (asked ? at != asked : !local && at < area.model.newest()) return false;
+    Value::Map expected = area.model.read(request, at);
+    if (request["op"].text() != "SCAN") return has_all_of(expected, reply);
+    // A page may end early.
+    Value::List items = expected[0].second.list();
+    const std::size_t page = reply["items"].list().size();
+    if (reply["more"].is_true() && page > 0 && page < items.size()) items.resize(page);
+    return page <= request["limit"].number() && has_all_of(items, reply["items"]);
+}
+
+// Newest first: all changes after `first`, and then what the key held at that revision.
+bool StoreClients::judge_history(const Area& area, const Value& reply) const {
+    const Value& request = area.request;
+    if (request["at"].empty() && request["consistency"].text() == "local") return true;
+    const std::uint64_t last = request["at"].empty() ? UINT64_MAX : request["at"].number();
+    Value::List expected;
+    for (auto event = area.model.events().rbegin(); event != area.model.events().rend(); ++event) {
+        const std::uint64_t revision = (*event)["revision"].number();
+        if ((*event)["key"].text() != request["key"].text() || revision > last) continue;
+        const bool known = revision > reply["first"].number();
+        if (known || !(*event)["value"].empty())
+            expected.push_back(Value::Map{{"revision", revision}, {"value", (*event)["value"]}});
+        if (!known) break;
+    }
+    // A page ends between two revisions: at the last such place within the limit, or the first one.
+    const auto splits = [&](std::size_t size) {
+        return size < expected.size() &&
+               expected[size]["revision"].number() == expected[size - 1]["revision"].number();
+    };
+    std::size_t page = std::min<std::size_t>(expected.size(), request["limit"].number());
+    while (page > 1 && splits(page)) --page;
+    while (page > 0 && splits(page)) ++page;
+    const bool more = page < expected.size();
+    expected.resize(page);
+    return reply["more"].is_true() == more && has_all_of(expected, reply["events"]);
+}
+
+// A lease is never gone early, never comes back, and has all of its keys or none, unless it is
+// so large that it expires in portions.
+bool StoreClients::judge_lease(Area& area, const Value& reply) const {
+    Lease& lease = area.lease;
+    const std::string_view op = area.request["op"].text();
+    const bool ok = reply["ok"].is_true();
+    if (op == "LEASE") {
+        lease = {reply["lease"].number(), reply["ttl_ms"].number(), area.asked};
+        return ok || (reply["error"].text() == "QUOTA_EXCEEDED" &&
+                      limits_.leases_max < CommandLimits().leases_max);
+    }
+    if (op == "COUNT" && (lease.keys == 0 || !ok)) return reply["count"].number() == 0;
+    if (!ok && reply["error"].text() != "LEASE_EXPIRED") return false;
+    const std::uint64_t count = reply["count"].number();
+    const bool in_portions = lease.keys > limits_.lease_expiry_max && count < lease.keys;
+    if (op == "COUNT" ? count == 0 || in_portions : !ok) {
+        // A renewal that needs no entry trusts that no clock is twice as fast as its gateway's.
+        const auto ttl_us = static_cast<std::int64_t>(lease.ttl_ms) *
+                            (fastest_clock_ > NodeClock::kTrueRate ? 875 : 1'000);
+        const auto passed_us =
+            (cluster_.now() - lease.renewed).count() * fastest_clock_ / NodeClock::kTrueRate;
+        return std::exchange(lease.gone, true) || passed_us >= ttl_us;
+    }
+    if (lease.gone) return false;
+    if (op == "RENEW") lease.renewed = area.asked;
+    lease.keys += op == "SET";
+    lease.gone = op == "REVOKE";
+    return op == "SET" || op == "RENEW" ||
+           reply[op == "COUNT" ? "count" : "deleted"].number() == lease.keys;
 }
 
 }  // namespace raftbus::sim

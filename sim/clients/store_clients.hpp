@@ -29,7 +29,7 @@ public:
     void stop() { stopped_ = true; }
     bool idle() const;
     // A reply, or a message of a watch. Throws RuleBroken.
-    void on_reply(std::string_view body);
+    void on_reply(const Value& reply);
 
 private:
     struct Lease {
@@ -64,7 +64,6 @@ private:
     void watch(const Area& area);
     void judge_watch(Watching& watching);
 
-    // store_requests.cpp
     Value::Map draw_request(Area& area);
     Value::Map draw_step(const Area& area, bool alone);
     Value::Map draw_transaction(const Area& area);

@@ -42,8 +42,7 @@ void WatchClients::tick(std::size_t number) {
     const bool silent = cluster_.now() - one.heard > kSilence;
     const bool leaves = one.random.below(12) == 0 && !one.patient;
     if (one.attempt == 0 || silent || leaves) connect(number);
-    const Duration wait(1 + one.random.below(static_cast<std::uint64_t>(kTickMax.count())));
-    cluster_.events().add(cluster_.now() + wait, [this, number] { tick(number); });
+    cluster_.after(between(one.random, Duration(1), kTickMax), [=, this] { tick(number); });
 }
 
 // Some clients do not keep what they were told, and watch again from an earlier revision.
@@ -54,18 +53,10 @@ void WatchClients::forget_some(One& one) const {
     std::erase_if(one.seen, [&](const Told& told) { return told.revision >= one.next; });
 }
 
-// A removed node has no news: in the end only members are asked.
-std::uint32_t WatchClients::some_node(One& one) const {
-    if (const auto member = calm_ ? cluster_.some_member(one.random) : std::nullopt)
-        return member->value;
-    return cluster_.born_from(static_cast<std::uint32_t>(one.random.below(cluster_.size()) + 1));
-}
-
 void WatchClients::connect(std::size_t number) {
     One& one = all_[number];
     forget_some(one);
-    const std::uint32_t node = some_node(one);
-    one.node = NodeId(node);
+    const NodeId node = cluster_.some_node(one.random, calm_);  // A removed node has no news.
     one.attempt = ++one.attempts;
     one.to_skip = one.names_part ? 0 : one.partial;
     one.heard = cluster_.now();
@@ -73,125 +64,121 @@ void WatchClients::connect(std::size_t number) {
     one.seq = 0;
     one.revision = one.next;
     one.parts = one.names_part ? one.partial : 0;
-    const std::string route =
-        "watcher-" + std::to_string(number) + "-" + std::to_string(one.attempt);
     const AskWatch ask{.prefix = one.prefix,
                        .from = one.next,
                        .from_part = one.names_part ? one.partial : 0,
                        .incarnation = one.names_incarnation ? one.incarnation : 0,
                        .progress_ms = kProgressMs};
-    cluster_.request(NodeId(node),
-                     {SharedBytes::copy(route),
-                      SharedBytes::own(pack_request(one.attempt, ask, one.key,
-                                                    Reading::linearizable, Duration(1'000'000)))});
-}
-
-std::pair<std::size_t, std::uint64_t> WatchClients::of(const SharedBytes& route) const {
-    const std::string text(route.view().substr(std::string_view("watcher-").size()));
-    const std::size_t dash = text.find('-');
-    return {std::stoul(text.substr(0, dash)), std::stoull(text.substr(dash + 1))};
+    cluster_.request(
+        node, {attempt_route("watcher", number, one.attempt),
+               SharedBytes::own(pack_request(one.attempt, ask, one.key, Reading::linearizable,
+                                             Duration(1'000'000)))});
 }
 
 // The refusal of a watch that has not begun.
 void WatchClients::on_reply(const ClientFrame& frame) {
-    const auto [number, attempt] = of(frame.route);
-    const auto reply = unpack_reply(frame.body->view());
-    if (!reply) throw RuleBroken("a reply that is not one");
-    if (all_[number].attempt == attempt) take(all_[number], *reply);
+    const auto [number, attempt] = client_and_attempt(frame.route);
+    const Value reply = unpack_reply(frame.body->view());
+    if (all_[number].attempt == attempt) take(all_[number], reply);
 }
 
 ClientEvents::Heard WatchClients::on_stream(const StreamFrame& frame) {
-    const auto [number, attempt] = of(frame.route);
+    const auto [number, attempt] = client_and_attempt(frame.route);
     One& one = all_.at(number);
     if (one.attempt != attempt) return ClientEvents::Heard::gone;
     if (one.random.below(one.full) == 0) return ClientEvents::Heard::full;
-    const auto reply = unpack_reply(frame.body.view());
-    if (!reply || reply->id != attempt) throw RuleBroken("a reply that is not one");
-    if (one.dropped != 0 && !calm_ && one.random.below(1'000'000) < one.dropped)
-        return ClientEvents::Heard::taken;
-    take(one, *reply);
+    const Value reply = unpack_reply(frame.body.view());
+    if (reply["id"].number() != attempt) throw RuleBroken("a reply that is not one");
+    if (calm_ || !chance(one.random, one.dropped)) take(one, reply);
     return ClientEvents::Heard::taken;
 }
 
 // After a loss the rest is worthless: the client watches again from where it was.
-bool WatchClients::follows(One& one, const ReplyFields& reply) const {
-    if (reply.watching) {
+bool WatchClients::follows(One& one, const Value& reply) const {
+    if (reply["watching"].is_true()) {
         one.begun = true;
         return true;
     }
-    if (one.begun && reply.seq == one.seq + 1) {
+    if (one.begun && reply["seq"].number() == one.seq + 1) {
         ++one.seq;
         return true;
     }
     if (one.dropped == 0)
-        throw RuleBroken("a watch's reply " + std::to_string(reply.seq) + " comes after " +
-                         std::to_string(one.seq));
+        throw RuleBroken("a watch's reply " + std::to_string(reply["seq"].number()) +
+                         " comes after " + std::to_string(one.seq));
     one.attempt = 0;
     return false;
 }
 
-void WatchClients::on_end(One& one, const ReplyFields& reply) {
+void WatchClients::on_end(One& one, const Value& reply) {
+    const std::string_view error = reply["error"].text();
     one.attempt = 0;
-    if (reply.error == "COMPACTED") {
+    if (error == "COMPACTED") {
+        const std::uint64_t first = reply["first"].number();
         // A client that has heard everything of an incarnation is told of its end, too.
         const Incarnation& now = cluster_.rules().incarnation();
         const bool restored =
-            now.cause != Incarnation::Cause::formed && LogIndex(reply.first) == now.since.next();
-        if (reply.first < one.next || (reply.first == one.next && !restored))
-            throw RuleBroken("a watch is refused what there is: " + reply.message);
+            now.cause != Incarnation::Cause::formed && LogIndex(first) == now.since.next();
+        if (first < one.next || (first == one.next && !restored))
+            throw RuleBroken("a watch is refused what there is: " +
+                             std::string(reply["message"].text()));
         one.seen.clear();  // the changes in between will never be known
-        one.begin = one.next = reply.first;
+        one.begin = one.next = first;
         one.partial = 0;
         one.incarnation = 0;
-    } else if (reply.error == "BAD_REVISION" && one.names_incarnation &&
+    } else if (error == "BAD_REVISION" && one.names_incarnation &&
                one.incarnation != cluster_.rules().incarnation().id) {
         one.seen.clear();  // it is of another incarnation: the present counts
         one.begin = one.next = one.partial = one.incarnation = 0;
-    } else if (reply.error != "BUSY" && reply.error != "TIMEOUT" && reply.error != "DAMAGED") {
-        throw RuleBroken("a good watch is refused: " + reply.error + " " + reply.message);
+    } else if (error != "BUSY" && error != "TIMEOUT" && error != "DAMAGED") {
+        throw RuleBroken("a good watch is refused: " + refusal_text(reply));
     }
 }
 
 // Its place among the changes of its revision that this watch is told of.
-void WatchClients::check_part(One& one, const ReplyFields& reply) {
-    if (std::exchange(one.revision, reply.revision) != reply.revision) one.parts = 0;
-    if (reply.part != one.parts++)
-        throw RuleBroken("a watch is told part " + std::to_string(reply.part) + " as part " +
+void WatchClients::check_part(One& one, const Value& reply) {
+    const std::uint64_t revision = reply["revision"].number(), part = reply["part"].number();
+    if (std::exchange(one.revision, revision) != revision) one.parts = 0;
+    if (part != one.parts++)
+        throw RuleBroken("a watch is told part " + std::to_string(part) + " as part " +
                          std::to_string(one.parts - 1));
 }
 
 // A client that was told of one incarnation hears of the next one before it continues.
-void WatchClients::check_incarnation(const One& one, const ReplyFields& reply) const {
+void WatchClients::check_incarnation(const One& one, const Value& reply) const {
     const Incarnation& now = cluster_.rules().incarnation();
     if (now.cause != Incarnation::Cause::formed && one.next != 0 && one.next <= now.since.value &&
-        reply.revision > now.since.value)
+        reply["revision"].number() > now.since.value)
         throw RuleBroken("a watch goes on in another incarnation as if nothing had happened");
 }
 
-void WatchClients::take(One& one, const ReplyFields& reply) {
+void WatchClients::take(One& one, const Value& reply) {
+    const std::uint64_t revision = reply["revision"].number();
+    const bool more = reply["more"].is_true();
     one.heard = cluster_.now();
-    if (!reply.ok) return on_end(one, reply);
+    if (!reply["ok"].is_true()) return on_end(one, reply);
     if (!follows(one, reply)) return;
-    if (!reply.event.empty()) {
+    if (!reply["event"].text().empty()) {
         check_part(one, reply);
         check_incarnation(one, reply);
     }
-    if (reply.watching) {
-        one.incarnation = reply.incarnation;
-        if (one.next == 0) one.begin = one.next = reply.revision + 1;
-        if (reply.revision + 1 != one.next)
+    if (reply["watching"].is_true()) {
+        one.incarnation = reply["incarnation"].number();
+        if (one.next == 0) one.begin = one.next = revision + 1;
+        if (revision + 1 != one.next)
             throw RuleBroken("a watch begins somewhere else than it was asked to");
-    } else if (reply.progress) {
-        if (reply.revision < one.next) return;
-        one.next = reply.revision + 1;
+    } else if (reply["progress"].is_true()) {
+        if (revision < one.next) return;
+        one.next = revision + 1;
         one.partial = one.to_skip = 0;
     } else if (one.to_skip > 0) {
         --one.to_skip;
     } else {
-        if (reply.revision < one.next) throw RuleBroken("a watch is told what it was told before");
-        one.seen.push_back({reply.event, reply.key, reply.value, reply.revision});
-        one.partial = !reply.more ? 0 : one.next == reply.revision ? one.partial + 1 : 1;
-        one.next = reply.more ? reply.revision : reply.revision + 1;
+        if (revision < one.next) throw RuleBroken("a watch is told what it was told before");
+        one.seen.push_back({std::string(reply["event"].text()), std::string(reply["key"].text()),
+                            std::string(reply["value"].text()), revision});
+        one.partial = !more ? 0 : one.next == revision ? one.partial + 1 : 1;
+        one.next = more ? revision : revision + 1;
     }
 }
 

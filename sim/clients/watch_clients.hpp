@@ -63,7 +63,6 @@ private:
         std::uint64_t parts = 0;    // of revision `revision`, told by this connection or left out
         std::uint64_t revision = 0;
         std::uint64_t attempt = 0;  // the connection; 0: none
-        NodeId node;                // to this node
         std::uint64_t attempts = 0;
         Moment heard;
         std::vector<Told> seen;  // since the last gap
@@ -72,14 +71,12 @@ private:
 
     void tick(std::size_t number);
     void connect(std::size_t number);
-    std::uint32_t some_node(One& one) const;
     void forget_some(One& one) const;
-    void take(One& one, const ReplyFields& reply);
-    bool follows(One& one, const ReplyFields& reply) const;
-    static void check_part(One& one, const ReplyFields& reply);
-    void on_end(One& one, const ReplyFields& reply);
-    void check_incarnation(const One& one, const ReplyFields& reply) const;
-    std::pair<std::size_t, std::uint64_t> of(const SharedBytes& route) const;
+    void take(One& one, const Value& reply);
+    bool follows(One& one, const Value& reply) const;
+    static void check_part(One& one, const Value& reply);
+    void on_end(One& one, const Value& reply);
+    void check_incarnation(const One& one, const Value& reply) const;
 
     Cluster& cluster_;
     std::vector<One> all_;

@@ -30,14 +30,18 @@ std::vector<std::string> names_of_keys(std::size_t count) {
 }
 
 // A transaction is judged as the conditional set that it is.
-ReplyFields as_set(ReplyFields reply) {
-    if (!reply.ok || reply.succeeded) return reply;
-    const ReplyFields key = reply.results.empty() ? ReplyFields() : reply.results.front();
-    reply.ok = false;
-    reply.error = "CONDITION_FAILED";
-    reply.found = key.found;
-    reply.revision = key.revision;
-    return reply;
+Value as_set(const Value& reply) {
+    if (!reply["ok"].is_true() || reply["succeeded"].is_true()) return reply;
+    const Value& key = reply["results"][0];
+    return Value::Map{
+        {"error", "CONDITION_FAILED"}, {"found", key["found"]}, {"revision", key["revision"]}};
+}
+
+// Returns the write that the history records for `ask`; nullopt if it is no such write.
+std::optional<Request> write_of(const Ask& ask) {
+    if (const auto* set = std::get_if<Set>(&ask)) return *set;
+    if (const auto* erase = std::get_if<Erase>(&ask)) return *erase;
+    return std::nullopt;
 }
 
 }  // namespace
@@ -47,7 +51,6 @@ Workload::Workload(Cluster& cluster, const WorkloadOptions& options)
       options_(options),
       keys_(names_of_keys(options.keys)),
       timed_(options.fastest_clock),
-      renewed_(options.fastest_clock),
       watchers_(cluster, options.watchers, options.seed, keys_, options.proxies),
       lockers_(cluster, {options.lockers, options.seed, options.way_max, options.lost,
                          options.fastest_clock}) {
@@ -87,13 +90,9 @@ History Workload::history() const {
     History all = history_;
     for (std::size_t c = 0; c < clients_.size(); ++c) {
         const auto& u = clients_[c].under_way;
-        if (!u || u->timed) continue;
-        const auto id = u->id;
-        const auto number = static_cast<std::uint32_t>(c + 1);
-        if (auto* set = std::get_if<Set>(&u->ask))
-            all.push_back({id, number, u->begin, Moment::max(), u->key, *set, Unknown{}});
-        else if (auto* erase = std::get_if<Erase>(&u->ask))
-            all.push_back({id, number, u->begin, Moment::max(), u->key, *erase, Unknown{}});
+        if (const auto write = u && !u->timed ? write_of(u->ask) : std::nullopt)
+            all.push_back({u->id, static_cast<std::uint32_t>(c + 1), u->begin, Moment::max(),
+                           u->key, *write, Unknown{}});
     }
     const Duration beginning = Schedule::kBeginning.time_since_epoch();
     for (Operation& operation : all) {
@@ -106,7 +105,7 @@ History Workload::history() const {
 // ---- one operation after the other
 
 void Workload::later(std::size_t client, Duration wait_max) {
-    const Duration wait(clients_[client].random.below(wait_max.count() + 1));
+    const Duration wait = up_to(clients_[client].random, wait_max);
     cluster_.events().add(cluster_.now() + wait, *this, static_cast<std::uint32_t>(What::next),
                           client);
 }
@@ -122,13 +121,14 @@ void Workload::begin(std::size_t number) {
     Client& client = clients_[number];
     const bool insists = client.insists.has_value();
     if (client.under_way || (!insists && (stopping_ || client.ends))) return;
+    // A request that must be answered in the end is not sent to a node that was removed or lost.
     if (!client.node || client.random.below(20) == 0 || insists)
-        client.node = some_node(client, insists);
+        client.node = cluster_.some_node(client.random, insists);
     if (client.repeats && client.session == 0 && !insists) {
         client.session_asked = cluster_.rules().commit();
         client.under_way = {++last_id_, AskSession{}, {}, {}, cluster_.now(), {}};
         client.under_way->attempt = last_id_;
-        return send(number, options_.timeout_max);
+        return send(number);
     }
     auto [ask, key] = insists ? *client.insists : think_of(client);
     Reading reading = Reading::linearizable;
@@ -138,15 +138,7 @@ void Workload::begin(std::size_t number) {
     client.under_way = {++last_id_, std::move(ask), std::move(key), reading, cluster_.now(), {}};
     client.under_way->attempt = last_id_;
     if (!insists) choose_manner(number, *client.under_way);
-    const Duration spread = options_.timeout_max - options_.timeout_min;
-    send(number, options_.timeout_min + Duration(client.random.below(spread.count() + 1)));
-}
-
-// Requests that must be answered in the end are not sent to nodes that were removed or lost.
-NodeId Workload::some_node(Client& client, bool member) const {
-    if (const auto node = member ? cluster_.some_member(client.random) : std::nullopt) return *node;
-    return NodeId(
-        cluster_.born_from(static_cast<std::uint32_t>(client.random.below(cluster_.size()) + 1)));
+    send(number);
 }
 
 // A write of a client that repeats gets its number in the session. Some sets get a time, and then
@@ -159,94 +151,98 @@ void Workload::choose_manner(std::size_t number, UnderWay& u) {
     if (writes && client.session != 0) u.manner.session = {client.session, ++client.last_seq};
     if (std::holds_alternative<Set>(u.ask)) {
         const std::uint64_t drawn = client.random.below(8);
-        if (options_.times && drawn == 0) {
-            const TimedKeys::Plan plan = timed_.make(client.random, cluster_.now());
-            u.key = plan.name;
-            u.manner.ttl_ms = plan.ttl_ms;
-            u.ask = Set{"timed", {}};
-            u.timed = true;
-        } else if (options_.times && drawn == 4) {
-            renew(number, u);
-        } else if (options_.transactions && drawn < 4) {
+        if (options_.times && (drawn == 0 || drawn == 4))
+            choose_timed_write(number, u, drawn == 4);
+        else if (options_.transactions && drawn < 4)
             u.manner.as_transaction = true;
-        }
     }
     if (!std::holds_alternative<Get>(u.ask) || u.reading == Reading::local) return;
     const std::uint64_t drawn = client.random.below(8);
     if (options_.transactions && drawn == 0) u.ask = AskPair{};
     std::optional<std::string> timed;
-    if (options_.times && drawn > 5) timed = timed_.some(client.random);
-    if (options_.times && drawn == 5) timed = renewed_.some(client.random);
+    if (options_.times && drawn > 5) timed = timed_.some_set_once(client.random);
+    if (options_.times && drawn == 5) timed = timed_.some_renewed(client.random);
     if (!timed) return;
     u.key = *timed;
     u.timed = true;
-    if (RenewedKeys::own(u.key)) u.version = renewed_.version(u.key);
+    u.version = timed_.version(u.key);
 }
 
-// The client's own key is set anew, with a time or without, or deleted.
-void Workload::renew(std::size_t number, UnderWay& u) {
+// Turns a set into the next write of the client's renewed key, or the only write of a new key.
+void Workload::choose_timed_write(std::size_t number, UnderWay& u, bool renewed) {
     Client& client = clients_[number];
-    const std::string value = std::get<Set>(u.ask).value;
-    const RenewedKeys::Plan plan = renewed_.next(number, client.random, value, cluster_.now());
+    const std::string value = renewed ? std::get<Set>(u.ask).value : "timed";
+    const TimedKeys::Plan plan = renewed ? timed_.next(number, client.random, value, cluster_.now())
+                                         : timed_.once(client.random, value, cluster_.now());
     u.key = plan.name;
     u.timed = true;
     u.manner.ttl_ms = plan.ttl_ms;
     u.ask = Set{value, {}};
     if (plan.erases)
         u.ask = Erase{};
-    else if (options_.transactions)
+    else if (renewed && options_.transactions)
         u.manner.as_transaction = client.random.below(2) == 0;
 }
 
-void Workload::send(std::size_t number, Duration timeout) {
+void Workload::send(std::size_t number) {
     Client& client = clients_[number];
     const UnderWay& u = *client.under_way;
+    const Duration timeout =
+        std::holds_alternative<AskSession>(u.ask)
+            ? options_.timeout_max
+            : between(client.random, options_.timeout_min, options_.timeout_max);
     ClientFrame frame{
         SharedBytes::own(route_of(number)),
         SharedBytes::own(pack_request(u.attempt, u.ask, u.key, u.reading, timeout, u.manner))};
-    const Moment now = cluster_.now();
     if (!chance(client.random, options_.lost))
-        cluster_.events().add(now + way(client),
-                              [this, node = client.node, frame] { cluster_.request(node, frame); });
-    cluster_.events().add(now + timeout + kPatience, *this,
+        cluster_.after(up_to(client.random, options_.way_max),
+                       [this, node = client.node, frame] { cluster_.request(node, frame); });
+    cluster_.events().add(cluster_.now() + timeout + kPatience, *this,
                           static_cast<std::uint32_t>(What::give_up),
                           std::uint64_t(number) << kIdBits | u.attempt);
 }
 
-void Workload::on_reply(NodeId, const ClientFrame& frame) {
-    const std::string_view route = frame.route.view();
+ClientEvents::Heard Workload::on_stream(const StreamFrame& frame) {
+    if (WatchClients::own(frame.route)) return watchers_.on_stream(frame);
+    if (LockClients::own(frame.route)) return lockers_.on_stream(frame);
+    on_reply({frame.route, frame.body});
+    return Heard::taken;
+}
+
+void Workload::on_reply(const ClientFrame& frame) {
     if (WatchClients::own(frame.route)) return watchers_.on_reply(frame);
     if (LockClients::own(frame.route)) return lockers_.on_reply(frame);
-    if (KeyClients::own(route)) return named_.on_reply(frame.body->view());
-    if (route == LimitClient::kRoute) return limits_.on_reply(frame.body->view());
-    if (StoreClients::own(route)) return store_.on_reply(frame.body->view());
+    const std::string_view route = frame.route.view();
+    Value reply = unpack_reply(frame.body->view());
+    if (KeyClients::own(route)) return named_.on_reply(reply);
+    if (route == LimitClient::kRoute) return limits_.on_reply(reply);
+    if (StoreClients::own(route)) return store_.on_reply(reply);
     if (!route.starts_with("client-")) throw RuleBroken("a reply to a client that does not exist");
     const std::size_t number = std::stoul(std::string(route.substr(7)));
     Client& client = clients_.at(number);
-    auto reply = unpack_reply(frame.body->view());
-    if (!reply) throw RuleBroken("a reply that is not one");
     if (chance(client.random, options_.lost)) return;
-    cluster_.events().add(cluster_.now() + way(client), [this, number, reply = *reply] {
+    const Duration way = up_to(client.random, options_.way_max);
+    cluster_.after(way, [this, number, reply = std::move(reply)] {
         const auto& under_way = clients_[number].under_way;
-        if (under_way && under_way->attempt == reply.id) receive(number, reply);
+        if (under_way && under_way->attempt == reply["id"].number()) receive(number, reply);
     });
 }
 
-void Workload::receive(std::size_t number, const ReplyFields& answer) {
+void Workload::receive(std::size_t number, const Value& answer) {
     Client& client = clients_[number];
     const bool as_transaction = client.under_way->manner.as_transaction;
     if (as_transaction || std::holds_alternative<AskPair>(client.under_way->ask))
         check_pair(answer);
-    const ReplyFields reply = as_transaction ? as_set(answer) : answer;
-    const bool answers = reply.ok || reply.error == "CONDITION_FAILED";
-    const bool gone = reply.error == "SESSION_EXPIRED";
-    if (reply.error == "TIMEOUT") return give_up(number);
+    const Value& reply = as_transaction ? as_set(answer) : answer;
+    const std::string_view error = reply["error"].text();
+    const bool answers = reply["ok"].is_true() || error == "CONDITION_FAILED";
+    const bool gone = error == "SESSION_EXPIRED";
+    if (error == "TIMEOUT") return give_up(number);
     // A node need not be one that may lead.
     const bool no_candidate =
-        reply.error == "BAD_REQUEST" && std::holds_alternative<AskElection>(client.under_way->ask);
-    if (!answers && !gone && !no_candidate && reply.error != "NO_LEADER" && reply.error != "BUSY" &&
-        reply.error != "NO_SPACE" && reply.error != "UNSUPPORTED" && reply.error != "DAMAGED")
-        throw RuleBroken("a good request is refused: " + reply.error + " " + reply.message);
+        error == "BAD_REQUEST" && std::holds_alternative<AskElection>(client.under_way->ask);
+    if (!answers && !gone && !no_candidate && !is_transient(reply))
+        throw RuleBroken("a good request is refused: " + refusal_text(reply));
     if (gone) check_session_gone(client);
     // This refusal does not tell what an earlier attempt did.
     if (!answers && client.under_way->doubtful) {
@@ -263,7 +259,7 @@ void Workload::receive(std::size_t number, const ReplyFields& answer) {
         return later(number, options_.think_max);
     }
     ++refused_;
-    if (done.writes_renewed()) renewed_.refused(done.key);
+    if (done.writes_timed()) timed_.refused(done.key);
     client.node = {};
     later(number, Duration(100'000));
 }
@@ -278,25 +274,26 @@ void Workload::check_session_gone(Client& client) {
                          " us without use");
 }
 
-void Workload::note_session_used(Client& client, const UnderWay& u, const ReplyFields& reply) {
+void Workload::note_session_used(Client& client, const UnderWay& u, const Value& reply) {
     client.session_used = u.begin;
     const Incarnation& now = cluster_.rules().incarnation();
-    if (now.cause != Incarnation::Cause::formed && now.since > client.session_opened && reply.ok &&
-        reply.revision > now.since.value)
+    if (now.cause != Incarnation::Cause::formed && now.since > client.session_opened &&
+        reply["ok"].is_true() && reply["revision"].number() > now.since.value)
         throw RuleBroken("a session of another incarnation still writes");
 }
 
 // What was written together is read together; and a transaction reads what it has just written.
-void Workload::check_pair(const ReplyFields& reply) {
-    if (!reply.ok) return;
-    const std::vector<ReplyFields>& results = reply.results;
+void Workload::check_pair(const Value& reply) {
+    if (!reply["ok"].is_true()) return;
+    const Value::List& results = reply["results"].list();
     const std::size_t count = results.size();
     if (count < 2) return;  // the other branch
-    const ReplyFields &a = results[count - 2], &b = results[count - 1];
-    if (a.found != b.found || a.value != b.value || a.revision != b.revision)
+    const Value &a = results[count - 2], &b = results[count - 1];
+    if (a["found"] != b["found"] || a["value"] != b["value"] || a["revision"] != b["revision"])
         throw RuleBroken("a transaction is seen in part");
-    if (count > 2 && (results[1].value != a.value || results[1].revision != reply.revision ||
-                      a.revision != reply.revision))
+    if (count > 2 &&
+        (results[1]["value"] != a["value"] || results[1]["revision"] != reply["revision"] ||
+         a["revision"] != reply["revision"]))
         throw RuleBroken("a transaction does not see what it has done");
 }
 
@@ -307,9 +304,8 @@ void Workload::repeat(std::size_t number) {
     ++repeated_;
     u.doubtful = true;
     u.attempt = ++last_id_;
-    client.node = some_node(client, true);
-    const Duration spread = options_.timeout_max - options_.timeout_min;
-    send(number, options_.timeout_min + Duration(client.random.below(spread.count() + 1)));
+    client.node = cluster_.some_node(client.random, true);
+    send(number);
 }
 
 void Workload::give_up(std::size_t number) {
@@ -317,15 +313,10 @@ void Workload::give_up(std::size_t number) {
     if (client.under_way->manner.session) return repeat(number);
     ++unknown_;
     const UnderWay& u = *client.under_way;
-    if (u.writes_renewed()) {
-        renewed_.lost(u.key);
-    } else if (u.timed) {
-        // Nothing is known of it.
-    } else if (auto* set = std::get_if<Set>(&u.ask)) {
-        record_as(number, u, u.key, *set, Unknown{});
-    } else if (auto* erase = std::get_if<Erase>(&u.ask)) {
-        record_as(number, u, u.key, *erase, Unknown{});
-    }
+    if (u.writes_timed())
+        timed_.lost(u.key);
+    else if (const auto write = write_of(u.ask))
+        record_as(number, u, u.key, *write, Unknown{});
     client.under_way.reset();
     client.node = {};
     later(number, Duration(100'000));
@@ -381,54 +372,49 @@ void Workload::record_as(std::size_t client, const UnderWay& u, const std::strin
                         std::move(outcome)});
 }
 
-void Workload::record_timed(const UnderWay& u, const ReplyFields& reply) {
-    if (std::holds_alternative<Set>(u.ask) && !u.writes_renewed())
-        return timed_.acknowledged(u.key);
-    if (const auto wrong = what_is_wrong(u, reply)) throw RuleBroken("a key with a time " + *wrong);
+void Workload::record_timed(const UnderWay& u, const Value& reply) {
+    const bool found = reply["found"].is_true();
+    const auto value = found ? std::optional(std::string(reply["value"].text())) : std::nullopt;
+    const auto wrong = u.writes_timed()
+                           ? timed_.answered(u.key, found, cluster_.now())
+                           : timed_.read(u.key, u.version, value, u.begin, cluster_.now());
+    if (wrong) throw RuleBroken("a key with a time " + *wrong);
 }
 
-std::optional<std::string> Workload::what_is_wrong(const UnderWay& u, const ReplyFields& reply) {
-    const Moment now = cluster_.now();
-    if (u.writes_renewed()) return renewed_.answered(u.key, reply.found, now);
-    if (!RenewedKeys::own(u.key)) return timed_.read(u.key, reply.found, u.begin, now);
-    const auto value = reply.found ? std::optional(reply.value) : std::nullopt;
-    return renewed_.read(u.key, u.version, value, u.begin, now);
-}
-
-void Workload::record(std::size_t number, const UnderWay& u, const ReplyFields& reply) {
+void Workload::record(std::size_t number, const UnderWay& u, const Value& reply) {
     Client& client = clients_[number];
-    const auto write_outcome = [&]() -> Outcome {
-        if (!reply.ok) return ConditionFailed{reply.found, reply.revision};
-        return Written{reply.revision, reply.found};
-    };
+    const bool ok = reply["ok"].is_true(), found = reply["found"].is_true();
+    const std::uint64_t revision = reply["revision"].number();
     if (u.manner.session) note_session_used(client, u, reply);
     if (std::holds_alternative<AskSession>(u.ask)) {
-        client.session = reply.session;
+        client.session = reply["session"].number();
         client.last_seq = 0;
         client.session_used = u.begin;
         client.session_opened = cluster_.rules().commit();
     } else if (u.timed) {
         record_timed(u, reply);
-    } else if (auto* set = std::get_if<Set>(&u.ask)) {
-        record_as(number, u, u.key, *set, write_outcome());
-        if (reply.ok) client.seen[u.key] = {set->value, reply.revision};
-    } else if (auto* erase = std::get_if<Erase>(&u.ask)) {
-        record_as(number, u, u.key, *erase, write_outcome());
+    } else if (const auto write = write_of(u.ask)) {
+        record_as(
+            number, u, u.key, *write,
+            ok ? Outcome(Written{revision, found}) : Outcome(ConditionFailed{found, revision}));
+        if (auto* set = std::get_if<Set>(&u.ask); set && ok)
+            client.seen[u.key] = {set->value, revision};
     } else if (u.reading == Reading::local) {
         return;
     } else if (std::holds_alternative<Get>(u.ask)) {
-        if (reply.found) client.seen[u.key] = {reply.value, reply.revision};
-        record_as(number, u, u.key, Get{},
-                  reply.found ? Outcome(Found{reply.value, reply.revision}) : Outcome(Absent{}));
+        if (found) client.seen[u.key] = {std::string(reply["value"].text()), revision};
+        record_as(number, u, u.key, Get{}, found ? Outcome(client.seen[u.key]) : Outcome(Absent{}));
     } else if (std::holds_alternative<ScanAll>(u.ask)) {
+        const Value::List& items = reply["items"].list();  // Each is [key, value, revision].
         for (const std::string& key : keys_) {
             // An answer that ended early says nothing of the keys after its last one.
-            if (reply.more && (reply.items.empty() || key > reply.items.back().key)) continue;
-            const auto item = std::find_if(reply.items.begin(), reply.items.end(),
-                                           [&](const ReplyItem& i) { return i.key == key; });
-            record_as(number, u, key, Get{},
-                      item == reply.items.end() ? Outcome(Absent{})
-                                                : Outcome(Found{item->value, item->revision}));
+            if (reply["more"].is_true() && (items.empty() || key > items.back()[0].text()))
+                continue;
+            Outcome outcome = Absent{};
+            for (const Value& item : items)
+                if (item[0].text() == key)
+                    outcome = Found{std::string(item[1].text()), item[2].number()};
+            record_as(number, u, key, Get{}, std::move(outcome));
         }
     }
 }

@@ -13,7 +13,6 @@
 #include "sim/clients/key_clients.hpp"
 #include "sim/clients/limit_client.hpp"
 #include "sim/clients/lock_clients.hpp"
-#include "sim/clients/renewed_keys.hpp"
 #include "sim/clients/store_clients.hpp"
 #include "sim/clients/timed_keys.hpp"
 #include "sim/clients/watch_clients.hpp"
@@ -78,7 +77,6 @@ public:
     std::size_t repeated() const { return repeated_; }
     const std::vector<std::string>& keys() const { return keys_; }
     const TimedKeys& timed_keys() const { return timed_; }
-    const RenewedKeys& renewed_keys() const { return renewed_; }
     const WatchClients& watchers() const { return watchers_; }
     const LockClients& lockers() const { return lockers_; }
 
@@ -90,13 +88,11 @@ private:
         Reading reading;
         Moment begin;
         Manner manner;
-        bool timed = false;         // the key is one of timed_ or renewed_
+        bool timed = false;         // the key is one of timed_
         bool doubtful = false;      // an earlier attempt was not answered
         std::uint64_t attempt;      // the id that the node answers; of the first attempt, `id`
-        std::uint64_t version = 0;  // of the renewed key that it reads
-        bool writes_renewed() const {
-            return timed && RenewedKeys::own(key) && !std::holds_alternative<Get>(ask);
-        }
+        std::uint64_t version = 0;  // of the timed key that it reads
+        bool writes_timed() const { return timed && !std::holds_alternative<Get>(ask); }
     };
     struct Client {
         explicit Client(std::uint64_t seed) : random(seed) {}
@@ -116,41 +112,26 @@ private:
     enum class What : std::uint32_t { next, give_up };
 
     void happen(std::uint32_t what, std::uint64_t which) override;
-    void on_reply(NodeId node, const ClientFrame& frame) override;
-    Heard on_stream(NodeId, const StreamFrame& frame) override {
-        if (LockClients::own(frame.route)) return lockers_.on_stream(frame);
-        if (StoreClients::own(frame.route.view()))
-            return store_.on_reply(frame.body.view()), Heard::taken;
-        if (!KeyClients::own(frame.route.view())) return watchers_.on_stream(frame);
-        named_.on_reply(frame.body.view());
-        return Heard::taken;
-    }
-    NodeId some_node(Client& client, bool member) const;
+    void on_reply(const ClientFrame& frame) override;
+    Heard on_stream(const StreamFrame& frame) override;
     void later(std::size_t client, Duration wait);
     void begin(std::size_t number);
-    void send(std::size_t number, Duration timeout);
-    void receive(std::size_t number, const ReplyFields& reply);
+    void send(std::size_t number);
+    void receive(std::size_t number, const Value& reply);
     void check_session_gone(Client& client);
-    void note_session_used(Client& client, const UnderWay& u, const ReplyFields& reply);
+    void note_session_used(Client& client, const UnderWay& u, const Value& reply);
     void repeat(std::size_t number);
     void give_up(std::size_t number);
-    void check_pair(const ReplyFields& reply);
+    void check_pair(const Value& reply);
     void choose_manner(std::size_t number, UnderWay& under_way);
-    void renew(std::size_t number, UnderWay& under_way);
-    std::optional<std::string> what_is_wrong(const UnderWay& operation, const ReplyFields& reply);
-    void record_timed(const UnderWay& operation, const ReplyFields& reply);
+    void choose_timed_write(std::size_t number, UnderWay& under_way, bool renewed);
+    void record_timed(const UnderWay& operation, const Value& reply);
     std::pair<Ask, std::string> think_of(Client& client);
     Condition think_of_condition(Client& client, const std::string& key);
     std::string think_of_value(Client& client);
-    void record(std::size_t client, const UnderWay& operation, const ReplyFields& reply);
+    void record(std::size_t client, const UnderWay& operation, const Value& reply);
     void record_as(std::size_t client, const UnderWay& operation, const std::string& key,
                    Request request, Outcome outcome);
-    bool chance(Random& random, std::uint32_t in_a_million) const {
-        return in_a_million != 0 && random.below(1'000'000) < in_a_million;
-    }
-    Duration way(Client& client) {
-        return Duration(client.random.below(options_.way_max.count() + 1));
-    }
 
     Cluster& cluster_;
     const WorkloadOptions options_;
@@ -158,7 +139,6 @@ private:
     std::vector<Client> clients_;
     History history_;
     TimedKeys timed_;
-    RenewedKeys renewed_;
     WatchClients watchers_;
     LockClients lockers_;
     KeyClients named_{cluster_, ~options_.seed};

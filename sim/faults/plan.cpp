@@ -19,10 +19,6 @@ Random stream(std::uint64_t seed, std::uint64_t number) {
     return Random(splitmix(seed) + number);
 }
 
-Duration between(Random& random, Duration min, Duration max) {
-    return min + Duration(random.below((max - min).count() + 1));
-}
-
 // Mostly short, sometimes long: evenly in the number of digits.
 Duration spread(Random& random, Duration min, Duration max) {
     Duration limit = min;
@@ -265,14 +261,14 @@ std::vector<std::int64_t> draw_clocks(const RunOptions& options, const Plan& pla
     return rates;
 }
 
-std::vector<Strike> draw_strikes(const RunOptions& options, const Faults& faults) {
+std::vector<FaultEvent> draw_strikes(const RunOptions& options, const Faults& faults) {
     Random random = stream(options.seed, 7);
     const Duration gap = spread(random, 300ms, 10s);
-    std::vector<Strike> strikes;
+    std::vector<FaultEvent> strikes;
     Duration at = between(random, 0ms, gap);
     for (std::size_t number = 0; at < options.duration; ++number) {
         Random own = stream(options.seed, 1'000 + number);
-        Strike strike{.number = number, .at = at};
+        FaultEvent strike{.number = number, .at = at};
         strike.fault = static_cast<Fault>(kFirstStrike + own.below(kStrikes));
         strike.lasts = spread(own, 20ms, 8s);
         strike.seed = own.next();

@@ -37,7 +37,7 @@ struct RunOptions {
     Tamper* tamper = nullptr;
 };
 
-struct Strike {
+struct FaultEvent {
     std::size_t number = 0;
     Duration at{};  // since the run's beginning
     Fault fault = Fault::crash;
@@ -64,7 +64,7 @@ struct Plan {
     std::vector<std::uint32_t> priorities;  // by node, as leaders; empty: none is preferred
     WorkloadOptions workload;
     std::vector<std::int64_t> clock_rates;  // by node, see NodeClock
-    std::vector<Strike> strikes;            // in the order of time
+    std::vector<FaultEvent> strikes;        // in the order of time
 };
 
 Plan make_plan(const RunOptions& options);

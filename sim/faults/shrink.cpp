@@ -19,7 +19,7 @@ public:
         spelled_out.clients = plan.workload.clients;
         spelled_out.faults = plan.faults;
         spelled_out.strikes.emplace();
-        for (const Strike& strike : plan.strikes) spelled_out.strikes->push_back(strike.number);
+        for (const FaultEvent& strike : plan.strikes) spelled_out.strikes->push_back(strike.number);
     }
 
     Shrunk run() {

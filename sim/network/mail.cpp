@@ -19,6 +19,11 @@ std::uint64_t mixed(std::uint64_t hash, std::string_view bytes) {
     return splitmix(hash ^ rest);
 }
 
+Address address_at(std::uint64_t place) {
+    return {NodeId(static_cast<std::uint32_t>(place / kActorCount + 1)),
+            static_cast<ActorName>(place % kActorCount)};
+}
+
 }  // namespace
 
 Mail::Mail(std::size_t nodes) : places_(nodes * kActorCount), pipes_(places_ * places_) {}
@@ -28,13 +33,6 @@ Mail::PipeNumber Mail::pipe(Address from, Address to) const {
     CHECK(number < pipes_.size(), "an address of this cluster");
     return number;
 }
-
-namespace {
-Address address_at(std::uint64_t place) {
-    return {NodeId(static_cast<std::uint32_t>(place / kActorCount + 1)),
-            static_cast<ActorName>(place % kActorCount)};
-}
-}  // namespace
 
 Address Mail::receiver(PipeNumber pipe) const {
     return address_at(pipe % places_);
@@ -56,8 +54,8 @@ Moment Mail::put(PipeNumber number, Letter letter) {
     return pipe.last_due;
 }
 
-std::uint64_t Mail::put_stray(PipeNumber pipe, Letter letter) {
-    strays_.emplace(++last_stray_, std::pair(pipe, std::move(letter)));
+std::uint64_t Mail::put_stray(Letter letter) {
+    strays_.emplace(++last_stray_, std::move(letter));
     return last_stray_;
 }
 
@@ -91,12 +89,9 @@ Opened Mail::peek(PipeNumber number) const {
     return open(pipe.letters[pipe.first]);
 }
 
-std::pair<Mail::PipeNumber, std::optional<Opened>> Mail::take_stray(std::uint64_t number) {
-    const auto found = strays_.find(number);
-    if (found == strays_.end()) return {0, std::nullopt};
-    const auto [pipe, letter] = std::move(found->second);
-    strays_.erase(found);
-    return {pipe, open(letter)};
+std::optional<Opened> Mail::take_stray(std::uint64_t number) {
+    const auto found = strays_.extract(number);
+    return found ? std::optional(open(found.mapped())) : std::nullopt;
 }
 
 void Mail::drop(NodeId from, NodeId to) {

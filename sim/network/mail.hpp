@@ -47,14 +47,14 @@ public:
     // Returns when.
     Moment put(PipeNumber pipe, Letter letter);
     // Puts a letter outside its pipe: it may overtake others. Returns the number to take it by.
-    std::uint64_t put_stray(PipeNumber pipe, Letter letter);
+    std::uint64_t put_stray(Letter letter);
 
     bool empty(PipeNumber pipe) const;
     // The oldest letter of the pipe; nullopt if there is none, or it is not due at `now`.
     std::optional<Opened> take(PipeNumber pipe, Moment now);
     // The same, but the letter stays.
     Opened peek(PipeNumber pipe) const;
-    std::pair<PipeNumber, std::optional<Opened>> take_stray(std::uint64_t number);
+    std::optional<Opened> take_stray(std::uint64_t number);
 
     // Drops what is in flight from one node to the other, or inside a node if they are the same.
     void drop(NodeId from, NodeId to);
@@ -74,7 +74,7 @@ private:
 
     std::size_t places_;  // addresses
     std::vector<Pipe> pipes_;
-    std::unordered_map<std::uint64_t, std::pair<PipeNumber, Letter>> strays_;
+    std::unordered_map<std::uint64_t, Letter> strays_;
     std::uint64_t last_stray_ = 0;
 };
 

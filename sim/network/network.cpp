@@ -15,26 +15,26 @@ Network::Network(Schedule& schedule, NetworkEvents& events, std::size_t nodes, s
 
 Network::Fate Network::send(NodeId from, NodeId to, Moment sent) {
     Link& link = this->link(from, to);
-    if (!link.connected || link.cut == Cut::loses || chance(weather_.lost))
+    if (!link.connected || link.cut == Cut::loses || chance(random_, weather_.lost))
         return {Fate::What::lost, sent};
     if (link.cut == Cut::holds) {
         link.held.push_back(++last_parcel_);
         return {Fate::What::held, sent, {}, last_parcel_};
     }
     Fate fate{Fate::What::arrives, arrival(link, sent)};
-    if (chance(weather_.overtaken)) {
+    if (chance(random_, weather_.overtaken)) {
         fate.what = Fate::What::overtaken;
-        fate.due += within(weather_.slow_max);
+        fate.due += up_to(random_, weather_.slow_max);
     }
-    if (chance(weather_.doubled)) fate.copy_due = fate.due + within(weather_.slow_max);
+    if (chance(random_, weather_.doubled))
+        fate.copy_due = fate.due + up_to(random_, weather_.slow_max);
     return fate;
 }
 
 Moment Network::arrival(const Link& link, Moment sent) {
-    const Duration delay =
-        chance(weather_.slow)
-            ? within(weather_.slow_max)
-            : weather_.delay_min + within(weather_.delay_max - weather_.delay_min);
+    const Duration delay = chance(random_, weather_.slow)
+                               ? up_to(random_, weather_.slow_max)
+                               : between(random_, weather_.delay_min, weather_.delay_max);
     return std::max(sent, link.clogged_until) + delay;
 }
 
@@ -58,7 +58,7 @@ void Network::on_node_down(NodeId node) {
         // Over a cut link the end of the connection cannot be announced: only silence shows it.
         const bool reachable = !cut(node, other) && !cut(other, node);
         if (reachable && link(other, node).connected)
-            schedule_.add(schedule_.now() + within(weather_.notice_max), *this,
+            schedule_.add(schedule_.now() + up_to(random_, weather_.notice_max), *this,
                           static_cast<std::uint32_t>(What::notice), number(other, node));
     }
 }
@@ -67,7 +67,7 @@ void Network::maybe_connect(NodeId from, NodeId to) {
     if (from == to || !up_[from.value - 1]) return;
     Link& link = this->link(from, to);
     if (link.connected || std::exchange(link.trying, true)) return;
-    schedule_.add(schedule_.now() + within(weather_.connect_max), *this,
+    schedule_.add(schedule_.now() + up_to(random_, weather_.connect_max), *this,
                   static_cast<std::uint32_t>(What::try_to_connect), number(from, to));
 }
 
@@ -122,9 +122,10 @@ void Network::cut(NodeId from, NodeId to, Cut how) {
     link.cut = how;
     ++link.cuts;
     if (weather_.silence_max > Duration::zero())
-        schedule_.add(schedule_.now() + weather_.silence_max / 2 + within(weather_.silence_max / 2),
-                      *this, static_cast<std::uint32_t>(What::silence),
-                      std::uint64_t(link.cuts) << 32 | number(from, to));
+        schedule_.add(
+            schedule_.now() + weather_.silence_max / 2 + up_to(random_, weather_.silence_max / 2),
+            *this, static_cast<std::uint32_t>(What::silence),
+            std::uint64_t(link.cuts) << 32 | number(from, to));
 }
 
 void Network::mend(NodeId from, NodeId to) {
@@ -137,7 +138,7 @@ void Network::mend(NodeId from, NodeId to) {
     Moment due = schedule_.now();
     for (const std::uint64_t parcel : held) {
         due = std::max(due, arrival(link, schedule_.now()));
-        events_.on_released(from, to, parcel, due);
+        events_.on_released(to, parcel, due);
     }
     // A process that died behind the cut is noticed now.
     if (stale(from, to)) break_connection(from, to);

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/draws.hpp"
 #include "sim/schedule.hpp"
 
 namespace raftbus::sim {
@@ -39,7 +40,7 @@ public:
     // The connection broke with what was on it.
     virtual void on_link_broken(NodeId from, NodeId to) = 0;
     // A message that a cut held continues now.
-    virtual void on_released(NodeId from, NodeId to, std::uint64_t parcel, Moment due) = 0;
+    virtual void on_released(NodeId to, std::uint64_t parcel, Moment due) = 0;
 
 protected:
     ~NetworkEvents() = default;
@@ -52,7 +53,6 @@ public:
     Network(Schedule& schedule, NetworkEvents& events, std::size_t nodes, std::uint64_t seed);
 
     void set_weather(const Weather& weather) { weather_ = weather; }
-    const Weather& weather() const { return weather_; }
 
     // ---- messages
 
@@ -99,10 +99,6 @@ private:
     std::size_t number(NodeId from, NodeId to) const {
         return (from.value - 1) * up_.size() + to.value - 1;
     }
-    bool chance(std::uint32_t in_a_million) {
-        return in_a_million != 0 && random_.below(1'000'000) < in_a_million;
-    }
-    Duration within(Duration max) { return Duration(random_.below(max.count() + 1)); }
     Moment arrival(const Link& link, Moment sent);
     void maybe_connect(NodeId from, NodeId to);
     void try_to_connect(NodeId from, NodeId to);

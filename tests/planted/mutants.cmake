@@ -192,11 +192,11 @@ mutate(events_not_numbered actors/gateway/watches/watches.cpp
 
 # ---- machines that sleep, peers that forge, a restore
 
-mutate(clock_sleeps sim/faults/nemesis_machines.cpp
+mutate(clock_sleeps sim/faults/process_faults.cpp
     REPLACE [[machine.pause();]]
     BY [[machine.pause();
          machine.clock().set_rate(cluster_.now(), 1);
-         after(strike.lasts, [&machine, this] {
+         after(event.lasts, [&machine, this] {
              machine.clock().set_rate(cluster_.now(), NodeClock::kTrueRate);
          });]])
 mutate(proposal_not_read actors/replicator/leader/leader.cpp

@@ -233,7 +233,7 @@ std::vector<Bug> mutants() {
          {}},
         {"clock_sleeps",
          "the clock of a machine that sleeps stops",
-         "nemesis_machines.cpp",
+         "process_faults.cpp",
          1000,
          {}},
         {"proposal_not_read", "a leader appends proposals unread", kLeader, 1000, {}},

@@ -6,7 +6,7 @@ raftbus_test(sim_test
         lock_clients_test.cpp
         network_test.cpp
         one_piece_node_test.cpp
-        renewed_keys_test.cpp
+        timed_keys_test.cpp
         replay_test.cpp
         revision_order_test.cpp
         shrink_test.cpp

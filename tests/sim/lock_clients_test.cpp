@@ -37,10 +37,10 @@ protected:
     LockClients clients_{cluster_, {.clients = 4}};
 
 private:
-    void on_reply(NodeId, const ClientFrame& frame) override {
+    void on_reply(const ClientFrame& frame) override {
         if (LockClients::own(frame.route)) clients_.on_reply(frame);
     }
-    Heard on_stream(NodeId, const StreamFrame& frame) override { return clients_.on_stream(frame); }
+    Heard on_stream(const StreamFrame& frame) override { return clients_.on_stream(frame); }
 };
 
 TEST_F(Locks, AreTakenInTurnAndGivenBack) {

@@ -37,7 +37,7 @@ protected:
     void on_link_broken(NodeId from, NodeId) override {
         tell("broken" + std::to_string(from.value));
     }
-    void on_released(NodeId, NodeId, std::uint64_t parcel, Moment due) override {
+    void on_released(NodeId, std::uint64_t parcel, Moment due) override {
         EXPECT_GE(due, schedule_.now());
         tell("parcel" + std::to_string(parcel));
     }

@@ -27,41 +27,38 @@ std::uint64_t SceneClient::send(NodeId node, const Ask& ask, const std::string& 
     return last_;
 }
 
-void SceneClient::on_reply(NodeId, const ClientFrame& frame) {
-    const auto reply = unpack_reply(frame.body->view());
-    if (!reply) fail("a reply that is not one");
-    if (const auto stream = streams_.find(reply->id); stream != streams_.end()) {
-        stream->second.push_back(*reply);
+void SceneClient::on_reply(const ClientFrame& frame) {
+    const Value reply = unpack_reply(frame.body->view());
+    if (const auto stream = streams_.find(reply["id"].number()); stream != streams_.end()) {
+        stream->second.push_back(reply);
         return;
     }
-    if (!answers_.emplace(reply->id, *reply).second) fail("a second answer to one request");
+    if (!answers_.emplace(reply["id"].number(), reply).second)
+        fail("a second answer to one request");
 }
 
-SceneClient::Heard SceneClient::on_stream(NodeId node, const StreamFrame& frame) {
-    on_reply(node, {frame.route, frame.body});
+SceneClient::Heard SceneClient::on_stream(const StreamFrame& frame) {
+    on_reply({frame.route, frame.body});
     return Heard::taken;
 }
 
-std::optional<ReplyFields> SceneClient::answer(std::uint64_t number) const {
+std::optional<Value> SceneClient::answer(std::uint64_t number) const {
     const auto found = answers_.find(number);
     return found == answers_.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::optional<ReplyFields> SceneClient::wait(std::uint64_t number, Duration limit) {
+std::optional<Value> SceneClient::wait(std::uint64_t number, Duration limit) {
     cluster_.run_until([&] { return answers_.contains(number); }, limit);
     return answer(number);
 }
 
-ReplyFields SceneClient::ask(NodeId node, const Ask& ask, const std::string& key, Duration timeout,
-                             Reading reading, const Manner& manner) {
+Value SceneClient::ask(NodeId node, const Ask& ask, const std::string& key, Duration timeout,
+                       Reading reading, const Manner& manner) {
     const auto reply = wait(send(node, ask, key, timeout, reading, manner), timeout + kPatience);
-    if (reply) return *reply;
-    ReplyFields silence;
-    silence.error = "SILENCE";
-    return silence;
+    return reply.value_or(Value::Map{{"error", "SILENCE"}});
 }
 
-ReplyFields SceneClient::insist(const Ask& ask, const std::string& key, Duration limit) {
+Value SceneClient::insist(const Ask& ask, const std::string& key, Duration limit) {
     const Moment end = cluster_.now() + limit;
     while (cluster_.now() < end) {
         const NodeId node(next_node_++ % static_cast<std::uint32_t>(cluster_.size()) + 1);
@@ -69,15 +66,14 @@ ReplyFields SceneClient::insist(const Ask& ask, const std::string& key, Duration
             cluster_.run(1ms);  // the connection is refused
             continue;
         }
-        const ReplyFields reply =
-            this->ask(node, ask, key, std::min(kTryFor, end - cluster_.now()));
-        if (reply.ok) return reply;
+        const Value reply = this->ask(node, ask, key, std::min(kTryFor, end - cluster_.now()));
+        if (reply["ok"].is_true()) return reply;
     }
     fail("no node has answered in time: " + key);
 }
 
 std::uint64_t SceneClient::set(const std::string& key, const std::string& value, Duration limit) {
-    return insist(Set{value, {}}, key, limit).revision;
+    return insist(Set{value, {}}, key, limit)["revision"].number();
 }
 
 void SceneClient::change(const Ask& ask, Duration limit) {
@@ -85,8 +81,9 @@ void SceneClient::change(const Ask& ask, Duration limit) {
 }
 
 std::optional<std::string> SceneClient::get(const std::string& key, Duration limit) {
-    const ReplyFields reply = insist(Get{}, key, limit);
-    return reply.found ? std::optional(reply.value) : std::nullopt;
+    const Value reply = insist(Get{}, key, limit);
+    return reply["found"].is_true() ? std::optional(std::string(reply["value"].text()))
+                                    : std::nullopt;
 }
 
 // ---- the scene

@@ -38,12 +38,12 @@ public:
                        Duration timeout = 2s, Reading reading = Reading::linearizable,
                        const Manner& manner = {});
     // nullopt: not answered yet.
-    std::optional<ReplyFields> answer(std::uint64_t number) const;
+    std::optional<Value> answer(std::uint64_t number) const;
     // Runs the cluster until the number is answered, or for `limit`.
-    std::optional<ReplyFields> wait(std::uint64_t number, Duration limit);
+    std::optional<Value> wait(std::uint64_t number, Duration limit);
     // Asks one node; without any answer some time after the timeout, the error is "SILENCE".
-    ReplyFields ask(NodeId node, const Ask& ask, const std::string& key = {}, Duration timeout = 2s,
-                    Reading reading = Reading::linearizable, const Manner& manner = {});
+    Value ask(NodeId node, const Ask& ask, const std::string& key = {}, Duration timeout = 2s,
+              Reading reading = Reading::linearizable, const Manner& manner = {});
 
     // Asks one node after the other until one has done it; throws if none has within `limit`. Not
     // for what must happen once.
@@ -54,7 +54,7 @@ public:
     void change(const Ask& ask, Duration limit = 10s);
     // A session's id.
     std::uint64_t open_session(Duration limit = 10s) {
-        return insist(AskSession{}, {}, limit).session;
+        return insist(AskSession{}, {}, limit)["session"].number();
     }
     // Begins a watch and does not wait. Returns its number.
     std::uint64_t watch(NodeId node, const AskWatch& ask, const std::string& key) {
@@ -63,22 +63,20 @@ public:
         return number;
     }
     // Its messages so far.
-    const std::vector<ReplyFields>& stream(std::uint64_t number) const {
-        return streams_.at(number);
-    }
+    const std::vector<Value>& stream(std::uint64_t number) const { return streams_.at(number); }
     // Everything that is there.
-    std::vector<ReplyItem> scan(Duration limit = 10s) { return insist(ScanAll{}, {}, limit).items; }
+    Value::List scan(Duration limit = 10s) { return insist(ScanAll{}, {}, limit)["items"].list(); }
 
 private:
-    void on_reply(NodeId node, const ClientFrame& frame) override;
-    Heard on_stream(NodeId node, const StreamFrame& frame) override;
-    ReplyFields insist(const Ask& ask, const std::string& key, Duration limit);
+    void on_reply(const ClientFrame& frame) override;
+    Heard on_stream(const StreamFrame& frame) override;
+    Value insist(const Ask& ask, const std::string& key, Duration limit);
 
     Cluster& cluster_;
     std::uint64_t last_ = 0;
     std::uint32_t next_node_ = 0;
-    std::map<std::uint64_t, ReplyFields> answers_;
-    std::map<std::uint64_t, std::vector<ReplyFields>> streams_;
+    std::map<std::uint64_t, Value> answers_;
+    std::map<std::uint64_t, std::vector<Value>> streams_;
 };
 
 class Scene {
@@ -120,10 +118,6 @@ public:
     Term term() const;
     Term term_of(std::uint32_t node) const { return cluster.node(node).replicator().fence(); }
     void sync_takes(std::uint32_t node, Duration time);
-    // Runs `action` after `time`.
-    void after(Duration time, std::function<void()> action) {
-        cluster.events().add(cluster.now() + time, std::move(action));
-    }
     void seconds_pass(int seconds) { cluster.run(std::chrono::seconds(seconds)); }
 
     Cluster cluster;

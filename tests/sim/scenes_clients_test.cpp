@@ -30,8 +30,9 @@ TEST_P(Clients, G3_ALeaderDiesWithRequestsInFlight) {
         for (const auto& [key, write] : writes) {
             const auto reply = scene.client.answer(write);
             ASSERT_TRUE(reply) << key;
-            if (reply->error == "TIMEOUT") continue;  // not known
-            EXPECT_EQ(scene.client.get(key).has_value(), reply->ok) << key << " " << reply->error;
+            if ((*reply)["error"].text() == "TIMEOUT") continue;  // not known
+            EXPECT_EQ(scene.client.get(key).has_value(), (*reply)["ok"].is_true())
+                << key << " " << (*reply)["error"].text();
         }
     }
 }
@@ -52,10 +53,12 @@ TEST_P(Clients, G4_ANodeThatIsLeftAloneAnswersInTime) {
         for (const auto number : asked) {
             const auto reply = scene.client.answer(number);
             ASSERT_TRUE(reply);
-            EXPECT_TRUE(reply->error == "NO_LEADER" || reply->error == "TIMEOUT") << reply->error;
+            EXPECT_TRUE((*reply)["error"].text() == "NO_LEADER" ||
+                        (*reply)["error"].text() == "TIMEOUT")
+                << (*reply)["error"].text();
         }
     }
-    EXPECT_TRUE(scene.client.ask(left, Get{}, "k", 1s, Reading::local).ok);
+    EXPECT_TRUE(scene.client.ask(left, Get{}, "k", 1s, Reading::local)["ok"].is_true());
     for (const std::uint32_t dead : scene.others(left.value)) scene.cluster.start(dead);
     scene.wait_for_leader();
     scene.client.set("k", "v", kRecovery);

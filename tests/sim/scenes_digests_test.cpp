@@ -45,10 +45,10 @@ protected:
     }
     // Whether the node answers from its state; it answers at once if not.
     static bool serves(Scene& scene, std::uint32_t node) {
-        const ReplyFields reply =
-            scene.client.ask(NodeId(node), Get{}, "key 0", 2s, Reading::local);
-        EXPECT_TRUE(reply.ok || reply.error == "BUSY") << reply.error;
-        return reply.ok;
+        const Value reply = scene.client.ask(NodeId(node), Get{}, "key 0", 2s, Reading::local);
+        EXPECT_TRUE(reply["ok"].is_true() || reply["error"].text() == "BUSY")
+            << reply["error"].text();
+        return reply["ok"].is_true();
     }
     static bool stops_serving(Scene& scene, std::uint32_t node) {
         for (int second = 0; second < 5 && serves(scene, node); ++second) scene.seconds_pass(1);

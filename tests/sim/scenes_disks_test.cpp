@@ -25,8 +25,9 @@ const std::string kValue(400, 'v');
 bool fill(Scene& scene, NodeId node) {
     for (int i = 0; i < 100; ++i) {
         const auto reply = scene.client.ask(node, Set{kValue, {}}, "k" + std::to_string(i), 1s);
-        if (reply.error == "NO_SPACE") return true;
-        EXPECT_TRUE(reply.ok || reply.error == "TIMEOUT") << reply.error;
+        if (reply["error"].text() == "NO_SPACE") return true;
+        EXPECT_TRUE(reply["ok"].is_true() || reply["error"].text() == "TIMEOUT")
+            << reply["error"].text();
     }
     return false;
 }
@@ -40,7 +41,8 @@ TEST_P(Disks, P5_AFullDiskOnOneNodeStopsNobody) {
         scene.cluster.node(full).disk().fill_up();
         for (int i = 0; i < 100; ++i) scene.client.set("k" + std::to_string(i), kValue);
         scene.wait_for_leader_other_than(full);
-        EXPECT_EQ(scene.client.ask(NodeId(full), Get{}, "k", 1s, Reading::local).value, "v");
+        EXPECT_EQ(scene.client.ask(NodeId(full), Get{}, "k", 1s, Reading::local)["value"].text(),
+                  "v");
 
         scene.cluster.kill(full);
         scene.cluster.start(full);
@@ -58,7 +60,7 @@ TEST_P(Disks, P5_FullDisksOnAMajorityRefuseWritesAndServeReads) {
     for (std::uint32_t n = 1; n <= 3; ++n) scene.cluster.node(n).disk().fill_up();
     EXPECT_TRUE(fill(scene, leader));
     EXPECT_EQ(scene.client.get("k"), "v");
-    EXPECT_EQ(scene.client.ask(leader, Set{kValue, {}}, "refused").error, "NO_SPACE");
+    EXPECT_EQ(scene.client.ask(leader, Set{kValue, {}}, "refused")["error"].text(), "NO_SPACE");
 
     for (std::uint32_t n = 1; n <= 3; ++n) scene.cluster.kill(n);
     scene.cluster.start();
@@ -121,7 +123,7 @@ Duration slowest_write(Scene& scene, NodeId node) {
     const Moment end = scene.cluster.now() + 5s;
     while (scene.cluster.now() < end) {
         const Moment begin = scene.cluster.now();
-        EXPECT_TRUE(scene.client.ask(node, Set{"v", {}}, "k", 5s).ok);
+        EXPECT_TRUE(scene.client.ask(node, Set{"v", {}}, "k", 5s)["ok"].is_true());
         slowest = std::max(slowest, scene.cluster.now() - begin);
         scene.cluster.run(50ms);
     }

@@ -27,7 +27,7 @@ TEST_P(Elections, E2_ALeaderThatWasCutOffStepsDownAndDropsItsTail) {
     scene.isolate({old});
     const auto lost = scene.client.send(NodeId(old), Set{"lost", {}}, "k", 200ms);
     scene.wait_for_leader_other_than(old);
-    EXPECT_EQ(scene.client.answer(lost)->error, "TIMEOUT");
+    EXPECT_EQ(scene.client.answer(lost).value()["error"].text(), "TIMEOUT");
     scene.client.set("k", "after");
     scene.wait_until_deposed(old);
     scene.cluster.heal();
@@ -121,7 +121,7 @@ TEST_P(Elections, E7_APausedLeaderWakesUpToANewTerm) {
     for (const auto read : reads) {
         const auto reply = scene.client.answer(read);
         ASSERT_TRUE(reply);
-        EXPECT_EQ(reply->value, reply->ok ? "new" : "");
+        EXPECT_EQ((*reply)["value"].text(), (*reply)["ok"].is_true() ? "new" : "");
     }
 }
 

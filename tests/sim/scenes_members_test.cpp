@@ -49,7 +49,8 @@ TEST_P(Members, M1_AChangeThatIsCutOffWithItsLeaderIsGone) {
     EXPECT_NE(believes().configuration.find(NodeId(4)), nullptr)
         << "in force once it is in the log";
     scene.wait_for_leader_other_than(old);
-    EXPECT_EQ(scene.client.wait(lost, 1s)->error, "TIMEOUT") << "it may still happen";
+    EXPECT_EQ(scene.client.wait(lost, 1s).value()["error"].text(), "TIMEOUT")
+        << "it may still happen";
     scene.client.set("k", "w");
     scene.cluster.heal();
     scene.wait_until_equal();
@@ -144,7 +145,7 @@ TEST_P(Members, ALeaderThatIsDemotedHandsOverAndIsPromotedAgain) {
     const std::uint32_t old = scene.wait_for_leader();
     scene.client.set("k", "v");
     const auto demoted = scene.client.ask(NodeId(old), AskToDemote{NodeId(old)});
-    EXPECT_TRUE(demoted.ok) << demoted.message;
+    EXPECT_TRUE(demoted["ok"].is_true()) << demoted["message"].text();
     scene.wait_for_leader_other_than(old, 5s);
     scene.wait_for_members("[n1, n2, n3]", 5s);
     scene.client.set("k", "w");
@@ -211,7 +212,7 @@ TEST_P(Members, M3_TheLeaderIsRemoved) {
         const std::uint32_t old = scene.wait_for_leader();
         scene.client.set("k", "v");
         const auto removed = scene.client.ask(NodeId(old), AskToRemove{NodeId(old)});
-        EXPECT_TRUE(removed.ok) << removed.message;
+        EXPECT_TRUE(removed["ok"].is_true()) << removed["message"].text();
         scene.wait_for_leader_other_than(old);
         scene.wait_until_deposed(old);
         scene.client.set("k", "w");
@@ -271,7 +272,7 @@ TEST_P(Members, M3_TheLastVoterStays) {
     scene.wait_for_leader();
     scene.client.set("k", "v");
     const auto refused = scene.client.ask(NodeId(1), AskToRemove{NodeId(1)});
-    EXPECT_EQ(refused.error, "BAD_REQUEST");
+    EXPECT_EQ(refused["error"].text(), "BAD_REQUEST");
     scene.client.set("k", "w");
 }
 
@@ -295,10 +296,10 @@ TEST_P(Members, AChangeThatWouldStopTheClusterIsRefused) {
     scene.cluster.crash(others[0]);
     scene.seconds_pass(1);
     const auto refused = scene.client.ask(NodeId(leader), AskToRemove{NodeId(others[1])});
-    EXPECT_EQ(refused.error, "UNSUPPORTED") << refused.message;
-    EXPECT_NE(refused.message.find("n" + std::to_string(others[0]) + " is silent"),
+    EXPECT_EQ(refused["error"].text(), "UNSUPPORTED") << refused["message"].text();
+    EXPECT_NE(refused["message"].text().find("n" + std::to_string(others[0]) + " is silent"),
               std::string::npos)
-        << refused.message;
+        << refused["message"].text();
     scene.remove(others[0]);
     scene.client.set("k", "w");
 }
@@ -319,9 +320,9 @@ TEST_P(Members, M4_ARemovedNodeDisturbsNobodyAndLearnsIt) {
     EXPECT_EQ(scene.wait_for_leader(), leader);
     EXPECT_EQ(scene.term_of(gone), term);
     const auto status = scene.client.ask(NodeId(gone), AskStatus{});
-    EXPECT_TRUE(status.ok);
-    EXPECT_FALSE(status.member);
-    EXPECT_TRUE(scene.client.ask(NodeId(leader), AskStatus{}).member);
+    EXPECT_TRUE(status["ok"].is_true());
+    EXPECT_FALSE(status["member"].is_true());
+    EXPECT_TRUE(scene.client.ask(NodeId(leader), AskStatus{})["member"].is_true());
     scene.client.set("k", "w");
 }
 
@@ -334,7 +335,7 @@ TEST_P(Members, M4_ANodeThatIsThereHearsOfItsRemovalFromTheLeader) {
     scene.cluster.run(200ms);
     const auto& log = scene.cluster.node(gone).replicator().log();
     EXPECT_TRUE(log.committed_configuration().configuration.was_removed(NodeId(gone)));
-    EXPECT_FALSE(scene.client.ask(NodeId(gone), AskStatus{}).member);
+    EXPECT_FALSE(scene.client.ask(NodeId(gone), AskStatus{})["member"].is_true());
     scene.seconds_pass(2);
     EXPECT_EQ(scene.cluster.node(gone).election().leader(), NodeId()) << "its clients are told";
 }
@@ -346,8 +347,9 @@ TEST_P(Members, M5_ARemovedIdDoesNotComeBack) {
     const std::uint32_t gone = scene.others(leader).front();
     scene.remove(gone);
     const auto refused = scene.client.ask(NodeId(leader), AskToAdd{NodeId(gone)});
-    EXPECT_EQ(refused.error, "BAD_REQUEST");
-    EXPECT_NE(refused.message.find("cannot be reused"), std::string::npos) << refused.message;
+    EXPECT_EQ(refused["error"].text(), "BAD_REQUEST");
+    EXPECT_NE(refused["message"].text().find("cannot be reused"), std::string::npos)
+        << refused["message"].text();
 }
 
 // As in etcd abb533c: its vote is needed, and it takes itself for a learner.
@@ -361,7 +363,7 @@ TEST_P(Members, M6_APromotedLearnerThatDoesNotKnowItVotes) {
     scene.cluster.run(100ms);
     for (std::uint32_t n = 1; n <= 3; ++n) scene.cluster.cut_one_way(n, 4);
     const auto promoted = scene.client.ask(NodeId(leader), AskToPromote{NodeId(4)}, {}, 300ms);
-    ASSERT_TRUE(promoted.ok) << promoted.message;
+    ASSERT_TRUE(promoted["ok"].is_true()) << promoted["message"].text();
     const auto& log = scene.cluster.node(4).replicator().log();
     ASSERT_FALSE(log.configurations().in_force().configuration.voter(NodeId(4)));
     scene.cluster.crash(leader);
@@ -400,7 +402,7 @@ TEST_P(Members, ALearnerNeitherLeadsNorCounts) {
     scene.wait_until_equal();
     for (const std::uint32_t other : scene.others({leader, 4})) scene.cluster.crash(other);
     const auto write = scene.client.ask(NodeId(leader), Set{"w", {}}, "k", 1s);
-    EXPECT_FALSE(write.ok) << "the leader and a learner are no majority";
+    EXPECT_FALSE(write["ok"].is_true()) << "the leader and a learner are no majority";
     scene.cluster.crash(leader);
     scene.seconds_pass(5);
     EXPECT_FALSE(scene.cluster.leader());

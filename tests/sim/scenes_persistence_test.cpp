@@ -33,10 +33,10 @@ public:
     }
     void expect_kept() {
         for (const auto& [number, key] : under_way_)
-            if (const auto reply = scene_.client.answer(number); reply && reply->ok)
+            if (const auto reply = scene_.client.answer(number); reply && (*reply)["ok"].is_true())
                 keys_.insert(key);
         std::set<std::string> found;
-        for (const ReplyItem& item : scene_.client.scan()) found.insert(item.key);
+        for (const Value& item : scene_.client.scan()) found.emplace(item[0].text());
         EXPECT_TRUE(std::includes(found.begin(), found.end(), keys_.begin(), keys_.end()));
         one_more();
     }
@@ -78,8 +78,8 @@ void lose_power_again_and_again(Scene& scene, std::uint64_t seed) {
         for (std::uint32_t i = 0; i <= static_cast<std::uint32_t>(round % 3); ++i) {
             const std::uint32_t node = (first + i) % 3 + 1;
             scene.cluster.crash(node, kLosses[round % 4]);
-            scene.after(Duration(random.below(400'000) + 1),
-                        [&cluster = scene.cluster, node] { cluster.start(node); });
+            scene.cluster.after(Duration(random.below(400'000) + 1),
+                                [&cluster = scene.cluster, node] { cluster.start(node); });
         }
         scene.cluster.run(400ms);
         for (std::uint32_t n = 1; n <= 3; ++n)
@@ -130,7 +130,7 @@ TEST_P(Persistence, P3_AVoterDiesBeforeWhileAndAfterItSavesItsVote) {
         scene.cluster.on_delivery = [&](const Delivery& delivery) {
             if (voter != 0 || !delivery.message.is<RequestVote>()) return;
             voter = delivery.envelope.to.node.value;
-            scene.after(late, [&cluster = scene.cluster, voter] {
+            scene.cluster.after(late, [&cluster = scene.cluster, voter] {
                 cluster.crash(voter);
                 cluster.start(voter);
             });

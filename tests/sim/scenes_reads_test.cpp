@@ -11,9 +11,9 @@ class Reads : public SceneTest {};
 INSTANTIATE_TEST_SUITE_P(Seeds, Reads, ::testing::Range<std::uint64_t>(1, 6));
 
 // A successful answer has this value, not an older one.
-void expect_refused_or(const std::string& value, const std::optional<ReplyFields>& reply) {
-    if (reply && reply->ok) {
-        EXPECT_EQ(reply->value, value);
+void expect_refused_or(const std::string& value, const std::optional<Value>& reply) {
+    if (reply && (*reply)["ok"].is_true()) {
+        EXPECT_EQ((*reply)["value"].text(), value);
     }
 }
 
@@ -32,7 +32,7 @@ TEST_P(Reads, L1_ALeaderThatWasCutOffAnswersNothingStale) {
     scene.client.set("k", "new");
     reads.push_back(scene.client.send(NodeId(old), Get{}, "k", 500ms));
     scene.seconds_pass(1);
-    EXPECT_FALSE(scene.client.answer(reads.back())->ok);
+    EXPECT_FALSE(scene.client.answer(reads.back()).value()["ok"].is_true());
     scene.cluster.heal();
     scene.seconds_pass(6);
     for (const auto read : reads) {
@@ -59,13 +59,13 @@ TEST_P(Reads, L2_AReadRightAfterAnElectionSeesWhatWasWrittenBefore) {
     std::uint32_t leader = scene.wait_for_leader();
     for (int i = 0; i < 10; ++i) {
         const std::string value = std::to_string(i);
-        ASSERT_TRUE(scene.client.ask(NodeId(leader), Set{value, {}}, "k").ok);
+        ASSERT_TRUE(scene.client.ask(NodeId(leader), Set{value, {}}, "k")["ok"].is_true());
         const std::uint32_t dead = leader;
         scene.cluster.kill(dead);
         leader = scene.wait_for_leader();
         const auto read = scene.client.ask(NodeId(leader), Get{}, "k");
-        EXPECT_TRUE(read.ok) << read.error;
-        EXPECT_EQ(read.value, value);
+        EXPECT_TRUE(read["ok"].is_true()) << read["error"].text();
+        EXPECT_EQ(read["value"].text(), value);
         scene.cluster.start(dead);
         scene.wait_until_equal();
     }
@@ -80,10 +80,10 @@ TEST_P(Reads, L3_ConfirmationsTwiceLateAndInAnyOrderMakeNoStaleRead) {
     scene.wait_for_leader();
     for (std::uint32_t i = 0; i < 100; ++i) {
         const std::string value = std::to_string(i);
-        ASSERT_TRUE(scene.client.ask(NodeId(i % 3 + 1), Set{value, {}}, "k", 10s).ok);
+        ASSERT_TRUE(scene.client.ask(NodeId(i % 3 + 1), Set{value, {}}, "k", 10s)["ok"].is_true());
         const auto read = scene.client.ask(NodeId((i + 1) % 3 + 1), Get{}, "k", 10s);
-        ASSERT_TRUE(read.ok) << read.error;
-        ASSERT_EQ(read.value, value);
+        ASSERT_TRUE(read["ok"].is_true()) << read["error"].text();
+        ASSERT_EQ(read["value"].text(), value);
     }
 }
 
@@ -99,13 +99,13 @@ TEST_P(Reads, LearnersAnswerWhatIsNewest) {
     for (int i = 0; i < 50; ++i) {
         scene.client.set("k", std::to_string(i));
         const auto read = scene.client.ask(NodeId(4), Get{}, "k");
-        EXPECT_TRUE(read.ok) << read.error;
-        EXPECT_EQ(read.value, std::to_string(i));
+        EXPECT_TRUE(read["ok"].is_true()) << read["error"].text();
+        EXPECT_EQ(read["value"].text(), std::to_string(i));
     }
     scene.isolate({4});
     const auto cut_off = scene.client.ask(NodeId(4), Get{}, "k", 500ms);
-    EXPECT_FALSE(cut_off.ok);
-    EXPECT_EQ(scene.client.ask(NodeId(4), Get{}, "k", 500ms, Reading::local).value, "49");
+    EXPECT_FALSE(cut_off["ok"].is_true());
+    EXPECT_EQ(scene.client.ask(NodeId(4), Get{}, "k", 500ms, Reading::local)["value"].text(), "49");
 }
 
 TEST_P(Reads, AReadDoesNotWaitForTheSyncsOfWrites) {
@@ -120,10 +120,10 @@ TEST_P(Reads, AReadDoesNotWaitForTheSyncsOfWrites) {
         const auto read = scene.client.send(NodeId(n), Get{}, "k", 2s);
         const auto reply = scene.client.wait(read, 100ms);
         ASSERT_TRUE(reply) << "at node " << n;
-        EXPECT_EQ(reply->value, "v");
+        EXPECT_EQ((*reply)["value"].text(), "v");
     }
     EXPECT_FALSE(scene.client.answer(write));
-    EXPECT_TRUE(scene.client.wait(write, 10s)->ok);
+    EXPECT_TRUE(scene.client.wait(write, 10s).value()["ok"].is_true());
 }
 
 ClusterOptions with_leases(std::uint64_t seed) {
@@ -150,7 +150,8 @@ TEST_P(Reads, L4_LeasesAreOffByDefault) {
     Scene scene(3, seed());
     const NodeId leader(scene.wait_for_leader());
     scene.client.set("k", "v");
-    EXPECT_EQ(scene.client.ask(leader, Get{}, "k", 1s, Reading::lease).error, "UNSUPPORTED");
+    EXPECT_EQ(scene.client.ask(leader, Get{}, "k", 1s, Reading::lease)["error"].text(),
+              "UNSUPPORTED");
 }
 
 TEST_P(Reads, L4_ALeaseSurvivesNeitherItsTimeNorANewLeader) {
@@ -159,7 +160,7 @@ TEST_P(Reads, L4_ALeaseSurvivesNeitherItsTimeNorANewLeader) {
     const std::uint32_t old = scene.wait_for_leader();
     scene.client.set("k", "old");
     const auto at_once = scene.client.ask(NodeId(old), Get{}, "k", 1s, Reading::lease);
-    ASSERT_TRUE(at_once.ok) << at_once.error;
+    ASSERT_TRUE(at_once["ok"].is_true()) << at_once["error"].text();
     scene.isolate({old});
     scene.client.send(NodeId(scene.others(old).front()), Set{"new", {}}, "k", 10s);
     // Reads go on at the old leader; from the write on, only the new value counts.
@@ -182,7 +183,7 @@ TEST_P(Reads, L4_ALeaseSurvivesNeitherItsTimeNorANewLeader) {
     for (const auto& [read, is_new] : reads) {
         const auto reply = scene.client.answer(read);
         ASSERT_TRUE(reply);
-        answered += reply->ok;
+        answered += (*reply)["ok"].is_true();
         if (is_new) expect_refused_or("new", reply);
     }
     EXPECT_GT(answered, 0) << "while the lease ran";
@@ -204,7 +205,8 @@ TEST_P(Reads, L4_AVoterThatRestartsKeepsThePromiseThatItForgot) {
     const Term term = scene.term_of(old);
     int answered = 0;
     for (int i = 0; i < 500; ++i) {
-        if (!scene.client.ask(NodeId(old), Get{}, "k", 2ms, Reading::lease).ok) continue;
+        if (!scene.client.ask(NodeId(old), Get{}, "k", 2ms, Reading::lease)["ok"].is_true())
+            continue;
         ++answered;
         ASSERT_EQ(scene.cluster.rules().committed().back().in, term);
     }

@@ -35,9 +35,10 @@ TEST_P(Replication, R1_LeadersThatDieEarlyCommitOldEntriesByTheirOwn) {
             scene.cluster.run(Duration(random.below(2'000)));
             if (!scene.cluster.node(leader).alive()) continue;
             scene.cluster.crash(leader, Crash::keep_prefix);
-            scene.after(Duration(random.below(800'000)), [&cluster = scene.cluster, leader] {
-                if (!cluster.node(leader).alive()) cluster.start(leader);
-            });
+            scene.cluster.after(Duration(random.below(800'000)),
+                                [&cluster = scene.cluster, leader] {
+                                    if (!cluster.node(leader).alive()) cluster.start(leader);
+                                });
         }
         scene.cluster.network().set_weather({});
         scene.cluster.run(1s);
@@ -102,7 +103,7 @@ TEST_P(Replication, R3_AcknowledgementsTwiceLateAndInAnyOrderAreHarmless) {
     Scene scene(options);
     const NodeId leader(scene.wait_for_leader());
     for (int i = 0; i < 100; ++i)
-        ASSERT_TRUE(scene.client.ask(leader, Set{std::to_string(i), {}}, "k").ok);
+        ASSERT_TRUE(scene.client.ask(leader, Set{std::to_string(i), {}}, "k")["ok"].is_true());
     EXPECT_EQ(scene.client.get("k"), "99");
     scene.cluster.network().set_weather({});
     scene.cluster.run(200ms);
@@ -138,8 +139,8 @@ TEST_P(Replication, R6_ValuesUpToTheLimitAndBatchesBeyondIt) {
     Scene scene(options);
     const NodeId leader(scene.wait_for_leader());
     const std::string largest(8 << 10, 'v');
-    EXPECT_TRUE(scene.client.ask(leader, Set{largest, {}}, "k").ok);
-    EXPECT_EQ(scene.client.ask(leader, Set{largest + "v", {}}, "k").error, "TOO_LARGE");
+    EXPECT_TRUE(scene.client.ask(leader, Set{largest, {}}, "k")["ok"].is_true());
+    EXPECT_EQ(scene.client.ask(leader, Set{largest + "v", {}}, "k")["error"].text(), "TOO_LARGE");
     EXPECT_EQ(scene.client.get("k"), largest);
 
     std::vector<std::uint64_t> writes;
@@ -149,8 +150,8 @@ TEST_P(Replication, R6_ValuesUpToTheLimitAndBatchesBeyondIt) {
     std::set<std::uint64_t> revisions;
     for (const auto write : writes) {
         const auto reply = scene.client.wait(write, 2s);
-        ASSERT_TRUE(reply && reply->ok);
-        revisions.insert(reply->revision);
+        ASSERT_TRUE(reply && (*reply)["ok"].is_true());
+        revisions.insert((*reply)["revision"].number());
     }
     EXPECT_EQ(revisions.size(), 100u);
     EXPECT_EQ(*revisions.rbegin() - *revisions.begin(), 99u) << "they follow one another";

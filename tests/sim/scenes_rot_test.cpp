@@ -40,8 +40,8 @@ protected:
         for (int i = 0; i < count; ++i) scene.client.set("key " + std::to_string(i), "v");
     }
     static std::string read_at(Scene& scene, std::uint32_t node, const std::string& key = "key 0") {
-        const ReplyFields reply = scene.client.ask(NodeId(node), Get{}, key, 2s, Reading::local);
-        return reply.ok ? "ok" : reply.error;
+        const Value reply = scene.client.ask(NodeId(node), Get{}, key, 2s, Reading::local);
+        return reply["ok"].is_true() ? "ok" : std::string(reply["error"].text());
     }
     static bool heals(Scene& scene, const Rot& rot, std::uint32_t node) {
         for (int tenth = 0; tenth < 100 && rot.rotten(node); ++tenth) scene.cluster.run(100ms);
@@ -93,7 +93,7 @@ TEST_P(RotTest, WhatCannotBeAppliedIsAppliedToTheNextState) {
     scene.wait_until_equal();
     const std::uint32_t bad = scene.others(leader).front();
     rot.rot_at(bad);
-    EXPECT_TRUE(scene.client.ask(NodeId(leader), Erase{}, "key 0").ok);
+    EXPECT_TRUE(scene.client.ask(NodeId(leader), Erase{}, "key 0")["ok"].is_true());
     write(scene, 40);  // far more than the log keeps in memory
     EXPECT_TRUE(heals(scene, rot, bad));
     scene.wait_until_equal();

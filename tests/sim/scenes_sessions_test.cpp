@@ -13,8 +13,8 @@ namespace scenes_sessions_test {
 class Sessions : public SceneTest {
 protected:
     // A set of `key`, number `seq` of the session.
-    static ReplyFields set(Scene& scene, std::uint32_t node, std::uint64_t session,
-                           std::uint64_t seq, const std::string& key, const std::string& value) {
+    static Value set(Scene& scene, std::uint32_t node, std::uint64_t session, std::uint64_t seq,
+                     const std::string& key, const std::string& value) {
         return scene.client.ask(NodeId(node), Set{value, {}}, key, 2s, Reading::linearizable,
                                 {.session = client::SessionUse{session, seq}});
     }
@@ -22,8 +22,8 @@ protected:
         const std::uint32_t leader = scene.wait_for_leader();
         ASSERT_TRUE(scene.client
                         .ask(NodeId(leader), Set{"v", {}}, key, 2s, Reading::linearizable,
-                             {.ttl_ms = ttl_ms})
-                        .ok);
+                             {.ttl_ms = ttl_ms})["ok"]
+                        .is_true());
     }
 };
 INSTANTIATE_TEST_SUITE_P(Seeds, Sessions, ::testing::Range<std::uint64_t>(1, 6));
@@ -39,11 +39,11 @@ TEST_P(Sessions, C1_TheReplyIsLostAndTheClientAsksAnotherNode) {
     scene.cluster.run_until([&] { return scene.client.get("k").has_value(); }, 2s);
     scene.cluster.kill(asked);
     scene.client.set("k", "somebody else's");
-    const ReplyFields again = set(scene, leader, session, 1, "k", "1");
-    EXPECT_TRUE(again.ok) << again.error;
+    const Value again = set(scene, leader, session, 1, "k", "1");
+    EXPECT_TRUE(again["ok"].is_true()) << again["error"].text();
     EXPECT_EQ(scene.client.get("k"), "somebody else's");
-    const ReplyFields once_more = set(scene, leader, session, 1, "k", "1");
-    EXPECT_EQ(once_more.revision, again.revision);
+    const Value once_more = set(scene, leader, session, 1, "k", "1");
+    EXPECT_EQ(once_more["revision"].number(), again["revision"].number());
 }
 
 TEST_P(Sessions, C1_TheLeaderDiesWithTheWriteInFlight) {
@@ -56,11 +56,12 @@ TEST_P(Sessions, C1_TheLeaderDiesWithTheWriteInFlight) {
         scene.cluster.run(later);
         scene.cluster.kill(leader);
         const std::uint32_t next = scene.wait_for_leader_other_than(leader);
-        const ReplyFields first = set(scene, next, session, 1, "k", "1");
-        ASSERT_TRUE(first.ok) << first.error;
+        const Value first = set(scene, next, session, 1, "k", "1");
+        ASSERT_TRUE(first["ok"].is_true()) << first["error"].text();
         scene.client.set("k", "2");
         for (const std::uint32_t node : scene.others(leader))
-            EXPECT_EQ(set(scene, node, session, 1, "k", "1").revision, first.revision);
+            EXPECT_EQ(set(scene, node, session, 1, "k", "1")["revision"].number(),
+                      first["revision"].number());
         EXPECT_EQ(scene.client.get("k"), "2");
     }
 }
@@ -71,7 +72,8 @@ TEST_P(Sessions, C1_EveryNodeIsStartedAgainFromWhatItsStateHasFlushed) {
     Scene scene(options);
     scene.wait_for_leader();
     const std::uint64_t session = scene.client.open_session();
-    const std::uint64_t first = set(scene, scene.wait_for_leader(), session, 1, "k", "1").revision;
+    const std::uint64_t first =
+        set(scene, scene.wait_for_leader(), session, 1, "k", "1")["revision"].number();
     for (int i = 0; i < 50; ++i) scene.client.set("k", "other " + std::to_string(i));
     scene.wait_until_equal();
     const auto all_flushed = [&] {
@@ -83,7 +85,7 @@ TEST_P(Sessions, C1_EveryNodeIsStartedAgainFromWhatItsStateHasFlushed) {
     for (std::uint32_t n = 1; n <= 3; ++n) scene.cluster.kill(n);
     scene.cluster.start();
     const std::uint32_t leader = scene.wait_for_leader();
-    EXPECT_EQ(set(scene, leader, session, 1, "k", "1").revision, first);
+    EXPECT_EQ(set(scene, leader, session, 1, "k", "1")["revision"].number(), first);
     EXPECT_EQ(scene.client.get("k"), "other 49");
 }
 
@@ -93,11 +95,11 @@ TEST_P(Sessions, C2_ARetryAfterTheSessionExpiredIsRefused) {
     Scene scene(options);
     const std::uint32_t leader = scene.wait_for_leader();
     const std::uint64_t session = scene.client.open_session();
-    ASSERT_TRUE(set(scene, leader, session, 1, "k", "1").ok);
+    ASSERT_TRUE(set(scene, leader, session, 1, "k", "1")["ok"].is_true());
     scene.seconds_pass(2);
     for (const std::uint32_t node : {1, 2, 3}) {
-        const ReplyFields again = set(scene, node, session, 1, "k", "2");
-        EXPECT_EQ(again.error, "SESSION_EXPIRED");
+        const Value again = set(scene, node, session, 1, "k", "2");
+        EXPECT_EQ(again["error"].text(), "SESSION_EXPIRED");
     }
     EXPECT_EQ(scene.client.get("k"), "1");
 }
@@ -108,7 +110,7 @@ TEST_P(Sessions, C2_WallClocksExpireNothing) {
     Scene scene(options);
     const std::uint32_t leader = scene.wait_for_leader();
     const std::uint64_t session = scene.client.open_session();
-    const std::uint64_t first = set(scene, leader, session, 1, "k", "1").revision;
+    const std::uint64_t first = set(scene, leader, session, 1, "k", "1")["revision"].number();
     give_ttl(scene, "timed", 60'000);
     scene.cluster.node(leader).clock().jump(std::chrono::hours(1));
     scene.client.set("other", "v");
@@ -116,7 +118,7 @@ TEST_P(Sessions, C2_WallClocksExpireNothing) {
     const std::uint32_t next = scene.wait_for_leader_other_than(leader);
     scene.cluster.node(next).clock().jump(-std::chrono::hours(2));
     scene.client.set("other", "v");
-    EXPECT_EQ(set(scene, next, session, 1, "k", "2").revision, first);
+    EXPECT_EQ(set(scene, next, session, 1, "k", "2")["revision"].number(), first);
     EXPECT_TRUE(scene.client.get("timed").has_value());
 }
 
@@ -124,13 +126,13 @@ TEST_P(Sessions, C3_GapsAndOldNumbers) {
     Scene scene(3, seed());
     const std::uint32_t leader = scene.wait_for_leader();
     const std::uint64_t session = scene.client.open_session();
-    const std::uint64_t ninth = set(scene, leader, session, 9, "a", "1").revision;
-    EXPECT_TRUE(set(scene, leader, session, 2, "b", "1").ok) << "it is only late";
-    EXPECT_EQ(set(scene, leader, session, 9, "somewhere else", "1").revision, ninth)
+    const std::uint64_t ninth = set(scene, leader, session, 9, "a", "1")["revision"].number();
+    EXPECT_TRUE(set(scene, leader, session, 2, "b", "1")["ok"].is_true()) << "it is only late";
+    EXPECT_EQ(set(scene, leader, session, 9, "somewhere else", "1")["revision"].number(), ninth)
         << "two clients with one session: the number counts";
-    EXPECT_TRUE(set(scene, leader, session, 2'000, "c", "1").ok);
-    const ReplyFields old = set(scene, leader, session, 9, "a", "2");
-    EXPECT_EQ(old.error, "BAD_REQUEST");
+    EXPECT_TRUE(set(scene, leader, session, 2'000, "c", "1")["ok"].is_true());
+    const Value old = set(scene, leader, session, 9, "a", "2");
+    EXPECT_EQ(old["error"].text(), "BAD_REQUEST");
     EXPECT_EQ(scene.client.get("a"), "1");
 }
 

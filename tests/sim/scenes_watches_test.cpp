@@ -15,20 +15,22 @@ public:
         : id_(scene.client.watch(NodeId(node), {.prefix = true, .from = from, .progress_ms = 200},
                                  "")),
           scene_(scene) {}
-    const std::vector<ReplyFields>& told() const { return scene_.client.stream(id_); }
+    const std::vector<Value>& told() const { return scene_.client.stream(id_); }
     // "watching 4; set a=1@5; delete a@6"
     std::string text() const {
         std::string text;
-        for (const ReplyFields& reply : told()) {
-            if (reply.progress) continue;
+        for (const Value& reply : told()) {
+            if (reply["progress"].is_true()) continue;
             if (!text.empty()) text += "; ";
-            if (!reply.ok)
-                text += reply.error;
-            else if (reply.watching)
-                text += "watching " + std::to_string(reply.revision);
+            if (!reply["ok"].is_true())
+                text += reply["error"].text();
+            else if (reply["watching"].is_true())
+                text += "watching " + std::to_string(reply["revision"].number());
             else
-                text += reply.event + " " + reply.key + "=" + reply.value + "@" +
-                        std::to_string(reply.revision);
+                text += std::string(reply["event"].text()) + " " +
+                        std::string(reply["key"].text()) + "=" +
+                        std::string(reply["value"].text()) + "@" +
+                        std::to_string(reply["revision"].number());
         }
         return text;
     }
@@ -99,8 +101,8 @@ TEST_P(WatchRegistry, AnOrderlyStopEndsThemAndAnotherNodeGoesOn) {
     ASSERT_TRUE(watch.wait_for("set a=1@" + std::to_string(revision)));
     scene.cluster.stop(follower);
     ASSERT_TRUE(watch.wait_for("BUSY"));
-    EXPECT_GE(watch.told().back().revision, revision);
-    SceneWatch next(scene, leader, watch.told().back().revision + 1);
+    EXPECT_GE(watch.told().back()["revision"].number(), revision);
+    SceneWatch next(scene, leader, watch.told().back()["revision"].number() + 1);
     const std::uint64_t later = scene.client.set("a", "2");
     EXPECT_TRUE(next.wait_for("set a=2@" + std::to_string(later))) << next.text();
 }

@@ -69,7 +69,7 @@ TEST(Plan, LeavingAStrikeOutChangesNoOther) {
     const Plan some = make_plan(fewer);
     ASSERT_EQ(some.strikes.size(), 2u);
     for (const std::size_t i : {0, 1}) {
-        const Strike& kept = all.strikes[2 * i + 1];
+        const FaultEvent& kept = all.strikes[2 * i + 1];
         EXPECT_EQ(some.strikes[i].at, kept.at);
         EXPECT_EQ(some.strikes[i].fault, kept.fault);
         EXPECT_EQ(some.strikes[i].seed, kept.seed);
@@ -83,7 +83,7 @@ TEST(Plan, EveryFaultIsDrawnAndSomeRunsLackIt) {
         const Plan plan = make_plan(run_of(seed, 60s));
         seen |= plan.faults;
         lacked |= ~plan.faults;
-        for (const Strike& strike : plan.strikes) struck.insert(strike.fault);
+        for (const FaultEvent& strike : plan.strikes) struck.insert(strike.fault);
     }
     EXPECT_TRUE(seen.all()) << to_text(~seen);
     EXPECT_TRUE(lacked.all()) << to_text(~lacked);
@@ -185,10 +185,10 @@ TEST_P(RareBranch, IsTaken) {
         options.faults = Faults();
         if (by) options.faults->set(static_cast<std::size_t>(*by));
         options.observer = &listener;
-        const std::vector<Strike> strikes = make_plan(options).strikes;
-        const bool long_enough =
-            std::any_of(strikes.begin(), strikes.end(),
-                        [min = lasts_min](const Strike& strike) { return strike.lasts >= min; });
+        const std::vector<FaultEvent> strikes = make_plan(options).strikes;
+        const bool long_enough = std::any_of(
+            strikes.begin(), strikes.end(),
+            [min = lasts_min](const FaultEvent& strike) { return strike.lasts >= min; });
         if (by >= Fault::cut && !long_enough) continue;
         ++runs;
         const RunResult result = simulate(options);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
-// What is expected of a key that is set again and again.
+// What is expected of keys with a time to live, and of keys that are set repeatedly.
 
-#include "sim/clients/renewed_keys.hpp"
+#include "sim/clients/timed_keys.hpp"
 
 #include <gtest/gtest.h>
 
 namespace raftbus::sim {
-namespace renewed_keys_test {
+namespace timed_keys_test {
 
 using namespace std::chrono_literals;
 
@@ -14,9 +14,9 @@ class Renewed : public ::testing::Test {
 protected:
     // Draws until the next request is of that kind.
     enum class Kind { kept, timed, erased };
-    RenewedKeys::Plan ask(Kind kind) {
+    TimedKeys::Plan ask(Kind kind) {
         for (;;) {
-            const RenewedKeys::Plan plan = keys_.next(1, random_, "v", now_);
+            const TimedKeys::Plan plan = keys_.next(1, random_, "v", now_);
             const Kind drawn = plan.erases       ? Kind::erased
                                : plan.ttl_ms > 0 ? Kind::timed
                                                  : Kind::kept;
@@ -25,7 +25,7 @@ protected:
         }
     }
     std::string done(Kind kind, bool found = true) {
-        const RenewedKeys::Plan plan = ask(kind);
+        const TimedKeys::Plan plan = ask(kind);
         name_ = plan.name;
         ttl_ = std::chrono::milliseconds(plan.ttl_ms);
         return keys_.answered(name_, found, now_).value_or("");
@@ -35,7 +35,7 @@ protected:
         return keys_.read(name_, version, value, now_, now_).value_or("");
     }
 
-    RenewedKeys keys_{1'000'000};
+    TimedKeys keys_{1'000'000};
     Random random_{7};
     Moment now_{1s};
     std::string name_;
@@ -83,7 +83,7 @@ TEST_F(Renewed, AfterAWriteOfUnknownOutcomeTheClientTakesAnotherKey) {
     const std::string lost = ask(Kind::erased).name;
     keys_.lost(lost);
     EXPECT_EQ(keys_.version(lost), 0U);
-    EXPECT_EQ(keys_.some(random_), std::nullopt);
+    EXPECT_EQ(keys_.some_renewed(random_), std::nullopt);
     EXPECT_NE(ask(Kind::kept).name, lost);
 }
 
@@ -96,5 +96,17 @@ TEST_F(Renewed, WhatIsThereInTheEndWasSetWithoutATime) {
     EXPECT_TRUE(keys_.outlasted([](const std::string&) { return false; }));
 }
 
-}  // namespace renewed_keys_test
+TEST_F(Renewed, AKeyThatIsSetOnceIsReadOnlyAfterItsAcknowledgement) {
+    const TimedKeys::Plan plan = keys_.once(random_, "v", now_);
+    name_ = plan.name;
+    EXPECT_EQ(keys_.some_set_once(random_), std::nullopt);
+    EXPECT_EQ(keys_.answered(name_, false, now_), std::nullopt);
+    EXPECT_EQ(keys_.some_set_once(random_), name_);
+    EXPECT_NE(read(std::nullopt), "") << "it is gone early";
+    now_ += std::chrono::milliseconds(plan.ttl_ms);
+    EXPECT_EQ(read(std::nullopt), "");
+    EXPECT_EQ(keys_.seen_gone(), 1U);
+}
+
+}  // namespace timed_keys_test
 }  // namespace raftbus::sim
