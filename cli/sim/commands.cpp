@@ -10,7 +10,6 @@
 #include "cli/sim/summary.hpp"
 #include "cli/sim/words.hpp"
 #include "messages/text.hpp"
-#include "observe/trace/draw.hpp"
 #include "storage/kv/commands/command.hpp"
 #include "storage/log/log.hpp"
 #include "toolkit/display.hpp"
@@ -18,9 +17,11 @@
 #include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
+namespace sim_commands {
 namespace {
 
 using namespace std::chrono_literals;
+using Words = ConsoleWords;
 
 constexpr Duration kEffectPatience = 10s;  // virtual, for an answer or an effect
 constexpr std::size_t kEntriesShown = 20;
@@ -98,231 +99,238 @@ Duration time_from(const std::string& word) {
     return *time;
 }
 
-}  // namespace
+// Returns how many nodes there have been.
+std::size_t node_count(const sim::Cluster& cluster) {
+    auto last = static_cast<std::uint32_t>(cluster.size());
+    while (last > 1 && !cluster.born(last)) --last;
+    return last;
+}
 
-const std::vector<SimConsole::Command>& SimConsole::commands() {
-    static const std::vector<Command> all = {
-        {"run", "TIME", "advance virtual time, for example run 2s", 1, kAnyNumber,
-         &SimConsole::run_for},
-        {"step", "[N]", "run until the actors have handled N messages (default 1)", 0, 1,
-         &SimConsole::step},
-        {"set", "KEY VALUE", "write a key, and run until the reply arrives", 2, 2,
-         &SimConsole::set},
-        {"get", "KEY", "read a key", 1, 1, &SimConsole::get},
-        {"delete", "KEY", "delete a key", 1, 1, &SimConsole::erase},
-        {"kill", "N", "kill node N's process", 1, 1, &SimConsole::kill},
-        {"crash", "N", "cut the power of node N; unsynced writes are lost", 1, 1,
-         &SimConsole::crash},
-        {"start", "N", "restart node N", 1, 1, &SimConsole::start},
-        {"stop", "N", "shut down node N gracefully", 1, 1, &SimConsole::stop},
-        {"pause", "N", "freeze node N's process", 1, 1, &SimConsole::pause},
-        {"resume", "N", "resume a frozen node", 1, 1, &SimConsole::resume},
-        {"elect", "N", "make node N start an election", 1, 1, &SimConsole::elect},
-        {"add", "N", "add the next node, initially as a learner", 1, 1, &SimConsole::add},
-        {"remove", "N", "remove node N from the cluster", 1, 1, &SimConsole::remove},
-        {"cut", "1,2|3", "partition the network into groups; 1>3 cuts one direction", 1, kAnyNumber,
-         &SimConsole::cut},
-        {"heal", "", "restore all links", 0, 0, &SimConsole::heal},
-        {"disconnect", "A B", "break the connections between two nodes", 2, 2,
-         &SimConsole::disconnect},
-        {"full", "N", "fill node N's disk", 1, 1, &SimConsole::full},
-        {"room", "N", "free space on node N's disk", 1, 1, &SimConsole::room},
-        {"show", "", "show the cluster, one row per node", 0, 0, &SimConsole::show},
-        {"log", "N", "show the newest entries of node N's log", 1, 1, &SimConsole::log},
-        {"trace", "on|off", "start or stop showing every message", 1, 1, &SimConsole::trace},
-        {"finish", "", "heal all faults, and check the client history", 0, 0, &SimConsole::finish},
-        {"seed", "", "print the command that replays this run from its start", 0, 0,
-         &SimConsole::seed},
-        {"help", "", "list the commands", 0, 0, &SimConsole::show_help},
-    };
-    return all;
+std::uint32_t node_from(SimConsole& console, const std::string& word) {
+    return sim_node_from(word, node_count(console.cluster()));
+}
+
+std::uint32_t alive_node_from(SimConsole& console, const std::string& word) {
+    const std::uint32_t node = node_from(console, word);
+    if (!console.cluster().node(node).alive())
+        throw Failure(Exit::refused, fmt::format("node {} is down", node),
+                      fmt::format("start {} starts it", node));
+    return node;
 }
 
 // ---- time
 
-Exit SimConsole::run_for(const Words& words) {
+Exit run_for(SimConsole& console, const Words& words) {
     const Duration time = time_from(fmt::to_string(fmt::join(words, " ")));
-    act([] {});
-    run_until([] { return false; }, time);
+    console.act([] {});
+    console.run_until([] { return false; }, time);
     return Exit::done;
 }
 
-Exit SimConsole::step(const Words& words) {
+Exit step(SimConsole& console, const Words& words) {
     const auto count = words.empty() ? std::optional<std::uint64_t>(1) : count_from(words.front());
     if (!count || *count == 0)
         throw Failure(Exit::refused, fmt::format("{} is not a number of messages", words.front()),
                       "use step or step 10");
-    const bool traced = listener_.messages != nullptr;
-    if (!traced)
-        listener_.messages = [this](const TraceEvent& event) {
-            if (event.kind == TraceKind::handled) print_message(event);
-        };
-    sim::Cluster& cluster = simulation_.cluster();
+    const bool traced = console.traces();
+    if (!traced) console.trace(SimConsole::Tracing::handled);
+    sim::Cluster& cluster = console.cluster();
     const std::uint64_t goal =
         cluster.messages() + std::min(*count, UINT64_MAX - cluster.messages());
-    act([&] {
+    console.act([&] {
         while (cluster.messages() < goal && cluster.events().due(Moment::max()) &&
                interrupt_pending() == 0)
             cluster.events().step();
     });
-    if (!traced) listener_.messages = nullptr;
+    if (!traced) console.trace(SimConsole::Tracing::off);
     return Exit::done;
 }
 
-Exit SimConsole::finish(const Words&) {
-    act([] {});
-    simulation_.end_faults_now();
-    while (!simulation_.done() && interrupt_pending() == 0) simulation_.advance(1s);
-    return simulation_.done() ? exit_of(simulation_.result().ending) : Exit::interrupted;
+Exit finish(SimConsole& console, const Words&) {
+    console.act([] {});
+    sim::Simulation& run = console.simulation();
+    run.end_faults_now();
+    while (!run.done() && interrupt_pending() == 0) run.advance(1s);
+    return run.done() ? exit_of(run.result().ending) : Exit::interrupted;
 }
 
 // ---- clients
 
-Exit SimConsole::set(const Words& words) {
-    check_size("value", words[1], GatewayOptions().value_bytes_max);
-    return ask(sim::Set{words[1], {}}, words[0]);
-}
-Exit SimConsole::get(const Words& words) {
-    return ask(sim::Get{}, words[0]);
-}
-Exit SimConsole::erase(const Words& words) {
-    return ask(sim::Erase{}, words[0]);
-}
-
-Exit SimConsole::ask(sim::Ask ask, const std::string& key) {
+Exit ask(SimConsole& console, sim::Ask ask, const std::string& key) {
     if (key.empty()) throw Failure(Exit::refused, "the key is empty", "use at least one byte");
     check_size("key", key, GatewayOptions().key_bytes_max);
     std::uint32_t client = 0;
-    act([&] { client = simulation_.workload().add(std::move(ask), key); });
+    console.act([&] { client = console.simulation().workload().add(std::move(ask), key); });
     std::optional<sim::Operation> answer;
-    run_until(
-        [&] {
-            answer = answer_to(client);
-            return answer.has_value();
-        },
-        kEffectPatience);
-    if (simulation_.done()) return exit_of(simulation_.result().ending);
+    const auto answered = [&] {
+        // An attempt whose outcome is unknown does not count as an answer.
+        for (const sim::Operation& operation : console.simulation().workload().history())
+            if (!answer && operation.client == client && !operation.is_unknown())
+                answer = operation;
+        return answer.has_value();
+    };
+    console.run_until(answered, kEffectPatience);
+    if (console.simulation().done()) return exit_of(console.simulation().result().ending);
     if (!answer)
         throw Failure(Exit::unknown,
                       "no answer within 10 virtual seconds; the client keeps retrying",
                       "use show to find the leader; heal, start N or run 5s may help");
-    print_news();
+    console.print_news();
     Exit exit = Exit::done;
-    output_.out << std::visit(AnswerText{&exit}, answer->outcome) << '\n';
+    console.output().out << std::visit(AnswerText{&exit}, answer->outcome) << '\n';
     return exit;
 }
 
-// An attempt of the client whose outcome is unknown does not count as an answer.
-std::optional<sim::Operation> SimConsole::answer_to(std::uint32_t client) const {
-    for (const sim::Operation& operation : simulation_.workload().history())
-        if (operation.client == client && !operation.is_unknown()) return operation;
-    return std::nullopt;
+Exit set(SimConsole& console, const Words& words) {
+    check_size("value", words[1], GatewayOptions().value_bytes_max);
+    return ask(console, sim::Set{words[1], {}}, words[0]);
+}
+Exit get(SimConsole& console, const Words& words) {
+    return ask(console, sim::Get{}, words[0]);
+}
+Exit erase(SimConsole& console, const Words& words) {
+    return ask(console, sim::Erase{}, words[0]);
 }
 
 // ---- processes
 
-Exit SimConsole::kill(const Words& words) {
-    const std::uint32_t node = alive_node_in(words);
-    act([&] { simulation_.cluster().kill(node); });
-    return Exit::done;
+// Returns a command that applies `action` to the node in its argument, which must be alive.
+auto on_alive_node(std::function<void(sim::Cluster&, std::uint32_t)> action) {
+    return [action](SimConsole& console, const Words& words) {
+        const std::uint32_t node = alive_node_from(console, words[0]);
+        console.act([&] { action(console.cluster(), node); });
+        return Exit::done;
+    };
 }
 
-Exit SimConsole::crash(const Words& words) {
-    const std::uint32_t node = alive_node_in(words);
-    act([&] { simulation_.cluster().crash(node); });
-    return Exit::done;
-}
-
-Exit SimConsole::start(const Words& words) {
-    const std::uint32_t number = node_in(words);
-    sim::SimNode& node = simulation_.cluster().node(number);
+Exit start(SimConsole& console, const Words& words) {
+    const std::uint32_t number = node_from(console, words[0]);
+    sim::SimNode& node = console.cluster().node(number);
     if (node.alive())
         throw Failure(Exit::refused, fmt::format("node {} is already running", number),
                       fmt::format("kill {} stops it", number));
-    act([&] { node.boot(); });
-    run_until([&] { return node.state() != sim::SimNode::State::starting; }, kEffectPatience);
+    console.act([&] { node.boot(); });
+    console.run_until([&] { return node.state() != sim::SimNode::State::starting; },
+                      kEffectPatience);
     if (node.runs()) return Exit::done;
     throw Failure(Exit::refused,
                   fmt::format("node {} failed to start: {}", number, node.refusal()));
 }
 
-Exit SimConsole::stop(const Words& words) {
-    const std::uint32_t node = alive_node_in(words);
-    sim::Cluster& cluster = simulation_.cluster();
-    act([&] { cluster.stop(node); });
-    if (run_until([&] { return !cluster.node(node).alive(); }, kEffectPatience)) return Exit::done;
+Exit stop(SimConsole& console, const Words& words) {
+    const std::uint32_t node = alive_node_from(console, words[0]);
+    sim::Cluster& cluster = console.cluster();
+    console.act([&] { cluster.stop(node); });
+    if (console.run_until([&] { return !cluster.node(node).alive(); }, kEffectPatience))
+        return Exit::done;
     throw Failure(Exit::not_executed, fmt::format("node {} has not stopped yet", node),
                   fmt::format("kill {} does not wait for it", node));
 }
 
-Exit SimConsole::pause(const Words& words) {
-    const std::uint32_t node = alive_node_in(words);
-    act([&] { simulation_.cluster().pause(node); });
-    return Exit::done;
-}
-
-Exit SimConsole::resume(const Words& words) {
-    const std::uint32_t node = alive_node_in(words);
-    act([&] { simulation_.cluster().resume(node); });
-    return Exit::done;
-}
-
-Exit SimConsole::elect(const Words& words) {
-    const NodeId node(alive_node_in(words));
-    sim::Cluster& cluster = simulation_.cluster();
-    act([&] { cluster.send({node, ActorName::bus}, {node, ActorName::election}, Campaign{}); });
-    if (run_until([&] { return cluster.leader() == node; }, kEffectPatience)) return Exit::done;
+Exit elect(SimConsole& console, const Words& words) {
+    const NodeId node(alive_node_from(console, words[0]));
+    sim::Cluster& cluster = console.cluster();
+    console.act([&] { cluster.campaign(node); });
+    if (console.run_until([&] { return cluster.leader() == node; }, kEffectPatience))
+        return Exit::done;
     throw Failure(Exit::not_executed, fmt::format("node {} did not become the leader", node.value),
                   "use show to find the leader; a candidate's log must be at least as up to date "
                   "as those of a majority");
 }
 
+// ---- members
+
+// Sends the change to the leader, and waits until `done` holds for the configuration.
+void change(SimConsole& console, const MemberChange& wanted,
+            const std::function<bool(const Configuration&)>& done) {
+    sim::Cluster& cluster = console.cluster();
+    if (!console.run_until([&] { return cluster.leader().has_value(); }, kEffectPatience))
+        throw Failure(Exit::not_executed, "there is no leader", "run 2s advances time");
+    const ChangeNumber number(console.line_number() + 1);
+    console.act([&] { cluster.change_members({number, wanted}); });
+    const auto is_done = [&] {
+        const auto now = cluster.configuration();
+        return now && !now->joint() && done(*now);
+    };
+    if (console.run_until(is_done, kEffectPatience)) return;
+    const auto now = cluster.configuration();
+    throw Failure(Exit::not_executed,
+                  now ? fmt::format("the change is not complete: the members are {}", to_text(*now))
+                      : "there is no leader",
+                  "a majority of the new voters must answer, and at least one voter must remain");
+}
+
+Exit add(SimConsole& console, const Words& words) {
+    sim::Cluster& cluster = console.cluster();
+    const std::uint32_t node = sim_node_from(words.front(), cluster.size());
+    if (node != node_count(cluster) + 1)
+        throw Failure(Exit::refused, fmt::format("node {} is not the next node to add", node),
+                      node_count(cluster) < cluster.size()
+                          ? fmt::format("use add {}", node_count(cluster) + 1)
+                          : "there are no more nodes to add");
+    change(console, {ChangeKind::add, sim::simulated_member(NodeId(node), true)},
+           [&](const Configuration& now) { return now.find(NodeId(node)) != nullptr; });
+    console.act([&] { cluster.join(node); });
+    const auto votes = [&] {
+        const auto now = cluster.configuration();
+        return now && !now->joint() && now->voter(NodeId(node));
+    };
+    if (console.run_until(votes, kEffectPatience)) return Exit::done;
+    throw Failure(Exit::not_executed, fmt::format("node {} is still a learner", node),
+                  "it becomes a voter once it has caught up");
+}
+
+Exit remove(SimConsole& console, const Words& words) {
+    const NodeId node(node_from(console, words[0]));
+    change(console, {ChangeKind::remove, {node}},
+           [&](const Configuration& now) { return now.was_removed(node); });
+    return Exit::done;
+}
+
 // ---- links and disks
 
-Exit SimConsole::cut(const Words& words) {
-    const SimCuts cuts = sim_cuts_from(fmt::to_string(fmt::join(words, " ")), nodes());
-    act([&] {
-        for (const auto& [from, to] : cuts) simulation_.cluster().cut_one_way(from, to);
+Exit cut(SimConsole& console, const Words& words) {
+    const SimCuts cuts =
+        sim_cuts_from(fmt::to_string(fmt::join(words, " ")), node_count(console.cluster()));
+    console.act([&] {
+        for (const auto& [from, to] : cuts) console.cluster().cut_one_way(from, to);
     });
     return Exit::done;
 }
 
-Exit SimConsole::heal(const Words&) {
-    act([&] { simulation_.cluster().heal(); });
+Exit heal(SimConsole& console, const Words&) {
+    console.act([&] { console.cluster().heal(); });
     return Exit::done;
 }
 
-Exit SimConsole::disconnect(const Words& words) {
-    const NodeId a(sim_node_from(words[0], nodes())), b(sim_node_from(words[1], nodes()));
+Exit disconnect(SimConsole& console, const Words& words) {
+    const NodeId a(node_from(console, words[0])), b(node_from(console, words[1]));
     if (a == b) throw Failure(Exit::refused, "these are the same node", "give two different nodes");
-    act([&] {
-        simulation_.cluster().network().disconnect(a, b);
-        simulation_.cluster().network().disconnect(b, a);
+    console.act([&] {
+        console.cluster().network().disconnect(a, b);
+        console.cluster().network().disconnect(b, a);
     });
     return Exit::done;
 }
 
-Exit SimConsole::full(const Words& words) {
-    const std::uint32_t node = node_in(words);
-    act([&] { simulation_.cluster().node(node).disk().set_room(0); });
-    return Exit::done;
-}
-
-Exit SimConsole::room(const Words& words) {
-    const std::uint32_t node = node_in(words);
-    act([&] { simulation_.cluster().node(node).disk().set_room(UINT64_MAX); });
-    return Exit::done;
+// Returns a command that sets the free space on the disk of the node in its argument.
+auto set_free_space(std::uint64_t bytes) {
+    return [bytes](SimConsole& console, const Words& words) {
+        const std::uint32_t node = node_from(console, words[0]);
+        console.act([&] { console.cluster().node(node).disk().set_room(bytes); });
+        return Exit::done;
+    };
 }
 
 // ---- looking
 
-Exit SimConsole::show(const Words&) {
-    output_.out << aligned(picture_of(simulation_.cluster(), output_.unicode));
+Exit show(SimConsole& console, const Words&) {
+    console.output().out << aligned(picture_of(console.cluster(), console.output().unicode));
     return Exit::done;
 }
 
-Exit SimConsole::log(const Words& words) {
-    sim::SimNode& node = simulation_.cluster().node(alive_node_in(words));
+Exit log(SimConsole& console, const Words& words) {
+    sim::SimNode& node = console.cluster().node(alive_node_from(console, words[0]));
     Records records{{"index", "term", "entry"}, {}};
     const Log& log = node.log();
     if (log.first() <= log.last().index)
@@ -331,36 +339,69 @@ Exit SimConsole::log(const Words& words) {
     const std::size_t earlier = records.rows.size() - std::min(records.rows.size(), kEntriesShown);
     records.rows.erase(records.rows.begin(),
                        records.rows.begin() + static_cast<std::ptrdiff_t>(earlier));
-    output_.out << aligned(records);
-    if (earlier > 0) output_.out << fmt::format("{} earlier entries\n", grouped(earlier));
+    console.output().out << aligned(records);
+    if (earlier > 0) console.output().out << fmt::format("{} earlier entries\n", grouped(earlier));
     return Exit::done;
 }
 
-Exit SimConsole::trace(const Words& words) {
-    if (words.front() == "on")
-        listener_.messages = [this](const TraceEvent& event) { print_message(event); };
-    else if (words.front() == "off")
-        listener_.messages = nullptr;
-    else
+Exit trace(SimConsole& console, const Words& words) {
+    if (words.front() != "on" && words.front() != "off")
         throw Failure(Exit::refused,
                       fmt::format("trace expects on or off, not {}", in_quotes(words.front())),
                       "use trace on or trace off");
+    console.trace(words.front() == "on" ? SimConsole::Tracing::all : SimConsole::Tracing::off);
     return Exit::done;
 }
 
-void SimConsole::print_message(const TraceEvent& event) {
-    if (filter_.wants(event))
-        output_.out << event_line(output_, event, message_time(event)) << '\n';
-}
-
-Exit SimConsole::seed(const Words&) {
-    output_.out << replay_command(settings_.run) << " --interactive\n";
+Exit seed(SimConsole& console, const Words&) {
+    console.output().out << replay_command(console.settings().run) << " --interactive\n";
     return Exit::done;
 }
 
-Exit SimConsole::show_help(const Words&) {
-    output_.out << help();
+Exit show_help(SimConsole& console, const Words&) {
+    std::ostream& out = console.output().out;
+    for (const ConsoleCommand& command : console_commands())
+        out << fmt::format("  {:<22}{}\n", fmt::format("{} {}", command.name, command.usage),
+                           command.summary);
+    out << fmt::format("  {:<22}{}\n", "quit", "leave");
     return Exit::done;
+}
+
+const std::vector<ConsoleCommand> kAll = {
+    {"run", "TIME", "advance virtual time, for example run 2s", 1, kAnyNumber, run_for},
+    {"step", "[N]", "run until the actors have handled N messages (default 1)", 0, 1, step},
+    {"set", "KEY VALUE", "write a key, and run until the reply arrives", 2, 2, set},
+    {"get", "KEY", "read a key", 1, 1, get},
+    {"delete", "KEY", "delete a key", 1, 1, erase},
+    {"kill", "N", "kill node N's process", 1, 1, on_alive_node(&sim::Cluster::kill)},
+    {"crash", "N", "cut the power of node N; unsynced writes are lost", 1, 1,
+     on_alive_node([](sim::Cluster& cluster, std::uint32_t node) { cluster.crash(node); })},
+    {"start", "N", "restart node N", 1, 1, start},
+    {"stop", "N", "shut down node N gracefully", 1, 1, stop},
+    {"pause", "N", "freeze node N's process", 1, 1, on_alive_node(&sim::Cluster::pause)},
+    {"resume", "N", "resume a frozen node", 1, 1, on_alive_node(&sim::Cluster::resume)},
+    {"elect", "N", "make node N start an election", 1, 1, elect},
+    {"add", "N", "add the next node, initially as a learner", 1, 1, add},
+    {"remove", "N", "remove node N from the cluster", 1, 1, remove},
+    {"cut", "1,2|3", "partition the network into groups; 1>3 cuts one direction", 1, kAnyNumber,
+     cut},
+    {"heal", "", "restore all links", 0, 0, heal},
+    {"disconnect", "A B", "break the connections between two nodes", 2, 2, disconnect},
+    {"full", "N", "fill node N's disk", 1, 1, set_free_space(0)},
+    {"room", "N", "free space on node N's disk", 1, 1, set_free_space(UINT64_MAX)},
+    {"show", "", "show the cluster, one row per node", 0, 0, show},
+    {"log", "N", "show the newest entries of node N's log", 1, 1, log},
+    {"trace", "on|off", "start or stop showing every message", 1, 1, trace},
+    {"finish", "", "heal all faults, and check the client history", 0, 0, finish},
+    {"seed", "", "print the command that replays this run from its start", 0, 0, seed},
+    {"help", "", "list the commands", 0, 0, show_help},
+};
+
+}  // namespace
+}  // namespace sim_commands
+
+const std::vector<ConsoleCommand>& console_commands() {
+    return sim_commands::kAll;
 }
 
 }  // namespace raftbus::cli

@@ -7,7 +7,6 @@
 
 #include "cli/shell/words.hpp"
 #include "cli/sim/summary.hpp"
-#include "cli/sim/words.hpp"
 #include "observe/trace/draw.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/interrupt.hpp"
@@ -25,8 +24,7 @@ constexpr Duration kSlice = 10ms;  // of virtual time, between two checks of a c
 
 SimConsole::SimConsole(Session& session, const SimSettings& settings, LineSource lines,
                        bool interactive)
-    : session_(session),
-      output_(session.output),
+    : output_(session.output),
       settings_(settings),
       lines_(std::move(lines)),
       interactive_(interactive),
@@ -37,7 +35,7 @@ sim::RunOptions SimConsole::listened() {
     listener_.news = [this](const SimNews& news) {
         if (settings_.verbose || !news.detail) news_.push_back(news);
     };
-    if (settings_.trace) trace({"on"});
+    if (settings_.trace) trace(Tracing::all);
     sim::RunOptions run = settings_.run;
     run.observer = &listener_;
     constexpr std::size_t kSpares = 4;
@@ -84,7 +82,7 @@ bool SimConsole::take(const std::string& line) {
 }
 
 // Prints the news even if the command fails.
-Exit SimConsole::run_command(const Words& words) {
+Exit SimConsole::run_command(const ConsoleWords& words) {
     Exit exit = Exit::done;
     std::string complaint;
     try {
@@ -101,11 +99,9 @@ Exit SimConsole::run_command(const Words& words) {
     return exit;
 }
 
-Exit SimConsole::perform(const Words& words) {
-    const auto& all = commands();
-    const auto command = std::find_if(all.begin(), all.end(), [&](const Command& candidate) {
-        return candidate.name == words.front();
-    });
+Exit SimConsole::perform(const ConsoleWords& words) {
+    const auto& all = console_commands();
+    const auto command = std::ranges::find(all, words.front(), &ConsoleCommand::name);
     if (command == all.end()) {
         const std::string meant = nearest(words.front(), command_names());
         throw Failure(
@@ -120,37 +116,17 @@ Exit SimConsole::perform(const Words& words) {
                       fmt::format("{} expects {}", command->name,
                                   command->usage.empty() ? "no arguments" : command->usage),
                       fmt::format("usage: {} {}", command->name, command->usage));
-    return (this->*command->run)(
-        {words.begin() + 1, words.begin() + 1 + static_cast<std::ptrdiff_t>(given)});
+    return command->run(
+        *this, {words.begin() + 1, words.begin() + 1 + static_cast<std::ptrdiff_t>(given)});
 }
 
 std::vector<std::string> SimConsole::command_names() {
     std::vector<std::string> names{"quit", "exit"};
-    for (const Command& command : commands()) names.emplace_back(command.name);
+    for (const ConsoleCommand& command : console_commands()) names.emplace_back(command.name);
     return names;
 }
 
-std::string SimConsole::help() {
-    std::string text;
-    for (const Command& command : commands())
-        text += fmt::format("  {:<22}{}\n", fmt::format("{} {}", command.name, command.usage),
-                            command.says);
-    return text + fmt::format("  {:<22}{}\n", "quit", "leave");
-}
-
 // ---- what commands need
-
-std::uint32_t SimConsole::node_in(const Words& words) const {
-    return sim_node_from(words.front(), nodes());
-}
-
-std::uint32_t SimConsole::alive_node_in(const Words& words) const {
-    const std::uint32_t node = node_in(words);
-    if (!simulation_.cluster().node(node).alive())
-        throw Failure(Exit::refused, fmt::format("node {} is down", node),
-                      fmt::format("start {} starts it", node));
-    return node;
-}
 
 void SimConsole::act(const std::function<void()>& action) {
     if (simulation_.done())
@@ -166,6 +142,15 @@ bool SimConsole::run_until(const std::function<bool()>& holds, Duration limit) {
         simulation_.advance(std::min(kSlice, end - simulation_.elapsed()));
     }
     return holds();
+}
+
+void SimConsole::trace(Tracing tracing) {
+    listener_.messages = nullptr;
+    if (tracing == Tracing::off) return;
+    listener_.messages = [this, tracing](const TraceEvent& event) {
+        if ((tracing == Tracing::all || event.kind == TraceKind::handled) && filter_.wants(event))
+            output_.out << event_line(output_, event, message_time(event)) << '\n';
+    };
 }
 
 void SimConsole::print_news() {

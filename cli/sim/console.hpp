@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // console: a prompt from which a person, or a script, steps a simulated cluster by hand.
 //
-// Owns: the run, the commands, and what is printed after each of them. Virtual time passes only
-// during commands.
+// Owns: the run, the input lines, and what is printed after each command. Virtual time passes only
+// during commands. Must not know: what a command does (commands.cpp).
 #pragma once
 
 #include <optional>
@@ -18,6 +18,16 @@
 
 namespace raftbus::cli {
 
+class SimConsole;
+using ConsoleWords = std::vector<std::string>;
+
+struct ConsoleCommand {
+    std::string_view name, usage, summary;
+    std::size_t words_min, words_max;  // These limits and `run` concern the words after the name.
+    std::function<Exit(SimConsole&, const ConsoleWords&)> run;
+};
+const std::vector<ConsoleCommand>& console_commands();
+
 class SimConsole {
 public:
     // Without `interactive` the lines are echoed in the output, and errors name them.
@@ -28,70 +38,35 @@ public:
     Exit run();
 
     static std::vector<std::string> command_names();
-    static std::string help();
+
+    // ---- for the commands
+
+    sim::Simulation& simulation() { return simulation_; }
+    sim::Cluster& cluster() { return simulation_.cluster(); }
+    const Output& output() const { return output_; }
+    const SimSettings& settings() const { return settings_; }
+    std::size_t line_number() const { return line_number_; }
+    // Changes the cluster. Throws Failure if the run is over.
+    void act(const std::function<void()>& action);
+    // Advances time until the condition holds. Returns false if the limit or the end of the run
+    // comes first.
+    bool run_until(const std::function<bool()>& holds, Duration limit);
+    enum class Tracing : std::uint8_t { off, handled, all };
+    // Selects the messages that are printed from now on.
+    void trace(Tracing tracing);
+    bool traces() const { return listener_.traces(); }
+    // Prints the events since the last call.
+    void print_news();
 
 private:
-    using Words = std::vector<std::string>;
-    struct Command {
-        std::string_view name, usage, says;
-        std::size_t words_min, words_max;
-        Exit (SimConsole::*run)(const Words&);
-    };
-    static const std::vector<Command>& commands();
-
     std::string prompt() const;
-    // False if the line ends the session.
+    // Returns false if the line ends the session.
     bool take(const std::string& line);
-    Exit run_command(const Words& words);
-    Exit perform(const Words& words);
-
-    // ---- commands; `words` are those after the name
-
-    Exit run_for(const Words& words);
-    Exit step(const Words& words);
-    Exit finish(const Words& words);
-    Exit set(const Words& words);
-    Exit get(const Words& words);
-    Exit erase(const Words& words);
-    Exit kill(const Words& words);
-    Exit crash(const Words& words);
-    Exit start(const Words& words);
-    Exit stop(const Words& words);
-    Exit pause(const Words& words);
-    Exit resume(const Words& words);
-    Exit elect(const Words& words);
-    Exit add(const Words& words);
-    Exit remove(const Words& words);
-    Exit cut(const Words& words);
-    Exit heal(const Words& words);
-    Exit disconnect(const Words& words);
-    Exit full(const Words& words);
-    Exit room(const Words& words);
-    Exit show(const Words& words);
-    Exit log(const Words& words);
-    Exit trace(const Words& words);
-    Exit seed(const Words& words);
-    Exit show_help(const Words& words);
-
-    // ---- what they need
-
-    // How many nodes there have been.
-    std::size_t nodes() const;
-    void change(const MemberChange& wanted, const std::function<bool(const Configuration&)>& done);
-    std::uint32_t node_in(const Words& words) const;
-    std::uint32_t alive_node_in(const Words& words) const;
-    void act(const std::function<void()>& action);
-    // Lets time pass until the condition holds. False if the limit or the end of the run comes
-    // first.
-    bool run_until(const std::function<bool()>& holds, Duration limit);
-    Exit ask(sim::Ask ask, const std::string& key);
-    std::optional<sim::Operation> answer_to(std::uint32_t client) const;
-    void print_message(const TraceEvent& event);
-    void print_news();
+    Exit run_command(const ConsoleWords& words);
+    Exit perform(const ConsoleWords& words);
     void print_end();
     sim::RunOptions listened();
 
-    Session& session_;
     const Output& output_;
     const SimSettings& settings_;
     const LineSource lines_;

@@ -8,7 +8,6 @@
 #include <deque>
 #include <thread>
 
-#include "cli/sim/failure.hpp"
 #include "cli/sim/listener.hpp"
 #include "cli/sim/page.hpp"
 #include "cli/sim/picture.hpp"
@@ -181,9 +180,34 @@ private:
                                    Colour::red)
                 << '\n';
         if (!settings_.trace)
-            words() << "The last messages before it:\n"
-                    << last_messages(output_, session_.options, settings_, report);
+            words() << "The last messages before it:\n" << last_messages(report.result.at);
         words() << "To replay it: " << replay_command(settings_.run) << '\n' << std::flush;
+    }
+
+    // Replays the run, which failed at `failed_at`. Returns the last messages that pass the filter.
+    std::string last_messages(Duration failed_at) const {
+        constexpr std::size_t kShown = 30;
+        constexpr Duration kTraced = 10s;  // Tracing a whole run would take too long.
+        const bool as_diagram = settings_.view == TraceView::diagram;
+        TraceFilter filter = TraceFilter::from(session_.options);
+        std::deque<TraceEvent> last;
+        SimListener listener;
+        sim::RunOptions run = settings_.run;
+        run.observer = &listener;
+        sim::Simulation replay(run);
+        if (failed_at > kTraced) replay.advance(failed_at - kTraced);
+        listener.messages = [&](const TraceEvent& event) {
+            if (event.kind != TraceKind::handled || !filter.wants(event)) return;
+            if (as_diagram && event.node == event.other.node) return;
+            last.push_back(event);
+            if (last.size() > kShown) last.pop_front();
+        };
+        while (!replay.done()) replay.advance(1s);
+        if (as_diagram) return draw_diagram(output_, {last.begin(), last.end()}, message_time);
+        std::string text;
+        for (const TraceEvent& event : last)
+            text += event_line(output_, event, message_time(event)) + "\n";
+        return text;
     }
 
     // nullopt if it is not wanted, or nothing could be left out.
