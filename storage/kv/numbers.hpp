@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// numbers: integers as bytes that sort in numeric order, for the names of records; and short ones,
-// for their contents.
+// numbers: integers as bytes that sort in numeric order, for the names of records; little-endian
+// and short ones, for their contents.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +23,19 @@ inline std::uint64_t big_endian_at(std::string_view bytes) {
     std::uint64_t number = 0;
     for (std::size_t i = 0; i < kBigEndianBytes; ++i)
         number = number << 8 | static_cast<std::uint8_t>(bytes[i]);
+    return number;
+}
+
+inline constexpr std::size_t kLittleEndianBytes = sizeof(std::uint64_t);
+
+inline void append_little_endian(std::string& out, std::uint64_t number) {
+    for (std::size_t i = 0; i < kLittleEndianBytes; ++i)
+        out += static_cast<char>(number >> (8 * i));
+}
+// Removes a number from the front of `bytes`, which must be long enough.
+inline std::uint64_t take_little_endian(std::string_view& bytes) {
+    const std::uint64_t number = __builtin_bswap64(big_endian_at(bytes));
+    bytes.remove_prefix(kLittleEndianBytes);
     return number;
 }
 

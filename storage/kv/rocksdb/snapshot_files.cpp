@@ -13,6 +13,7 @@
 
 #include "messages/check.hpp"
 #include "storage/disk/disk.hpp"
+#include "storage/kv/numbers.hpp"
 #include "storage/values/reference.hpp"
 
 namespace raftbus {
@@ -22,7 +23,6 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kMagic = "RBSNAP01";
 constexpr std::uint32_t kFilesMax = 1'000'000;
-constexpr std::size_t kNumberBytes = 8;
 
 // The error for bytes that do not begin with kMagic, whose last two digits are the version.
 std::string other_version(std::string_view bytes) {
@@ -40,20 +40,6 @@ std::string other_version(std::string_view bytes) {
 // The disk is full, or no more files can be opened: both may pass.
 bool is_shortage(int error) {
     return error == ENOSPC || error == EDQUOT || error == EMFILE || error == ENFILE;
-}
-
-void append_number(std::string& out, std::uint64_t number) {
-    for (std::size_t i = 0; i < kNumberBytes; ++i) out += static_cast<char>(number >> (8 * i));
-}
-
-// Removes a number from the front; false if it is incomplete.
-bool take_number(std::string_view& bytes, std::uint64_t& number) {
-    if (bytes.size() < kNumberBytes) return false;
-    number = 0;
-    for (std::size_t i = kNumberBytes; i-- > 0;)
-        number = number << 8 | static_cast<std::uint8_t>(bytes[i]);
-    bytes.remove_prefix(kNumberBytes);
-    return true;
 }
 
 void sync_path(const std::string& path, int flags) {
@@ -105,10 +91,10 @@ DirectorySnapshot::DirectorySnapshot(std::string directory, EntryId last, Verify
                           .path = value_file_name(i),
                           .attachment = i});
     list_ = kMagic;
-    append_number(list_, parts_.size());
+    append_little_endian(list_, parts_.size());
     for (const Part& part : parts_) {
-        append_number(list_, part.size);
-        append_number(list_, part.path.size());
+        append_little_endian(list_, part.size);
+        append_little_endian(list_, part.path.size());
         list_ += part.path;
     }
     size_ = list_.size();
@@ -196,14 +182,14 @@ bool DirectoryIntake::parse_list() {
     if (rest.size() < kMagic.size()) return false;
     if (!rest.starts_with(kMagic)) return refuse(other_version(rest));
     rest.remove_prefix(kMagic.size());
-    std::uint64_t count = 0;
-    if (!take_number(rest, count)) return false;
+    if (rest.size() < kLittleEndianBytes) return false;
+    const std::uint64_t count = take_little_endian(rest);
     if (count > kFilesMax) return refuse("its list of files is too long");
     std::vector<Part> parts;
     std::set<std::string_view> names;
     for (std::uint64_t i = 0; i < count; ++i) {
-        std::uint64_t size = 0, length = 0;
-        if (!take_number(rest, size) || !take_number(rest, length)) return false;
+        if (rest.size() < 2 * kLittleEndianBytes) return false;
+        const std::uint64_t size = take_little_endian(rest), length = take_little_endian(rest);
         if (length > NAME_MAX) return refuse("a file's name is too long");
         if (rest.size() < length) return false;
         parts.push_back({std::string(rest.substr(0, length)), size});
