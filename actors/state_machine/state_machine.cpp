@@ -221,7 +221,7 @@ void StateMachine::go_on_later() {
 // they are tried again when it is done.
 bool StateMachine::explore() {
     if (exploring_) return true;
-    auto work = state_.begin_explore();
+    auto work = state_.begin_skip_tombstones();
     if (!work) return false;
     exploring_ = true;
     context_.run_in_background(kExplore, [damage = explore_damage_, work = std::move(work)] {
@@ -233,7 +233,7 @@ bool StateMachine::explore() {
 void StateMachine::explored() {
     CHECK(exploring_, "an exploration was begun");
     exploring_ = apply_explores_ = reads_explore_ = false;
-    state_.end_explore();
+    state_.end_skip_tombstones();
     const std::string damage = std::exchange(*explore_damage_, {});
     if (!damage.empty()) return damaged(damage);
     go_on();

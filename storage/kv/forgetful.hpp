@@ -23,9 +23,11 @@ public:
     KvForgetful(std::unique_ptr<KvState> state, Forgets forgets)
         : KvForwarding(std::move(state)), forgets_(std::move(forgets)) {}
 
-    void apply(const Batch& batch, std::vector<CommandOutcome>* outcomes) override {
+    bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes,
+                    Work& work) override {
         const bool forgotten = batch.header.kind == BatchKind::commands && forgets_(batch);
-        KvForwarding::apply(forgotten ? without_commands(batch) : batch, outcomes);
+        return KvForwarding::apply_some(forgotten ? without_commands(batch) : batch, outcomes,
+                                        work);
     }
 
 private:

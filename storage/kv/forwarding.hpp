@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
-// forwarding: a state that passes every call on to the one beneath: a base class for states that
-// change some of them.
+// forwarding: the base class for fault injection. It passes every call to another state, and
+// finishes each operation at once, so that a subclass sees every batch and query exactly once.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <utility>
-#include <vector>
 
 #include "storage/kv/state.hpp"
 
@@ -16,35 +14,33 @@ class KvForwarding : public KvState {
 public:
     explicit KvForwarding(std::unique_ptr<KvState> state) : state_(std::move(state)) {}
 
-    void apply(const Batch& batch, std::vector<CommandOutcome>* outcomes) override {
-        state_->apply(batch, outcomes);
-    }
-    void tell_changes_to(ChangeSink* sink) override { state_->tell_changes_to(sink); }
-    const OutcomeNotes& outcome_notes() const override { return state_->outcome_notes(); }
-    void log_begins_at(LogIndex first) override { state_->log_begins_at(first); }
-    const std::string& damage() const override { return state_->damage(); }
-    EntryId applied() const override { return state_->applied(); }
-    const StoredConfiguration& configuration() const override { return state_->configuration(); }
-    const auth::Keyring& keyring() const override { return state_->keyring(); }
-    std::uint64_t digest() const override { return state_->digest(); }
-    WallTime clock() const override { return state_->clock(); }
-    std::optional<WallTime> due() const override { return state_->due(); }
-    std::uint64_t keys() const override { return state_->keys(); }
     const KvParts& parts() const override { return state_->parts(); }
-    Past& past() override { return state_->past(); }
-    std::optional<Item> get(std::string_view key) override { return state_->get(key); }
+    EntryId flushed() const override { return state_->flushed(); }
+    std::uint64_t keys() const override { return state_->keys(); }
+    const std::string& damage() const override { return state_->damage(); }
+    LargeValues& values() override { return state_->values(); }
+    std::optional<Item> get_some(std::string_view key, Work&) override { return state_->get(key); }
+    std::optional<ScanAnswer> scan_some(const ScanQuery& query, Work&) override {
+        return state_->scan(query);
+    }
     WallTime expiry_of(std::string_view key, Work& work) override {
         return state_->expiry_of(key, work);
     }
-    ScanAnswer scan(const ScanQuery& query) override { return state_->scan(query); }
     void expect(std::span<const std::string_view> keys) override { state_->expect(keys); }
-    LargeValues& values() override { return state_->values(); }
+    Past& past() override { return state_->past(); }
+    bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work&) override {
+        state_->apply(batch, outcomes);
+        return true;
+    }
+    void tell_changes_to(ChangeSink* sink) override { state_->tell_changes_to(sink); }
+    void log_begins_at(LogIndex first) override { state_->log_begins_at(first); }
+    std::function<void()> begin_skip_tombstones() override { return {}; }
+    void end_skip_tombstones() override {}
     std::uint64_t unflushed_bytes() const override { return state_->unflushed_bytes(); }
     bool wants_flush() const override { return state_->wants_flush(); }
-    std::function<void()> begin_flush() override { return state_->begin_flush(); }
+    std::function<void()> begin_flush_some(Work&) override { return state_->begin_flush(); }
     bool end_flush() override { return state_->end_flush(); }
     std::function<void()> leftovers() override { return state_->leftovers(); }
-    EntryId flushed() const override { return state_->flushed(); }
     std::function<std::shared_ptr<Snapshot>()> begin_snapshot() override {
         return state_->begin_snapshot();
     }

@@ -69,17 +69,6 @@ void KvLayers::follow_settings() {
     values_.collect_at(in_force("collect-rate", options_.values.collect_rate));
 }
 
-void KvLayers::apply(const Batch& batch, std::vector<CommandOutcome>* outcomes) {
-    Work unlimited;
-    while (!apply_some(batch, outcomes, unlimited)) {
-        values_.fetch_now();
-        if (const auto explore = begin_explore()) {
-            explore();
-            end_explore();
-        }
-    }
-}
-
 bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work& work) {
     CommandTarget& target = *this;
     CHECK(!values_.awaited(), "a batch goes on when its values have come");
@@ -104,16 +93,9 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
 
 std::uint64_t KvLayers::keys() const {
     const auto beneath = static_cast<std::int64_t>(base_->keys(references_flushed_));
-    const std::int64_t frozen = frozen_ ? frozen_->more_keys() : 0;
+    const std::int64_t frozen = frozen_ ? frozen_->table.more_keys() : 0;
     return static_cast<std::uint64_t>(
         std::max<std::int64_t>(0, beneath + frozen + table_.more_keys()));
-}
-
-std::optional<Item> KvLayers::get(std::string_view key) {
-    Work unlimited;
-    std::optional<Item> item = get_some(key, unlimited);
-    values_.fetch_now();
-    return item;
 }
 
 std::optional<Item> KvLayers::get_some(std::string_view key, Work& work) {
@@ -129,26 +111,12 @@ WallTime KvLayers::expiry_of(std::string_view key, Work& work) {
     return find_small(key, work).value_or(KvFound()).expires_at;
 }
 
-ScanAnswer KvLayers::scan(const ScanQuery& query) {
-    for (;;) {
-        Work unlimited;
-        if (auto answer = step(query, false, unlimited)) {
-            values_.fetch_now();
-            return std::move(*answer);
-        }
-        if (const auto explore = begin_explore()) {
-            explore();
-            end_explore();
-        }
-    }
-}
-
 std::uint64_t KvLayers::unflushed_bytes() const {
     return table_.bytes() + values_.unflushed_bytes() + parts_.unflushed_bytes();
 }
 
 bool KvLayers::wants_flush() const {
-    if (frozen_) return !written_;  // true: put off; false: under way
+    if (frozen_) return !flushing_;  // A postponed flush is wanted again.
     // A node needs its keyring at start, before any leader can tell it what is committed.
     if (parts_.keyring.changed() > flushed_.index) return true;
     const std::uint64_t replay = parts_.progress.applied.index.distance_from(flushed_.index);
@@ -156,57 +124,49 @@ bool KvLayers::wants_flush() const {
            replay_bytes_ >= options_.replay_bytes || replay >= options_.replay_entries;
 }
 
-std::function<void()> KvLayers::begin_flush() {
-    Work unlimited;
-    return begin_flush_some(unlimited);
-}
-
 std::function<void()> KvLayers::begin_flush_some(Work& work) {
-    CHECK(!written_, "one flush at a time");
+    CHECK(!flushing_, "one flush at a time");
     if (!frozen_) freeze();
-    CHECK(frozen_ == freezing_, "what is written is what reads see");
-    if (!parts_.sessions.note_some(*freezing_, work)) return {};
-    written_ = std::make_shared<bool>(false);
-    return [base = base_, table = freezing_, progress = frozen_progress_, written = written_,
-            expiries = frozen_expiries_, parts = frozen_parts_] {
-        for (const auto& note : std::exchange(*parts, {})) note(*table);
-        Expiries::note(std::exchange(*expiries, {}), *table);
-        *written = base->write(*table, progress);
+    if (!parts_.sessions.note_some(frozen_->table, work)) return {};
+    flushing_ = true;
+    return [base = base_, frozen = frozen_] {
+        for (const auto& add_records : std::exchange(frozen->metadata, {}))
+            add_records(frozen->table);
+        Expiries::note(std::exchange(frozen->expiries, {}), frozen->table);
+        frozen->written = base->write(frozen->table, frozen->progress);
     };
 }
 
 void KvLayers::freeze() {
     CHECK(!execution_, "a flush holds whole batches");
-    frozen_expiries_ = std::make_shared<Expiries::Changes>(parts_.expiries.take_changes());
+    frozen_ = std::make_shared<Frozen>();
+    frozen_->expiries = parts_.expiries.take_changes();
     parts_.sessions.freeze();
-    frozen_parts_ = std::make_shared<std::vector<std::function<void(KvTable&)>>>();
-    frozen_parts_->push_back(parts_.leases.freeze());
-    frozen_parts_->push_back(parts_.past.freeze(parts_.progress.applied.index));
+    frozen_->metadata.push_back(parts_.leases.freeze());
+    frozen_->metadata.push_back(parts_.past.freeze(parts_.progress.applied.index));
     parts_.note_whole(table_);
     parts_.outcome_notes.note_changes(table_);
-    frozen_parts_->push_back(parts_.outcome_notes.appended().freeze());
+    frozen_->metadata.push_back(parts_.outcome_notes.appended().freeze());
     if (parts_.keyring.changed() > flushed_.index)
         table_.note(std::string(1, auth::Keyring::kSpace), parts_.keyring.encode());
-    const std::size_t keys = table_.entries().size();
-    freezing_ = std::make_shared<KvTable>(std::exchange(table_, KvTable(keys)));
-    frozen_ = freezing_;
-    freezing_->note(values_.freeze());
-    references_frozen_ = values_.index().size() + parts_.leases.notes();
-    frozen_progress_ = parts_.progress;
-    frozen_progress_.references = values_.index().size() > 0;
+    frozen_->table = std::exchange(table_, KvTable(table_.entries().size()));
+    frozen_->table.note(values_.freeze());
+    frozen_->references = values_.index().size() + parts_.leases.notes();
+    frozen_->progress = parts_.progress;
+    frozen_->progress.references = values_.index().size() > 0;
     replay_bytes_ = 0;
 }
 
 bool KvLayers::end_flush() {
-    CHECK(written_, "a flush was begun");
-    if (!*std::exchange(written_, nullptr)) return false;
+    CHECK(flushing_, "a flush was begun");
+    flushing_ = false;
+    if (!frozen_->written) return false;
+    CHECK(frozen_->progress.applied.index >= flushed_.index, "a flush never goes back");
+    flushed_ = frozen_->progress.applied;
+    references_flushed_ = frozen_->references;
     retired_.push_back(std::exchange(frozen_, nullptr));
-    freezing_.reset();
     values_.flushed();
-    references_flushed_ = references_frozen_;
-    base_gaps_.clear();
-    CHECK(frozen_progress_.applied.index >= flushed_.index, "a flush never goes back");
-    flushed_ = frozen_progress_.applied;
+    scanner_.base_written();
     return true;
 }
 
@@ -223,7 +183,7 @@ std::function<std::shared_ptr<Snapshot>()> KvLayers::begin_snapshot() {
 
 std::function<Status()> KvLayers::begin_install(std::unique_ptr<IncomingSnapshot> snapshot,
                                                 EntryId last, std::optional<std::uint64_t> digest) {
-    CHECK(!written_, "a flush would overwrite what is installed");
+    CHECK(!flushing_, "a flush would overwrite what is installed");
     CHECK(!installed_, "one installation at a time");
     installed_ = std::make_shared<Loaded>();
     return
@@ -249,11 +209,8 @@ void KvLayers::end_install(bool installed) {
     retired_.push_back(std::make_shared<KvTable>(std::exchange(table_, KvTable())));
     retired_.push_back(std::exchange(frozen_, nullptr));
     retired_.push_back(std::make_shared<KvParts>(std::move(parts_)));
-    freezing_.reset();
     replay_bytes_ = 0;
-    gaps_.clear();
-    base_gaps_.clear();
-    wanted_.reset();
+    scanner_.state_replaced();
     execution_.reset();  // of a batch in which damage was found
     fetched_.reset();
     fetched_scan_.reset();
@@ -276,10 +233,18 @@ bool KvLayers::fetch(std::string_view key) {
     return !values_.awaited();
 }
 
+// A transaction repeats the query once the large values have been fetched.
+std::optional<ScanAnswer> KvLayers::read(const ScanQuery& query, Work& work) {
+    if (!fetched_scan_)
+        fetched_scan_ = scanner_.scan(table_, frozen_table(), query, /*in_parts=*/true, work);
+    values_.await();
+    return values_.awaited() ? std::nullopt : std::exchange(fetched_scan_, std::nullopt);
+}
+
 std::optional<KvFound> KvLayers::find_small(std::string_view key, Work& work) {
     if (const auto* entry = table_.find(key)) return found_at(*entry);
     if (frozen_)
-        if (const auto* entry = frozen_->find(key)) return found_at(*entry);
+        if (const auto* entry = frozen_->table.find(key)) return found_at(*entry);
     work.spend(base_->find_cost());
     return base_->find(key);
 }
@@ -292,12 +257,12 @@ void KvLayers::set(std::string_view key, std::string_view value, std::uint32_t c
     } else {
         values_.erase(key);
     }
-    gaps_.key_set(key);
+    scanner_.key_set(key);
     table_.set(key, value, revision, expires_at);
 }
 
 void KvLayers::erase(std::string_view key) {
-    gaps_.key_erased(key);
+    scanner_.key_erased(key);
     values_.erase(key);
     table_.erase(key);
 }

@@ -14,7 +14,7 @@
 
 #include "messages/short_copies.hpp"
 #include "storage/kv/commands/execute.hpp"
-#include "storage/kv/scan.hpp"
+#include "storage/kv/layer_scanner.hpp"
 #include "storage/kv/state.hpp"
 #include "storage/kv/table.hpp"
 #include "storage/values/large_values.hpp"
@@ -52,7 +52,7 @@ public:
     // False: the disk has no room, and nothing has changed.
     virtual bool write(const KvTable& table, const KvProgress& progress) = 0;
 
-    // See KvState. `attachments` may be null.
+    // See KvSnapshots. `attachments` may be null.
     virtual std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) = 0;
     virtual std::unique_ptr<IncomingSnapshot> receive() = 0;
     // The error says why what was received is not a sound state up to `last`, or not the one with
@@ -84,35 +84,28 @@ public:
     KvLayers(std::shared_ptr<KvBase> base, const KvLayersOptions& options,
              std::shared_ptr<ValueFiles> files = nullptr);
 
-    void apply(const Batch& batch, std::vector<CommandOutcome>* outcomes) override;
+    const KvParts& parts() const override { return parts_; }
+    EntryId flushed() const override { return flushed_; }
+    // A set counts as a new key unless the newest table has the key, until the base has merged its
+    // files.
+    std::uint64_t keys() const override;
+    const std::string& damage() const override { return damage_; }
+    LargeValues& values() override { return values_; }
+
     bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work& work) override;
     void tell_changes_to(ChangeSink* sink) override { changes_ = sink; }
-    const OutcomeNotes& outcome_notes() const override { return parts_.outcome_notes; }
     void log_begins_at(LogIndex first) override { parts_.outcome_notes.compact_before(first); }
-    const std::string& damage() const override { return damage_; }
-    EntryId applied() const override { return parts_.progress.applied; }
-    const StoredConfiguration& configuration() const override {
-        return parts_.progress.configuration;
-    }
-    const auth::Keyring& keyring() const override { return parts_.keyring; }
-    std::uint64_t digest() const override { return parts_.progress.digest; }
-    WallTime clock() const override { return parts_.progress.clock; }
-    std::optional<WallTime> due() const override { return parts_.due(); }
-    // Approximate: a set counts as a new key unless the newest table has the key, until the base
-    // has merged its files.
-    std::uint64_t keys() const override;
-    const KvParts& parts() const override { return parts_; }
+
     Past& past() override { return parts_.past; }
-    std::optional<Item> get(std::string_view key) override;
     std::optional<Item> get_some(std::string_view key, Work& work) override;
     WallTime expiry_of(std::string_view key, Work& work) override;
-    ScanAnswer scan(const ScanQuery& query) override;
     std::optional<ScanAnswer> scan_some(const ScanQuery& query, Work& work) override {
-        return step(query, /*in_parts=*/false, work);
+        return scanner_.scan(table_, frozen_table(), query, /*in_parts=*/false, work);
     }
-    std::function<void()> begin_explore() override;
-    void end_explore() override;
-    LargeValues& values() override { return values_; }
+    std::function<void()> begin_skip_tombstones() override {
+        return scanner_.begin_skip_tombstones();
+    }
+    void end_skip_tombstones() override { scanner_.end_skip_tombstones(); }
     void expect(std::span<const std::string_view> keys) override {
         table_.expect(keys);
         values_.index().expect(keys);
@@ -120,12 +113,10 @@ public:
 
     std::uint64_t unflushed_bytes() const override;
     bool wants_flush() const override;
-    // The work keeps the base and the frozen table alive, not this object.
-    std::function<void()> begin_flush() override;
+    // The job keeps the base and the frozen table alive, not this object.
     std::function<void()> begin_flush_some(Work& work) override;
     bool end_flush() override;
     std::function<void()> leftovers() override;
-    EntryId flushed() const override { return flushed_; }
 
     std::function<std::shared_ptr<Snapshot>()> begin_snapshot() override;
     std::unique_ptr<IncomingSnapshot> receive_snapshot() override { return base_->receive(); }
@@ -143,7 +134,7 @@ private:
              std::uint64_t revision, WallTime expires_at) override;
     void erase(std::string_view key) override;
     std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) override;
-    std::optional<ScanAnswer> step(const ScanQuery& query, bool in_parts, Work& work);
+    const KvTable* frozen_table() const { return frozen_ ? &frozen_->table : nullptr; }
     void follow_settings();
     void freeze();
     // What the base holds, and what is damaged in its notes; empty if they are intact.
@@ -154,6 +145,15 @@ private:
     };
     static Loaded loaded(KvBase& base, const KvLayersOptions& options, const ValueFiles* files);
     void take(Loaded loaded);
+    // The changes that one flush writes. The job shares them, and may outlive this object.
+    struct Frozen {
+        KvTable table;  // The job adds the metadata records of the next two members.
+        Expiries::Changes expiries;
+        std::vector<std::function<void(KvTable&)>> metadata;
+        KvProgress progress;
+        std::uint64_t references = 0;  // The number of large values and of lease records.
+        bool written = false;          // The job sets this flag if the disk had enough space.
+    };
 
     const KvLayersOptions options_;
     const std::shared_ptr<KvBase> base_;
@@ -164,34 +164,21 @@ private:
     KvParts parts_;
     std::vector<SettingValue> followed_;       // the settings that are in force here
     std::optional<BatchExecution> execution_;  // of a batch that is not done yet
-    KvGaps gaps_;                              // in all layers
     std::uint64_t replay_bytes_ = 0;           // of batches applied to table_
     ShortCopies answers_;
     ChangeSink* changes_ = nullptr;
     Work* work_ = nullptr;  // valid during apply_some()
 
     LargeValues values_;
-    std::uint64_t references_flushed_ = 0, references_frozen_ = 0;  // with the notes on leases
+    LayerScanner scanner_{base_, values_};
+    std::uint64_t references_flushed_ = 0;  // with the notes on leases
     // What the batch has asked for last; complete unless values_ awaits it.
     std::optional<std::pair<ValueRef, SharedBytes>> fetched_;
     std::optional<ScanAnswer> fetched_scan_;
 
-    // Where the base could not find the next key within one step, and what a longer search found.
-    struct Exploration {
-        KeyInterval keys;  // the search narrows them to those before the first that is there
-        bool reverse = false;
-    };
-    std::shared_ptr<Exploration> wanted_, exploring_;
-    KvGaps base_gaps_;  // in the base; forgotten after each flush
-
-    std::shared_ptr<Loaded> installed_;  // by the installation under way
-    // The frozen table, to which the flush's work adds the notes on expiries and other parts.
-    std::shared_ptr<KvTable> freezing_;
-    std::shared_ptr<Expiries::Changes> frozen_expiries_;
-    std::shared_ptr<std::vector<std::function<void(KvTable&)>>> frozen_parts_;
-    std::shared_ptr<const KvTable> frozen_;  // null: no flush is under way or put off
-    KvProgress frozen_progress_;
-    std::shared_ptr<bool> written_;  // whether the work has written; it may outlive this object
+    std::shared_ptr<Loaded> installed_;                 // by the installation under way
+    std::shared_ptr<Frozen> frozen_;                    // null: no flush is under way or postponed
+    bool flushing_ = false;                             // The job of a flush has been handed out.
     std::vector<std::shared_ptr<const void>> retired_;  // no longer used, but not freed yet
 };
 

@@ -15,7 +15,7 @@ constexpr std::uint64_t kPastKeysAtOnce = 4'096;
 // A page of HISTORY grows to this size rather than end inside its only revision.
 constexpr std::uint64_t kRevisionBytesMax = 16 << 20;
 
-std::optional<OutOfReach> out_of_reach(KvState& state, const KeyInterval& keys, LogIndex as_of) {
+std::optional<OutOfReach> out_of_reach(KvReading& state, const KeyInterval& keys, LogIndex as_of) {
     const LogIndex applied = state.applied().index;
     const LogIndex first = state.past().first(keys, applied);
     if (first <= as_of && as_of <= applied) return std::nullopt;
@@ -57,7 +57,7 @@ private:
 // Reads the present part by part, and undoes in each what has happened since.
 class RangeRead {
 public:
-    RangeRead(KvState& state, RangeQuery& query, Work& work)
+    RangeRead(KvReading& state, RangeQuery& query, Work& work)
         : state_(state), past_(state.past()), query_(query), work_(work) {}
 
     std::optional<Answer> run() {
@@ -146,7 +146,7 @@ private:
         return std::move(answer_);
     }
 
-    KvState& state_;
+    KvReading& state_;
     const Past& past_;
     RangeQuery& query_;
     Work& work_;
@@ -156,7 +156,7 @@ private:
 
 }  // namespace
 
-Answer get_as_of(KvState& state, const GetQuery& query, Work& work) {
+Answer get_as_of(KvReading& state, const GetQuery& query, Work& work) {
     const std::string_view key = query.key.view();
     if (auto beyond = out_of_reach(state, KeyInterval::of_key(key), query.as_of)) return *beyond;
     const auto undo = state.past().after(key, query.as_of);
@@ -165,7 +165,7 @@ Answer get_as_of(KvState& state, const GetQuery& query, Work& work) {
     return answer;
 }
 
-Answer history_of(KvState& state, const HistoryQuery& query, Work& work) {
+Answer history_of(KvReading& state, const HistoryQuery& query, Work& work) {
     const std::string_view key = query.key.view();
     const LogIndex applied = state.applied().index, as_of = query.as_of ? query.as_of : applied;
     const KeyInterval keys = KeyInterval::of_key(key);
@@ -212,7 +212,7 @@ Answer history_of(KvState& state, const HistoryQuery& query, Work& work) {
     return answer;
 }
 
-std::optional<Answer> read_range(KvState& state, RangeQuery& query, Work& work) {
+std::optional<Answer> read_range(KvReading& state, RangeQuery& query, Work& work) {
     if (!query.as_of) query.as_of = state.applied().index;
     if (auto beyond = out_of_reach(state, KeyInterval::of(query.scan), query.as_of)) return *beyond;
     return RangeRead(state, query, work).run();

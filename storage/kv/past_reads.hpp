@@ -10,11 +10,11 @@
 namespace raftbus {
 
 // GetAnswer, or OutOfReach.
-Answer get_as_of(KvState& state, const GetQuery& query, Work& work);
+Answer get_as_of(KvReading& state, const GetQuery& query, Work& work);
 // HistoryAnswer, or OutOfReach.
-Answer history_of(KvState& state, const HistoryQuery& query, Work& work);
+Answer history_of(KvReading& state, const HistoryQuery& query, Work& work);
 // ScanAnswer, CountAnswer, or OutOfReach; as far as the work reaches. Nullopt: not done yet, and
 // `query` is what is left, as of a revision that the caller has to pin.
-std::optional<Answer> read_range(KvState& state, RangeQuery& query, Work& work);
+std::optional<Answer> read_range(KvReading& state, RangeQuery& query, Work& work);
 
 }  // namespace raftbus

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
-// state: the replicated state: keys, their values and revisions. An interface with one
-// implementation, layers of tables (layers.hpp), over two durable bases: RocksDB, for production,
-// and the simulator's. One conformance suite runs on both.
+// state: the replicated state (keys, values, revisions, metadata), with one interface per caller.
+// KvLayers (layers.hpp) implements all of them over a durable base: RocksDB or the simulator's.
 //
-// Owns: what the commands did. Must not know: actors, what terms mean, clocks. Time comes from
-// batch headers alone, so every node computes the same.
+// A method that reads the disk throws StateDamaged if data cannot be read as it was written. A
+// method that returns a job leaves slow work to another thread; the job may also throw DiskFailed.
+//
+// Owns: the effects of commands. Must not know: actors, what terms mean, clocks. Time comes only
+// from batch headers, so every node computes the same state.
 #pragma once
 
 #include <cstdint>
@@ -15,131 +17,136 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/auth/keyring.hpp"
-#include "messages/local/local.hpp"
 #include "messages/result.hpp"
 #include "storage/kv/commands/changes.hpp"
-#include "storage/kv/commands/outcome_notes.hpp"
+#include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/snapshot.hpp"
 #include "storage/kv/work.hpp"
 
 namespace raftbus {
 
 class LargeValues;
-class Past;
-struct KvParts;
 
-class KvState {
+// The facts about the state that every caller may use.
+class KvView {
 public:
-    virtual ~KvState() = default;
+    virtual ~KvView() = default;
 
-    // Applies a batch, which must follow applied() (CHECKed). Appends one outcome per command to
-    // `outcomes` unless it is null. A command that cannot be read takes its index and does nothing.
-    virtual void apply(const Batch& batch, std::vector<CommandOutcome>* outcomes) = 0;
-
-    // The same, as far as the work reaches. False: not done yet; call it again with the same batch.
-    // Until it is done the state is between two indexes: nothing may be read from it, and no flush
-    // may begin. One that has begun goes on, and so do explorations. Outcomes come as they arise.
-    virtual bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work&) {
-        apply(batch, outcomes);
-        return true;
-    }
-
-    // From now on apply() reports every change to the sink. Null, as at first: to nobody.
-    virtual void tell_changes_to(ChangeSink* sink) = 0;
-    // The outcome notes of what was applied.
-    virtual const OutcomeNotes& outcome_notes() const = 0;
-    // The log was compacted: outcome notes before this index are useless.
-    virtual void log_begins_at(LogIndex first) = 0;
-
-    // What was found damaged when the state was opened; empty: nothing. Such a state may only be
-    // replaced. Damage may also be found later: apply, get, scan and all works throw StateDamaged
-    // if something cannot be read as it was written; apply may then have carried out a part.
-    virtual const std::string& damage() const = 0;
-
-    // The last index applied, and the term of its entry; {0, 0} at first.
-    virtual EntryId applied() const = 0;
-    // The last configuration applied; its index is 0 before the first.
-    virtual const StoredConfiguration& configuration() const = 0;
-    // Names and keys, as of what is applied.
-    virtual const auth::Keyring& keyring() const = 0;
-    // Of everything applied so far: equal on all nodes at equal applied(), whatever was flushed.
-    virtual std::uint64_t digest() const = 0;
-    // The latest time of the batches that were applied.
-    virtual WallTime clock() const = 0;
-    // When the next key or lease may expire; nullopt if none will. It may be far too early, because
-    // of a key that was written again since.
-    virtual std::optional<WallTime> due() const = 0;
-    // About how many keys there are; for display.
-    virtual std::uint64_t keys() const = 0;
-    // Sessions, leases, quotas and the rest (storage/kv/metadata/parts.hpp).
+    // Returns everything except the keys: the progress, sessions, leases, the keyring and the rest.
     virtual const KvParts& parts() const = 0;
-    // What keys held before (past.hpp): the same object as long as the state lives.
-    virtual Past& past() = 0;
-
-    // The key's value and revision; nullopt if it is not there. `Item::key` is left empty.
-    virtual std::optional<Item> get(std::string_view key) = 0;
-    // The same, without waiting for the disk for a large value: see values().
-    virtual std::optional<Item> get_some(std::string_view key, Work&) { return get(key); }
-    // When the key's own TTL ends; 0 if the key is absent, permanent, or attached to a lease.
-    virtual WallTime expiry_of(std::string_view key, Work& work) = 0;
-    virtual ScanAnswer scan(const ScanQuery& query) = 0;
-    // The same, as far as the work reaches: it may end early, with at least one item, and say
-    // `more`. Nullopt: not done yet; ask again, which takes less work.
-    virtual std::optional<ScanAnswer> scan_some(const ScanQuery& query, Work&) {
-        return scan(query);
-    }
-    // Work for another thread, without which an unfinished scan or apply_some() would get no
-    // further. Empty: not needed. Anything but an installation may go on meanwhile. Call
-    // end_explore() when it has returned.
-    virtual std::function<void()> begin_explore() { return {}; }
-    virtual void end_explore() {}
-    // After get_some() and scan_some(), the values that it wants are still to be filled in; after
-    // apply_some(), the batch waits for them. The caller has them fetched. May be used at any time.
-    virtual LargeValues& values() = 0;
-    // These keys will be asked for next. Only makes them faster to find.
-    virtual void expect(std::span<const std::string_view> keys) = 0;
-
-    // Roughly the memory that has gathered since the last flush began.
-    virtual std::uint64_t unflushed_bytes() const = 0;
-    // True if enough has gathered in memory for a flush to be worth it, and no flush is under way.
-    virtual bool wants_flush() const = 0;
-    // Freezes what is in memory and returns the work that makes it durable, together with
-    // applied(). The work may run on another thread while apply, get and scan go on; it throws
-    // DiskFailed.
-    virtual std::function<void()> begin_flush() = 0;
-    // The same, as far as the work reaches. Empty: not done yet; ask again in a later turn. What is
-    // applied meanwhile is left for the next flush.
-    virtual std::function<void()> begin_flush_some(Work&) { return begin_flush(); }
-    // Call it when the work has returned. False: the disk had no room, and nothing was written;
-    // begin_flush() tries the same again, now or later.
-    virtual bool end_flush() = 0;
-    // Work that frees the memory left over from a flush or an installation: tens of milliseconds on
-    // another thread, at any time. Empty: nothing is left over.
-    virtual std::function<void()> leftovers() = 0;
-    // What a restart would find: the last entry that the last finished flush covers.
+    // Returns the last entry that a restart would find, which is that of the last finished flush.
     virtual EntryId flushed() const = 0;
+    // Returns the approximate number of keys, for display.
+    virtual std::uint64_t keys() const = 0;
+    // Describes the damage that was found when the state was opened or installed; empty if there
+    // was none. A damaged state may only be replaced.
+    virtual const std::string& damage() const = 0;
+    // Returns the large values. The caller must fetch those that a read or a batch has requested.
+    virtual LargeValues& values() = 0;
 
-    // ---- snapshots. Their works may run on another thread while apply, get and scan go on, but
-    // not at the same time as one another or as a flush's; they throw DiskFailed.
+    // KvProgress and KvParts describe these fields.
+    EntryId applied() const { return parts().progress.applied; }
+    std::uint64_t digest() const { return parts().progress.digest; }
+    WallTime clock() const { return parts().progress.clock; }
+    const StoredConfiguration& configuration() const { return parts().progress.configuration; }
+    const auth::Keyring& keyring() const { return parts().keyring; }
+    const OutcomeNotes& outcome_notes() const { return parts().outcome_notes; }
+    std::optional<WallTime> due() const { return parts().due(); }
+};
 
-    // Work that makes a snapshot of the last flush. It returns null if the disk has no room.
+// Reads keys. No method waits for a large value: the value is filled in by the next fetch.
+class KvReading : public virtual KvView {
+public:
+    // Returns the key's value and revision, with `Item::key` empty; nullopt if the key is absent.
+    virtual std::optional<Item> get_some(std::string_view key, Work& work) = 0;
+    // Scans as far as `work` allows. An answer that ends early has at least one item and sets
+    // `more`. Nullopt means that there is no answer yet; a repeated call takes less work.
+    virtual std::optional<ScanAnswer> scan_some(const ScanQuery& query, Work& work) = 0;
+    // Returns when the key's own TTL ends; 0 if the key is absent, permanent, or has a lease.
+    virtual WallTime expiry_of(std::string_view key, Work& work) = 0;
+    // Announces the keys that will be read next. This only makes the look-ups faster.
+    virtual void expect(std::span<const std::string_view> keys) = 0;
+    // Returns the earlier values of keys. The object lives as long as the state.
+    virtual Past& past() = 0;
+};
+
+// Applies committed batches.
+class KvApplying : public virtual KvView {
+public:
+    // Applies the batch that follows applied(), as far as `work` allows, and appends one outcome
+    // per command to `outcomes` unless that is null. A malformed command takes its index and does
+    // nothing. After false, the caller must pass the same batch again. Until the batch is complete,
+    // or after an exception, nothing may be read and no flush may begin; running jobs continue.
+    virtual bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes,
+                            Work& work) = 0;
+    // Reports every later change to `sink`. Null, the initial value, turns the reports off.
+    virtual void tell_changes_to(ChangeSink* sink) = 0;
+    // Discards the outcome notes before `first`, the first index of the compacted log.
+    virtual void log_begins_at(LogIndex first) = 0;
+};
+
+// Helps a scan or a batch that has stopped at a long run of tombstones in the base.
+class KvSkipping : public virtual KvView {
+public:
+    // Returns a job that finds the end of the run, or an empty function if nothing has stopped.
+    // Anything except an installation may proceed while the job runs.
+    virtual std::function<void()> begin_skip_tombstones() = 0;
+    // Records the result. Call it after the job has returned.
+    virtual void end_skip_tombstones() = 0;
+};
+
+// Makes the applied changes durable.
+class KvFlushing : public virtual KvView {
+public:
+    // Returns the approximate memory of the changes since the last flush began.
+    virtual std::uint64_t unflushed_bytes() const = 0;
+    // Returns true if a flush is worthwhile and none is running.
+    virtual bool wants_flush() const = 0;
+    // Freezes the changes, and returns the job that makes them durable together with applied().
+    // Reads and batches may proceed while the job runs. An empty function means that `work` ran
+    // out: call again in a later turn. Entries that are applied meanwhile go into the next flush.
+    virtual std::function<void()> begin_flush_some(Work& work) = 0;
+    // Call it after the job has returned. False means that the disk was full and nothing was
+    // written; the next flush then writes the same changes.
+    virtual bool end_flush() = 0;
+    // Returns a job that frees the memory left by a flush or an installation, or an empty function
+    // if nothing is left. The job takes tens of milliseconds and may run at any time.
+    virtual std::function<void()> leftovers() = 0;
+};
+
+// Makes and installs snapshots. The jobs must not overlap with each other or with that of a flush.
+class KvSnapshots : public virtual KvView {
+public:
+    // Returns a job that makes a snapshot of the last flush; its result is null if the disk is
+    // full. Reads and batches may proceed while the job runs.
     virtual std::function<std::shared_ptr<Snapshot>()> begin_snapshot() = 0;
-    // Takes in a snapshot of another node's state.
+    // Returns the place to which the bytes of another node's snapshot are appended.
     virtual std::unique_ptr<IncomingSnapshot> receive_snapshot() = 0;
-    // Work that replaces this state with the one received, durably and in one step: a crash leaves
-    // one or the other. It reads and verifies all of it first. The error says why it cannot be
-    // used; then nothing has changed. No flush's work may be under way, and until end_install()
-    // nothing may be called but applied(), digest() and flushed(). `digest`: of the state at
-    // `last`, if known.
+    // Returns a job that verifies the whole snapshot, and then replaces this state atomically and
+    // durably. After an error nothing has changed. `digest` is the expected digest at `last`, if it
+    // is known. Until end_install(), only applied(), digest() and flushed() may be called.
     virtual std::function<Status()> begin_install(std::unique_ptr<IncomingSnapshot> snapshot,
                                                   EntryId last,
                                                   std::optional<std::uint64_t> digest = {}) = 0;
-    // Call it when the work has returned, with whether it succeeded.
+    // Call it after the job has returned, with whether the job succeeded.
     virtual void end_install(bool installed) = 0;
-    // True if the flushed state was installed, and no later entry has been flushed: the log may not
-    // know of it yet.
+    // Returns true if the flushed state was installed and no later entry has been flushed. The log
+    // may not know of such a state yet.
     virtual bool installed() const = 0;
+};
+
+// The whole state, for its owner. The four methods are for callers that may block: each finishes
+// its operation in the calling thread, without a limit on the work.
+class KvState : public KvReading,
+                public KvApplying,
+                public KvSkipping,
+                public KvFlushing,
+                public KvSnapshots {
+public:
+    void apply(const Batch& batch, std::vector<CommandOutcome>* outcomes);
+    std::optional<Item> get(std::string_view key);
+    ScanAnswer scan(const ScanQuery& query);
+    std::function<void()> begin_flush();
 };
 
 }  // namespace raftbus

@@ -56,9 +56,9 @@ Applied apply(const Batch& before, const Batch& batch, std::uint64_t work_in_a_t
         Work work(work_in_a_turn);
         if (state.apply_some(batch, &applied.outcomes, work)) break;
         CHECK(turns < kTurnsMax, "every batch comes to its end");
-        if (const auto explore = state.begin_explore()) {
-            explore();
-            state.end_explore();
+        if (const auto skip = state.begin_skip_tombstones()) {
+            skip();
+            state.end_skip_tombstones();
         }
     }
     CHECK(state.applied() == batch.last(), "every command takes its index");

@@ -100,8 +100,10 @@ Batch with_no_ops(const Batch& batch, std::uint32_t from) {
 class HalfApplied : public KvForwarding {
 public:
     using KvForwarding::KvForwarding;
-    void apply(const Batch& batch, std::vector<CommandOutcome>* outcomes) override {
-        KvForwarding::apply(with_no_ops(batch, (batch.header.count + 1) / 2), outcomes);
+    bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes,
+                    Work& work) override {
+        return KvForwarding::apply_some(with_no_ops(batch, (batch.header.count + 1) / 2), outcomes,
+                                        work);
     }
 };
 
@@ -109,10 +111,11 @@ public:
 class SkippedAfterStart : public KvForwarding {
 public:
     using KvForwarding::KvForwarding;
-    void apply(const Batch& batch, std::vector<CommandOutcome>* outcomes) override {
+    bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes,
+                    Work& work) override {
         const bool skipped = !started_ && batch.header.kind == BatchKind::commands;
         started_ = started_ || skipped;
-        KvForwarding::apply(skipped ? with_no_ops(batch, 0) : batch, outcomes);
+        return KvForwarding::apply_some(skipped ? with_no_ops(batch, 0) : batch, outcomes, work);
     }
 
 private:

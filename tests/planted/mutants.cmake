@@ -118,7 +118,7 @@ mutate(turn_without_end actors/state_machine/state_machine.cpp
 mutate(sessions_not_flushed storage/kv/layers.cpp
     REPLACE [[parts_.sessions.freeze();]])
 mutate(expiries_not_flushed storage/kv/layers.cpp
-    REPLACE [[Expiries::note(std::exchange(*expiries, {}), *table);]])
+    REPLACE [[Expiries::note(std::exchange(frozen->expiries, {}), frozen->table);]])
 mutate(outcome_not_remembered storage/kv/commands/execute.cpp
     REPLACE [[sessions.remember(command.session, command.seq, *outcome)]] BY [[Sessions::Ended()]])
 mutate(expiry_by_local_time actors/replicator/leader/leader.cpp
@@ -278,7 +278,7 @@ mutate(watch_outlives_role actors/gateway/auth/access.cpp
 # ---- leases, ranges, the past
 
 mutate(leases_not_flushed storage/kv/layers.cpp
-    REPLACE [[frozen_parts_->push_back(parts_.leases.freeze());]])
+    REPLACE [[frozen_->metadata.push_back(parts_.leases.freeze());]])
 mutate(quotas_not_flushed storage/kv/layers.cpp
     REPLACE [[parts_.note_whole(table_);]])
 mutate(renewal_covers_too_long actors/gateway/renewals.cpp

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // A key that a node cannot read: it answers with an error, is repaired, and never dies of it.
-#include "storage/kv/rotten.hpp"
+#include "tests/sim/rotten.hpp"
 #include "tests/sim/scene.hpp"
 
 namespace raftbus::sim {

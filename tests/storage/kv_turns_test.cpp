@@ -43,10 +43,10 @@ protected:
         write(first, end, [](const std::string& key) { return set(key, "x"); });
         write(first, end, [](const std::string& key) { return erase(key); });
     }
-    void explore() {
-        if (const auto work = state->begin_explore()) {
+    void skip() {
+        if (const auto work = state->begin_skip_tombstones()) {
             work();
-            state->end_explore();
+            state->end_skip_tombstones();
         }
     }
 
@@ -62,7 +62,7 @@ protected:
             taken.most = std::max(taken.most, work.spent());
             EXPECT_LT(taken.turns, 1'000);
             if (answer || taken.turns >= 1'000) return answer.value_or(ScanAnswer());
-            explore();
+            skip();
         }
     }
     std::vector<CommandOutcome> apply(const Batch& batch, Taken& taken,
@@ -76,7 +76,7 @@ protected:
             if (done) return outcomes;
             EXPECT_LT(taken.turns, 10'000);
             if (taken.turns >= 10'000) return outcomes;
-            explore();
+            skip();
         }
     }
 };
@@ -97,7 +97,7 @@ TEST_P(KvTurnsTest, AScanInReversePassesOverDeletedKeysInSteps) {
     for (const std::uint64_t most :
          {kMostOfAScan, std::uint64_t{1'000}}) {  // then it knows the gap
         std::optional<ScanAnswer> answer;
-        for (int steps = 0; !answer; ++steps, explore()) {
+        for (int steps = 0; !answer; ++steps, skip()) {
             ASSERT_LT(steps, 100);
             Work work;
             answer = state->scan_some(query, work);

@@ -28,9 +28,9 @@ public:
             CHECK(turns < 1'000'000, "every turn makes progress");
             Work work(budget);
             if (state_->apply_some(batch, &outcomes, work)) break;
-            if (const auto explore = state_->begin_explore()) {
-                explore();
-                state_->end_explore();
+            if (const auto skip = state_->begin_skip_tombstones()) {
+                skip();
+                state_->end_skip_tombstones();
             }
         }
         log.push_back(batch);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// layers_scans: the part of the layers that reads ranges, in either direction.
+#include "storage/kv/layer_scanner.hpp"
+
 #include <utility>
 
 #include "storage/kv/layers.hpp"
@@ -99,15 +100,16 @@ ScanQuery behind(const KvGaps& gaps, ScanQuery query) {
 
 }  // namespace
 
-std::optional<ScanAnswer> KvLayers::step(const ScanQuery& asked, bool in_parts, Work& work) {
+std::optional<ScanAnswer> LayerScanner::scan(const KvTable& newest, const KvTable* frozen,
+                                             const ScanQuery& asked, bool in_parts, Work& work) {
     const ScanQuery query = behind(gaps_, asked);
     if (empty_range(query)) return ScanAnswer();
     const ScanQuery beneath = behind(base_gaps_, query);
     CHECK(!beneath.end || beneath.start.view() <= beneath.end->view(),
           "a hop over a gap ends within the range");
     std::vector<std::unique_ptr<KvCursor>> layers;
-    layers.push_back(std::make_unique<TableCursor>(table_, query));
-    if (frozen_) layers.push_back(std::make_unique<TableCursor>(*frozen_, query));
+    layers.push_back(std::make_unique<TableCursor>(newest, query));
+    if (frozen) layers.push_back(std::make_unique<TableCursor>(*frozen, query));
     layers.push_back(std::make_unique<HoppingCursor>(base_->cursor(beneath, kPassedAtOnce),
                                                      base_gaps_, query.reverse));
     ScanStep step =
@@ -118,27 +120,20 @@ std::optional<ScanAnswer> KvLayers::step(const ScanQuery& asked, bool in_parts, 
                     item.value.empty() ? values_.index().find(item.key.view()) : nullptr)
                 item.value = values_.read(*large);
     if (step.lost_at) {
-        wanted_ = std::make_shared<Exploration>(Exploration{KeyInterval::of(query), query.reverse});
+        wanted_ = std::make_shared<Search>(Search{KeyInterval::of(query), query.reverse});
         (query.reverse ? *wanted_->keys.end : wanted_->keys.start) = *step.lost_at;
     }
     return std::move(step.answer);
 }
 
-// A transaction asks for the same again once the values have come.
-std::optional<ScanAnswer> KvLayers::read(const ScanQuery& query, Work& work) {
-    if (!fetched_scan_) fetched_scan_ = step(query, /*in_parts=*/true, work);
-    values_.await();
-    return values_.awaited() ? std::nullopt : std::exchange(fetched_scan_, std::nullopt);
-}
-
-// Asks the base for its next key, however many deleted ones come before it.
-std::function<void()> KvLayers::begin_explore() {
+// The job asks the base for its next key, however many tombstones precede that key.
+std::function<void()> LayerScanner::begin_skip_tombstones() {
     if (!wanted_) return {};
-    CHECK(!exploring_, "one exploration at a time");
-    exploring_ = std::exchange(wanted_, nullptr);
-    return [base = base_, exploration = exploring_] {
-        KeyInterval& keys = exploration->keys;
-        if (exploration->reverse) {
+    CHECK(!running_, "one search at a time");
+    running_ = std::exchange(wanted_, nullptr);
+    return [base = base_, search = running_] {
+        KeyInterval& keys = search->keys;
+        if (search->reverse) {
             ScanQuery query = keys.query();
             query.reverse = true;
             const auto last = base->cursor(query, 0);
@@ -149,10 +144,16 @@ std::function<void()> KvLayers::begin_explore() {
     };
 }
 
-void KvLayers::end_explore() {
-    const auto exploration = std::exchange(exploring_, nullptr);
-    CHECK(exploration, "an exploration was begun");
-    base_gaps_.add(exploration->keys.start, exploration->keys.end);
+void LayerScanner::end_skip_tombstones() {
+    const auto search = std::exchange(running_, nullptr);
+    CHECK(search, "a search was begun");
+    base_gaps_.add(search->keys.start, search->keys.end);
+}
+
+void LayerScanner::state_replaced() {
+    gaps_.clear();
+    base_gaps_.clear();
+    wanted_.reset();
 }
 
 }  // namespace raftbus

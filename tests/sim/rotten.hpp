@@ -24,7 +24,8 @@ public:
         : KvForwarding(std::move(state)), rotten_(std::move(rotten)), healed_(std::move(healed)) {}
 
     // A deletion looks up its key.
-    void apply(const Batch& batch, std::vector<CommandOutcome>* outcomes) override {
+    bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes,
+                    Work& work) override {
         if (batch.header.kind == BatchKind::commands) {
             CommandReader reader(batch.body.view());
             for (std::uint32_t i = 0; i < batch.header.count; ++i) {
@@ -32,14 +33,14 @@ public:
                 if (command.kind == CommandKind::erase) look_at(command.key);
             }
         }
-        KvForwarding::apply(batch, outcomes);
+        return KvForwarding::apply_some(batch, outcomes, work);
     }
-    std::optional<Item> get(std::string_view key) override {
+    std::optional<Item> get_some(std::string_view key, Work& work) override {
         look_at(key);
-        return KvForwarding::get(key);
+        return KvForwarding::get_some(key, work);
     }
-    ScanAnswer scan(const ScanQuery& query) override {
-        ScanAnswer answer = KvForwarding::scan(query);
+    std::optional<ScanAnswer> scan_some(const ScanQuery& query, Work& work) override {
+        ScanAnswer answer = KvForwarding::scan_some(query, work).value();
         for (const Item& item : answer.items) look_at(item.key.view());
         return answer;
     }
