@@ -3,6 +3,7 @@
 // Must not know: who else listens to the changes.
 #pragma once
 
+#include "actors/state_machine/ids.hpp"
 #include "actors/state_machine/trail_writer.hpp"
 #include "storage/audit/changes.hpp"
 
@@ -10,8 +11,9 @@ namespace raftbus {
 
 class ArchiveTrail final : private ChangeSink {
 public:
-    ArchiveTrail(Context& context, JobId job, TimerId gather)
-        : writer(context, job, gather), context_(context) {}
+    explicit ArchiveTrail(Context& context)
+        : writer(context, state_job::kWriteArchive, state_timer::kGatherArchive),
+          context_(context) {}
 
     TrailWriter writer;
 

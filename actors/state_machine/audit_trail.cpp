@@ -36,12 +36,6 @@ bool AuditTrail::record(const OutcomeNotes& notes, Work& work) {
     return done;
 }
 
-bool AuditTrail::on_job_done(JobId id) {
-    if (id != ids_.read) return writer_.on_job_done(id);
-    answer(std::move(*page_));
-    return true;
-}
-
 // ---- reading
 
 void AuditTrail::on(const ReadAudit& query, LogIndex applied) {
@@ -80,16 +74,17 @@ void AuditTrail::read_before(LogIndex first) {
     const ReadAudit& query = questions_.front().query;
     const AuditRead gap{.records = {audit_gap(query.from, first.previous())}, .next = first};
     if (!writer_.files()) return answer(gap);
-    write();
+    writer_.write();
     page_ = std::make_shared<AuditRead>(gap);
-    context_.run_in_background(ids_.read, [page = page_, files = writer_.files(), query] {
-        auto read = files->read(query);
-        SharedBytes& why = page->records.front().subject;
-        if (!read)
-            why = SharedBytes::own(std::string(why.view()) + ": " + read.error().message);
-        else if (read->next > query.from || read->offset > 0)
-            *page = std::move(*read);
-    });
+    context_.run_in_background(
+        state_job::kReadAudit, [page = page_, files = writer_.files(), query] {
+            auto read = files->read(query);
+            SharedBytes& why = page->records.front().subject;
+            if (!read)
+                why = SharedBytes::own(std::string(why.view()) + ": " + read.error().message);
+            else if (read->next > query.from || read->offset > 0)
+                *page = std::move(*read);
+        });
 }
 
 void AuditTrail::answer(AuditRead page) {

@@ -2,12 +2,13 @@
 #include "actors/state_machine/queries.hpp"
 
 #include "storage/kv/metadata/key_ttl.hpp"
-#include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/past_reads.hpp"
 
 namespace raftbus {
 namespace {
 
+// After a page that is not the last, its revision stays readable for this long.
+constexpr Duration kPinnedFor = std::chrono::seconds(30);
 constexpr Duration kLookAtPinsEvery = std::chrono::seconds(2);
 
 std::string name_of_owner(std::uint32_t owner, const auth::Keyring& keyring) {
@@ -98,21 +99,14 @@ void Queries::pin(const KeyInterval& keys, LogIndex as_of) {
     if (!tick_.running()) tick_.start(kLookAtPinsEvery);
 }
 
-void Queries::pin_for(const WatchedKey& key, LogIndex from) {
-    const KeyInterval keys = interval_of(key);
+void Queries::pin_from(const KeyInterval& keys, LogIndex from) {
     const LogIndex applied = state_.applied().index;
     const LogIndex wanted = from ? std::min(from.previous(), applied) : applied;
     pin(keys, std::max(wanted, state_.past().first(keys, applied)));
 }
 
-void Queries::pin_watched() {
-    watches_.each_telling_previous(std::bind_front(&Queries::pin_for, this));
-}
-
-void Queries::on_timer(TimerId id, bool readable) {
-    if (!tick_.fired(id)) return;
+void Queries::release_pins(bool readable) {
     if (readable) {
-        pin_watched();
         state_.past().release(context_.now());
         state_.past().trim(state_.applied().index, state_.clock());
     }

@@ -6,33 +6,30 @@
 // state was last told the time. Must not know: who waits for what.
 #pragma once
 
-#include "actors/state_machine/watch_registry.hpp"
+#include "actors/state_machine/ids.hpp"
 #include "actors/timer.hpp"
+#include "storage/kv/key_interval.hpp"
 #include "storage/kv/state.hpp"
 
 namespace raftbus {
 
-// After a page that is not the last, its revision stays readable for this long.
-inline constexpr Duration kPinnedFor = std::chrono::seconds(30);
-
 class Queries {
 public:
-    // All of them outlive it.
-    Queries(Context& context, KvState& state, const WatchRegistry& watches, TimerId tick)
-        : context_(context), state_(state), watches_(watches), tick_(context, tick) {}
+    // The context and the state must outlive this object.
+    Queries(Context& context, KvReading& state) : context_(context), state_(state) {}
 
-    // The state is at one index, for these three. Nullopt: not done yet; ask again, with `rest` if
-    // that was set.
+    // The next two methods require the state to be at one index.
+    // Returns nullopt if the query needs another turn; repeat it, or `rest` if that was set.
     std::optional<Answer> answer(const Query& query, std::optional<Query>& rest, Work& work);
-    // For a watch that tells previous values from that revision on; 0: from the next one.
-    void pin_for(const WatchedKey& key, LogIndex from);
-    // For all such watches that have begun.
-    void pin_watched();
+    // Keeps the values readable that changes from revision `from` on replace; 0 is the next one.
+    void pin_from(const KeyInterval& keys, LogIndex from);
 
     // Call it when entries were applied, or the state was replaced.
     void applied();
-    // `readable`: the state is sound, and at one index.
-    void on_timer(TimerId id, bool readable);
+    // Returns true if it is time to renew the pins that are still needed, and then to release.
+    bool release_due(TimerId timer) { return tick_.fired(timer); }
+    // Releases the expired pins, or tries again later if the state is not `readable` now.
+    void release_pins(bool readable);
 
 private:
     std::optional<Answer> scan(const ScanQuery& query, Work& work);
@@ -43,11 +40,11 @@ private:
     void pin(const KeyInterval& keys, LogIndex as_of);
 
     Context& context_;
-    KvState& state_;
-    const WatchRegistry& watches_;
-    Timer tick_;          // runs while the past has pins, or what they have left
-    WallTime clock_;      // of the state,
-    Moment clock_since_;  // which it has shown since then
+    KvReading& state_;
+    Timer tick_{context_,
+                state_timer::kReleasePins};  // runs while the past has pins, or what they have left
+    WallTime clock_;                         // of the state,
+    Moment clock_since_;                     // which it has shown since then
 };
 
 }  // namespace raftbus

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/state_machine/state_machine.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include "actors/dispatch.hpp"
 #include "messages/check.hpp"
-#include "storage/disk/disk.hpp"
-#include "storage/kv/metadata/parts.hpp"
 
 namespace raftbus {
 
@@ -18,75 +15,82 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
                            std::uint64_t txn_answer_bytes_max)
     : context_(context),
       state_(state),
-      audit_(context, {kWriteAudit, kReadAudit, kGatherAudit}),
-      archive_(context, kWriteArchive, kGatherArchive),
-      values_(state.values()),
-      reader_(context, values_, kFetch),
-      collector_(context, values_, {kCollect, kSweep, kCollectTick, kCollectPause}),
-      answer_bytes_max_(txn_answer_bytes_max),
-      work_max_(work_max),
-      work_(work_max),
-      next_turn_(context, kNextTurn),
-      log_end_(log_end),
-      flush_again_(context, kFlushAgain),
-      snapshots_(context, {[&state] { return state.begin_snapshot(); }, kMakeSnapshot,
-                           kReadSnapshot, kSnapshotIdle}),
-      backups_(context, {[&state] { return state.begin_snapshot(); }, kMakeBackup, kReadBackup,
-                         kBackupIdle}),
-      incoming_(context, [&state] { return state.receive_snapshot(); }),
-      past_piece_bytes_(past_piece_bytes),
-      watches_(past_piece_bytes) {
-    CHECK(work_max > 0, "a burst without work gets nowhere");
-    watches_.look_back_in(state.past());
-}
+      pacer_(context, state, work_max),
+      applier_(context.self().node, state, pacer_, reader_, digests_, audit_, archive_,
+               txn_answer_bytes_max),
+      watches_(context, state, queries_, past_piece_bytes),
+      log_end_(log_end) {}
 
 void StateMachine::start() {
     digests_.begin(state_.applied().index, state_.digest());
-    maybe_another_incarnation();
-    maybe_tell_keyring();
-    maybe_tell_settings();
+    watches_.update_incarnation();
+    send_keyring_if_changed();
+    send_settings_if_changed();
     queries_.applied();
-    damaged(state_.damage());
-    if (state_.flushed().index) tell_flushed(0);
-    maybe_settle();
+    on_damage(state_.damage());
+    if (state_.flushed().index) flusher_.send_flushed(0);
+    release_early_requests_if_recovered();
 }
 
 void StateMachine::on_drained() {
-    answered_bytes_ = 0;
-    last_work_ = work_.spent();
-    most_work_ = std::max(most_work_, last_work_);
-    work_ = Work(work_max_);
-    maybe_install();
-    maybe_flush();
-    collector_.go_on(may_apply() && !install_due_ && !flush_put_off_);
-    maybe_read_log();
+    reads_.end_burst();
+    pacer_.end_burst();
+    begin_install_if_ready();
+    const bool stays = std::holds_alternative<NoInstall>(install_) && !damage_;
+    if (auto job = flusher_.prepare(stays && !applier_.mid_batch()))
+        write_state(state_job::kFlush, std::move(job));
+    collector_.go_on(stays && !flusher_.postponed());
+    if (usable()) watches_.request_log();
 }
 
 void StateMachine::on_timer(TimerId timer) {
-    if (next_turn_.fired(timer)) return go_on();
+    if (pacer_.turn_due(timer)) return resume();
     snapshots_.on_timer(timer);
     backups_.on_timer(timer);
-    audit_.on_timer(timer);
+    audit_.writer().on_timer(timer);
     archive_.writer.on_timer(timer);
-    queries_.on_timer(timer, readable());
     collector_.on_timer(timer);
-    flush_again_.fired(timer);
+    flusher_.on_timer(timer);
+    if (!queries_.release_due(timer)) return;
+    if (readable()) watches_.pin_previous_values();
+    queries_.release_pins(readable());
 }
 
 void StateMachine::on_job_done(JobId job) {
-    if (snapshots_.on_job_done(job)) return damaged(snapshots_.take_damage());
-    if (backups_.on_job_done(job)) return damaged(backups_.take_damage());
-    if (collector_.on_job_done(job)) return collector_found(collector_.take_damage());
-    if (job == kFetch) return fetched();
-    if (job == kInstall) return installed();
-    if (job == kLeftovers) return;
-    if (audit_.on_job_done(job) || archive_.writer.on_job_done(job)) {
-        if (!to_apply_.empty() && !apply_waits()) go_on_later();
-        return;
+    using namespace state_job;
+    CHECK(job >= kFlush && job <= kWriteArchive, "there are no other jobs");
+    switch (static_cast<Id>(job)) {
+        case kFlush:
+            return on_damage(flusher_.finish(damage_.has_value()));
+        case kMakeSnapshot:
+        case kReadSnapshot:
+            return on_damage(snapshots_.on_job_done(job));
+        case kMakeBackup:
+        case kReadBackup:
+            return on_damage(backups_.on_job_done(job));
+        case kInstall:
+            return end_install();
+        case kLeftovers:
+            return;
+        case kSkipTombstones:
+            return on_tombstones_skipped();
+        case kFetch:
+            return on_values_fetched();
+        case kCollect:
+            return on_damaged_value(collector_.end_round());
+        case kSweep:
+            return collector_.end_sweep();
+        case kWriteAudit:
+            audit_.writer().on_job_done();
+            break;
+        case kReadAudit:
+            audit_.on_page_read();
+            break;
+        case kWriteArchive:
+            archive_.writer.on_job_done();
+            break;
     }
-    if (job == kExplore) return explored();
-    CHECK(job == kFlush, "there are no other jobs");
-    flushed();
+    applier_.resume_if_ready();  // Applying may have waited for the audit or the archive.
 }
 
 std::string StateMachine::describe() const {
@@ -96,181 +100,162 @@ std::string StateMachine::describe() const {
 // ---- applying
 
 void StateMachine::on(const Apply& apply, const Envelope& envelope) {
-    CHECK(!install_due_);
-    CHECK(!in<Installing>(), "nothing is applied while the state is replaced");
-    if (damage_) return;  // the replicator hears of it, and sends this again to the next state
-    for (const Batch& batch : apply.batches) {
-        CHECK(to_apply_.empty() || batch.header.first == to_apply_.back().header.end(),
-              "the replicator leaves no gaps");
-        to_apply_.push_back(batch);
-    }
-    applying_ = envelope;
+    CHECK(std::holds_alternative<NoInstall>(install_),
+          "nothing is applied while the state is replaced");
+    if (damage_) return;  // The replicator sends these entries again for the next state.
+    applier_.enqueue(apply);
+    apply_cause_ = envelope.as_cause();
     apply_queued();
 }
 
-// Applies as much as this burst has work for. The results are sent once no batch is half done:
-// until then the state is between two indexes.
+// Applies as much as this burst allows. The results are sent once no batch is half done, and after
+// each configuration: watches must learn of a new incarnation before its batches are applied.
 void StateMachine::apply_queued() {
-    CHECK(may_apply(), "a damaged state is applied to no more");
-    const std::string damage = damage_in([this] { apply_batches(); });
+    CHECK(usable(), "nothing is applied to a damaged state");
+    const std::string damage = damage_in([this] {
+        while (applier_.run(watches_.registry().sink(&pacer_.work()))) report_applied();
+    });
     state_.tell_changes_to(nullptr);
-    if (!damage.empty()) return damaged(damage);
-    if (!to_apply_.empty() && !apply_waits()) go_on_later();
-    if (untold_ && !mid_batch_) tell_applied();
+    if (!damage.empty()) return on_damage(damage);
+    applier_.resume_if_ready();
+    if (applier_.unreported() && !applier_.mid_batch()) report_applied();
 }
 
-void StateMachine::apply_batches() {
-    const NodeId self = context_.self().node;
-    while (!to_apply_.empty() && work_.left() && !apply_waits()) {
-        const Batch& batch = to_apply_.front();
-        if (batch.header.last() > state_.applied().index) {  // else sent again after a start
-            const bool ours =
-                batch.header.origin == self && batch.header.kind == BatchKind::commands;
-            const std::size_t before = outcomes_.size();
-            // The first watch may have just begun.
-            state_.tell_changes_to(archive_.sink(batch.header, !mid_batch_, watches_.sink(&work_)));
-            mid_batch_ = !state_.apply_some(batch, ours ? &outcomes_ : nullptr, work_);
-            bound_answers(before);
-            if (mid_batch_) {
-                archive_.paused(batch.header, state_.parts().incarnation.id);
-                reader_.fetch();
-                apply_explores_ = !values_.awaited() && explore();
-                continue;
-            }
-            if (ours)
-                done_.batches.push_back({batch.header.proposal, std::exchange(outcomes_, {})});
-            digests_.applied(state_.applied().index, state_.digest());
-            audit_.applied(batch, state_.outcome_notes());
-            archive_.applied(batch.header, state_.parts().incarnation.id);
-        }
-        mid_batch_ = !audit_.record(state_.outcome_notes(), work_);
-        if (mid_batch_) continue;
-        const bool configures = batch.header.kind == BatchKind::config;
-        to_apply_.pop_front();
-        untold_ = true;
-        // The next batches may be of another incarnation: watches hear of that first.
-        if (configures) tell_applied();
-    }
-}
-
-// A transaction's answer is kept until its batch is done. Beyond the bound it is dropped: the
-// gateway gets an empty one, and tells the client.
-void StateMachine::bound_answers(std::size_t first) {
-    CHECK(first <= outcomes_.size(), "applying only adds outcomes");
-    for (std::size_t i = first; i < outcomes_.size(); ++i) {
-        auto* transacted = std::get_if<Transacted>(&outcomes_[i]);
-        if (!transacted) continue;
-        if (answer_bytes_ + transacted->reply.size() > answer_bytes_max_)
-            transacted->reply = {};
-        else
-            answer_bytes_ += transacted->reply.size();
-    }
-}
-
-void StateMachine::tell_applied() {
-    CHECK(!mid_batch_, "a half-done batch is shown to nobody");
-    untold_ = false;
-    answer_bytes_ = 0;
-    OutcomesReady ready = std::exchange(done_, {});
-    ready.index = state_.applied().index;
-    ready.term = state_.applied().term;
-    const Cause cause = applying_.as_cause();
-    context_.tell(
-        ActorName::replicator,
-        Applied{ready.index, state_.clock(), state_.due(), state_.digest(), values_.overloaded()},
-        cause);
-    maybe_tell_keyring();
-    maybe_tell_settings();
+void StateMachine::report_applied() {
+    CHECK(!applier_.mid_batch(), "a half-done batch is shown to nobody");
+    OutcomesReady ready = applier_.take_outcomes();
+    context_.tell(ActorName::replicator,
+                  Applied{ready.index, state_.clock(), state_.due(), state_.digest(),
+                          state_.values().overloaded()},
+                  apply_cause_);
+    send_keyring_if_changed();
+    send_settings_if_changed();
     queries_.applied();
-    tell(watches_.applied(ready.index));
-    if (maybe_another_incarnation()) tell(watches_.jumped(ready.index));
-    context_.tell(ActorName::gateway, std::move(ready), cause);
-    take_up_waiting();
+    watches_.send_applied();
+    context_.tell(ActorName::gateway, std::move(ready), apply_cause_);
+    resume_requests();
 }
 
-void StateMachine::maybe_tell_keyring() {
+void StateMachine::send_keyring_if_changed() {
     const auth::Keyring& keyring = state_.keyring();
-    if (keyring.changed() <= keyring_told_) return;
-    keyring_told_ = keyring.changed();
+    if (keyring.changed() <= keyring_sent_) return;
+    keyring_sent_ = keyring.changed();
     context_.tell(ActorName::gateway,
                   KeyringChanged{state_.applied().index, SharedBytes::own(keyring.encode())});
 }
 
-void StateMachine::maybe_tell_settings() {
-    if (state_.parts().settings == settings_told_) return;
-    settings_told_ = state_.parts().settings;
-    context_.tell(ActorName::gateway, SettingsChanged{settings_told_});
+void StateMachine::send_settings_if_changed() {
+    if (state_.parts().settings == settings_sent_) return;
+    settings_sent_ = state_.parts().settings;
+    context_.tell(ActorName::gateway, SettingsChanged{settings_sent_});
 }
 
-// Takes up the requests that waited for this index, for the end of a batch or for an install.
-void StateMachine::take_up_waiting() {
-    CHECK(at_one_index(), "they wait for that");
-    begin_due_watches();
-    if (const auto read = std::exchange(log_read_due_, nullptr))
-        tell(watches_.read(*read, state_.outcome_notes(), state_.applied().index));
-    maybe_settle();
-    answer_waiting();
-    if (const auto due = digests_.due()) answer(*due);
+// Resumes the requests that waited for this index, for the end of a batch or for an installation.
+void StateMachine::resume_requests() {
+    CHECK(at_one_index(), "a half-done batch is shown to nobody");
+    watches_.resume();
+    release_early_requests_if_recovered();
+    answer_due_reads();
+    if (const auto due = digests_.due()) context_.reply(due->asked, due->reply);
 }
 
-void StateMachine::go_on_later() {
-    if (!next_turn_.running()) next_turn_.start(Duration(0));
-}
-
-// Looks up in the background what a batch or a scan needs to continue. True: that is under way, and
-// they are tried again when it is done.
-bool StateMachine::explore() {
-    if (exploring_) return true;
-    auto work = state_.begin_skip_tombstones();
-    if (!work) return false;
-    exploring_ = true;
-    context_.run_in_background(kExplore, [damage = explore_damage_, work = std::move(work)] {
-        *damage = damage_in(work);
-    });
-    return true;
-}
-
-void StateMachine::explored() {
-    CHECK(exploring_, "an exploration was begun");
-    exploring_ = apply_explores_ = reads_explore_ = false;
-    state_.end_skip_tombstones();
-    const std::string damage = std::exchange(*explore_damage_, {});
-    if (!damage.empty()) return damaged(damage);
-    go_on();
-}
-
-// Damage of a state that is being replaced is found again if it stays.
-void StateMachine::fetched() {
-    const std::string damage = reader_.on_job_done();
-    if (!in<Installing>()) damaged(damage);
-    go_on();
-}
-
-// Reads and entries take turns at being first, so that neither waits for ever.
-void StateMachine::go_on() {
-    if (!may_apply()) return;
+// Reads and entries take turns at being first, so that neither starves.
+void StateMachine::resume() {
+    if (!usable()) return;
     reads_first_ = !reads_first_;
-    if (reads_first_) answer_waiting();
-    if (!to_apply_.empty()) apply_queued();
-    answer_waiting();
+    if (reads_first_) answer_due_reads();
+    if (!applier_.idle()) apply_queued();
+    answer_due_reads();
+}
+
+void StateMachine::on_tombstones_skipped() {
+    applier_.tombstones_skipped();
+    reads_.tombstones_skipped();
+    on_damage(pacer_.tombstones_skipped());
+    resume();
+}
+
+// Damage in a state that is being replaced is ignored. It is found again if that state stays.
+void StateMachine::on_values_fetched() {
+    const std::string damage = reader_.on_job_done();
+    if (!installing()) on_damage(damage);
+    resume();
+}
+
+// ---- reads and watches
+
+// Everything that was shown before the restart was committed and durable here, so it was in the log
+// at start. If a later term has truncated that log since, it did so after everything that was shown
+// (Raft §5.4, leader completeness).
+bool StateMachine::recovered() const {
+    const EntryId applied = state_.applied();
+    return applied.index >= log_end_.index || applied.term > log_end_.term;
+}
+
+void StateMachine::release_early_requests_if_recovered() {
+    if (!recovered() || applier_.mid_batch()) return;
+    log_end_ = {};
+    retry_early_requests();
+}
+
+void StateMachine::retry_early_requests() {
+    for (const EarlyRequest& early : std::exchange(early_, {}))
+        std::visit([&](const auto& request) { on(request, early.envelope); }, early.request);
+}
+
+void StateMachine::on(const ReadState& read, const Envelope& envelope) {
+    if (damage_) return reads_.refuse(read, envelope);
+    if (!read.at && !recovered()) return early_.push_back({envelope, read});
+    on_damage(reads_.add(read, envelope, at_one_index()));
+}
+
+void StateMachine::answer_due_reads() {
+    if (readable()) on_damage(reads_.answer_due());
+}
+
+void StateMachine::on(const Watch& watch, const Envelope& envelope) {
+    if (!watch.from && !recovered()) return early_.push_back({envelope, watch});
+    watches_.add(watch, at_one_index());
+}
+
+void StateMachine::on(const Unwatch& unwatch, const Envelope&) {
+    std::erase_if(early_, [&](const EarlyRequest& early) {
+        const auto* watch = std::get_if<Watch>(&early.request);
+        return watch && watch->watch == unwatch.watch;
+    });
+    watches_.remove(unwatch.watch);
+}
+
+void StateMachine::on(const WatchCredit& credit, const Envelope&) {
+    watches_.registry().go_on(credit.watch);
+}
+
+void StateMachine::on(const LogRead& read, const Envelope&) {
+    if (audit_.on(read, usable() ? &state_.outcome_notes() : nullptr)) return;
+    watches_.on_log_read(read, usable(), at_one_index());
+}
+
+void StateMachine::on(const LogCompacted& compacted, const Envelope&) {
+    collector_.look_again();
+    if (usable()) state_.log_begins_at(compacted.first);
 }
 
 void StateMachine::on(const AskReport& ask, const Envelope& envelope) {
-    StateReport answer = in<Installing>() ? std::get<Installing>(phase_).before : report();
+    StateReport answer = installing() ? std::get<Installing>(install_).before : report();
     answer.ask = ask.ask;
     context_.reply(envelope, answer);
 }
 
 StateReport StateMachine::report() const {
-    CHECK(!in<Installing>(), "a state that is being replaced is not read");
+    CHECK(!installing(), "a state that is being replaced is not read");
     StateReport report;
     report.applied = state_.applied().index;
     report.digest = damage_ ? digests_.newest() : state_.digest();
     report.keys = state_.keys();
     report.diverged = digests_.diverged();
-    report.most_work = most_work_;
+    report.most_work = pacer_.most_work();
     report.damaged = damage_;
-    report.values = values_.usage();
+    report.values = state_.values().usage();
     const KvParts& parts = state_.parts();
     report.counts = {parts.sessions.size(),
                      parts.expiries.size(),
@@ -283,97 +268,177 @@ StateReport StateMachine::report() const {
     return report;
 }
 
-// ---- digests
+// ---- flushes, snapshots for other nodes, and backups
 
-void StateMachine::on(const CompareDigest& question, const Envelope& envelope) {
-    if (const auto known = digests_.on(question, envelope)) answer(*known);
+// Jobs run in order, so the audit and the archive are durable before the log can lose its entries.
+void StateMachine::write_state(JobId id, std::function<void()> job) {
+    audit_.writer().write();
+    archive_.writer.write();
+    context_.run_in_background(id, std::move(job));
 }
 
-void StateMachine::answer(const DigestHistory::Answer& answer) {
-    context_.reply(answer.asked, answer.reply);
+void StateMachine::on(const FlushState& flush, const Envelope&) {
+    if (damage_ && !flush.ask) return;
+    if (!flush.ask) {
+        state_.values().need_room();
+        snapshots_.close_if_idle();
+    }
+    flusher_.request(flush.ask);
+}
+
+// If the flushed state is too old, the leader asks again soon.
+void StateMachine::on(const ReadSnapshot& read, const Envelope&) {
+    if (read.bytes_max == 0) return snapshots_.drop();
+    if (damage_) return;
+    if (read.at_least <= state_.flushed().index) return snapshots_.on(read);
+    flusher_.request_unless_pending();
+}
+
+void StateMachine::on(const ReadBackup& read, const Envelope& envelope) {
+    if (!recovered() && !read.local) return early_.push_back({envelope, read});
+    backups_.on(read, envelope);
+}
+
+// ---- installing another node's snapshot
+
+void StateMachine::on(const WriteSnapshot& piece, const Envelope& envelope) {
+    context_.send(envelope.from, incoming_.take(piece));
+}
+
+void StateMachine::on(const InstallState& install, const Envelope&) {
+    CHECK(std::holds_alternative<NoInstall>(install_), "one installation at a time");
+    install_ = install;
+}
+
+// An installation waits for the jobs that use the old state, and for the entries that came first.
+void StateMachine::begin_install_if_ready() {
+    if (!std::holds_alternative<InstallState>(install_) || !flusher_.idle() || pacer_.skipping() ||
+        !applier_.idle() || collector_.copying())
+        return;
+    CHECK(at_one_index(), "a half-done batch is still to be applied");
+    const SnapshotName snapshot =
+        std::get<InstallState>(std::exchange(install_, NoInstall())).snapshot;
+    auto whole = incoming_.hand_over(snapshot);
+    if (!whole)
+        return context_.tell(ActorName::replicator, StateInstalled{snapshot, false, {}, {}});
+    CHECK(snapshot.last.index >= state_.applied().index, "a snapshot never takes the state back");
+    const auto result = std::make_shared<Status>(Done{});
+    install_ = Installing{snapshot, result, report()};
+    auto job = state_.begin_install(std::move(whole), snapshot.last,
+                                    digests_.sound_at(snapshot.last.index));
+    write_state(state_job::kInstall, [result, job = std::move(job)] { *result = job(); });
+}
+
+void StateMachine::end_install() {
+    CHECK(installing(), "an installation was begun");
+    const auto [snapshot, result, before] =
+        std::get<Installing>(std::exchange(install_, NoInstall()));
+    state_.end_install(result->ok());
+    if (result->ok()) {
+        adopt_installed_state(snapshot);
+    } else {
+        incoming_.complain("cannot use a snapshot that was received: " + result->error().message);
+        context_.tell(ActorName::replicator, StateInstalled{snapshot, false, {}, {}});
+    }
+    resume_requests();
+}
+
+void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
+    const EntryId applied = state_.applied();
+    CHECK(applied == snapshot.last, "the state is what the snapshot says");
+    CHECK(applier_.idle(), "the replicator sends nothing meanwhile");
+    context_.log(LogLevel::info, "installed a snapshot up to " + to_text(applied));
+    incoming_.installed();
+    flusher_.release_memory();
+    flusher_.state_replaced();
+    reader_.state_replaced();
+    // Before that index, this node's log may hold entries that were never committed.
+    state_.log_begins_at(applied.index.next());
+    watches_.update_incarnation();
+    send_keyring_if_changed();
+    send_settings_if_changed();
+    watches_.end_overtaken();
+    queries_.applied();
+    watches_.pin_previous_values();
+    // The gateway must know that it will not receive the outcomes of the entries in between.
+    context_.tell(ActorName::gateway, OutcomesReady{applied.index, applied.term, {}, true});
+    const bool was_wrong = digests_.diverged() || damage_;
+    damage_.reset();
+    digests_.begin(applied.index, state_.digest());
+    if (was_wrong) report_health();
+    // The cluster's time continues from the snapshot's.
+    context_.tell(ActorName::replicator,
+                  Applied{applied.index, state_.clock(), state_.due(), state_.digest()});
+    const StoredConfiguration& configuration = state_.configuration();
+    context_.tell(ActorName::replicator,
+                  StateInstalled{snapshot, true, configuration.index, configuration.body});
+    on_damage(state_.damage());
+}
+
+// ---- a state that has diverged or is damaged
+
+void StateMachine::on(const CompareDigest& question, const Envelope& envelope) {
+    if (const auto known = digests_.on(question, envelope))
+        context_.reply(known->asked, known->reply);
 }
 
 void StateMachine::on(const DigestVerdict& verdict, const Envelope&) {
-    if (digests_.on(verdict)) tell_judged();
+    if (digests_.on(verdict)) report_health();
 }
 
-// ---- watches
-
-void StateMachine::on(const Watch& watch, const Envelope& envelope) {
-    if (!watch.from && !settled()) return early_.push_back({envelope, watch});
-    if (!at_one_index() || watch.at > state_.applied().index)
-        watches_due_.emplace(watch.at, watch);
-    else
-        begin_watch(watch);
-}
-
-void StateMachine::begin_watch(const Watch& watch) {
-    CHECK(at_one_index(), "a watch begins between two batches");
-    if (watch.previous) queries_.pin_for({std::string(watch.key.view()), watch.prefix}, watch.from);
-    tell(watches_.add(watch, state_.applied().index, state_.outcome_notes().first()));
-}
-
-void StateMachine::begin_due_watches() {
-    while (!watches_due_.empty() && watches_due_.begin()->first <= state_.applied().index)
-        begin_watch(watches_due_.extract(watches_due_.begin()).mapped());
-}
-
-// True if the state has moved from one incarnation of the cluster to another.
-bool StateMachine::maybe_another_incarnation() {
-    const StoredConfiguration& stored = state_.configuration();
-    if (stored.index == configured_) return false;
-    configured_ = stored.index;
-    const Result<Configuration> configuration = decode_configuration(stored.body.view());
-    if (!configuration || configuration->incarnation.id == incarnation_.id) return false;
-    const bool another =
-        incarnation_.id != 0 || configuration->incarnation.cause != Incarnation::Cause::formed;
-    incarnation_ = configuration->incarnation;
-    watches_.belongs_to(incarnation_);
-    return another;
-}
-
-void StateMachine::on(const Unwatch& unwatch, const Envelope&) {
-    std::erase_if(watches_due_, [&](const auto& due) { return due.second.watch == unwatch.watch; });
-    std::erase_if(early_, [&](const EarlyRequest& early) {
-        const auto* watch = std::get_if<Watch>(&early.request);
-        return watch && watch->watch == unwatch.watch;
-    });
-    watches_.remove(unwatch.watch);
-}
-
-void StateMachine::on(const WatchCredit& credit, const Envelope&) {
-    watches_.go_on(credit.watch);
-}
-
-void StateMachine::maybe_read_log() {
-    if (!may_apply()) return;
-    const std::optional<LogIndex> from = watches_.begin_read();
-    if (!from) return;
-    last_request_ = last_request_.next();
-    context_.tell(ActorName::storage, ReadLog{last_request_, *from, past_piece_bytes_});
-}
-
-// Once the state is being replaced, watches are told nothing more of the old log.
-void StateMachine::on(const LogRead& read, const Envelope&) {
-    if (audit_.on(read, may_apply() ? &state_.outcome_notes() : nullptr)) return;
-    CHECK(read.request == last_request_, "one piece is read at a time");
-    if (!may_apply()) return watches_.forget_read();
-    if (mid_batch_) {
-        log_read_due_ = std::make_unique<LogRead>(read);
-        return;
+// Stops using the state, unless `what` is empty. The executed part of a half-done batch is
+// worthless, and a flush would make the damage durable.
+void StateMachine::on_damage(const std::string& what) {
+    if (what.empty() || damage_) return;
+    if (applier_.unreported()) {
+        // Clients get the outcomes of the complete batches. The gathered events are discarded,
+        // because some of them may belong to the half-done batch.
+        send_keyring_if_changed();
+        context_.tell(ActorName::gateway, applier_.take_outcomes());
+        watches_.registry().applied(state_.applied().index);
     }
-    tell(watches_.read(read, state_.outcome_notes(), state_.applied().index));
+    damage_ = {state_.applied().index, what};
+    applier_.abandon();
+    watches_.drop_log_read();
+    snapshots_.drop();
+    backups_.drop();
+    report_health();
+    reads_.refuse_all();
+    retry_early_requests();
 }
 
-void StateMachine::on(const LogCompacted& compacted, const Envelope&) {
-    collector_.look_again();
-    if (may_apply()) state_.log_begins_at(compacted.first);
+// A node without peers cannot get another state, so it serves until a client reads that value.
+void StateMachine::on_damaged_value(const std::string& damage) {
+    if (damage.empty()) return;
+    const auto configuration = decode_configuration(state_.configuration().body.view());
+    if (configuration && configuration->members.size() > 1) return on_damage(damage);
+    context_.log(LogLevel::error, damage +
+                                      ". No other node has a copy: find its key with raftbus scan "
+                                      "--keys-only -o json, and set it again or delete it");
 }
 
-void StateMachine::tell(WatchRegistry::News news) {
-    for (const Watching& watching : news.begun) context_.tell(ActorName::gateway, watching);
-    if (!news.events.shares.empty()) context_.tell(ActorName::gateway, std::move(news.events));
-    for (const WatchEnded& ended : news.ended) context_.tell(ActorName::gateway, ended);
+void StateMachine::report_health() {
+    const std::optional<Divergence>& diverged = digests_.diverged();
+    if (damage_)
+        context_.report(
+            LogLevel::error, {Incident::state_wrong},
+            damage_->what +
+                ". This node serves no data until it has received an intact state from the leader; "
+                "check its disk. If raftbus status shows no node with an intact state, keep all "
+                "directories and restore the last backup into a new cluster (raftbus restore)");
+    else if (diverged)
+        context_.report(
+            LogLevel::error, {Incident::state_wrong},
+            "the state of this node differs from the others': at index " +
+                std::to_string(diverged->index.value) + " its digest is " + hex(diverged->digest) +
+                ", " + (diverged->by_majority ? "a majority has " : "the leader has ") +
+                hex(diverged->expected) +
+                ". It no longer serves clients: stop it and run raftbus repair --force, "
+                "so that it gets its state from the others again");
+    else
+        context_.log(LogLevel::info, "the state of this node is intact again");
+    for (const ActorName actor : {ActorName::replicator, ActorName::gateway})
+        context_.tell(actor, StateJudged{diverged, damage_});
 }
 
 }  // namespace raftbus

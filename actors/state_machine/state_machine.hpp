@@ -9,35 +9,25 @@
 //   OutcomesReady, StateRead, StateReport, BackupRead, AuditRead, KeyringChanged, SettingsChanged,
 //   Watching, WatchEvents, WatchEnded (gateway); ReadLog (storage); CompareDigestReply (the
 //   leader's replicator); StateJudged (replicator, gateway).
-// Owns: how far the state is applied, which reads wait for which index, when the state is flushed,
-//   and when another node's replaces it. Sends what watches are told; watch_registry.hpp decides
-//   what that is.
+// Owns: whether the state may be used (it may be half applied, damaged, being replaced, or behind
+//   after a restart), and the order in which Applier, ReadQueue, WatchServer and Flusher act.
 // Must not know: why an entry is committed, which node leads, what a client asked.
 #pragma once
 
-#include <deque>
-#include <map>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "actors/actor.hpp"
-#include "actors/state_machine/archive_trail.hpp"
-#include "actors/state_machine/audit_trail.hpp"
-#include "actors/state_machine/backup_reader.hpp"
-#include "actors/state_machine/digest_history.hpp"
+#include "actors/state_machine/applier.hpp"
+#include "actors/state_machine/flusher.hpp"
 #include "actors/state_machine/limits.hpp"
-#include "actors/state_machine/queries.hpp"
-#include "actors/state_machine/snapshot_reader.hpp"
-#include "actors/state_machine/snapshot_receiver.hpp"
-#include "actors/state_machine/value_collector.hpp"
-#include "actors/state_machine/value_reader.hpp"
-#include "actors/state_machine/watch_registry.hpp"
-#include "actors/timer.hpp"
-#include "storage/kv/state.hpp"
+#include "actors/state_machine/read_queue.hpp"
+#include "actors/state_machine/snapshots/snapshot_reader.hpp"
+#include "actors/state_machine/snapshots/snapshot_receiver.hpp"
+#include "actors/state_machine/watches/watch_server.hpp"
 
 namespace raftbus {
 
@@ -48,20 +38,18 @@ using StateMachineInbox =
 
 class StateMachine : public ActorOf<StateMachine, StateMachineInbox> {
 public:
-    // Context and state must outlive the actor. Nothing else uses `state`, except the background
-    // work that it hands out itself.
-    // `log_end`: the end of the log as it was found at start. An earlier life of this process may
-    // have shown clients the state up to there. So until the state has come back to it, requests
-    // that name no index wait.
-    // `past_piece_bytes`: of one ReadLog; at least one batch comes.
-    // `work_max`: units of work in one burst, some milliseconds. Only its last step may exceed it.
-    // `txn_answer_bytes_max`: of transactions' answers that wait until their batch is done.
+    // The context and the state must outlive the actor. Only the actor and its jobs use the state.
+    // `log_end` is the end of the log at start. Before a restart, clients may have seen the state
+    // up to that entry, so requests without an index wait until the state has reached it again.
+    // `past_piece_bytes` is the size of one ReadLog, which returns at least one batch.
+    // `work_max` bounds the work of one burst; only the burst's last step may exceed it.
+    // `txn_answer_bytes_max` bounds the answers of transactions that wait for the end of a batch.
     StateMachine(Context& context, KvState& state, EntryId log_end = {},
                  std::uint64_t past_piece_bytes = kPastPieceBytes,
                  std::uint64_t work_max = kStateWorkMax,
                  std::uint64_t txn_answer_bytes_max = kTxnAnswerBytesMax);
     // Call these before start(). The files must outlive the node's jobs.
-    void keep_audit_in(TrailFiles& files) { audit_.keep_in(files); }
+    void keep_audit_in(TrailFiles& files) { audit_.writer().keep_in(files); }
     void keep_archive_in(TrailFiles& files) { archive_.writer.keep_in(files); }
     // For TrailWriter::finish().
     TrailWriter& audit_writer() { return audit_.writer(); }
@@ -100,202 +88,85 @@ public:
     void on_job_done(JobId job) override;
     std::string describe() const override;
 
-    // How many reads wait. The gateway's limit of requests in flight bounds them.
-    std::size_t waiting() const {
-        return waiting_.size() + long_reads_.size() + disk_reads_.size() + early_.size();
-    }
-    // The most work that one burst took so far.
-    std::uint64_t most_work() const { return most_work_; }
-    // The work that the last burst took.
-    std::uint64_t last_work() const { return last_work_; }
-    const WatchRegistry& watches() const { return watches_; }
+    // Returns the number of waiting requests.
+    std::size_t waiting() const { return reads_.size() + early_.size(); }
+    // These two methods return the work of the largest burst so far, and that of the last burst.
+    std::uint64_t most_work() const { return pacer_.most_work(); }
+    std::uint64_t last_work() const { return pacer_.last_work(); }
+    const WatchRegistry& watches() const { return watches_.registry(); }
     const std::optional<StateDamage>& damage() const { return damage_; }
-    // Others may look at the state: it is sound, and that of one index.
+    // Returns true if the state is intact and at one index, so that others may inspect it.
     bool readable() const { return at_one_index() && !damage_; }
 
 private:
-    enum Job : JobId {
-        kFlush = 1,
-        kMakeSnapshot,
-        kReadSnapshot,
-        kInstall,
-        kLeftovers,
-        kMakeBackup,
-        kReadBackup,
-        kExplore,
-        kFetch,
-        kCollect,
-        kSweep,
-        kWriteAudit,
-        kReadAudit,
-        kWriteArchive
-    };
-    enum TimerName : TimerId {
-        kSnapshotIdle = 1,
-        kBackupIdle,
-        kFlushAgain,
-        kNextTurn,
-        kCollectTick,
-        kCollectPause,
-        kGatherAudit,
-        kGatherArchive,
-        kLookAtPins
-    };
-
-    struct WaitingRead {
-        Envelope envelope;
-        ReadState read;
-    };
-    // A request that names no index, from before the state had come back to the log's end.
+    // A request without an index that arrived before the state had reached `log_end_`.
     struct EarlyRequest {
         Envelope envelope;
         std::variant<ReadState, Watch, ReadBackup> request;
     };
-
-    // What is being done with the state as a whole: one thing at a time. Shared pointers are shared
-    // with the job that does it.
-    struct Idle {};
-    struct PreparingFlush {};  // in as many turns as it takes; its job has not begun
-    struct Flushing {
-        std::shared_ptr<std::string> damage;  // found on the way; empty: none
-    };
+    struct NoInstall {};
     struct Installing {
         SnapshotName snapshot;
-        std::shared_ptr<Status> result;
-        StateReport before;  // STATUS is told this meanwhile
+        std::shared_ptr<Status> result;  // The job writes it.
+        StateReport before;              // STATUS gets this report meanwhile.
     };
-    using Phase = std::variant<Idle, PreparingFlush, Flushing, Installing>;
 
-    template <class P>
-    bool in() const {
-        return std::holds_alternative<P>(phase_);
-    }
-    // The state is sound, and nothing is replacing it.
-    bool may_apply() const { return !in<Installing>() && !damage_; }
-    // The state is that of one index: no batch is half done, and nothing is replacing it.
-    bool at_one_index() const { return !in<Installing>() && !mid_batch_; }
-    // That, and this burst has work and bytes left for answers.
-    bool may_answer() const;
-    // Applying waits for another thread: for something that the half-done batch needs, or for the
-    // audit or the archive to be written.
-    bool apply_waits() const {
-        return apply_explores_ || values_.awaited() || audit_.backlogged() ||
-               archive_.writer.backlogged();
-    }
+    bool installing() const { return std::holds_alternative<Installing>(install_); }
+    // The state is intact, and is not being replaced.
+    bool usable() const { return !installing() && !damage_; }
+    // No batch is half done, and the state is not being replaced.
+    bool at_one_index() const { return !installing() && !applier_.mid_batch(); }
 
     void apply_queued();
-    void apply_batches();
-    void bound_answers(std::size_t first);
-    void tell_applied();
-    void maybe_tell_keyring();
-    void maybe_tell_settings();
-    void take_up_waiting();
-    bool explore();
-    void explored();
-    void fetched();
-    void go_on();
-    void go_on_later();
+    void report_applied();
+    void send_keyring_if_changed();
+    void send_settings_if_changed();
+    void resume_requests();
+    void resume();
+    void on_tombstones_skipped();
+    void on_values_fetched();
+
+    bool recovered() const;
+    void release_early_requests_if_recovered();
+    void retry_early_requests();
+    void answer_due_reads();
     StateReport report() const;
 
-    void maybe_flush();
-    void prepare_flush();
-    void flushed();
-    void put_off_flush();
-    void forget_put_off_flush();
-    void tell_flushed(std::uint64_t ask);
-    void release_memory();
+    void write_state(JobId id, std::function<void()> job);
+    void begin_install_if_ready();
+    void end_install();
+    void adopt_installed_state(const SnapshotName& snapshot);
 
-    void maybe_install();
-    void installed();
-    void begin_with_installed(const SnapshotName& snapshot);
-    void keep_old_state(const SnapshotName& snapshot, const Error& why);
-
-    void answer_waiting();
-    void answer_or_hold(const ReadState& read, const Envelope& envelope);
-    std::optional<ReadState> answer(const ReadState& read, const Envelope& envelope);
-    ReadState unfinished(const ReadState& read);
-    bool waits_for_reader(const Query& query) const;
-    void expect(std::span<const Query> queries);
-    bool settled() const;
-    void maybe_settle();
-
-    void begin_watch(const Watch& watch);
-    void begin_due_watches();
-    void maybe_read_log();
-    bool maybe_another_incarnation();
-    void tell(WatchRegistry::News news);
-
-    void answer(const DigestHistory::Answer& answer);
-    void tell_judged();
-    void damaged(const std::string& what);
-    void collector_found(const std::string& damage);
-    void tell_of_whole_batches();
-    void answer_damaged(const ReadState& read, const Envelope& envelope);
+    void on_damage(const std::string& what);
+    void on_damaged_value(const std::string& damage);
+    void report_health();
 
     Context& context_;
     KvState& state_;
-    AuditTrail audit_;
-    ArchiveTrail archive_;
-    LogIndex keyring_told_;  // its last change that the gateway knows
-    std::vector<SettingValue> settings_told_;
-
-    // ---- large values
-    LargeValues& values_;
-    ValueReader reader_;
-    ValueCollector collector_;
-
-    // ---- applying
-    std::deque<Batch> to_apply_;            // bounded by the replicator's credit
-    Envelope applying_;                     // of the Apply that brought the last of them
-    bool mid_batch_ = false;                // the first of them is half done
-    bool untold_ = false;                   // something was applied since the last Applied
-    std::vector<CommandOutcome> outcomes_;  // of the first of them, so far
-    OutcomesReady done_;                    // to be sent with the next Applied
-    std::uint64_t answer_bytes_ = 0;        // of transactions' answers in these two
-    const std::uint64_t answer_bytes_max_;
-
-    // ---- work
-    const std::uint64_t work_max_;
-    Work work_;                    // of this burst
-    std::uint64_t last_work_ = 0;  // of the last one
-    std::uint64_t most_work_ = 0;  // of all bursts so far
-    Timer next_turn_;              // runs while there is work left for it
-    bool reads_first_ = false;     // in the current turn
-    bool exploring_ = false;       // the job of explore() runs
-    bool apply_explores_ = false;  // applying continues when the job is done
-    bool reads_explore_ = false;   // the first long read does
-    const std::shared_ptr<std::string> explore_damage_ = std::make_shared<std::string>();
-
-    // ---- reads
-    std::multimap<LogIndex, WaitingRead> waiting_;  // by the index they wait for, then as they came
-    std::deque<WaitingRead> long_reads_;  // scans that wait for a whole turn, or for a search
-    std::deque<WaitingRead> disk_reads_;  // that wait until the reader has room
-    std::uint64_t answered_bytes_ = 0;    // in this burst
-    EntryId log_end_;                     // as found at start; {0, 0}: the state is back there
-    std::vector<EarlyRequest> early_;     // bounded as waiting_, watches and backups are
-
-    // ---- flushes, snapshots, installs
-    std::optional<StateDamage> damage_;  // nothing is applied, read or flushed until it is replaced
-    Phase phase_;
-    std::optional<SnapshotName> install_due_;  // begins once a flush under way has ended
-    bool flush_put_off_ = false;  // the last one found no room: the next one writes the same
-    Timer flush_again_;           // runs until the next one may begin
-    std::vector<std::uint64_t> flush_asks_;     // of FlushState, for the next flush
-    std::vector<std::uint64_t> asks_in_flush_;  // for the one under way, or put off
-    SnapshotReader snapshots_;
-    BackupReader backups_;
-    SnapshotReceiver incoming_;
+    Pacer pacer_;
     DigestHistory digests_;
+    AuditTrail audit_{context_};
+    ArchiveTrail archive_{context_};
+    ValueReader reader_{context_, state_.values()};
+    ValueCollector collector_{context_, state_.values()};
+    Applier applier_;
+    Queries queries_{context_, state_};
+    ReadQueue reads_{context_, state_, pacer_, reader_, queries_};
+    WatchServer watches_;
+    SnapshotReader snapshots_{context_, state_};
+    BackupReader backups_{context_, state_};
+    SnapshotReceiver incoming_{context_, [this] { return state_.receive_snapshot(); }};
+    Flusher flusher_{context_, state_, pacer_, backups_, collector_};
 
-    // ---- watches
-    const std::uint64_t past_piece_bytes_;
-    WatchRegistry watches_;
-    Queries queries_{context_, state_, watches_, kLookAtPins};
-    std::multimap<LogIndex, Watch> watches_due_;  // by the index they wait for
-    std::unique_ptr<LogRead> log_read_due_;       // came while a batch was half done
-    StorageNumber last_request_;                  // of reading the log for watches
-    LogIndex configured_;      // of the configuration that the incarnation was read from
-    Incarnation incarnation_;  // of the state
+    // An InstallState waits here until the old state is no longer in use.
+    std::variant<NoInstall, InstallState, Installing> install_;
+    std::optional<StateDamage> damage_;  // While it is set, nothing is applied, read or flushed.
+    EntryId log_end_;                    // The log's end at start; {0, 0} once it is applied.
+    std::vector<EarlyRequest> early_;    // The gateway's limits bound these requests.
+    Cause apply_cause_;                  // The latest Apply, for the trace.
+    bool reads_first_ = false;           // Reads precede entries in the current turn.
+    LogIndex keyring_sent_;              // The keyring's last change that the gateway knows.
+    std::vector<SettingValue> settings_sent_;  // The settings that the gateway knows.
 };
 
 }  // namespace raftbus

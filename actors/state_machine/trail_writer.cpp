@@ -66,14 +66,12 @@ Status TrailWriter::finish(TrailFiles& files, WallTime now) {
     return files.append({std::exchange(first_, {}), last_, std::move(lines_)}, now);
 }
 
-bool TrailWriter::on_job_done(JobId id) {
-    if (id != job_) return false;
+void TrailWriter::on_job_done() {
     const Writing& writing = *writing_.front();
     if (!writing.piece.more || !*writing.done) report(*writing.done);
     writing_bytes_ -= writing.piece.lines.size();
     writing_.pop_front();
     if (first_ && !gather_.running()) gather_.start(kGatherFor);
-    return true;
 }
 
 void TrailWriter::report(const Status& status) {

@@ -43,8 +43,7 @@ public:
     Status finish(TrailFiles& files, WallTime now);
 
     void on_timer(TimerId id);
-    // False: the job is another part's.
-    bool on_job_done(JobId id);
+    void on_job_done();
 
 private:
     struct Writing {

@@ -27,17 +27,12 @@ void ValueCollector::on_timer(TimerId timer) {
     look_again();
 }
 
-bool ValueCollector::on_job_done(JobId job) {
-    if (job == means_.copy_job) end_round();
-    if (job == means_.sweep_job) sweeping_ = false;
-    return job == means_.copy_job || job == means_.sweep_job;
-}
-
 void ValueCollector::sweep() {
     sweep_due_ = false;
     sweeping_ = values_.files()->unpinned_bytes() > 0;
     if (sweeping_)
-        context_.run_in_background(means_.sweep_job, [files = values_.files()] { files->sweep(); });
+        context_.run_in_background(state_job::kSweep,
+                                   [files = values_.files()] { files->sweep(); });
 }
 
 void ValueCollector::begin_round() {
@@ -48,7 +43,7 @@ void ValueCollector::begin_round() {
     round_bytes_ = collection->bytes();
     pause_after_round();
     round_ = std::make_shared<Round>(Round{std::move(collection), {}});
-    context_.run_in_background(means_.copy_job, [round = round_] {
+    context_.run_in_background(state_job::kCollect, [round = round_] {
         round->damage = damage_in([&] { round->collection->copy(); });
     });
 }
@@ -59,19 +54,19 @@ void ValueCollector::pause_after_round() {
     pause_.start(std::max(round_began_ + pause - context_.now(), Duration(0)));
 }
 
-void ValueCollector::end_round() {
+std::string ValueCollector::end_round() {
     CHECK(round_, "a round was begun");
     const auto round = std::exchange(round_, nullptr);
     const bool copied = values_.end_collection(*round->collection);
-    damage_ = round->damage;
     if (!copied) pause_.start(kCollectorTick);
-    if (!damage_.empty() || std::exchange(room_, copied) == copied) return;
+    if (!round->damage.empty() || std::exchange(room_, copied) == copied) return round->damage;
     if (copied)
         context_.log(LogLevel::info, "disk space for garbage collection is available again");
     else
         context_.log(LogLevel::error,
                      "no disk space for garbage collection: free a few megabytes, so that this "
                      "node can free more");
+    return {};
 }
 
 }  // namespace raftbus

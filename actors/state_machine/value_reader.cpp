@@ -15,7 +15,7 @@ void ValueReader::fetch(StateRead reply, const Envelope& asked) {
     const auto job = std::make_shared<Job>();
     job->fetch = std::move(fetch);
     waiting_.push_back({job, std::move(reply), asked});
-    context_.read_in_background(job_,
+    context_.read_in_background(state_job::kFetch,
                                 [job] { job->damage = damage_in([&] { job->fetch->run(); }); });
 }
 

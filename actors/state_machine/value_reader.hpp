@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-#include "actors/context.hpp"
+#include "actors/state_machine/ids.hpp"
 #include "storage/values/large_values.hpp"
 
 namespace raftbus {
@@ -18,8 +18,7 @@ namespace raftbus {
 class ValueReader {
 public:
     // Context and values outlive it.
-    ValueReader(Context& context, LargeValues& values, JobId job)
-        : context_(context), values_(values), job_(job) {}
+    ValueReader(Context& context, LargeValues& values) : context_(context), values_(values) {}
 
     // Fetches the values that are wanted, if any. Then sends `reply`, if it has answers.
     void fetch(StateRead reply = {}, const Envelope& asked = {});
@@ -46,7 +45,6 @@ private:
 
     Context& context_;
     LargeValues& values_;
-    const JobId job_;
     std::deque<Waiting> waiting_;
     std::uint64_t bytes_ = 0;  // of their values
 };

@@ -4,7 +4,7 @@
 
 #include "actors/replicator/leader/snapshot_sender.hpp"
 #include "actors/replicator/log_tail.hpp"
-#include "actors/state_machine/snapshot_receiver.hpp"
+#include "actors/state_machine/snapshots/snapshot_receiver.hpp"
 #include "actors/state_machine/state_machine.hpp"
 #include "messages/crc32c.hpp"
 #include "sim/sim_base.hpp"

@@ -2,7 +2,7 @@
 // Large revisions and many watchers: what is gathered and queued is bounded, and nothing is lost.
 #include <gtest/gtest.h>
 
-#include "actors/state_machine/watch_registry.hpp"
+#include "actors/state_machine/watches/watch_registry.hpp"
 #include "tests/testing/replica.hpp"
 #include "tests/testing/watch_scene.hpp"
 

@@ -2,7 +2,7 @@
 // Watches: which one is told of what, in the present and from the past. The test reads the log.
 #include <gtest/gtest.h>
 
-#include "actors/state_machine/watch_registry.hpp"
+#include "actors/state_machine/watches/watch_registry.hpp"
 #include "messages/msgpack/reader.hpp"
 #include "sim/sim_base.hpp"
 #include "storage/kv/layers.hpp"

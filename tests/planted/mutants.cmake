@@ -110,7 +110,7 @@ mutate(snapshot_not_read sim/sim_base.cpp
 
 # ---- turns
 
-mutate(turn_without_end actors/state_machine/state_machine.cpp
+mutate(turn_without_end actors/state_machine/pacer.hpp
     REPLACE [[work_ = Work(work_max_);]] BY [[work_ = Work();]])
 
 # ---- sessions and times
@@ -178,9 +178,9 @@ mutate(emptied_disk_counts actors/replicator/replicator.cpp
 
 # ---- watches
 
-mutate(present_too_early actors/state_machine/watch_registry.cpp
+mutate(present_too_early actors/state_machine/watches/watch_registry.cpp
     AFTER [[state.next.previous(),]] REPLACE [[state.next <= applied]] BY [[state.next < applied]])
-mutate(past_skipped actors/state_machine/watch_registry.cpp
+mutate(past_skipped actors/state_machine/watches/watch_registry.cpp
     REPLACE [[state.next = reached.revision;]]
     BY [[state.next = reached.revision > applied ? reached.revision : reached.revision.next();]])
 mutate(removed_watch_silent actors/gateway/gateway.cpp
@@ -293,7 +293,7 @@ mutate(past_claims_too_much storage/kv/past.cpp
     REPLACE [[begin_at(LogIndex(oldest.revision));]])
 mutate(pin_covers_all_keys storage/kv/past.cpp
     AFTER [[for (const Pin& pin : pins_) if (]] REPLACE [[pin.keys.contains(keys)]] BY true)
-mutate(previous_of_first_step actors/state_machine/watch_registry.cpp
+mutate(previous_of_first_step actors/state_machine/watches/watch_registry.cpp
     REPLACE [[times_[std::string(change.key)]++]] BY [[std::size_t{0}]])
 
 # ---- limits

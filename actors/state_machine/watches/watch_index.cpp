@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "actors/state_machine/watch_index.hpp"
+#include "actors/state_machine/watches/watch_index.hpp"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "actors/state_machine/open_snapshot.hpp"
+#include "actors/state_machine/snapshots/open_snapshot.hpp"
 
 #include "messages/check.hpp"
 #include "messages/crc32c.hpp"
@@ -7,8 +7,8 @@
 
 namespace raftbus {
 
-OpenSnapshot::OpenSnapshot(Context& context, Means means)
-    : context_(context), means_(std::move(means)), idle_(context, means_.idle_timer) {
+OpenSnapshot::OpenSnapshot(Context& context, KvSnapshots& state, Means means)
+    : context_(context), state_(state), means_(means), idle_(context, means_.idle_timer) {
     CHECK(means_.make_job != means_.read_job, "a finished job is known by its number");
 }
 
@@ -16,7 +16,7 @@ void OpenSnapshot::make() {
     CHECK(!making(), "one snapshot at a time");
     close();  // its files have to go before the next one's are made
     making_ = std::make_shared<Job>();
-    context_.run_in_background(means_.make_job, [job = making_, make = means_.begin()] {
+    context_.run_in_background(means_.make_job, [job = making_, make = state_.begin_snapshot()] {
         job->damage = damage_in([&] { job->made = make(); });
     });
 }

@@ -4,7 +4,7 @@
 //
 // Owns: the one snapshot that is being sent, made at the first request and dropped when there has
 // been none for a while; the requests that wait. Files are read in the background.
-// Must not know: how a peer gets the pieces, the state.
+// Must not know: how a peer gets the pieces.
 // Sends: SnapshotRead (replicator).
 #pragma once
 
@@ -12,21 +12,21 @@
 #include <string>
 #include <utility>
 
-#include "actors/context.hpp"
-#include "actors/state_machine/open_snapshot.hpp"
+#include "actors/state_machine/snapshots/open_snapshot.hpp"
 
 namespace raftbus {
 
 class SnapshotReader {
 public:
-    SnapshotReader(Context& context, OpenSnapshot::Means means)
-        : context_(context), snapshot_(context, std::move(means)) {}
+    SnapshotReader(Context& context, KvSnapshots& state)
+        : context_(context),
+          snapshot_(
+              context, state,
+              {state_job::kMakeSnapshot, state_job::kReadSnapshot, state_timer::kSnapshotIdle}) {}
 
     void on(const ReadSnapshot& read);
-    // True if the job was this object's.
-    bool on_job_done(JobId job);
-    // What a job could not read of the state; empty: nothing was damaged. Returns it once.
-    std::string take_damage() { return snapshot_.take_damage(); }
+    // Ends one of its jobs. Returns the damage that the job found, or an empty string.
+    std::string on_job_done(JobId job);
     // The state is damaged: drops the snapshot and the requests. The leader asks again.
     void drop();
     // For a disk that is short of space: an open snapshot keeps the files of deleted keys.

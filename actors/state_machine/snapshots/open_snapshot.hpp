@@ -2,18 +2,17 @@
 // open_snapshot: a snapshot of the flushed state that is being read, for a peer or for a backup.
 //
 // Owns: the snapshot and its name; the two background jobs that make it and read a piece of it; the
-// timer that closes it when it is no longer read. Must not know: who reads it, the state.
+// timer that closes it when it is no longer read. Must not know: who reads it.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "actors/context.hpp"
+#include "actors/state_machine/ids.hpp"
 #include "actors/timer.hpp"
-#include "storage/kv/snapshot.hpp"
+#include "storage/kv/state.hpp"
 
 namespace raftbus {
 
@@ -21,8 +20,6 @@ class OpenSnapshot {
 public:
     // Nothing else uses the two jobs and the timer.
     struct Means {
-        // Begins a snapshot, and returns the rest of the work (KvState::begin_snapshot).
-        std::function<std::function<std::shared_ptr<Snapshot>()>()> begin;
         JobId make_job;
         JobId read_job;
         TimerId idle_timer;
@@ -34,7 +31,7 @@ public:
     };
     static constexpr Duration kClosedAfter = std::chrono::seconds(30);  // without a read
 
-    OpenSnapshot(Context& context, Means means);
+    OpenSnapshot(Context& context, KvSnapshots& state, Means means);
 
     bool is_open() const { return snapshot_ != nullptr; }
     // Of the last one that was made.
@@ -50,7 +47,6 @@ public:
     // Reads a piece in the background. CHECKs that it is open, and that none is being read.
     void read(std::uint64_t offset, std::uint64_t bytes_max);
     bool reading() const { return reading_ != nullptr; }
-    bool read_by(JobId job) const { return job == means_.read_job; }
     // To be called when that job is done. nullopt: the state is damaged, and the snapshot closed.
     std::optional<Piece> finish_reading();
 
@@ -73,6 +69,7 @@ private:
     std::shared_ptr<Job> finish(std::shared_ptr<Job>& under_way);
 
     Context& context_;
+    KvSnapshots& state_;
     const Means means_;
     std::shared_ptr<Snapshot> snapshot_;  // null: closed
     SnapshotName name_;

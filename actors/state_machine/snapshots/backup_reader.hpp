@@ -3,7 +3,7 @@
 //
 // Owns: the one backup that is being read, made of a flush that was begun for it, and dropped when
 // nobody has read on for a while; the requests that wait. Files are read in the background.
-// Must not know: which client reads it, the state, when it is flushed.
+// Must not know: which client reads it, when it is flushed.
 // Sends: BackupRead (gateway).
 #pragma once
 
@@ -12,15 +12,16 @@
 #include <string>
 #include <utility>
 
-#include "actors/context.hpp"
-#include "actors/state_machine/open_snapshot.hpp"
+#include "actors/state_machine/snapshots/open_snapshot.hpp"
 
 namespace raftbus {
 
 class BackupReader {
 public:
-    BackupReader(Context& context, OpenSnapshot::Means means)
-        : context_(context), snapshot_(context, std::move(means)) {}
+    BackupReader(Context& context, KvSnapshots& state)
+        : context_(context),
+          snapshot_(context, state,
+                    {state_job::kMakeBackup, state_job::kReadBackup, state_timer::kBackupIdle}) {}
 
     // Answers now, or keeps the request until it can.
     void on(const ReadBackup& read, const Envelope& envelope);
@@ -36,10 +37,8 @@ public:
     // The state is damaged, so its backup is, too.
     void drop();
 
-    // True if the job was this object's.
-    bool on_job_done(JobId job);
-    // What a job could not read of the state; empty: nothing was damaged. Returns it once.
-    std::string take_damage() { return snapshot_.take_damage(); }
+    // Ends one of its jobs. Returns the damage that the job found, or an empty string.
+    std::string on_job_done(JobId job);
     void on_timer(TimerId timer) { snapshot_.on_timer(timer); }
 
 private:

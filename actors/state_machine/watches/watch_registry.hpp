@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "actors/state_machine/limits.hpp"
-#include "actors/state_machine/watch_index.hpp"
+#include "actors/state_machine/watches/watch_index.hpp"
 #include "messages/local/local.hpp"
 #include "messages/local/watches.hpp"
 #include "storage/kv/commands/change_history.hpp"

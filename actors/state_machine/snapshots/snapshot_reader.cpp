@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "actors/state_machine/snapshot_reader.hpp"
+#include "actors/state_machine/snapshots/snapshot_reader.hpp"
 
 #include "messages/check.hpp"
 
@@ -28,12 +28,11 @@ void SnapshotReader::work() {
     snapshot_.read(reply_.offset, asked.bytes_max);
 }
 
-bool SnapshotReader::on_job_done(JobId job) {
-    if (!snapshot_.made_by(job) && !snapshot_.read_by(job)) return false;
+std::string SnapshotReader::on_job_done(JobId job) {
     const bool succeeded = snapshot_.made_by(job) ? made() : piece_read();
     if (!succeeded) waiting_.clear();  // a leader that still needs it asks again
     work();
-    return true;
+    return snapshot_.take_damage();
 }
 
 bool SnapshotReader::made() {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "actors/state_machine/backup_reader.hpp"
+#include "actors/state_machine/snapshots/backup_reader.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -78,14 +78,9 @@ void BackupReader::read_next() {
     snapshot_.read(piece.offset, reading_->asked.read.bytes_max);
 }
 
-bool BackupReader::on_job_done(JobId job) {
-    if (snapshot_.made_by(job))
-        made();
-    else if (snapshot_.read_by(job))
-        piece_read();
-    else
-        return false;
-    return true;
+std::string BackupReader::on_job_done(JobId job) {
+    snapshot_.made_by(job) ? made() : piece_read();
+    return snapshot_.take_damage();
 }
 
 void BackupReader::made() {

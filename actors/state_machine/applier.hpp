@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: MPL-2.0
+// applier: applies committed batches in order, over as many turns as they need, and records them in
+// the digest history, the audit and the archive.
+//
+// Owns: the queue of batches, and the outcomes of this node's proposals until they are reported.
+// Must not know: reads, flushes, who receives the outcomes.
+#pragma once
+
+#include <deque>
+#include <vector>
+
+#include "actors/state_machine/archive_trail.hpp"
+#include "actors/state_machine/audit_trail.hpp"
+#include "actors/state_machine/digest_history.hpp"
+#include "actors/state_machine/pacer.hpp"
+#include "actors/state_machine/value_reader.hpp"
+
+namespace raftbus {
+
+class Applier {
+public:
+    // All references must outlive the applier. `answer_bytes_max` bounds the answers of
+    // transactions that wait to be reported.
+    Applier(NodeId self, KvApplying& state, Pacer& pacer, ValueReader& reader,
+            DigestHistory& digests, AuditTrail& audit, ArchiveTrail& archive,
+            std::uint64_t answer_bytes_max)
+        : self_(self),
+          state_(state),
+          pacer_(pacer),
+          reader_(reader),
+          digests_(digests),
+          audit_(audit),
+          archive_(archive),
+          answer_bytes_max_(answer_bytes_max) {}
+
+    void enqueue(const Apply& apply);
+    // Applies batches until none is left, the work runs out, or a job has to be awaited, and
+    // reports the changes to `sink` unless that is null. Returns true if it stopped early, after a
+    // configuration. Throws StateDamaged.
+    bool run(ChangeSink* sink);
+    // Requests another turn if run() can make progress without waiting for a job.
+    void resume_if_ready();
+    void tombstones_skipped();
+
+    bool idle() const { return queue_.empty(); }
+    // While a batch is half done the state is between two indexes, and must not be shown.
+    bool mid_batch() const { return stage_ == Stage::mid_batch || stage_ == Stage::awaits_skip; }
+    // Returns true if anything was applied, even in part, since the last take_outcomes().
+    bool unreported() const { return stage_ != Stage::reported; }
+    // Returns the outcomes of the complete batches, and discards those of a half-done batch.
+    OutcomesReady take_outcomes();
+    // Drops all batches, because the state is damaged.
+    void abandon();
+
+private:
+    enum class Stage : std::uint8_t {
+        reported,     // Everything that was applied has been reported.
+        applied,      // Whole batches wait to be reported.
+        mid_batch,    // The first batch of the queue is half done.
+        awaits_skip,  // The half-done batch waits for the job that skips tombstones.
+    };
+
+    bool blocked() const;
+    bool execute(const Batch& batch, ChangeSink* sink);
+    void bound_answers(std::size_t first);
+
+    const NodeId self_;
+    KvApplying& state_;
+    Pacer& pacer_;
+    ValueReader& reader_;
+    DigestHistory& digests_;
+    AuditTrail& audit_;
+    ArchiveTrail& archive_;
+    std::deque<Batch> queue_;  // The replicator's credit bounds the queue.
+    Stage stage_ = Stage::reported;
+    std::vector<CommandOutcome> outcomes_;  // The outcomes of the first batch so far.
+    OutcomesReady ready_;                   // The outcomes of complete batches.
+    std::uint64_t answer_bytes_ = 0;        // The size of the transactions' answers in both.
+    const std::uint64_t answer_bytes_max_;
+};
+
+}  // namespace raftbus

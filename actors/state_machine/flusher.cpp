@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "actors/state_machine/flusher.hpp"
+
+#include <utility>
+
+#include "messages/text.hpp"
+
+namespace raftbus {
+namespace {
+
+constexpr Duration kFlushRetryAfter = std::chrono::milliseconds(500);
+
+}  // namespace
+
+std::function<void()> Flusher::prepare(bool may_begin) {
+    if (idle() && may_begin && begin()) phase_ = Preparing();
+    if (!std::holds_alternative<Preparing>(phase_)) return {};
+    auto job = state_.begin_flush_some(pacer_.work());
+    if (!job) {
+        pacer_.resume_later();
+        return {};
+    }
+    const auto damage = std::make_shared<std::string>();
+    phase_ = Writing{damage};
+    return [damage, job = std::move(job)] { *damage = damage_in(job); };
+}
+
+// Returns true if a flush is due. Requests are answered at once if everything is flushed already.
+bool Flusher::begin() {
+    const bool asked = !asks_.empty() || backups_.wants_flush();
+    if (retry_.running() || (!asked && !state_.wants_flush())) return false;
+    // A postponed flush writes what was applied back then, so a new backup needs the next flush.
+    if (!postponed_) backups_.flushing(state_.digest(), state_.clock());
+    if (asked && !postponed_ && state_.flushed() == state_.applied()) {
+        for (const std::uint64_t ask : std::exchange(asks_, {})) send_flushed(ask);
+        backups_.flushed();
+        return false;
+    }
+    asks_in_flush_.insert(asks_in_flush_.end(), asks_.begin(), asks_.end());
+    asks_.clear();
+    return true;
+}
+
+std::string Flusher::finish(bool damaged) {
+    CHECK(std::holds_alternative<Writing>(phase_), "a flush was begun");
+    std::string damage = *std::get<Writing>(std::exchange(phase_, Idle())).damage;
+    const bool written = state_.end_flush();
+    if (damaged || !damage.empty()) return damage;
+    if (!written) {
+        postpone();
+        return {};
+    }
+    if (std::exchange(postponed_, false))
+        context_.log(LogLevel::info, "disk space for the state is available again");
+    context_.log(LogLevel::debug, "the state is flushed up to " + to_text(state_.flushed()));
+    backups_.flushed();
+    collector_.look_again();
+    if (asks_in_flush_.empty()) send_flushed(0);
+    for (const std::uint64_t ask : std::exchange(asks_in_flush_, {})) send_flushed(ask);
+    release_memory();
+    return {};
+}
+
+// While the disk is full, the applied entries stay in memory and the log is not compacted.
+void Flusher::postpone() {
+    retry_.start(kFlushRetryAfter);
+    if (std::exchange(postponed_, true)) return;
+    context_.log(LogLevel::error,
+                 "cannot flush the state, because the disk is full or too many files are open "
+                 "(ulimit -n): the changes stay in memory");
+}
+
+void Flusher::state_replaced() {
+    postponed_ = false;
+    backups_.flush_lost();
+    asks_.insert(asks_.begin(), asks_in_flush_.begin(), asks_in_flush_.end());
+    asks_in_flush_.clear();
+}
+
+void Flusher::send_flushed(std::uint64_t ask) {
+    context_.tell(ActorName::replicator, Flushed{state_.flushed().index, ask});
+}
+
+void Flusher::release_memory() {
+    if (auto job = state_.leftovers())
+        context_.run_in_background(state_job::kLeftovers, std::move(job));
+}
+
+}  // namespace raftbus

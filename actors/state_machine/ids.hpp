@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: MPL-2.0
+// ids: the background jobs and the timers of the state machine. Recordings contain these numbers.
+#pragma once
+
+#include "actors/context.hpp"
+
+namespace raftbus {
+
+namespace state_job {
+enum Id : JobId {
+    kFlush = 1,
+    kMakeSnapshot,
+    kReadSnapshot,
+    kInstall,
+    kLeftovers,
+    kMakeBackup,
+    kReadBackup,
+    kSkipTombstones,
+    kFetch,
+    kCollect,
+    kSweep,
+    kWriteAudit,
+    kReadAudit,
+    kWriteArchive
+};
+}  // namespace state_job
+
+namespace state_timer {
+enum Id : TimerId {
+    kSnapshotIdle = 1,
+    kBackupIdle,
+    kFlushRetry,
+    kNextTurn,
+    kCollectTick,
+    kCollectPause,
+    kGatherAudit,
+    kGatherArchive,
+    kReleasePins
+};
+}  // namespace state_timer
+
+}  // namespace raftbus

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: MPL-2.0
+// read_queue: answers reads, and holds those that wait for an index, a turn or the disk.
+//
+// Owns: the waiting reads, and how long one read may delay everything else. Sends: StateRead
+// (gateway). Must not know: how a query is evaluated, how entries are applied.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <span>
+#include <string>
+
+#include "actors/state_machine/pacer.hpp"
+#include "actors/state_machine/queries.hpp"
+#include "actors/state_machine/value_reader.hpp"
+
+namespace raftbus {
+
+class ReadQueue {
+public:
+    // All references must outlive the queue.
+    ReadQueue(Context& context, KvReading& state, Pacer& pacer, ValueReader& reader,
+              Queries& queries)
+        : context_(context), state_(state), pacer_(pacer), reader_(reader), queries_(queries) {}
+
+    // The next two methods stop at the first damage in the state, and return its description;
+    // otherwise they return an empty string.
+    // Answers the read or holds it. `at_one_index` is false while the state must not be shown.
+    [[nodiscard]] std::string add(const ReadState& read, const Envelope& envelope,
+                                  bool at_one_index);
+    // Answers the reads that are due, as far as the burst allows. The state must be at one index.
+    [[nodiscard]] std::string answer_due();
+
+    // These two methods answer without data, because the state is damaged.
+    void refuse(const ReadState& read, const Envelope& envelope);
+    void refuse_all();
+
+    void tombstones_skipped() { awaits_skip_ = false; }
+    void end_burst() { answered_bytes_ = 0; }
+    // The gateway's limit on requests in flight bounds this number.
+    std::size_t size() const { return by_index_.size() + long_reads_.size() + disk_reads_.size(); }
+
+private:
+    struct Waiting {
+        Envelope envelope;
+        ReadState read;
+    };
+
+    bool may_answer() const;
+    bool waits_for_reader(const Query& query) const;
+    void answer_or_hold(const ReadState& read, const Envelope& envelope);
+    bool answer(const ReadState& read, const Envelope& envelope);
+    void prefetch(std::span<const Query> queries);
+
+    Context& context_;
+    KvReading& state_;
+    const LargeValues& values_ = state_.values();
+    Pacer& pacer_;
+    ValueReader& reader_;
+    Queries& queries_;
+    std::multimap<LogIndex, Waiting> by_index_;  // Ordered by awaited index, then by arrival.
+    std::deque<Waiting> long_reads_;             // These scans need a whole turn, or several.
+    std::deque<Waiting> disk_reads_;             // These reads wait until the reader has capacity.
+    bool awaits_skip_ = false;          // Long reads wait for the job that skips tombstones.
+    std::uint64_t answered_bytes_ = 0;  // The size of the answers in this burst.
+    std::string damage_;                // The damage that the current call has found.
+};
+
+}  // namespace raftbus
