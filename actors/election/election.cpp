@@ -5,7 +5,7 @@
 
 #include "actors/dispatch.hpp"
 #include "actors/election/failover.hpp"
-#include "actors/election/far_terms.hpp"
+#include "actors/far_terms.hpp"
 
 namespace raftbus {
 template class ActorOf<Election, ElectionInbox>;

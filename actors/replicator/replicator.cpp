@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "actors/dispatch.hpp"
-#include "actors/election/far_terms.hpp"
+#include "actors/far_terms.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus {

@@ -12,6 +12,8 @@ catalog = Path("messages/catalog.hpp").read_text()
 MESSAGES = set(re.findall(r"\w+", " ".join(re.findall(r"Messages =\s*Messages<([^>]+)>", catalog))))
 
 text = "".join(file.read_text() for folder in sys.argv[1:] for file in sorted(Path(folder).rglob("*.?pp")))
+if "BodyTransfer" in text:  # The replicator and the gateway share this class, which makes their pieces.
+    text += Path("actors/body_transfer.cpp").read_text()
 heads = " ".join(re.findall(r"Sends: (.*?)\.\s", text, re.S))
 code = re.sub(r'//.*|"[^"\n]*"', "", text)
 taken = set(re.findall(r"\w+", re.search(r"Inbox =\s*Messages<([^>]+)>", code)[1]))
