@@ -79,7 +79,7 @@ private:
     const std::int64_t fastest_;
     std::map<std::string, Key> keys_;
     std::map<std::size_t, std::string> of_client_;  // Each client renews this key now.
-    std::size_t set_once_ = 0;                      // So many of keys_ are not renewed keys.
+    std::size_t set_once_ = 0;                      // The number of keys_ that are not renewed.
     std::vector<std::string> acknowledged_;         // The keys that were set once, oldest first.
 };
 

@@ -37,7 +37,7 @@ void RepairFaults::heal() {
 }
 
 void RepairFaults::rebuild(const Member& member, ChangeNumber change, std::uint64_t disk) {
-    constexpr int kPollsMax = 200;  // An operator gives up after so many.
+    constexpr int kPollsMax = 200;  // An operator gives up after this number of polls.
     state_.rebuilding = member.node;
     kill_if_alive(member.node.value);
     demotion_ = {change, {ChangeKind::demote, {member.node, member.voter || member.promote}}};

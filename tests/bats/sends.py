@@ -19,7 +19,7 @@ code = re.sub(r'//.*|"[^"\n]*"', "", text)
 taken = set(re.findall(r"\w+", re.search(r"Inbox =\s*Messages<([^>]+)>", code)[1]))
 
 said = MESSAGES & set(re.findall(r"\w+", heads))
-made = MESSAGES & set(re.findall(r"(?<!::)\b(\w+)>?(?:\{| \w+ ?[;{=(])", code))
+made = MESSAGES & set(re.findall(r"(?<!::)\b(\w+)>?(?=\{| \w+ ?[;{=(])", code))
 for name in sorted(said - made):
     print(f"a head says that {name} is sent, and no source makes it")
 for name in sorted(made - said - taken):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Nodes with 1 GiB of memory and 100 MB of data survive valid requests that are chosen to exhaust their memory.
 
-Each test fills one limit. The last test fills all of them at once, and needs 3 GiB. 
+Each test fills one limit. The last test fills all of them at once, and needs 3 GiB.
 `tests/soak.sh memory` runs this file.
 """
 

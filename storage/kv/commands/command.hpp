@@ -55,8 +55,10 @@ struct CommandInfo {
         case CommandKind::lease: return {"lease", kHasValue | kDigestsValue, kKnowsLeases};
         case CommandKind::renew: return {"renew", kHasValue | kDigestsValue, kKnowsLeases};
         case CommandKind::revoke: return {"revoke", kHasValue | kDigestsValue, kKnowsLeases};
-        case CommandKind::quota: return {"quota", kHasKey | kHasValue | kDigestsValue, kKnowsLeases};
-        case CommandKind::setting: return {"setting", kHasKey | kHasValue | kDigestsValue, kKnowsLeases};
+        case CommandKind::quota:
+            return {"quota", kHasKey | kHasValue | kDigestsValue, kKnowsLeases};
+        case CommandKind::setting:
+            return {"setting", kHasKey | kHasValue | kDigestsValue, kKnowsLeases};
             // clang-format on
     }
     return {};
