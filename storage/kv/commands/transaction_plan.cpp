@@ -132,8 +132,7 @@ TransactionPlan::Held TransactionPlan::after(const TransactionStep& step, const 
         case StepKind::set:
             return {step.value.size(), digits_of(step.value)};
         case StepKind::increment: {
-            const auto number =
-                before.size ? std::optional<std::string_view>(before.digits) : std::nullopt;
+            const std::string_view number = before.size ? std::string_view(before.digits) : "0";
             if (const auto sum = incremented(number, step.by)) return {sum->size(), *sum};
             obstruct(incremented(number, 0) ? Obstacle::number_overflow : Obstacle::not_a_number);
             break;
