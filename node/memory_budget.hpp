@@ -33,7 +33,7 @@ inline NodeSettings fitted_to_memory(NodeSettings settings, const Options& optio
 }
 
 inline void fit_to_memory(ClientPortOptions& port) {
-    port.partial_bytes_max = fitted_to_memory(port.partial_bytes_max);
+    port.partial_bytes_max = memory_limit() / 8;
     port.queued_bytes_max = fitted_to_memory(port.queued_bytes_max);
     port.stream_bytes_max = fitted_to_memory(port.stream_bytes_max);
     port.short_bytes_max = fitted_to_memory(port.short_bytes_max);

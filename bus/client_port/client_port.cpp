@@ -102,7 +102,7 @@ bool ClientPort::take(std::size_t) {
 
 void ClientPort::look(Moment now) {
     gate_.look(now);
-    set_ready(true);  // Heartbeats count as queued messages, but do not wake this thread.
+    set_ready(true);  // The budget may have counted messages that libzmq has discarded.
     if (budget_->take_disconnected() > 0)
         complaints_.say(LogLevel::warning, "stalled request",
                         "disconnected a client that sends a large request too slowly: other "

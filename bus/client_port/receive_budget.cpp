@@ -18,9 +18,10 @@ constexpr std::uint64_t kFrameOverhead = 64;  // The size of a slot in libzmq's 
 // Even one short message keeps the whole buffer alive into which libzmq has read it.
 constexpr std::uint64_t kReadOverhead = 20 << 10;
 
-// A reservation is safe while its client averages 250 KB a second, with pauses of up to kGrace.
-constexpr Duration kGrace = 2s;
-constexpr Duration kTimePerByte = 4us;
+// A reservation is safe while its client averages 10 KB a second, with pauses of up to kGrace.
+// Many clients may share one slow link, so both bounds are generous.
+constexpr Duration kGrace = 10s;
+constexpr Duration kTimePerByte = 100us;
 constexpr Duration kLookInterval = 100ms;
 constexpr useconds_t kPauseMicroseconds = 100;
 
@@ -90,7 +91,8 @@ std::size_t ReceiveBudget::account(int fd, Connection& connection, std::string_v
         if (length > rest.size() && connection.needs_reservation() && !reserve(fd, connection))
             passed = bytes.size() - rest.size() - 1;
     }
-    if (completed > 0) {
+    // A request has at least two frames. A heartbeat has one short frame, and is never queued.
+    if (completed >= 2 * kFrameOverhead) {
         queued_.fetch_add(completed + kReadOverhead, std::memory_order_relaxed);
         connection.queued_in = round_.load(std::memory_order_relaxed);
     }
@@ -138,7 +140,11 @@ void ReceiveBudget::revoke_stalled(Moment now) {
         const int fd = *next++;
         Connection& holder = connections_.at(fd);
         if (cookie_of(fd) == holder.cookie) {  // Otherwise libzmq has closed the connection.
-            if (now < holder.deadline || (has_input(fd) && !holder.needs_reservation())) continue;
+            if (now < holder.deadline) continue;
+            if (has_input(fd) && !holder.needs_reservation()) {
+                holder.deadline = now + kGrace;
+                continue;
+            }
             ::shutdown(fd, SHUT_RDWR);
             ++disconnected_;
         }

@@ -3,7 +3,7 @@
 //
 // libzmq allocates a whole frame when its header arrives, and limits its queues by the number of
 // messages only. The budget therefore decides what libzmq may read (receive_hook.hpp). A connection
-// that must wait is not read, so TCP slows its client down and no request is lost.
+// that must wait is not read, so TCP slows its client down.
 //
 // - A message above kUnreservedBytes needs a reservation before libzmq sees its header. One remote
 //   address gets at most half of the budget. While others wait, a client that holds a reservation

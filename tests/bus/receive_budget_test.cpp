@@ -101,6 +101,12 @@ TEST_F(ReceiveBudgetTest, CountsAllFramesOfAMessage) {
     EXPECT_LT(first.send(endless).size(), 3 * kLarge);
 }
 
+TEST_F(ReceiveBudgetTest, DoesNotCountHeartbeatsAsQueuedMessages) {
+    const std::string ping("\4\7\4PING\0\0", 9);
+    for (int i = 0; i < 100; ++i) ASSERT_EQ(first.send(ping), ping);
+    EXPECT_EQ(second.send(large), large);
+}
+
 TEST_F(ReceiveBudgetTest, ReadsOneMessageOfEachClientWhileTheQueueIsFull) {
     const std::string small = request(10);
     int queued = 0;

@@ -32,7 +32,7 @@ class Receiving(unittest.TestCase):
         self.node.resume()
         self.assertEqual({client.receive(60)["error"] for client in clients}, {"TOO_LARGE"})
 
-    def test_a_client_that_stalls_within_a_large_request_makes_way_for_others(self):
+    def stalled_client(self):
         host, port = self.node.client.removeprefix("tcp://").split(":")
         stalled = self.enterContext(socket.create_connection((host, int(port)), timeout=60))
         stalled.sendall(GREETING + bytes([4, len(READY)]) + READY)
@@ -40,8 +40,12 @@ class Receiving(unittest.TestCase):
         while b"READY" not in received:
             received += stalled.recv(1_000)
         # This is more than the sockets can buffer, so the node has begun to read it.
-        stalled.sendall(b"\x01\x00\x02" + struct.pack(">Q", 16 * MIB) + bytes(15 * MIB))
+        stalled.sendall(b"\x01\x00\x02" + struct.pack(">Q", 16 * MIB - 1_000) + bytes(15 * MIB))
+        return stalled
+
+    def test_clients_that_stall_within_large_requests_make_way_for_others(self):
+        oldest, _ = self.stalled_client(), self.stalled_client()
         self.assertTrue(self.cluster.ask(1, "SET", key="k", value=bytes(MIB // 2), seconds=60)["ok"])
-        while stalled.recv(1_000):
+        while oldest.recv(1_000):
             pass  # The node closes the connection.
         self.assertTrue(self.node.runs())
