@@ -3,7 +3,9 @@
 
 #include <netdb.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include <array>
 
@@ -41,6 +43,10 @@ std::uint64_t cookie_of(int fd) {
     socklen_t size = sizeof cookie;
     ::getsockopt(fd, SOL_SOCKET, SO_COOKIE, &cookie, &size);
     return cookie;
+}
+
+ssize_t receive_bytes(int fd, void* buffer, std::size_t size, int flags) {
+    return ::syscall(SYS_recvfrom, fd, buffer, size, flags, nullptr, nullptr);
 }
 
 }  // namespace raftbus

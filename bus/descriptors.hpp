@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
-// descriptors: identifies the sockets that libzmq has opened.
+// descriptors: identifies and reads the sockets that libzmq has opened.
 #pragma once
+
+#include <sys/types.h>
 
 #include <cstdint>
 #include <string>
@@ -18,5 +20,9 @@ SocketName remote_name(int fd);
 
 // Returns the kernel's id of the socket, which is never reused, or 0 if `fd` is not a socket.
 std::uint64_t cookie_of(int fd);
+
+// Makes the system call behind recv(2) directly. ThreadSanitizer cannot see how libzmq hands the
+// received bytes to another thread, so it must not see this write either.
+ssize_t receive_bytes(int fd, void* buffer, std::size_t size, int flags);
 
 }  // namespace raftbus

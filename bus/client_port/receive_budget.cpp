@@ -58,7 +58,7 @@ ssize_t ReceiveBudget::read(int fd, std::span<char> buffer) {
     if (queue_full() && connection.reserved == 0 && connection.queued_in == round_)
         return refuse(connection);
 
-    const ssize_t size = ::recvfrom(fd, buffer.data(), buffer.size(), 0, nullptr, nullptr);
+    const ssize_t size = receive_bytes(fd, buffer.data(), buffer.size(), 0);
     if (size == 0) release(fd, connection);
     if (size <= 0) return size;
     ++progress_;

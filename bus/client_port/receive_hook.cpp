@@ -65,7 +65,7 @@ ssize_t budgeted_recv(int fd, void* buffer, std::size_t size, int flags) {
         on_greeting(fd);
     else if (budget_of_thread && budget_of_thread->has(fd))
         return budget_of_thread->read(fd, {static_cast<char*>(buffer), size});
-    return ::recvfrom(fd, buffer, size, flags, nullptr, nullptr);
+    return receive_bytes(fd, buffer, size, flags);
 }
 
 }  // namespace raftbus
