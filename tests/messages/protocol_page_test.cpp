@@ -68,7 +68,7 @@ std::string tables_text() {
                  {"since", std::max(op.since, 1U)},
                  {"in_txn", names_in(step_names()).contains(std::string(op.name))}});
     text += "\n  ],\n  \"errors\": [";
-    for (std::uint8_t code = 0; code < std::size(kErrorNames); ++code)
+    for (std::uint8_t code = 0; code < std::uint8_t{std::size(kErrorNames)}; ++code)
         add({{"name", kErrorNames[code]},
              {"executed", may_be_executed(ErrorCode{code}) ? "unknown" : "no"}});
     return text + "\n  ],\n";
@@ -88,7 +88,7 @@ TEST(ProtocolVectors, ListTheOperationsAndErrorsOfTheNode) {
 }
 
 TEST(Operations, ExactlyTheWritesAreRetriedInASessionAndQueriesAreReads) {
-    for (std::uint8_t row = 0; row < std::size(kOperations.rows); ++row) {
+    for (std::uint8_t row = 0; row < std::uint8_t{std::size(kOperations.rows)}; ++row) {
         const OpInfo& info = info_of(Op{row});
         EXPECT_EQ(info.retry == Retry::in_session, takes_session(Op{row})) << info.name;
         EXPECT_TRUE(info.retry == Retry::read || !is_read(Op{row})) << info.name;
