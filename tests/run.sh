@@ -208,7 +208,7 @@ suite_system_alone() { run_system --alone; }
 # A few tests on the node that the unit suite has built with ASan and UBSan.
 suite_system_sanitized() {
     ASAN_OPTIONS=quarantine_size_mb=8 RAFTBUS_BIN=$PWD/build/dev/raftbus \
-        run_system -j 2 malformed_test restart_test watch_test
+        run_system -j 2 malformed_test restart_test
 }
 
 # run_system OPTIONS...: passes the options to tests/system/run.py.

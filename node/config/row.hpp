@@ -10,6 +10,7 @@
 #include "node/options.hpp"
 
 // The accessor for a member of NodeSettings. The member's initial value is the option's default.
+// NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is the name of a member.
 #define RAFTBUS_AT(member)             \
     [](NodeSettings & node) -> auto& { \
         return node.member;            \

@@ -256,6 +256,8 @@ mutate(sideloaded_not_in_log storage/values/files.cpp
 
 mutate(gate_forgets_log messages/auth/gate.cpp
     REPLACE [[needs.inspect();]])
+mutate(gate_forgets_log messages/auth/gate.cpp
+    REPLACE info.role BY [[info.has(client::kAllKeys) ? Role::watcher : info.role]])
 mutate(range_checked_at_start messages/auth/gate.cpp
     REPLACE [[needs.read_range(range->start, range->end);]] BY [[needs.read(range->start);]])
 mutate(lagging_node_reads actors/gateway/auth/access.cpp
