@@ -10,11 +10,12 @@
 #include "node/options.hpp"
 
 // The accessor for a member of NodeSettings. The member's initial value is the option's default.
-// NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is the name of a member.
+// NOLINTBEGIN(bugprone-macro-parentheses): the macro is a lambda, which needs no parentheses.
 #define RAFTBUS_AT(member)             \
     [](NodeSettings & node) -> auto& { \
         return node.member;            \
     }
+// NOLINTEND(bugprone-macro-parentheses)
 
 namespace raftbus::cli::node_config {
 
