@@ -12,7 +12,7 @@ namespace raftbus::auth {
 
 // Tells `needs` what the operation needs. `limits` are those under which it was decoded.
 Certainty gate(const client::Operation& operation, const client::Limits& limits, Needs& needs);
-// The same for one condition of a transaction.
+// Adds the permissions that one condition of a transaction requires to `needs`.
 void add_needs(const client::TxnCondition& condition, Needs& needs);
 
 }  // namespace raftbus::auth

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// What is expected of keys with a time to live, and of keys that are set repeatedly.
+// Tests the expectations for keys with a time to live, and for keys that are set repeatedly.
 
 #include "sim/clients/timed_keys.hpp"
 
