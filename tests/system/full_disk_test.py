@@ -100,6 +100,18 @@ def write_values(cluster, first, most=10_000):
     return number
 
 
+def delete_values(cluster):
+    """Deletes the keys k/NUMBER at node 1. A full leader refuses deletions too, until it has
+    compacted its log or handed over, so the request is repeated."""
+    replies = []
+
+    def deleted():
+        replies.append(cluster.ask(1, "DELETE", prefix="k/"))
+        return replies[-1]["ok"]
+
+    eventually(deleted, lambda: f"the keys are deleted; the last reply was {replies[-1]}")
+
+
 @unittest.skipUnless(may_mount(), "mounting a small file system needs root")
 class ADiskIsFull(unittest.TestCase):
     def test_a_follower_without_room_for_a_snapshot_s_files_waits(self):
@@ -178,7 +190,7 @@ class ADiskIsFull(unittest.TestCase):
                 eventually(lambda: cluster.ask(1, "GET", key="k/1")["ok"], "reads go on")
             complaint = "no disk space for the snapshot"
             eventually(lambda: complaint in cluster.node(3).log.read_text(), "node 3 says what it lacks")
-            self.assertTrue(cluster.ask(1, "DELETE", prefix="k/")["ok"])
+            delete_values(cluster)
             for number in cluster.numbers():
                 eventually(lambda: cluster.ask(number, "SET", key="after", value="v")["ok"], "writes go on")
             self.assertLessEqual(cluster.node(3).log.read_text().count(complaint), 4, "once for each start")
@@ -189,7 +201,7 @@ class ADiskIsFull(unittest.TestCase):
             cluster.wait_until_ready()
             (disk.directories[2] / "filler").write_bytes(bytes(6 << 20))
             write_values(cluster, 0)
-            self.assertTrue(cluster.ask(1, "DELETE", prefix="k/")["ok"])
+            delete_values(cluster)
             eventually(lambda: cluster.ask(3, "SET", key="after", value="v")["ok"], "node 3 serves again")
 
     def test_renewals_and_deletions_outlast_many_segments_of_a_full_disk(self):
