@@ -149,19 +149,19 @@ suite_sim() {
     title "simulator: seeds 1 to 400, 60 virtual seconds each"
     # In 10000023 snapshots outlast 30 s, in 10018502 a watch at a former member does. In 10016871 a
     # recovered node sends a snapshot right after its start. In 11013365 a second node claims a term.
-    # In 11066604 sideloaded bodies leave the log of an idle node.
-    if run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seeds 1..400 -j "$jobs" &&
-        run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seed 10000023 &&
-        run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seed 10016871 --duration 10s &&
-        run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seed 11013365 --duration 10s &&
-        run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seed 11066604 --duration 10s &&
-        run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seed 10018502 --duration 10s; then
-        count sim 1 0 0
-    else
-        count sim 0 1 0
-    fi
+    # In 11066604 sideloaded bodies leave the log of an idle node. In 13000353, 13000391 and 13004319
+    # a disk fills at once, and the writes in flight exceed their share of the reserve. In 13001811 a
+    # node finds its state damaged while the disks are full.
+    local seed short_seeds=(10016871 10018502 11013365 11066604 13000353 13000391 13001811 13004319)
+    local program=${RAFTBUS_BIN:-build/raftbus} failed=0
+    run "$log" "$program" sim --seeds 1..400 -j "$jobs" || failed=1
+    run "$log" "$program" sim --seed 10000023 || failed=1
+    for seed in "${short_seeds[@]}"; do
+        run "$log" "$program" sim --seed "$seed" --duration 10s || failed=1
+    done
+    count sim $((1 - failed)) "$failed" 0
     title "simulator: seeds 401 to 450, replayed and beside the one-piece node"
-    if run "$log" "${RAFTBUS_BIN:-build/raftbus}" sim --seeds 401..450 --refine -j "$jobs"; then
+    if run "$log" "$program" sim --seeds 401..450 --refine -j "$jobs"; then
         count refinement 1 0 0
     else
         count refinement 0 1 0

@@ -95,7 +95,8 @@ void RaftLog::flush() {
     if (unsent_from_ <= last().index && !out_of_space_) send_unsent(kAll);
 }
 
-// Sends at least one batch.
+// Sends at least one batch. A refused entry that is still not committed probably needs this node
+// for its quorum. The entry then blocks all later reads and deletions, so it counts as essential.
 void RaftLog::send_unsent(std::uint64_t bytes_max) {
     CHECK(!out_of_space_ || on_disk_.idle(),
           "while the disk is full one request is tried at a time");
@@ -103,8 +104,9 @@ void RaftLog::send_unsent(std::uint64_t bytes_max) {
     on_disk_.asked(request, unsent_from_, context_.now());
     std::vector<Batch> batches = tail_.batches_from(unsent_from_, bytes_max);
     CHECK(!batches.empty(), "memory keeps entries until they are durable");
+    const bool essential = out_of_space_ && unsent_from_ > commit_;
     const LogIndex after = std::exchange(unsent_from_, batches.back().header.end()).previous();
-    context_.tell(ActorName::storage, Append{request, {}, std::move(batches)},
+    context_.tell(ActorName::storage, Append{request, {}, std::move(batches), essential},
                   cause_for(after, unsent_from_.previous()));
 }
 

@@ -128,7 +128,7 @@ bool StorageActor::stage(const Append& append) {
     if (refused_from_ && begin > *refused_from_) return false;
     // A refused request may have been meant to truncate the entries from `begin` on.
     const LogIndex truncate_from = refused_from_ ? begin : append.truncate_from;
-    const bool room = log_.stage(truncate_from, append.batches);
+    const bool room = log_.stage(truncate_from, append.batches, append.essential);
     if (room)
         refused_from_.reset();
     else

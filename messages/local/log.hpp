@@ -32,7 +32,9 @@ struct Append {
     StorageNumber request;
     LogIndex truncate_from;
     std::vector<Batch> batches;
-    RAFTBUS_FIELDS(Append, request, truncate_from, batches);
+    // The batches may use the share of the disk reserve that is kept for essential entries.
+    bool essential = false;
+    RAFTBUS_FIELDS(Append, request, truncate_from, batches, essential);
 };
 // storage -> replicator: done and durable. Requests are answered in the order they were made.
 struct Appended {

@@ -13,9 +13,9 @@ public:
         return witness_.ask(
             "log.stage", [&] { return real_->stage(state); }, state);
     }
-    bool stage(LogIndex from, const std::vector<Batch>& batches) override {
+    bool stage(LogIndex from, const std::vector<Batch>& batches, bool essential) override {
         return witness_.ask<Form::sizes>(
-            "log.stage", [&] { return real_->stage(from, batches); }, from, batches);
+            "log.stage", [&] { return real_->stage(from, batches, essential); }, from, batches);
     }
     // The actor only carries the result to offer().
     SideloadedBody sideload(SharedBytes body) const override {

@@ -21,6 +21,11 @@ public:
         cluster_.on_delivery = [this](const Delivery& delivery) {
             const auto* reply = delivery.message.get_if<ReadIndexReply>();
             if (reply && reply->read.value >= kFirstNumber) answered_ = reply->read.value;
+            // An earlier bit flip may be detected only now. That node needs a snapshot before it
+            // can compact its log, so it gets free space, as the manual tells operators.
+            const auto* judged = delivery.message.get_if<StateJudged>();
+            if (judged && judged->damaged)
+                cluster_.node(delivery.envelope.from.node).disk().set_room(UINT64_MAX);
             if (observer_) observer_(delivery);
         };
     }

@@ -90,7 +90,7 @@ public:
         return true;
     }
 
-    bool stage(LogIndex truncate_from, const std::vector<Batch>& batches) override {
+    bool stage(LogIndex truncate_from, const std::vector<Batch>& batches, bool essential) override {
         const LogIndex end = index_.last().index.next();
         if (truncate_from)
             CHECK(index_.is_edge(truncate_from), "a log is truncated between two batches");
@@ -102,7 +102,10 @@ public:
         if (truncates) records.push_back(make_truncate_record(truncate_from));
         const FilePin offered = offered_.file;  // until the log has it
         for (const Batch& batch : batches) records.push_back(record_of(batch));
-        if (!writer_.make_room(records, [&] { return claim_of(batches, policy_); })) return false;
+        const auto claim = [&] {
+            return essential ? Claim::essential : claim_of(batches, policy_);
+        };
+        if (!writer_.make_room(records, claim)) return false;
 
         auto record = records.begin();
         if (truncates) {

@@ -97,8 +97,13 @@ public:
     // nothing was staged. Bodies are kept by reference until sync() returns.
     virtual bool stage(const HardState& hard_state) = 0;
     // First truncates the log from `truncate_from` on (0 truncates nothing), then adds the batches,
-    // which must follow the log's end (CHECKed).
-    virtual bool stage(LogIndex truncate_from, const std::vector<Batch>& batches) = 0;
+    // which must follow the log's end (CHECKed). With `essential`, batches of any kind may use the
+    // essential share of the disk reserve.
+    virtual bool stage(LogIndex truncate_from, const std::vector<Batch>& batches,
+                       bool essential) = 0;
+    bool stage(LogIndex truncate_from, const std::vector<Batch>& batches) {
+        return stage(truncate_from, batches, /*essential=*/false);
+    }
     // Writes a body to a file of its own, durably, if there is room. From any thread.
     virtual SideloadedBody sideload(SharedBytes body) const = 0;
     // The next batch with that very body only names the file. Replaces the last such offer.

@@ -128,6 +128,21 @@ TEST_F(NearlyFull, AFullLeaderHandsOverOnlyToANodeThatHasStoredMoreAndBacksOff) 
     EXPECT_EQ(node.take<TimeoutNow>().size(), 4U) << "after 0, 1, 3 and 7 seconds";
 }
 
+TEST_F(NearlyFull, ARefusedEntryIsEssentialUntilOthersCommitIt) {
+    const auto refuse = [this] {
+        const Append append = node.take<Append>().at(0);
+        give(AppendRefused{append.request}, storage(1));
+        node.run(actor, options.heartbeat);
+        return append.essential;
+    };
+    give(Lead{kTerm}, election(1));
+    EXPECT_FALSE(refuse()) << "the first attempt is an ordinary one";
+    EXPECT_TRUE(refuse());
+    for (const std::uint32_t peer : {2, 3}) peer_says(peer, false);
+    refuse();  // This attempt was sent before the entry was committed.
+    EXPECT_FALSE(refuse());
+}
+
 TEST_F(NearlyFull, AFollowerTellsItsLeaderAndTriesToMakeRoom) {
     give(LogRoom{true}, storage(1));
     EXPECT_EQ(node.take<FlushState>().size(), 1U);

@@ -117,6 +117,15 @@ TEST(FullDisk, with_a_reserve_elections_and_deletions_never_run_out_of_room) {
     }
 }
 
+TEST(FullDisk, a_write_that_is_marked_essential_uses_the_rest_of_the_reserve) {
+    LogScene scene(16 << 10);
+    scene.open();
+    scene.disk.fill_with_state(32 << 10);
+    const Batch write = make_batch(fill_up(scene) + 1, 1, std::string(4'000, 'w'));
+    EXPECT_FALSE(scene.log->stage(LogIndex(0), {write}));
+    EXPECT_TRUE(scene.log->stage(LogIndex(0), {write}, /*essential=*/true));
+}
+
 TEST(FullDisk, ordinary_entries_leave_most_of_the_reserve) {
     LogScene scene(16 << 10);
     scene.open();
