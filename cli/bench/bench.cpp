@@ -230,6 +230,8 @@ LoadOptions load_options(const Options& options) {
         throw Failure(Exit::refused,
                       fmt::format("--prefix is too long: {} bytes", load.shape.prefix.size()),
                       fmt::format("use at most {} bytes", kBenchPrefixBytesMax));
+    load.shape.random_values = options.text("values") == "random";
+    load.zipfian = options.text("distribution") == "zipfian";
     load.seed = options.number("seed").value_or(load.seed);
     load.rate = static_cast<double>(options.number("rate").value_or(0));
     const std::string op = options.text("op", "set");
@@ -405,6 +407,14 @@ Verb bench_verb() {
                  .value = "WHEN",
                  .help = "write all keys before measuring reads (default on)",
                  .choices = "on|off"},
+                {.name = "distribution",
+                 .value = "KIND",
+                 .help = "how keys are chosen: uniform or zipfian (default uniform)",
+                 .choices = "uniform|zipfian"},
+                {.name = "values",
+                 .value = "KIND",
+                 .help = "similar values compress well, and random ones do not (default similar)",
+                 .choices = "similar|random"},
                 {.name = "seed", .value = "N", .help = "random seed for choosing keys (default 1)"},
             },
         .examples = {{{"raftbus bench --in-flight 256",

@@ -3,9 +3,12 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <msgpack.hpp>
+#include <numeric>
 #include <string>
+#include <vector>
 
 namespace raftbus::bench {
 namespace requests_test {
@@ -36,6 +39,28 @@ TEST_F(RequestsTest, ASetBearsNumberKeyAndValue) {
     set = fields(requests.make(Op::set, 1, 12345));
     EXPECT_EQ(bytes(set.at("key")), "key0000000012345");
     EXPECT_NE(bytes(set.at("value")), first) << "no two are the same";
+}
+
+TEST_F(RequestsTest, RandomValuesDifferUpToTheirEnd) {
+    for (const bool random : {false, true}) {
+        Requests requests({.value_bytes = 100, .random_values = random});
+        const std::string first = bytes(fields(requests.make(Op::set, 1, 2)).at("value"));
+        const std::string second = bytes(fields(requests.make(Op::set, 1, 2)).at("value"));
+        EXPECT_EQ(first.substr(96) != second.substr(96), random);
+    }
+}
+
+TEST(ZipfianKeys, EachTenfoldOfRanksGetsTheSameShare) {
+    constexpr int kDraws = 90'000;
+    std::map<std::uint64_t, int> draws;
+    for (int i = 0; i < kDraws; ++i) ++draws[zipfian_key(double(i) / kDraws, 999)];
+    ASSERT_EQ(draws.size(), 999U);
+    EXPECT_EQ(draws.rbegin()->first, 998U);
+    std::vector<int> counts;
+    for (const auto& [key, count] : draws) counts.push_back(count);
+    std::sort(counts.rbegin(), counts.rend());
+    EXPECT_NEAR(std::accumulate(counts.begin(), counts.begin() + 9, 0), 30'000, 2);
+    EXPECT_NEAR(std::accumulate(counts.begin(), counts.begin() + 99, 0), 60'000, 2);
 }
 
 TEST_F(RequestsTest, ReadsBearTheirConsistency) {

@@ -146,14 +146,20 @@ private:
         return static_cast<Op>(op);
     }
 
+    std::uint64_t draw_key() {
+        const std::uint64_t keys = options_.shape.keys;
+        if (options_.in_order) return sent_ % keys;
+        if (!options_.zipfian) return random_.below(keys);
+        return zipfian_key(static_cast<double>(random_.next() >> 11) * 0x1p-53, keys);
+    }
+
     void send(std::uint32_t number, Clock::time_point since) {
         Slot& slot = slots_[number];
         slot.busy = true;
         slot.op = draw_op();
         slot.since = since;
         slot.sent = Clock::now();
-        const std::uint64_t key =
-            options_.in_order ? sent_ % options_.shape.keys : random_.below(options_.shape.keys);
+        const std::uint64_t key = draw_key();
         const std::string_view body =
             requests_.make(slot.op, number | slot.generation << kSlotBits, key);
         Connection& connection = connections_[slot.client];

@@ -32,6 +32,7 @@ struct LoadOptions {
     RequestShape shape;
     std::array<unsigned, kOps> mix{1, 0, 0};  // weights of the operations
     bool in_order = false;                    // keys in order; false: at random
+    bool zipfian = false;                     // Random keys follow Zipf's law.
     std::uint64_t seed = 1;                   // of the random numbers
     double rate = 0;  // requests a second, all clients together; 0: as many as possible
     std::chrono::milliseconds warm_up{0};        // not counted

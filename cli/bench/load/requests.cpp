@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/bench/load/requests.hpp"
 
+#include <algorithm>
 #include <charconv>
+#include <cmath>
+#include <cstring>
 
 #include "messages/msgpack/reader.hpp"
 #include "messages/protocol/value_codec.hpp"
+#include "messages/random.hpp"
 
 namespace raftbus::bench {
 namespace {
@@ -40,6 +44,14 @@ bool is_key_of(const RequestShape& shape, std::string_view key) {
     return std::from_chars(end - kKeyDigits, end, number).ptr == end && number < shape.keys;
 }
 
+std::uint64_t zipfian_key(double uniform, std::uint64_t keys) {
+    // A prime that exceeds any number of keys, so that multiplying by it permutes the keys.
+    constexpr std::uint64_t kSpread = 11'400'714'819'323'198'549U;
+    __extension__ using Wide = unsigned __int128;
+    const auto rank = static_cast<std::uint64_t>(std::pow(static_cast<double>(keys + 1), uniform));
+    return static_cast<std::uint64_t>(Wide(std::min(rank, keys)) * kSpread % keys);
+}
+
 Requests::Requests(const RequestShape& shape)
     : templates_{make_template(Op::set, shape), make_template(Op::get, shape),
                  make_template(Op::scan, shape)} {}
@@ -64,7 +76,9 @@ Requests::Template Requests::make_template(Op op, const RequestShape& shape) {
     Template made{.body = pack(std::move(fields))};
     made.number_at = made.body.find(kAnyNumberBytes);
     made.key_at = key_end - kKeyDigits;
-    if (value.size() >= 8) made.value_at = made.body.size() - value.size();
+    made.value_at = made.body.size() - value.size();
+    if (value.size() >= 8) made.varying_bytes = 8;
+    if (shape.random_values) made.varying_bytes = value.size();
     return made;
 }
 
@@ -75,10 +89,9 @@ std::string_view Requests::make(Op op, std::uint32_t number, std::uint64_t key) 
         body[of.number_at + i] = static_cast<char>(number >> (24 - 8 * i));
     for (std::size_t i = kKeyDigits; i-- > 0; key /= 10)
         body[of.key_at + i] = static_cast<char>('0' + key % 10);
-    if (of.value_at != 0) {
-        ++salt_;
-        for (std::size_t i = 0; i < 8; ++i)
-            body[of.value_at + i] = static_cast<char>(salt_ * 0x9e3779b97f4a7c15 >> (8 * i));
+    for (std::size_t at = 0; at < of.varying_bytes; at += sizeof salt_) {
+        const std::uint64_t word = splitmix(++salt_);
+        std::memcpy(body + of.value_at + at, &word, std::min(sizeof word, of.varying_bytes - at));
     }
     return of.body;
 }

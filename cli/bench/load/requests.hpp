@@ -23,11 +23,16 @@ struct RequestShape {
     std::uint64_t scan_limit = 100;  // keys
     std::string consistency;         // of reads; empty: left out
     std::string prefix = "key";      // of all keys
+    bool random_values = false;      // Otherwise, values differ only in their first 8 bytes.
 };
 
 inline constexpr std::size_t kKeyDigits = 13;  // a key is the prefix, and its number
 // Whether a load of this shape can write the key.
 bool is_key_of(const RequestShape& shape, std::string_view key);
+
+// Maps `uniform`, from [0, 1), to a key below `keys` by Zipf's law with the exponent 1: the key of
+// rank r is drawn with a probability of about 1 / r. The popular keys are spread over all keys.
+std::uint64_t zipfian_key(double uniform, std::uint64_t keys);
 
 class Requests {
 public:
@@ -40,9 +45,10 @@ public:
 private:
     struct Template {
         std::string body;
-        std::size_t number_at = 0;  // 4 bytes, big-endian
-        std::size_t key_at = 0;     // kKeyDigits digits
-        std::size_t value_at = 0;   // 8 bytes that differ from request to request; 0: none
+        std::size_t number_at = 0;      // 4 bytes, big-endian
+        std::size_t key_at = 0;         // kKeyDigits digits
+        std::size_t value_at = 0;       // The offset of the value.
+        std::size_t varying_bytes = 0;  // How many of its bytes differ from request to request.
     };
     static Template make_template(Op op, const RequestShape& shape);
 
