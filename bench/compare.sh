@@ -18,6 +18,9 @@ machine idle otherwise.
   --only LIST       only these contestants, separated by commas
                     (raftbus,floor,three-logs,etcd,redis,redis-replicated)
   --secure          raftbus with keys beside raftbus without, instead of those
+  --large SIZES     data sets of these numbers of keys instead, for example 100000,1000000,10000000:
+                    warm and cold, uniform and Zipfian, scans, counts and a range delete
+                    (raftbus,rocksdb,etcd)
   --rounds N        default 3
   --seconds N       how long each load is measured, after a second of warm-up (default 3)
   --connections N   connections over which requests in flight are spread, at most (default 4)
@@ -42,7 +45,7 @@ self=${BASH_SOURCE[0]}
 top=$(cd "$(dirname "$self")/.." && pwd)
 here=$top/bench
 build=$top/build/bench
-readonly all_contestants=(raftbus floor three-logs etcd redis redis-replicated)
+all_contestants=(raftbus floor three-logs etcd redis redis-replicated)
 readonly concurrencies=(1 16 64 256 1024)
 contestants=("${all_contestants[@]}")
 rounds=3
@@ -55,8 +58,10 @@ keys=100000          # of the loads
 many_keys=1000000    # of the figures about memory, disk and restart
 large_keys=16384     # of 64 KiB each, which are overwritten
 overwrites=20        # times, on average
+value_bytes=64       # The size of the values that fill a store.
 with_loads=true
 secure=false
+sizes=()             # With --large, the number of keys in each data set.
 export RAFTBUS_KEY=none
 with_figures=true
 idle_seconds=20
@@ -87,6 +92,10 @@ source "$here/processes.sh"
 source "$here/install.sh"
 # shellcheck source=bench/figures.sh
 source "$here/figures.sh"
+# shellcheck source=bench/large.sh
+source "$here/large.sh"
+# shellcheck source=bench/contestants/rocksdb.sh
+source "$here/contestants/rocksdb.sh"
 # shellcheck source=bench/contestants/raftbus.sh
 source "$here/contestants/raftbus.sh"
 # shellcheck source=bench/contestants/raftbus-keys.sh
@@ -124,7 +133,7 @@ quick() {
 }
 
 read_options() {
-    local option
+    local option only=
     while (($#)); do
         option=$1
         shift
@@ -137,10 +146,11 @@ read_options() {
         --secure) secure=true contestants=(raftbus raftbus-keys) ;;
         --no-figures) with_figures=false ;;
         --no-loads) with_loads=false ;;
-        --only | --rounds | --seconds | --connections | --trials | --out)
+        --only | --large | --rounds | --seconds | --connections | --trials | --out)
             [[ -n ${1:-} ]] || fail_usage "$option takes a value"
             case $option in
-            --only) choose "$1" ;;
+            --only) only=$1 ;;
+            --large) choose_sizes "$1" ;;
             --out) out=$1 ;;
             *)
                 need_number "$option" "$1"
@@ -152,6 +162,7 @@ read_options() {
         *) fail_usage "unknown option '$option'" ;;
         esac
     done
+    [[ -z $only ]] || choose "$only"
     $with_loads || $with_figures || fail_usage "--no-loads and --no-figures leave nothing"
     [[ $out == /* ]] || out=$PWD/$out
 }
@@ -200,7 +211,11 @@ write_settings() {
         echo "disk      $(describe_disk)"
         echo "load      at the start $(cut -d ' ' -f 1-3 /proc/loadavg)"
         echo "loads     $rounds rounds, $seconds s after $warm_up s, up to $connections connections"
-        echo "keys      $keys keys of 16 bytes, with values of 64 bytes unless a row says otherwise"
+        if ((${#sizes[@]})); then
+            echo "keys      ${sizes[*]} keys of 16 bytes, with random values of $value_bytes bytes"
+        else
+            echo "keys      $keys keys of 16 bytes, with values of 64 bytes unless a row says otherwise"
+        fi
         for contestant in "${contestants[@]}"; do
             printf '\n%s\n' "$contestant"
             call "$contestant" version | sed 's/^/  version   /'
@@ -299,10 +314,15 @@ main() {
     install_and_build
     isolate
     write_settings
-    $with_loads && measure_all
-    $with_figures && figures_all
-    "$python" "$here/compare_table.py" "$out" --gnuplot "$work/plot.gp"
-    gnuplot "$work/plot.gp" || fail "gnuplot failed (see above)"
+    if ((${#sizes[@]})); then
+        measure_large
+        "$python" "$here/large_table.py" "$out"
+    else
+        $with_loads && measure_all
+        $with_figures && figures_all
+        "$python" "$here/compare_table.py" "$out" --gnuplot "$work/plot.gp"
+        gnuplot "$work/plot.gp" || fail "gnuplot failed (see above)"
+    fi
     say "the results are in $out"
 }
 

@@ -105,7 +105,8 @@ build_programs() {
     bin=${RAFTBUS_BIN:-$build/raftbus}
     [[ -n ${RAFTBUS_BIN:-} ]] || targets+=(raftbus)
     [[ $bin == /* ]] || bin=$PWD/$bin
-    ! $secure || targets=("${targets[@]:3}")
+    if $secure || ((${#sizes[@]})); then targets=("${targets[@]:3}"); fi
+    ! chosen rocksdb || targets+=(rocksdb_load)
     ((${#targets[@]})) || return 0
     say "building ${targets[*]}"
     words=$(mktemp)

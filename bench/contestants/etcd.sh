@@ -9,7 +9,7 @@ etcd_version() {
 }
 
 etcd_settings() {
-    echo "nodes     3, with their defaults"
+    echo "nodes     3, with their defaults and a quota of 8 GiB"
     echo "load      contestants/etcd_load.go with clientv3 at the leader, linearizable reads;"
     echo "          before them some lease grants, for etcd 3.4 reads slowly after many writes"
 }
@@ -27,6 +27,7 @@ etcd_launch() {
     launch "etcd-$1" etcd --name "n$1" --data-dir "$work/etcd-$1.data" \
         --listen-client-urls "$client" --advertise-client-urls "$client" \
         --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
+        --quota-backend-bytes $((8 << 30)) \
         --initial-cluster "n1=$(etcd_peer_of 1),n2=$(etcd_peer_of 2),n3=$(etcd_peer_of 3)"
 }
 
@@ -54,7 +55,15 @@ etcd_load() {
 }
 
 etcd_fill() {
-    need_etcd_load -op fill -endpoints "$(etcd_endpoints)" -keys "$1"
+    need_etcd_load -op fill -endpoints "$(etcd_endpoints)" -keys "$1" -value-bytes "$value_bytes"
+}
+
+# etcd_large WORK: one of the works of large.sh.
+etcd_large() {
+    case $1 in
+    get | set) etcd_load "$1" 256 "$value_bytes" ;;
+    get-cold) evict_data etcd && warm_up=0 etcd_load get 256 "$value_bytes" ;;
+    esac
 }
 
 # Waits until all nodes answer linearizable reads and have applied the same.

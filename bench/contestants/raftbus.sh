@@ -71,10 +71,51 @@ raftbus_calm_gets() {
     read_json
 }
 
-# raftbus_fill KEYS: writes this many keys, with 64 bytes each.
+# raftbus_fill KEYS: writes this many keys.
 raftbus_fill() {
+    local values=()
+    ((${#sizes[@]} == 0)) || values=(--values random)
     need "$bin" bench -e "$(raftbus_endpoints)" -o json --prefix key --keep \
-        -t 60s --op get --keys "$1" --count 1
+        -t 60s --op get --keys "$1" --count 1 --value-bytes "$value_bytes" "${values[@]}"
+}
+
+# raftbus_large WORK: one of the works of large.sh.
+raftbus_large() {
+    local load=("$bin" bench -e "$(raftbus_endpoints)" -o json --keep --to leader --prepare off
+        --values random --value-bytes "$value_bytes" --seed $((RANDOM + 1)) -t 60s)
+    local many=("${load[@]}" --prefix key --keys "$keys" --clients 4 --in-flight 64)
+    local single=("${load[@]}" --prefix single --op set --seconds "$seconds" --warm-up 0)
+    case $1 in
+    get | set | scan) await "${many[@]}" --op "$1" --seconds "$seconds" ;;
+    get-zipfian) await "${many[@]}" --op get --seconds "$seconds" --distribution zipfian ;;
+    get-cold) evict_data raftbus && await "${many[@]}" --op get --seconds "$seconds" --warm-up 0 ;;
+    set-alone) await "${single[@]}" ;;
+    set-beside-cold)
+        evict_data raftbus
+        launch cold-gets "${many[@]}" --op get --seconds $((seconds + 60))
+        await "${single[@]}" || return 1
+        halt cold-gets
+        ;;
+    count)
+        time_once "$bin" count -e "$(raftbus_endpoints)" -t 10m key
+        return
+        ;;
+    set-beside-delete)
+        raftbus_writes_during_delete "${load[@]}"
+        ;;
+    esac && read_json
+}
+
+# raftbus_writes_during_delete COMMAND...: measures 1,000 SETs a second for as long as the deletion
+# of the first million keys takes. An interrupted `raftbus bench` prints its results so far.
+raftbus_writes_during_delete() {
+    local status=0
+    : >"$work/writes.log"
+    launch writes "$@" --prefix single --op set --rate 1000 --in-flight 1000 --seconds 600 --warm-up 0
+    need sleep 0.2
+    await "$bin" delete -e "$(raftbus_endpoints)" -t 10m --prefix key0000000 || status=$?
+    halt writes
+    ((status == 0)) && grep '^{' "$work/writes.log" >"$work/answer"
 }
 
 # raftbus_overwrite KEYS COUNT SEED: sets COUNT values of 64 KiB at random ones of these keys. With a

@@ -101,3 +101,19 @@ results() {
     grep -q '</svg>' "$out/latency.svg"
     grep -q 'redis, replicated' "$out/latency.svg"
 }
+
+@test "--large refuses what is not a list of numbers, and contestants without its works" {
+    run -2 compare --large 1e6
+    says "--large takes numbers of keys" "'1e6'"
+    run -2 compare --only redis --large 1000
+    says "no contestant 'redis'" rocksdb
+}
+
+@test "the table of large data sets compares each size with the smallest one" {
+    results '1 raftbus get 1000 100 ops 200000' '1 raftbus get 9000 100 ops 10000' \
+        '2 raftbus get 9000 100 ops 50000' '3 raftbus get 9000 100 ops 60000' \
+        '1 rocksdb count 9000 100 p50 2500000' '1 rocksdb count 9000 100 errors 1'
+    PYTHONDONTWRITEBYTECODE=1 python3 "$top/bench/large_table.py" "$out"
+    [ "$(row 'GET, uniform')" = '| GET, uniform | raftbus | 200.0k/s | 50.0k/s (0.25) |' ]
+    [ "$(row 'COUNT of all keys')" = '| COUNT of all keys | rocksdb | - | 2.50 s, with errors |' ]
+}

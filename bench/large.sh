@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: MPL-2.0
+# shellcheck shell=bash
+# large: measures data sets that outgrow the memory. Sourced by compare.sh.
+#
+# Owns: the works and their order. Must not know: how a contestant performs a work. The function
+# `large` of a contestant leaves `measured` empty for a work that the contestant does not support.
+
+# The reads come first, so that they find the data set as it was loaded.
+readonly large_reads=(get get-zipfian scan count get-cold)
+readonly large_writes=(set-alone set-beside-cold set)
+
+# choose_sizes LIST: reads the value of --large.
+choose_sizes() {
+    [[ $1 =~ ^[1-9][0-9]{0,11}(,[1-9][0-9]{0,11})*$ ]] ||
+        fail_usage "--large takes numbers of keys, separated by commas, not '$1'"
+    IFS=, read -r -a sizes <<<"$1"
+    all_contestants=(raftbus rocksdb etcd)
+    contestants=("${all_contestants[@]}")
+    value_bytes=100
+}
+
+# evict_data CONTESTANT: removes the contestant's files from the page cache.
+evict_data() {
+    local directories
+    mapfile -t directories < <(call "$1" data)
+    sync -f "$work"
+    # A compaction may remove a file between `find` and `dd`.
+    find "${directories[@]}" -type f -exec dd if={} iflag=nocache count=0 status=none ';' \
+        2>/dev/null || true
+}
+
+# time_once COMMAND...: measures one operation, and reports its duration as the latency.
+time_once() {
+    local began took
+    began=$(now_us)
+    await "$@" || return 1
+    took=$(($(now_us) - began))
+    measured=(0 "$took" "$took" "$took" "$took")
+}
+
+# measure_work CONTESTANT WORK: records one load. The column `concurrency` holds the number of keys.
+measure_work() {
+    local metrics=(ops p50 p90 p99 max) i
+    measured=() errors=
+    call "$1" large "$2" || fail "$1: the work '$2' on $keys keys failed" "$(answered)"
+    ((${#measured[@]})) || return 0
+    for i in "${!metrics[@]}"; do
+        record "$1" "$2" "$keys" "$value_bytes" "${metrics[i]}" "${measured[i]}"
+    done
+    [[ -z $errors ]] || record "$1" "$2" "$keys" "$value_bytes" errors 1
+    printf 'round %d  %-8s %10d keys  %-18s %9.0f/s  p50 %9.0f us  p99 %9.0f us%s\n' "$round" "$1" \
+        "$keys" "$2" "${measured[0]}" "${measured[1]}" "${measured[3]}" \
+        "${errors:+  with errors: $errors}" >&2
+}
+
+# measure_rounds CONTESTANT WORK...
+measure_rounds() {
+    local name
+    for ((round = 1; round <= rounds; round++)); do
+        for name in "${@:2}"; do
+            measure_work "$1" "$name"
+        done
+    done
+}
+
+measure_large() {
+    local contestant
+    for keys in "${sizes[@]}"; do
+        for contestant in "${contestants[@]}"; do
+            call "$contestant" start
+            call "$contestant" fill "$keys"
+            ! knows "$contestant" settle || call "$contestant" settle
+            measure_rounds "$contestant" "${large_reads[@]}"
+            measure_rounds "$contestant" "${large_writes[@]}"
+            ((keys < 1000000)) || rounds=1 measure_rounds "$contestant" set-beside-delete
+            call "$contestant" stop
+        done
+    done
+}
