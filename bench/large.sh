@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # compare.sh assigns the variables.
 # large: measures data sets that outgrow the memory. Sourced by compare.sh.
 #
 # Owns: the works and their order. Must not know: how a contestant performs a work. The function

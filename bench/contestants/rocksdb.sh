@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # compare.sh assigns the variables.
 # rocksdb: RocksDB alone, in one thread of rocksdb_load.cpp. It bounds what a node can read.
 #
 # Owns: its directory. Must not know: the other contestants.

@@ -98,7 +98,7 @@ includes() {
 }
 
 @test "one folder knows RocksDB" {
-    grep -lE '#include <rocksdb' "${sources[@]}" | grep -v '^storage/kv/rocksdb/' | none
+    grep -lE '#include <rocksdb' "${sources[@]}" | grep -v -e '^storage/kv/rocksdb/' -e '^bench/contestants/' | none
 }
 
 @test "what the simulator runs has no clock, no randomness, no thread and no socket" {
