@@ -4,6 +4,7 @@
 Owns: the processes, their ports and a temporary directory. Must not know: Raft; it asks STATUS.
 """
 
+import collections
 import ctypes
 import os
 import pathlib
@@ -54,12 +55,18 @@ def share_ports(shares):
     return [f"{first + i * each}-{first + (i + 1) * each}" for i in range(shares)]
 
 
+# A node binds its ports some time after they were chosen, so recent choices are not repeated.
+_recent_ports = collections.deque(maxlen=100)
+
+
 def free_ports(count):
     """`count` free ports in a row."""
     begin, end = _port_range()
     for _ in range(1000):
         first = random.SystemRandom().randrange(begin, end - count)
-        if all(_is_free(port) for port in range(first, first + count)):
+        ports = range(first, first + count)
+        if all(port not in _recent_ports and _is_free(port) for port in ports):
+            _recent_ports.extend(ports)
             return first
     raise AssertionError(f"no free ports between {begin} and {end}")
 
