@@ -94,6 +94,9 @@ mutate(room_of_absent_peer actors/replicator/leader/leader.cpp
     BY [[std::function<Room(NodeId)>([&](NodeId node) {
              return node != self_ && fits(peers_.at(node).room) ? Room::enough : room_of(node);
          })]])
+# The essential share of the reserve would absorb the few excess writes of a simulated run.
+mutate(room_of_absent_peer actors/replicator/raft_log.cpp
+    REPLACE [[out_of_space_ && unsent_from_ > commit_]] BY false)
 
 # ---- snapshots
 
