@@ -8,27 +8,37 @@ namespace raftbus {
 
 void Expiries::replace(std::string_view key, WallTime at) {
     if (const Timed* old = by_key_.find(key)) {
-        if (old->at == at) return;
-        remove(old->at, key);
+        if (old->key.at == at) return;
+        remove(old->key.at, key);
     }
-    if (!at) return;
-    timed(key).at = at;
-    Entry entry{at, std::string(key)};
-    if (entries_.insert(entry).second) record_change(std::move(entry), true);
+    if (at && insert(at, key)) record_change({at, std::string(key)}, true);
 }
 
 void Expiries::remove(WallTime at, std::string_view key) {
-    Entry entry{at, std::string(key)};
-    if (entries_.erase(entry) == 0) return;
-    if (const Timed* indexed = by_key_.find(entry.key); indexed && indexed->at == at)
-        by_key_.erase(entry.key);
-    record_change(std::move(entry), false);
+    const auto slot = entries_.find(Wanted{at, key});
+    if (slot == entries_.end()) return;
+    if (by_key_.find(key) == slot->timed.get()) by_key_.erase(key);
+    key_bytes_ -= key.size();
+    record_change({at, std::string(key)}, false);
+    entries_.erase(slot);
 }
 
-Expiries::Timed& Expiries::timed(std::string_view key) {
-    return by_key_.find_or(key, [&] {
-        return std::make_unique<Timed>(Timed{{std::string(key)}, WallTime()});
-    });
+// Returns false if the entry exists already. In both cases by_key_ points to the entry afterwards.
+bool Expiries::insert(WallTime at, std::string_view key) {
+    const auto [slot, fresh] =
+        entries_.insert(Slot{at, std::make_unique<Timed>(Timed{{{at, std::string(key)}}})});
+    if (fresh) key_bytes_ += key.size();
+    const auto inserted = [timed = slot->timed.get()] { return timed; };
+    if (&by_key_.find_or(key, inserted) != inserted()) {  // A stale entry has the same key.
+        by_key_.erase(key);
+        by_key_.find_or(key, inserted);
+    }
+    return fresh;
+}
+
+std::uint64_t Expiries::memory_bytes() const {
+    constexpr std::uint64_t kEntryBytes = 112;  // with its places in both indexes
+    return entries_.size() * kEntryBytes + key_bytes_;
 }
 
 // A change that undoes the previous one leaves nothing for the flush.
@@ -39,7 +49,7 @@ void Expiries::record_change(Entry entry, bool there) {
 
 const Expiries::Entry* Expiries::due(WallTime clock) const {
     if (entries_.empty() || entries_.begin()->at > clock) return nullptr;
-    return &*entries_.begin();
+    return &entries_.begin()->timed->key;
 }
 
 std::optional<WallTime> Expiries::next() const {
@@ -59,9 +69,7 @@ void Expiries::note(const Changes& changes, KvTable& table) {
 bool Expiries::load(std::string_view note) {
     if (note.size() < 1 + kBigEndianBytes || note[0] != kSpace) return false;
     const auto at = static_cast<std::int64_t>(big_endian_at(note.substr(1)));
-    const std::string_view key = note.substr(1 + kBigEndianBytes);
-    entries_.insert({WallTime(at), std::string(key)});
-    timed(key).at = WallTime(at);
+    insert(WallTime(at), note.substr(1 + kBigEndianBytes));
     return true;
 }
 

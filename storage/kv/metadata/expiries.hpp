@@ -43,6 +43,8 @@ public:
     // When the first entry is due; nullopt if there are no entries.
     std::optional<WallTime> next() const;
     std::size_t size() const { return entries_.size(); }
+    // Returns the approximate memory of the index, without the unflushed changes.
+    std::uint64_t memory_bytes() const;
 
     // The number of entries that the next flush has to write or delete.
     std::size_t changed() const { return changed_.size(); }
@@ -58,16 +60,36 @@ public:
     static constexpr char kSpace = 'x';
 
 private:
+    // The only copy of an entry. Both indexes point to it.
     struct Timed {
-        OwnedKey key;
+        struct Key : Entry {
+            std::string_view view() const { return key; }
+        } key;
+    };
+    // The time is repeated here, so that only a tie makes a comparison follow the pointer.
+    struct Slot {
         WallTime at;
+        std::unique_ptr<const Timed> timed;
+        std::string_view key() const { return timed->key.view(); }
+    };
+    struct Wanted {
+        WallTime at;
+        std::string_view bytes;
+        std::string_view key() const { return bytes; }
+    };
+    struct Order {
+        using is_transparent = void;
+        bool operator()(const auto& a, const auto& b) const {
+            return a.at != b.at ? a.at < b.at : a.key() < b.key();
+        }
     };
     void replace(std::string_view key, WallTime at);
-    Timed& timed(std::string_view key);
+    bool insert(WallTime at, std::string_view key);
     void record_change(Entry entry, bool there);
 
-    absl::btree_set<Entry> entries_;
-    KeyHash<std::unique_ptr<Timed>> by_key_;  // the time of one entry of each key
+    absl::btree_set<Slot, Order> entries_;
+    KeyHash<const Timed*> by_key_;  // The entry that was inserted last for each key.
+    std::uint64_t key_bytes_ = 0;   // The total length of the entries' keys.
     Changes changed_;
 };
 

@@ -14,12 +14,12 @@ void Leases::grant(std::uint64_t id, std::uint64_t ttl_ms, WallTime clock, std::
     note(add(id, {ttl_ms, WallTime(clock.value + ttl.count()), owner}));
 }
 
-Leases::Held& Leases::add(std::uint64_t id, const Lease& lease) {
+Leases::Held& Leases::add(std::uint64_t id, Lease lease) {
     ids_.insert(id);
     ++owned_[lease.owner];
     due_.insert({lease.expires_at, id});
     return by_id_.find_or(Held::Id{id}.view(), [&] {
-        return std::make_unique<Held>(Held{{id}, lease});
+        return std::make_unique<Held>(Held{{id}, std::move(lease)});
     });
 }
 
@@ -81,6 +81,7 @@ void Leases::rebind(std::string_view key, std::uint64_t id) {
         held(before)->lease.keys.erase(key);
         keys_.erase(key);
         --bound_;
+        key_bytes_ -= key.size();
     }
     if (id) attach(key, id);
 }
@@ -90,6 +91,7 @@ void Leases::attach(std::string_view key, std::uint64_t id) {
     CHECK(held(id) != nullptr, "a key goes with a lease that exists");
     held(id)->lease.keys.insert(keys_.find_or(key, make).key.view());
     ++bound_;
+    key_bytes_ += key.size();
 }
 
 const Leases::Lease* Leases::find(std::uint64_t id) const {
@@ -117,21 +119,30 @@ std::uint64_t Leases::owned_by(std::uint32_t owner) const {
     return found == owned_.end() ? 0 : found->second;
 }
 
+std::uint64_t Leases::memory_bytes() const {
+    constexpr std::uint64_t kLeaseBytes = 120, kKeyBytes = 160;  // with their places in the indexes
+    return ids_.size() * kLeaseBytes + bound_ * kKeyBytes + key_bytes_;
+}
+
 // ---- the layer beneath
 
 // A change replaces the lease's last one, unless that is frozen.
 Leases::Change& Leases::note(Held& held) {
-    if (held.change <= frozen_) {
-        changed_.leases.emplace_back();
-        held.change = frozen_ + changed_.leases.size();
+    Lease& lease = held.lease;
+    std::deque<Change>& changes = changed_.leases;
+    if (lease.change >= changes.size() || changes[lease.change].id != held.key.id) {
+        CHECK(changes.size() < UINT32_MAX, "a position has 32 bits");
+        lease.change = static_cast<std::uint32_t>(changes.size());
+        changes.emplace_back();
     }
-    const Lease& lease = held.lease;
-    return changed_.leases[held.change - frozen_ - 1] = {
-               held.key.id, lease.ttl_ms, lease.expires_at, lease.owner, lease.evicted_at_seq};
+    return changes[lease.change] = {.id = held.key.id,
+                                    .ttl_ms = lease.ttl_ms,
+                                    .expires_at = lease.expires_at,
+                                    .owner = lease.owner,
+                                    .evicted_at_seq = lease.evicted_at_seq};
 }
 
 std::function<void(KvTable&)> Leases::freeze() {
-    frozen_ += changed_.leases.size();
     return [changes = std::make_shared<Changes>(std::exchange(changed_, {}))](KvTable& table) {
         for (const Change& change : changes->leases) {
             std::string name(1, kSpace);
@@ -163,7 +174,7 @@ bool Leases::load(std::string_view name, std::string_view content) {
                 static_cast<std::uint32_t>(in.number())};
     if (!in.done()) lease.evicted_at_seq = in.number();
     if (!in.ok() || held(id)) return false;
-    add(id, lease);
+    add(id, std::move(lease));
     return true;
 }
 

@@ -18,6 +18,7 @@
 
 #include "messages/types.hpp"
 #include "storage/kv/key_hash.hpp"
+#include "storage/kv/metadata/lease_keys.hpp"
 
 namespace raftbus {
 
@@ -35,10 +36,13 @@ public:
         std::uint64_t ttl_ms = 0;
         WallTime expires_at;
         std::uint32_t owner = 0;  // the place in the keyring of the name that asked for it, or 0
+        // The position of the lease's last change among the changes for the next flush. The value
+        // is stale if that position holds no change of this lease.
+        std::uint32_t change = UINT32_MAX;
         // Set while the lease's session is evicted from memory: the highest number that the session
         // had executed. The session's next write opens it again.
         std::optional<std::uint64_t> evicted_at_seq = {};
-        absl::btree_set<std::string_view> keys = {};
+        LeaseKeys keys = {};
         // `name`: a place in the keyring; 0: one that may use all leases.
         bool usable_by(std::uint32_t name) const { return name == 0 || name == owner; }
     };
@@ -76,6 +80,8 @@ public:
     std::size_t changed() const { return changed_.leases.size() + changed_.keys.size(); }
     const absl::btree_set<std::uint64_t>& ids() const { return ids_; }
     std::uint64_t notes() const { return ids_.size() + bound_; }
+    // Returns the approximate memory of the leases and their keys, without the unflushed changes.
+    std::uint64_t memory_bytes() const;
 
     // Returns work for another thread that notes what has changed since the last call: 'u' and the
     // id (8 bytes, big-endian), with the lease; 'w' and a key, with the id; or their deletions.
@@ -98,14 +104,14 @@ private:
             }
         } key;
         Lease lease;
-        std::uint64_t change = 0;  // the number of its last one, from 1
     };
+    static_assert(sizeof(Held) <= 56, "a lease fits into a heap block of 64 bytes");
     struct Change {
         std::uint64_t id = 0, ttl_ms = 0;
         WallTime expires_at;
         std::uint32_t owner = 0;
-        std::optional<std::uint64_t> evicted_at_seq = {};
         bool removed = false;
+        std::optional<std::uint64_t> evicted_at_seq = {};
     };
     struct Changes {
         std::deque<Change> leases;  // oldest first
@@ -113,7 +119,7 @@ private:
     };
 
     Held* held(std::uint64_t id) const { return by_id_.find(Held::Id{id}.view()); }
-    Held& add(std::uint64_t id, const Lease& lease);
+    Held& add(std::uint64_t id, Lease lease);
     void reschedule(Held& held, WallTime expires_at);
     void rebind(std::string_view key, std::uint64_t id);
     void attach(std::string_view key, std::uint64_t id);
@@ -124,9 +130,9 @@ private:
     absl::btree_set<Deadline> due_;
     absl::btree_map<std::uint32_t, std::uint64_t> owned_;  // numbers of leases, by owner
     KeyHash<std::unique_ptr<Bound>> keys_;
-    std::uint64_t bound_ = 0;  // how many
+    std::uint64_t bound_ = 0;      // how many
+    std::uint64_t key_bytes_ = 0;  // The total length of those keys.
     Changes changed_;
-    std::uint64_t frozen_ = 0;  // changes of leases before those
 };
 
 }  // namespace raftbus

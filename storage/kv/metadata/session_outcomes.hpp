@@ -33,20 +33,29 @@ public:
     bool add(std::uint64_t number, std::string outcome) {
         const auto place = place_of(number);
         if (place != end() && place->first == number) return false;
-        all_.emplace(place, number, std::move(outcome));
+        const auto position = place - all_.cbegin();
+        if (all_.size() == all_.capacity()) all_.reserve(with_spare_room(all_.size()));
+        outcome.shrink_to_fit();
+        all_.emplace(all_.begin() + position, number, std::move(outcome));
         return true;
     }
 
     // There must be one. The memory follows size(), which is what the limits count.
     void drop_first() {
         std::string().swap(begin()->second);
-        if (static_cast<std::size_t>(++dropped_) * 2 <= size()) return;
+        if (static_cast<std::size_t>(++dropped_) * kSparePart <= size()) return;
         all_.erase(all_.begin(), begin());
         dropped_ = 0;
-        if (all_.capacity() > 3 * all_.size()) all_.shrink_to_fit();
+        if (all_.capacity() > with_spare_room(with_spare_room(all_.size() + 1)))
+            all_.shrink_to_fit();
     }
 
 private:
+    // The limit on all sessions counts 64 bytes for each outcome. A slot takes 40 bytes, so the
+    // array must not double when it grows.
+    static constexpr std::size_t kSparePart = 4;
+    static std::size_t with_spare_room(std::size_t slots) { return slots + slots / kSparePart + 1; }
+
     std::vector<Numbered>::const_iterator place_of(std::uint64_t number) const {
         if (size() == 0 || all_.back().first < number) return end();
         return std::ranges::lower_bound(begin(), end(), number, {}, &Numbered::first);

@@ -229,7 +229,11 @@ void Sessions::forget_beyond_limits(Session& session) {
 // ---- the layer beneath
 
 std::string Sessions::content_of(const Session& session) {
+    constexpr std::size_t kFieldsBytesMax = 64, kOutcomeHeadBytesMax = 14;
+    // A flush may hold a copy of every session, so the string must not grow by doubling.
     std::string content;
+    content.reserve(kFieldsBytesMax + session.outcomes.size() * kOutcomeHeadBytesMax +
+                    session.bytes);
     Sink sink{content};
     Packer packer(sink);
     const std::uint32_t fields = session.forgotten ? 7 : session.owner ? 6 : 5;

@@ -100,6 +100,8 @@ public:
     std::size_t size() const { return by_id_.size(); }
     // What they hold, plus a fixed cost for each session and outcome: the same on all nodes.
     std::uint64_t bytes() const { return bytes_; }
+    // Returns the approximate memory of the sessions, including the copy that a flush may make.
+    std::uint64_t memory_bytes() const { return 2 * bytes_; }
 
     // The number of sessions that the next flush has to write or delete.
     std::size_t changed() const { return changed_.size(); }
