@@ -203,6 +203,11 @@ private:
 template <class Reply>
 void GatewayWatches::say(const Watched& watched, const Reply& reply, WatchNumber mark) {
     std::string bytes;
+    // The queues count a message's size, so the last fields must not double its capacity.
+    if constexpr (std::is_same_v<Reply, client::WatchEventReply>) {
+        constexpr std::size_t kFieldsBytes = 64;
+        bytes.reserve(watched.id.size() + reply.event.pairs.size() + kFieldsBytes);
+    }
     client::append_reply(bytes, {watched.id, {}}, reply);
     streams_.add(watched.route, SharedBytes::own(std::move(bytes)), mark);
 }
