@@ -59,7 +59,7 @@ struct ClientPortOptions {
     int requests_waiting_max = 4'096;  // of one client; then its TCP connection is not read
     // Memory of the requests that are partly received, and of those that wait to be taken
     // (receive_budget.hpp).
-    std::uint64_t partial_bytes_max = 256 << 20;
+    std::uint64_t partial_bytes_max = 512 << 20;
     std::uint64_t queued_bytes_max = 64 << 20;
     int replies_waiting_max = 32'768;  // for one client; further ones are dropped
     // Bytes of long messages to clients that watch, which libzmq may hold: of one connection, and

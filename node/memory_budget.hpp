@@ -1,42 +1,44 @@
 // SPDX-License-Identifier: MPL-2.0
-// memory_budget: shrinks a node's buffers for clients when the node has little memory.
+// memory_budget: sizes a node's caches, tables and buffers from `--memory`.
 //
-// Owns: which bounds shrink, and by how much. Must not know: what happens at a bound.
+// docs/operations/sizing.md lists the shares. tests/system/memory_soak.py checks that all of them
+// fit into 1 GiB together with the largest leases and sessions that a cluster accepts.
+//
+// Owns: the default budget, and each consumer's share. Must not know: what happens at a bound.
 #pragma once
+
+#include <cstdint>
 
 #include "node/options.hpp"
 #include "os/memory_limit.hpp"
 
 namespace raftbus::cli {
 
-// The default bounds suit 4 GiB of memory. They shrink in proportion, down to an eighth.
-inline std::uint64_t fitted_to_memory(std::uint64_t bytes) {
-    constexpr std::uint64_t kFullMiB = 4 << 10;
-    static const std::uint64_t kMiB = std::clamp(memory_limit() >> 20, kFullMiB / 8, kFullMiB);
-    return bytes / kFullMiB * kMiB;
-}
+class MemoryBudget {
+public:
+    // A node needs about this much for its caches and a few requests of the maximum size.
+    static constexpr std::uint64_t kBytesMin = 256 << 20;
 
-// Options that the user has set stay as they are.
-inline NodeSettings fitted_to_memory(NodeSettings settings, const Options& options) {
-    GatewayOptions& gateway = settings.gateway;
-    if (!options.given("requests-bytes-max"))
-        gateway.bytes_max = fitted_to_memory(gateway.bytes_max);
-    if (!options.given("unread-bytes-max"))
-        gateway.unread_bytes_max = fitted_to_memory(gateway.unread_bytes_max);
-    constexpr std::uint64_t kMemoryPerConnection = 256 << 10;  // libzmq allocates a third of that
-    if (!options.given("connections-max"))
-        settings.connections_max =
-            std::min(settings.connections_max, memory_limit() / kMemoryPerConnection);
-    gateway.streams.bytes_max = fitted_to_memory(gateway.streams.bytes_max);
-    gateway.watch_bytes_max = fitted_to_memory(gateway.watch_bytes_max);
-    return settings;
-}
+    explicit MemoryBudget(std::uint64_t bytes) : bytes_(bytes) {}
 
-inline void fit_to_memory(ClientPortOptions& port) {
-    port.partial_bytes_max = memory_limit() / 8;
-    port.queued_bytes_max = fitted_to_memory(port.queued_bytes_max);
-    port.stream_bytes_max = fitted_to_memory(port.stream_bytes_max);
-    port.short_bytes_max = fitted_to_memory(port.short_bytes_max);
-}
+    // Returns the budget of a node without `--memory`.
+    static std::uint64_t default_bytes(const HostMemory& host);
+
+    // Returns the memory that the block cache shares with leases, sessions, expiries and history.
+    std::uint64_t state_bytes() const { return bytes_ / 8 * 3; }
+    // Returns the size of a buffer for clients whose size is `full` in a large budget.
+    std::uint64_t buffer_bytes(std::uint64_t full) const { return between(full / 8, full); }
+    // Returns the bounds of the client port's buffers.
+    ClientPortOptions client_port() const;
+
+    // Sizes the settings' consumers. Options that the user has set keep their values.
+    void apply(NodeSettings& settings, const Options& options, const HostMemory& host) const;
+
+private:
+    std::uint64_t between(std::uint64_t least, std::uint64_t full) const;
+    std::uint64_t share(std::uint64_t full, std::uint64_t full_from) const;
+
+    const std::uint64_t bytes_;
+};
 
 }  // namespace raftbus::cli

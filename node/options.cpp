@@ -9,6 +9,7 @@
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/fnv.hpp"
 #include "node/config/table.hpp"
+#include "node/memory_budget.hpp"
 #include "toolkit/failure.hpp"
 
 namespace raftbus::cli {
@@ -142,6 +143,18 @@ void complete_security(const Options& options, NodeSettings& settings) {
     if (!is_given(options, "handshakes-per-second")) settings.handshakes_per_second = 0;
 }
 
+void complete_memory(const Options& options, NodeSettings& settings, const HostMemory& host) {
+    if (!is_given(options, "memory"))
+        settings.memory = MemoryBudget::default_bytes(host);
+    else if (settings.memory < MemoryBudget::kBytesMin)
+        refuse_option(
+            options, "memory",
+            fmt::format("is too small: a node's caches and buffers need at least {}MiB",
+                        MemoryBudget::kBytesMin >> 20),
+            "give a larger size with its unit, such as --memory 1GiB, or omit the option");
+    MemoryBudget(settings.memory).apply(settings, options, host);
+}
+
 // Copies the values that several actors need, and checks the actors' own preconditions.
 void complete_actors(const Options& options, NodeSettings& settings) {
     if (settings.raft.lease && !is_given(options, "fast-failover"))
@@ -162,12 +175,13 @@ NodeSettings read_rows(const Options& options) {
     return settings;
 }
 
-NodeSettings apply_rules(const Options& options, NodeSettings settings) {
+NodeSettings apply_rules(const Options& options, NodeSettings settings, const HostMemory& host) {
     check_identity(options, settings);
     complete_addresses(options, settings);
     check_distinct_ports(options, settings);
     complete_join(options, settings);
     complete_security(options, settings);
+    complete_memory(options, settings, host);
     complete_actors(options, settings);
     return settings;
 }
@@ -220,15 +234,24 @@ std::string configured_peer_bind(const NodeSettings& settings) {
                                                                         : settings.peer_bind;
 }
 
-NodeSettings node_settings(const Options& options) {
-    return apply_rules(options, read_rows(options));
+std::string memory_warning(const NodeSettings& settings, const HostMemory& host) {
+    if (settings.memory <= host.limit) return {};
+    return fmt::format(
+        "the memory budget is {} MiB, but the machine, the control group or ulimit -d allows only "
+        "{} MiB, so the node may run out of memory; {}",
+        settings.memory >> 20, host.limit >> 20,
+        host.limit < MemoryBudget::kBytesMin ? "give the node more memory" : "lower --memory");
+}
+
+NodeSettings node_settings(const Options& options, const HostMemory& host) {
+    return apply_rules(options, read_rows(options), host);
 }
 
 NodeSettings partial_node_settings(const Options& options) {
     NodeSettings settings = read_rows(options);
     if (!settings.id) settings.id = settings.members.empty() ? NodeId(1) : settings.members[0].node;
     if (settings.data.empty()) settings.data = "DIR";
-    return apply_rules(options, std::move(settings));
+    return apply_rules(options, std::move(settings), host_memory());
 }
 
 std::string derived_cluster(const std::vector<Member>& members) {

@@ -2,8 +2,8 @@
 // options: the settings of `raftbus node`, and whether they make sense.
 //
 // Owns: the rules that involve several options. config/table.hpp declares each option, and the
-// initial values of NodeSettings are the defaults. Must not know: files, sockets, how a node is put
-// together.
+// initial values of NodeSettings are the defaults, which memory_budget.hpp may reduce. Must not
+// know: files, sockets, how a node is put together.
 #pragma once
 
 #include <optional>
@@ -13,6 +13,7 @@
 #include "actors/gateway/options.hpp"
 #include "bus/config.hpp"
 #include "messages/endpoint.hpp"
+#include "os/memory_limit.hpp"
 #include "os/thread_options.hpp"
 #include "storage/audit/changes.hpp"
 #include "storage/disk/posix_disk.hpp"
@@ -48,7 +49,8 @@ struct NodeSettings {
     AuditOptions audit;
     AuditOptions archive{
         .bytes_max = UINT64_MAX, .name = std::string(kArchiveName), .checksums = true};
-    RaftOptions raft;  // without members
+    std::uint64_t memory = 0;  // The budget in bytes. node_settings() replaces 0 with the default.
+    RaftOptions raft;          // without members
     std::uint64_t connections_max = ClientPortOptions().connections_max;
     GatewayOptions gateway;  // only limits and leases
     KvLayersOptions state;
@@ -79,7 +81,7 @@ std::string default_client(NodeId id);
 std::string default_peer(NodeId id);
 
 // Throws Failure{refused} with the option, its value, the reason and the next step.
-NodeSettings node_settings(const Options& options);
+NodeSettings node_settings(const Options& options, const HostMemory& host = host_memory());
 
 // Like node_settings(), but substitutes a missing --id or --data. A file that several nodes share
 // may leave those two to the command line.
@@ -87,6 +89,9 @@ NodeSettings partial_node_settings(const Options& options);
 
 // Returns the address to listen on for peers; empty if only the data directory has it.
 std::string configured_peer_bind(const NodeSettings& settings);
+
+// Returns a warning if --memory exceeds what the process may use, and otherwise an empty string.
+std::string memory_warning(const NodeSettings& settings, const HostMemory& host = host_memory());
 
 // Parses the value of --http. Throws Failure{refused}.
 Endpoint http_address_of(const Setting& setting);

@@ -177,6 +177,7 @@ struct Parts {
     std::unique_ptr<recording::DataRecorder> recorder;
     std::unique_ptr<Log> log;
     std::unique_ptr<KvState> state;
+    const StateMemory* memory = nullptr;  // The state owns it.
     RaftOptions raft;
     GatewayOptions gateway;
     std::optional<KeyOptions> keys;
@@ -300,6 +301,7 @@ void open_state(Parts& parts, const NodeSettings& settings, std::shared_ptr<Valu
     state_options.values = parts.recorder->witnessed(std::move(values));
     state_options.open_files_max = static_cast<int>(tables_open_max(open_files_limit()));
     state_options.layers = settings.state;
+    state_options.memory_bytes = MemoryBudget(settings.memory).state_bytes();
     state_options.make_room = [disk = parts.disk.get()](bool start) {
         return disk->release_reserve(start);
     };
@@ -309,8 +311,11 @@ void open_state(Parts& parts, const NodeSettings& settings, std::shared_ptr<Valu
         std::_Exit(static_cast<int>(Exit::fatal));
     };
     state_options.wrap_base = [&](auto base) { return parts.recorder->witnessed(base); };
-    parts.recorder->open_state(
-        [&] { parts.state = or_refuse(KvRocksdb::open(settings.data + "/state", state_options)); });
+    parts.recorder->open_state([&] {
+        auto state = or_refuse(KvRocksdb::open(settings.data + "/state", state_options));
+        parts.memory = &state->memory();
+        parts.state = std::move(state);
+    });
 }
 
 Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::logger& log) {
@@ -371,9 +376,9 @@ NodeConfig config_for(const NodeSettings& settings, const Parts& parts,
     config.insecure_bind = settings.insecure_bind;
     config.plain_client_bind = settings.plain_client;
     config.keys = parts.keys;
+    config.client_port = MemoryBudget(settings.memory).client_port();
     config.client_port.connections_per_address_max = settings.connections_per_address_max;
     config.client_port.handshakes_per_second = settings.handshakes_per_second;
-    fit_to_memory(config.client_port);
     config.threads = settings.threads;
     const ClientFiles files = files_for_clients(settings, parts.identity.members.size(), *log);
     config.client_port.connections_max = files.connections;
@@ -391,7 +396,7 @@ std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts
     const RecoveredLog& recovered = parts.log->recovered();
     recording::DataRecorder& data = *parts.recorder;
     recording::MachineOptions machine{settings.state, recovered.last};
-    machine.answer_bytes_max = fitted_to_memory(machine.answer_bytes_max);
+    machine.answer_bytes_max = MemoryBudget(settings.memory).buffer_bytes(machine.answer_bytes_max);
     switch (name) {
         case ActorName::election:
             return recorder.make_election(context, recovered.hard_state);
@@ -434,7 +439,8 @@ void log_start(spdlog::logger& log, const Parts& parts, const std::string& data)
 // Until the node has stopped. False: it has failed.
 bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& settings,
                        const Parts& parts, spdlog::logger& log) {
-    const http::Observed observed{node, inspector.syncs(), settings.data};
+    const http::Observed observed{node,     inspector.syncs(), settings.data,
+                                  settings, *parts.memory,     parts.state->values()};
     const std::jthread inspecting = inspector.start(observed);
     page::Feed feed;
     page::Site site(feed, {.mode = parts.keys ? "locked" : "node"});
@@ -459,12 +465,15 @@ bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& set
 }  // namespace
 
 Exit run_node_process(const Options& options, const ReadOptions& reread) {
-    const NodeSettings settings = fitted_to_memory(node_settings(options), options);
+    const NodeSettings settings = node_settings(options);
+    economize_memory();
     survive_signals();
     if (!settings.log_file.empty()) log_to_file(settings.log_file);
     NodeLogger logger(settings.log_level, settings.log_format);
     const std::shared_ptr<spdlog::logger>& log = logger.logger();
     for (const Ambiguity& ambiguity : settings.ambiguities) log->warn("{}", ambiguity.warning());
+    if (const std::string warning = memory_warning(settings); !warning.empty())
+        log->warn("{}", warning);
     Inspector inspector(options, reread, logger);
     raise_open_files();
     if (!ThreadScheduling(settings.threads.scheduling).begin())

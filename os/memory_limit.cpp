@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "os/memory_limit.hpp"
 
+#include <malloc.h>
+#include <pthread.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -39,14 +41,49 @@ std::uint64_t control_group_limit(const std::filesystem::path& root) {
     return least;
 }
 
+std::uint64_t machine_memory() {
+    return static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES)) *
+           static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
+std::uint64_t data_limit() {
+    rlimit data{};
+    return ::getrlimit(RLIMIT_DATA, &data) == 0 ? data.rlim_cur : RLIM_INFINITY;
+}
+
+// By default, each thread has a heap of its own, whose free memory no other thread can use. Large
+// buffers also fragment a heap, whereas a buffer with its own mapping returns to the system.
+void share_one_heap() {
+#ifdef __GLIBC__
+    ::mallopt(M_ARENA_MAX, 1);
+    ::mallopt(M_MMAP_THRESHOLD, 256 << 10);
+#endif
+}
+
+// `ulimit -d` counts a thread's whole stack, by default 8 MiB, although little of it is used.
+void shrink_stacks() {
+    constexpr std::size_t kStackBytes = 1 << 20;
+    pthread_attr_t attributes;
+    if (::pthread_attr_init(&attributes) != 0) return;
+    if (::pthread_attr_setstacksize(&attributes, kStackBytes) == 0)
+        ::pthread_setattr_default_np(&attributes);
+    ::pthread_attr_destroy(&attributes);
+}
+
 }  // namespace
 
+HostMemory host_memory() {
+    return {machine_memory(), memory_limit()};
+}
+
 std::uint64_t memory_limit(const std::filesystem::path& root) {
-    std::uint64_t least = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES)) *
-                          static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-    if (rlimit data{}; ::getrlimit(RLIMIT_DATA, &data) == 0)
-        least = std::min<std::uint64_t>(least, data.rlim_cur);
-    return std::min(least, control_group_limit(root));
+    return std::min({machine_memory(), data_limit(), control_group_limit(root)});
+}
+
+void economize_memory() {
+    constexpr std::uint64_t kAmpleBytes = 2ULL << 30;
+    if (memory_limit() < kAmpleBytes) share_one_heap();
+    if (data_limit() != RLIM_INFINITY) shrink_stacks();
 }
 
 }  // namespace raftbus

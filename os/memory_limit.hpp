@@ -7,8 +7,18 @@
 
 namespace raftbus {
 
+struct HostMemory {
+    std::uint64_t machine = 0;  // The machine's physical memory in bytes.
+    std::uint64_t limit = 0;    // The result of memory_limit().
+};
+HostMemory host_memory();
+
 // The least of the machine's memory, the limit on this process's data segment, and the limits of
 // its control group and that group's ancestors. `root` is where /proc and /sys are mounted.
 std::uint64_t memory_limit(const std::filesystem::path& root = "/");
+
+// If the process has little memory, trades some speed of the allocator for a lower peak. Call this
+// function before the process starts a thread.
+void economize_memory();
 
 }  // namespace raftbus

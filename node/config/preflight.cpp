@@ -55,6 +55,8 @@ std::vector<std::string> check_node_options(const Options& options) {
     check_directories(options);
     std::vector<std::string> warnings;
     for (const Ambiguity& ambiguity : settings.ambiguities) warnings.push_back(ambiguity.warning());
+    if (const std::string warning = memory_warning(settings); !warning.empty())
+        warnings.push_back(warning);
     if (settings.keys.empty()) return warnings;
     if (::access(settings.keys.c_str(), R_OK) != 0 && errno == EACCES)
         warnings.push_back(settings.keys + " was not checked, because this user cannot read it");

@@ -166,6 +166,14 @@ inline constexpr Row kRows[] = {
      .kind = Custom{"N", read_priority, {}, show_priority},
      .help = "leader priority; a leader transfers leadership to a node with a higher priority once "
              "that node has been healthy for 10 election timeouts"},
+    {.name = "memory",
+     .kind = Size{RAFTBUS_AT(memory)},
+     .help = "memory budget from which caches, tables and buffers are sized; at least 256MiB "
+             "(default: half of the machine's memory or 1GiB, whichever is more, but no more "
+             "than the process may use)",
+     .example = "1GiB",
+     .note = "See docs/operations/sizing.md.",
+     .section = "memory"},
     {.name = "key-bytes-max",
      .kind = Size{RAFTBUS_AT(gateway.key_bytes_max), 1},
      .help = "maximum size of a key",
@@ -181,16 +189,17 @@ inline constexpr Row kRows[] = {
      .help = "maximum number of requests in flight per connection"},
     {.name = "requests-bytes-max",
      .kind = Size{RAFTBUS_AT(gateway.bytes_max), 1},
-     .help = "maximum total size of requests in flight"},
+     .help = "maximum total size of requests in flight (default {}; less with a small --memory)"},
     {.name = "unread-bytes-max",
      .kind = Size{RAFTBUS_AT(gateway.unread_bytes_max), 1},
-     .help = "maximum total size of replies that clients have not yet read"},
+     .help = "maximum total size of replies that clients have not yet read (default {}; less with "
+             "a small --memory)"},
     {.name = "unread-bytes-per-client-max",
      .kind = Size{RAFTBUS_AT(gateway.unread_bytes_per_client_max), 1},
      .help = "maximum size of unread replies per connection"},
     {.name = "connections-max",
      .kind = Count{RAFTBUS_AT(connections_max), 1},
-     .help = "maximum number of client connections",
+     .help = "maximum number of client connections (default {}; less with a small --memory)",
      .note = "Each connection needs a file descriptor (LimitNOFILE in the service file)."},
     {.name = "connections-per-address-max",
      .kind = Count{RAFTBUS_AT(connections_per_address_max)},
@@ -214,7 +223,8 @@ inline constexpr Row kRows[] = {
      .help = "maximum number of items in a SCAN reply"},
     {.name = "flush-bytes",
      .kind = Size{RAFTBUS_AT(state.flush_bytes), 1},
-     .help = "flush the state to disk when this much changed data is in memory",
+     .help = "flush the state to disk when this much changed data is in memory (default {}; less "
+             "with a small --memory)",
      .section = "storage"},
     {.name = "flush-entries",
      .kind = Count{RAFTBUS_AT(state.replay_entries), 1},
@@ -237,11 +247,12 @@ inline constexpr Row kRows[] = {
              "copied into the state; 0 disables this"},
     {.name = "value-cache-bytes",
      .kind = Size{RAFTBUS_AT(state.values.cache_bytes)},
-     .help = "size of the cache for recently written or read large values"},
+     .help = "size of the cache for recently written or read large values (default {}; less with a "
+             "small --memory)"},
     {.name = "value-index-bytes",
      .kind = Size{RAFTBUS_AT(state.values.index_bytes_max)},
      .help = "memory for the index of large values; when the index is full, large values are "
-             "stored like small ones"},
+             "stored like small ones (default {}; less with a small --memory)"},
     {.name = "collect-rate",
      .kind = Size{RAFTBUS_AT(state.values.collect_rate), 1},
      .help = "bytes per second that garbage collection may copy, in addition to twice the clients' "
@@ -301,7 +312,7 @@ inline constexpr Row kRows[] = {
     {.name = "recording-bytes",
      .kind = Size{RAFTBUS_AT(recording_bytes), 0, kRecordingBytesMax},
      .help = "memory for recording the actors' recent activity for raftbus replay; 0 disables "
-             "recording"},
+             "recording (default {}; less with a small --memory)"},
     {.name = "record-values",
      .kind = Size{RAFTBUS_AT(record_values)},
      .help = "record all actors from startup, including keys and values, in values.rbt in the data "

@@ -234,6 +234,56 @@ void add_disk(Exposition& out, const Observed& observed) {
         .sample(space.capacity);
 }
 
+std::string consumer_label(std::string_view consumer) {
+    return fmt::format(R"(consumer="{}")", consumer);
+}
+
+// `status` is null if the main thread does not answer.
+void add_memory(Exposition& out, const Observed& observed, const Value* status) {
+    struct Consumer {
+        std::string_view name;
+        std::uint64_t used;
+        std::optional<std::uint64_t> share = {};
+    };
+    const NodeSettings& settings = observed.settings;
+    const StateUsage state = observed.memory.usage();
+    std::vector<Consumer> consumers = {
+        {"block_cache", observed.memory.cache_bytes(), observed.memory.cache_capacity()},
+        {"leases", state.leases},
+        {"sessions", state.sessions},
+        {"expiries", state.expiries},
+        {"history", state.history},
+        {"outcome_notes", state.outcome_notes},
+        {"value_index", state.value_index, settings.state.values.index_bytes_max},
+        {"value_cache", observed.values.cached_bytes(), settings.state.values.cache_bytes},
+        {"changes", state.changes, settings.state.flush_bytes}};
+    if (status) {
+        consumers.push_back(
+            {"requests", (*status)["in_flight_bytes"].number(), settings.gateway.bytes_max});
+        consumers.push_back(
+            {"replies", (*status)["unread_bytes"].number(), settings.gateway.unread_bytes_max});
+    }
+    out.family("memory_budget_bytes", "The memory budget in bytes.").sample(settings.memory);
+    out.family("memory_used_bytes", "Estimated memory that the consumer uses.");
+    for (const auto& [name, used, share] : consumers) out.sample(used, consumer_label(name));
+    out.family("memory_share_bytes", "Memory that the consumer may use, if it has a limit.");
+    for (const auto& [name, used, share] : consumers)
+        if (share) out.sample(*share, consumer_label(name));
+}
+
+void add_caches(Exposition& out, const Observed& observed) {
+    const BlockMeters& blocks = observed.memory.meters();
+    const std::map<std::string, const CacheMeter*> caches = {
+        {R"(cache="data_blocks")", &blocks.data},
+        {R"(cache="index_blocks")", &blocks.index},
+        {R"(cache="filter_blocks")", &blocks.filter},
+        {R"(cache="large_values")", &observed.values.cache_meter()}};
+    out.family("cache_hits_total", "Look-ups that the cache answered.");
+    for (const auto& [label, meter] : caches) out.sample(meter->hits(), label);
+    out.family("cache_misses_total", "Look-ups that had to read a file.");
+    for (const auto& [label, meter] : caches) out.sample(meter->misses(), label);
+}
+
 // The number in a line of /proc/self/status.
 std::uint64_t process_figure(std::string_view name) {
     std::ifstream lines("/proc/self/status");
@@ -271,7 +321,11 @@ std::string metrics_text(const Observed& observed, const Vitals* vitals) {
         add_gateway(out, vitals->gateway, status["last"].number());
         add_state(out, vitals->gateway.counts);
         add_peers(out, *vitals);
+        add_memory(out, observed, &status);
+    } else {
+        add_memory(out, observed, nullptr);
     }
+    add_caches(out, observed);
     add_bus(out, observed.node.counts());
     add_actors(out, observed.node.meters());
     add_disk(out, observed);

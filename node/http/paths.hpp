@@ -7,7 +7,9 @@
 
 #include "bus/node.hpp"
 #include "messages/protocol/value.hpp"
+#include "node/options.hpp"
 #include "observe/page/server.hpp"
+#include "storage/kv/rocksdb/state_memory.hpp"
 
 namespace raftbus::cli::http {
 
@@ -15,6 +17,9 @@ struct Observed {
     Node& node;
     const TimeMeter& syncs;  // of its log
     std::string data;        // its directory
+    const NodeSettings& settings;
+    const StateMemory& memory;
+    const LargeValues& values;  // Only its meters may be read.
 };
 
 // Waits up to a second for the node's main thread.

@@ -8,6 +8,7 @@
 
 #include <absl/container/btree_map.h>
 
+#include <atomic>
 #include <deque>
 #include <optional>
 
@@ -26,6 +27,7 @@ public:
         order_.push_back(place);
         for (bytes_ += bytes.size() + kOverhead; bytes_ > bytes_max_; order_.pop_front())
             bytes_ -= parts_.extract(order_.front()).mapped().size() + kOverhead;
+        reported_bytes_.store(bytes_, std::memory_order_relaxed);
     }
 
     std::optional<SharedBytes> find(const ValueRef& ref) const {
@@ -37,6 +39,9 @@ public:
         return bytes.part(bytes.view().substr(from, ref.size));
     }
 
+    // Any thread may call this method.
+    std::uint64_t bytes() const { return reported_bytes_.load(std::memory_order_relaxed); }
+
 private:
     static constexpr std::uint64_t kOverhead = 128;  // bytes of memory for each part
 
@@ -44,6 +49,7 @@ private:
     absl::btree_map<ValuePlace, SharedBytes> parts_;
     std::deque<ValuePlace> order_;  // oldest first
     std::uint64_t bytes_ = 0;
+    std::atomic<std::uint64_t> reported_bytes_ = 0;  // A copy of bytes_, for the metrics.
 };
 
 }  // namespace raftbus

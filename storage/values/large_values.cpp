@@ -90,7 +90,11 @@ std::optional<ValueRef> LargeValues::set(std::string_view key, std::string_view 
 // ---- reads
 
 SharedBytes LargeValues::read(const ValueRef& ref) {
-    if (std::optional<SharedBytes> cached = cache_.find(ref)) return std::move(*cached);
+    if (std::optional<SharedBytes> cached = cache_.find(ref)) {
+        cache_meter_.count_hits(1);
+        return std::move(*cached);
+    }
+    cache_meter_.count_misses(1);
     if (!wanted_) wanted_ = std::make_shared<ValueFetch>(files_);
     const auto memory = std::make_shared_for_overwrite<char[]>(ref.size);
     wanted_->reads_.push_back({ref, memory.get()});

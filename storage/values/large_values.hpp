@@ -16,6 +16,7 @@
 #include "messages/local/state.hpp"
 #include "messages/raft/batch.hpp"
 #include "storage/values/cache.hpp"
+#include "storage/values/cache_meter.hpp"
 #include "storage/values/collection.hpp"
 #include "storage/values/index.hpp"
 
@@ -68,6 +69,9 @@ public:
     // For a state that was opened or installed. Returns the old index.
     ValueIndex replace(ValueIndex index);
     ValueUsage usage() const;
+    // Any thread may call these two methods.
+    std::uint64_t cached_bytes() const { return cache_.bytes(); }
+    const CacheMeter& cache_meter() const { return cache_meter_; }
 
     // ---- writes
 
@@ -152,6 +156,7 @@ private:
     std::uint64_t collect_rate_ = options_.collect_rate;
     ValueIndex index_;
     ValueCache cache_;
+    CacheMeter cache_meter_;
 
     std::optional<Batch> batch_;
     FilePin segment_;  // that holds its body; null: not looked up yet

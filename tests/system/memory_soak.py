@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Nodes with 1 GiB of memory and 100 MB of data survive valid requests that are chosen to exhaust their memory.
 
-Each test fills one limit. The last test fills all of them at once, and needs 3 GiB.
+Each test of OneLimit fills one limit, and AllLimits fills all of them at once.
 `tests/soak.sh memory` runs this file.
 """
 
@@ -19,6 +19,7 @@ from cluster import Cluster, eventually
 
 SECONDS = 5  # of each load
 MIB = 1 << 20
+LIMIT_MIB = 1_024  # of each node
 LARGE_KEYS, SMALL_KEYS = 60, 400_000
 VALUE = os.urandom(MIB - 2_000)
 PATIENT = {"timeout_ms": 60_000}
@@ -39,8 +40,6 @@ def in_transactions(client, steps):
 
 
 class Loads(unittest.TestCase):
-    GIB = 1  # of each node
-
     @classmethod
     def setUpClass(cls):
         most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -50,9 +49,10 @@ class Loads(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(3, ["--election-timeout", "2s-4s"])
         for node in self.cluster.nodes.values():
-            node.prefix = ["prlimit", "--core=0", f"--data={self.GIB << 30}"]
+            node.prefix = ["prlimit", "--core=0", f"--data={LIMIT_MIB * MIB}"]
         self.enterContext(self.cluster)
         self.node = self.cluster.node(self.cluster.wait_until_ready())
+        self.lease_ids, self.session_ids = [], []
         with Client(self.node.client) as client:
             for number in range(LARGE_KEYS):
                 client.done("SET", key=large(number), value=VALUE, **PATIENT)
@@ -60,7 +60,7 @@ class Loads(unittest.TestCase):
                                      for number in range(SMALL_KEYS)])
 
     def survive(self, *loads):
-        """Runs the loads at the same time, and then checks that every node still works."""
+        """Runs the loads at the same time, checks that every node still works, and returns the peak in MiB."""
         peak = 0
         with concurrent.futures.ThreadPoolExecutor(len(loads)) as pool:
             running = [pool.submit(load) for load in loads]
@@ -72,6 +72,7 @@ class Loads(unittest.TestCase):
         eventually(lambda: self.cluster.ask(self.node.number, "NO-OP", seconds=120)["ok"], "writes succeed again", 120)
         self.cluster.wait_until_equal(120)
         print(f"peak of allocated memory: {peak} MiB", end=" ", flush=True)
+        return peak
 
     @contextlib.contextmanager
     def deaf_clients(self, count):
@@ -124,6 +125,9 @@ class Loads(unittest.TestCase):
         steps = [{"op": "APPEND", "key": large(2), "value": "+"}] * 1_000
         self.flood(2, {"op": "TXN", "then": [{"op": "SET", "key": large(2), "value": VALUE}, *steps]})
 
+    def appends_to_many_keys(self):
+        self.flood(1, *({"op": "APPEND", "key": large(number), "value": ""} for number in range(LARGE_KEYS)))
+
     def deaf_watchers(self):
         with self.deaf_clients(200) as sockets:
             for socket in sockets:
@@ -141,7 +145,8 @@ class Loads(unittest.TestCase):
 
     def idle_connections(self):
         files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
-        with self.deaf_clients(min(10_000, files // 2 - 2_000)) as sockets:  # Each socket takes two files.
+        # Each socket takes two files, and the other loads need 3,300 sockets.
+        with self.deaf_clients(min(10_000, files // 2 - 4_000)) as sockets:
             for socket in sockets:
                 socket.send_multipart([b"", pack({"op": "GET", "key": "absent"})])
             time.sleep(SECONDS)
@@ -155,7 +160,31 @@ class Loads(unittest.TestCase):
     def leases(self):
         with Client(self.node.client) as client, contextlib.suppress(NoAnswer):
             for _ in range(101):
-                client.ask_all([("LEASE", {"ttl_ms": 3_600_000, **PATIENT})] * 10_000)
+                replies = client.ask_all([("LEASE", {"ttl_ms": 3_600_000, **PATIENT})] * 10_000)
+                self.lease_ids += [reply["lease"] for reply in replies if reply["ok"]]
+
+    def sessions_that_are_leases(self):
+        """Fills both the number and the bytes of sessions. One RENEW changes all of them."""
+        with Client(self.node.client) as client:
+            client.done("SET", key="outcome", value="v" * 980)
+            for _ in range(10):
+                replies = client.ask_all([("SESSION", {"ttl_ms": 3_600_000, **PATIENT})] * 10_000)
+                ids = [reply["session"] for reply in replies]
+                read = {"then": [{"op": "GET", "key": "outcome"}], "seq": 1, **PATIENT}
+                client.ask_all([("TXN", {**read, "session": session}) for session in ids])
+                self.session_ids += ids
+
+    def keys_that_expire(self):
+        """Gives half of the small keys a lease of their own, and the other half a TTL."""
+        ends = [{"lease": lease} for lease in self.lease_ids[:SMALL_KEYS // 2]]
+        ends += [{"ttl_ms": 3_600_000}] * (SMALL_KEYS // 2)
+        with Client(self.node.client) as client:
+            in_transactions(client, [{"op": "SET", "key": f"small/{number:08}", "value": "v" * 86, **end}
+                                     for number, end in enumerate(ends)])
+
+    def renewals(self):
+        ids = self.session_ids + self.lease_ids
+        self.flood(2, *({"op": "RENEW", "leases": ids[at:at + 100_000]} for at in range(0, len(ids), 100_000)))
 
 
 class OneLimit(Loads):
@@ -194,10 +223,18 @@ class OneLimit(Loads):
 
 
 class AllLimits(Loads):
-    GIB = 3
-
     def test_at_once(self):
-        self.survive(self.sessions, self.leases)
-        self.survive(self.large_writes, self.large_writes_on_many_connections, self.huge_transactions,
-                     self.unread_replies, self.unread_short_replies, self.transactions_that_read, self.deaf_watchers,
-                     self.idle_connections)
+        for fill in (self.sessions_that_are_leases, self.leases, self.keys_that_expire, self.renewals):
+            self.survive(fill)
+        self.assertEqual(len(self.session_ids) + len(self.lease_ids), 1_000_000)
+        self.all_loads()
+
+    def all_loads(self):
+        few = (self.large_writes, self.huge_transactions, self.unread_replies, self.unread_short_replies,
+               self.transactions_that_read, self.appends, self.appends_to_many_keys, self.deaf_watchers,
+               self.deaf_watchers_of_short_values, self.renewals)
+        many = (self.large_writes_on_many_connections, self.idle_connections)
+        # The node refuses some of the connections, so the other loads run once without that competition.
+        # Each later round begins with full caches and a fragmented heap.
+        for loads in (few, few + many, few + many):
+            self.assertLess(self.survive(*loads), LIMIT_MIB * 0.95)

@@ -3,7 +3,6 @@
 // (storage/kv/records.hpp says what it holds).
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 
-#include <rocksdb/cache.h>
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 #include <rocksdb/filter_policy.h>
@@ -56,23 +55,31 @@ rocksdb::CompressionType compression() {
     return lz4 ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
 }
 
-rocksdb::Options make_options(const KvRocksdbOptions& ours, rocksdb::Env& env,
-                              const RoomMerge& merge) {
+rocksdb::BlockBasedTableOptions table_options(const StateMemory& memory) {
     rocksdb::BlockBasedTableOptions table;
+    // Earlier releases read these files as snapshots and after a downgrade, with RocksDB 7.8. The
+    // defaults of a newer RocksDB must not change the format.
+    table.format_version = 5;
+    table.checksum = rocksdb::kXXH3;
     table.filter_policy.reset(
         rocksdb::NewBloomFilterPolicy(10));  // bits per key: 1 % false positives
-    // Indexes and filters count towards the cache's size. They are partitioned, and the cache has a
-    // single shard: a whole filter is larger than one of the 64 default shards, so it would never
-    // be cached, and each look-up would read a megabyte.
-    table.block_cache = rocksdb::NewLRUCache(ours.block_cache_bytes, /*num_shard_bits=*/0);
+    // Indexes and filters count towards the cache's size. They are partitioned, so that a miss
+    // reads a few kilobytes instead of a whole filter.
+    table.block_cache = memory.cache();
     table.cache_index_and_filter_blocks = true;
+    table.cache_index_and_filter_blocks_with_high_priority = true;
     table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
     table.partition_filters = true;
+    return table;
+}
 
+rocksdb::Options make_options(const KvRocksdbOptions& ours, const StateMemory& memory,
+                              rocksdb::Env& env, const RoomMerge& merge) {
     rocksdb::Options options;
     options.env = &env;
     options.create_if_missing = true;
-    options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+    options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table_options(memory)));
+    options.statistics = memory.statistics();
     options.compression = compression();
     options.level_compaction_dynamic_level_bytes = true;
     options.max_open_files = ours.open_files_max;
@@ -125,13 +132,14 @@ class RocksdbBase final : public KvBase {
 public:
     // Opens the database. The error names the directory, the cause and the next step.
     static Result<std::shared_ptr<RocksdbBase>> open(const std::string& directory,
-                                                     const KvRocksdbOptions& ours) {
+                                                     const KvRocksdbOptions& ours,
+                                                     const StateMemory& memory) {
         const std::shared_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(
             make_state_files([directory, failed = ours.failed](auto& what) {
                 if (failed) failed(inaccessible(directory, what));
             }));
         const RoomMerge merge(*env);
-        rocksdb::Options options = make_options(ours, *env, merge);
+        rocksdb::Options options = make_options(ours, memory, *env, merge);
         options.info_log = make_state_log(directory);
         auto opened = open_database(directory, options, ours.make_room);
         if (!opened) return opened.error();
@@ -460,15 +468,50 @@ Result<std::unique_ptr<KvRocksdb>> KvRocksdb::open(const std::string& directory,
     std::string path = directory;
     while (path.size() > 1 && path.back() == '/') path.pop_back();
     if (Status ready = state_directory::prepare(path); !ready) return ready.error();
-    auto base = RocksdbBase::open(path, options);
+    auto memory = std::make_unique<StateMemory>(options.memory_bytes);
+    auto base = RocksdbBase::open(path, options, *memory);
     if (!base) return base.error();
     try {
         std::shared_ptr<KvBase> used = std::move(*base);
         if (options.wrap_base) used = options.wrap_base(used);
-        return std::unique_ptr<KvRocksdb>(new KvRocksdb(used, options.layers, options.values));
+        return std::unique_ptr<KvRocksdb>(new KvRocksdb(used, options, std::move(memory)));
     } catch (const DiskFailed& failed) {
         return Error{failed.what()};
     }
+}
+
+KvRocksdb::KvRocksdb(std::shared_ptr<KvBase> base, const KvRocksdbOptions& options,
+                     std::unique_ptr<StateMemory> memory)
+    : KvLayers(std::move(base), options.layers, options.values), memory_(std::move(memory)) {
+    resize_cache();
+}
+
+bool KvRocksdb::apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work& work) {
+    const bool done = KvLayers::apply_some(batch, outcomes, work);
+    resize_cache();
+    return done;
+}
+
+bool KvRocksdb::end_flush() {
+    const bool written = KvLayers::end_flush();
+    resize_cache();
+    return written;
+}
+
+void KvRocksdb::end_install(bool installed) {
+    KvLayers::end_install(installed);
+    resize_cache();
+}
+
+void KvRocksdb::resize_cache() {
+    const KvParts& held = parts();
+    memory_->resize({.leases = held.leases.memory_bytes(),
+                     .sessions = held.sessions.memory_bytes(),
+                     .expiries = held.expiries.memory_bytes(),
+                     .history = held.past.bytes(),
+                     .outcome_notes = held.outcome_notes.bytes(),
+                     .value_index = values().index().memory_bytes(),
+                     .changes = unflushed_bytes()});
 }
 
 }  // namespace raftbus

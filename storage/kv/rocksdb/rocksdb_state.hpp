@@ -10,13 +10,14 @@
 
 #include "messages/result.hpp"
 #include "storage/kv/layers.hpp"
+#include "storage/kv/rocksdb/state_memory.hpp"
 
 namespace raftbus {
 
 struct KvRocksdbOptions {
     KvLayersOptions layers;
-    std::shared_ptr<ValueFiles> values;          // see KvLayers
-    std::uint64_t block_cache_bytes = 32 << 20;  // of blocks, indexes and filters read from disk
+    std::shared_ptr<ValueFiles> values;     // see KvLayers
+    std::uint64_t memory_bytes = 32 << 20;  // see StateMemory
     int open_files_max = 256;
     // Called when the disk is full, from any thread: frees the reserve of room, for a start all of
     // it. True if there was some to free.
@@ -37,8 +38,20 @@ public:
     static Result<std::unique_ptr<KvRocksdb>> open(const std::string& directory,
                                                    const KvRocksdbOptions& options);
 
+    // Any thread may read the result, which lives as long as the state.
+    const StateMemory& memory() const { return *memory_; }
+
+    // These methods change the size of the state in memory, so each also resizes the block cache.
+    bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work& work) override;
+    bool end_flush() override;
+    void end_install(bool installed) override;
+
 private:
-    using KvLayers::KvLayers;
+    KvRocksdb(std::shared_ptr<KvBase> base, const KvRocksdbOptions& options,
+              std::unique_ptr<StateMemory> memory);
+    void resize_cache();
+
+    const std::unique_ptr<StateMemory> memory_;
 };
 
 }  // namespace raftbus

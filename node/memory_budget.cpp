@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/memory_budget.hpp"
+
+#include <algorithm>
+
+#include "node/config/table.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+constexpr std::uint64_t kMiB = 1 << 20, kGiB = 1 << 30;
+
+// libzmq allocates about 85 KiB for each connection.
+constexpr std::uint64_t kBudgetPerConnection = 512 << 10;
+
+}  // namespace
+
+// The other half of the machine is for the page cache and for other programs. A limit on the
+// process is meant for this node alone.
+std::uint64_t MemoryBudget::default_bytes(const HostMemory& host) {
+    return std::max(kBytesMin, std::min(host.limit, std::max(host.machine / 2, kGiB)));
+}
+
+// Returns `least` for a budget of up to 1 GiB, and `full` for 4 GiB or more. Leases and sessions
+// may need half of the first gibibyte, so the result grows only beyond it.
+std::uint64_t MemoryBudget::between(std::uint64_t least, std::uint64_t full) const {
+    const std::uint64_t beyond_mib = (std::clamp(bytes_, kGiB, 4 * kGiB) - kGiB) / kMiB;
+    return least + (full - least) * beyond_mib / (3 * kGiB / kMiB);
+}
+
+// Returns `full` for a budget of at least `full_from`, and a proportional part for a smaller one.
+std::uint64_t MemoryBudget::share(std::uint64_t full, std::uint64_t full_from) const {
+    return full * (std::min(bytes_, full_from) / kMiB) / (full_from / kMiB);
+}
+
+ClientPortOptions MemoryBudget::client_port() const {
+    ClientPortOptions port;
+    for (std::uint64_t* bound : {&port.partial_bytes_max, &port.queued_bytes_max,
+                                 &port.stream_bytes_max, &port.short_bytes_max})
+        *bound = buffer_bytes(*bound);
+    return port;
+}
+
+void MemoryBudget::apply(NodeSettings& settings, const Options& options,
+                         const HostMemory& host) const {
+    const auto set_default = [&](node_config::Name name, std::uint64_t& option,
+                                 std::uint64_t value) {
+        if (!options.given(name.text)) option = value;
+    };
+    const auto table = [&](node_config::Name name, std::uint64_t& option, std::uint64_t full_from) {
+        set_default(name, option, share(option, full_from));
+    };
+    table("flush-bytes", settings.state.flush_bytes, 512 * kMiB);
+    table("value-cache-bytes", settings.state.values.cache_bytes, kGiB);
+    table("value-index-bytes", settings.state.values.index_bytes_max, kGiB);
+    table("recording-bytes", settings.recording_bytes, 2 * kGiB);
+    OutcomeNoteLimits& notes = settings.state.outcome_notes;
+    for (std::uint64_t* bound : {&notes.bytes_max, &notes.appended_bytes_max})
+        *bound = between(*bound / 2, *bound);
+
+    GatewayOptions& gateway = settings.gateway;
+    set_default("requests-bytes-max", gateway.bytes_max, buffer_bytes(gateway.bytes_max));
+    set_default("unread-bytes-max", gateway.unread_bytes_max,
+                buffer_bytes(gateway.unread_bytes_max));
+    gateway.streams.bytes_max = buffer_bytes(gateway.streams.bytes_max);
+    gateway.watch_bytes_max = buffer_bytes(gateway.watch_bytes_max);
+
+    // A refused client cannot work at all, so a default budget does not limit the connections
+    // further than the host's memory does.
+    const std::uint64_t usable =
+        options.given(node_config::Name("memory").text) ? bytes_ : std::max(bytes_, host.limit);
+    set_default("connections-max", settings.connections_max,
+                std::min(settings.connections_max, usable / kBudgetPerConnection));
+}
+
+}  // namespace raftbus::cli
