@@ -2,7 +2,9 @@
 // The receive budget decides which bytes libzmq may read. These tests take libzmq's part.
 #include "bus/client_port/receive_budget.hpp"
 
+#include <arpa/inet.h>
 #include <gtest/gtest.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -30,6 +32,23 @@ public:
         EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends_.data()), 0);
         budget_.add(ends_[0]);
     }
+    // Connects over TCP from the loopback address 127.0.0.`host`.
+    Connection(ReceiveBudget& budget, std::uint32_t host) : budget_(budget) {
+        sockaddr_in address{.sin_family = AF_INET};
+        address.sin_addr.s_addr = htonl(INADDR_LOOPBACK - 1 + host);
+        auto* name = reinterpret_cast<sockaddr*>(&address);
+        socklen_t size = sizeof address;
+        const int listener = ::socket(AF_INET, SOCK_STREAM, 0);
+        ends_[1] = ::socket(AF_INET, SOCK_STREAM, 0);
+        EXPECT_EQ(::bind(ends_[1], name, size), 0);
+        EXPECT_EQ(::bind(listener, name, size), 0);
+        EXPECT_EQ(::listen(listener, 1), 0);
+        EXPECT_EQ(::getsockname(listener, name, &size), 0);
+        EXPECT_EQ(::connect(ends_[1], name, size), 0);
+        ends_[0] = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK);
+        ::close(listener);
+        budget_.add(ends_[0]);
+    }
     ~Connection() {
         for (const int end : ends_) ::close(end);
     }
@@ -37,6 +56,8 @@ public:
     // Sends the bytes, and returns all that the budget lets through.
     std::string send(std::string_view bytes) {
         EXPECT_EQ(::write(ends_[1], bytes.data(), bytes.size()), std::ssize(bytes));
+        pollfd arrived{.fd = ends_[0], .events = POLLIN};
+        if (!bytes.empty()) ::poll(&arrived, 1, -1);
         std::string passed;
         std::array<char, 8'192> buffer{};
         for (ssize_t size = 0; (size = budget_.read(ends_[0], buffer)) > 0;)
@@ -93,6 +114,15 @@ TEST_F(ReceiveBudgetTest, ReleasesTheReservationOfAClosedConnection) {
     second.send(head);
     first.hang_up();
     EXPECT_EQ(third.send(large), large);
+}
+
+TEST_F(ReceiveBudgetTest, LeavesHalfOfTheBudgetToOtherAddresses) {
+    Connection greedy[] = {{budget, 1}, {budget, 1}, {budget, 1}};
+    Connection other{budget, 2};
+    EXPECT_EQ(greedy[0].send(head), head);
+    EXPECT_EQ(greedy[1].send(head), head);
+    EXPECT_EQ(greedy[2].send(head), incomplete_header);
+    EXPECT_EQ(other.send(head), head);
 }
 
 TEST_F(ReceiveBudgetTest, CountsAllFramesOfAMessage) {
