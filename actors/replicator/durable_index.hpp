@@ -25,6 +25,13 @@ public:
         outstanding_.push_back({request, from, when});
     }
 
+    // Storage was asked to drop the whole log, and to continue at `from`. That request supersedes
+    // all earlier ones, so their entries are never written again if storage refuses them.
+    void asked_to_restart(StorageNumber request, LogIndex from, Moment when) {
+        for (Asked& earlier : outstanding_) earlier.from = from;
+        asked(request, from, when);
+    }
+
     // Storage answers in the order it was asked.
     void acknowledged(StorageNumber request) {
         CHECK(!outstanding_.empty());

@@ -294,7 +294,7 @@ void RaftLog::discard_for(EntryId snapshot_last) {
     commit_ = handed_ = snapshot_last.index;
     unsent_from_ = snapshot_last.index.next();
     const StorageNumber request = next_request();
-    on_disk_.asked(request, unsent_from_, context_.now());
+    on_disk_.asked_to_restart(request, unsent_from_, context_.now());
     context_.tell(ActorName::storage, RestartLog{request, snapshot_last});
 }
 

@@ -34,6 +34,7 @@ raftbus_test(raft_test
     SOURCES
         forged_test.cpp
         huge_bodies_test.cpp
+        install_on_full_disk_test.cpp
         leaderless_test.cpp
         members_test.cpp
         nearly_full_test.cpp
