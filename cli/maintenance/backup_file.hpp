@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "messages/protocol/value.hpp"
 #include "messages/result.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
 

@@ -7,6 +7,7 @@
 
 #include "cli/cluster/log_table.hpp"
 #include "toolkit/display.hpp"
+#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <condition_variable>
+#include <mutex>
 #include <stop_token>
 
 #include "messages/trace.hpp"
