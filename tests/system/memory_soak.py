@@ -56,6 +56,7 @@ class Loads(unittest.TestCase):
         with Client(self.node.client) as client:
             for number in range(LARGE_KEYS):
                 client.done("SET", key=large(number), value=VALUE, **PATIENT)
+            client.done("SET", key="short", value="v" * 900)
             in_transactions(client, [{"op": "SET", "key": f"small/{number:08}", "value": "v" * 86}
                                      for number in range(SMALL_KEYS)])
 
@@ -115,7 +116,6 @@ class Loads(unittest.TestCase):
                    {"op": "SCAN", "prefix": "small/", "limit": 10_000})
 
     def unread_short_replies(self):
-        self.cluster.ask(self.node.number, "SET", key="short", value="v" * 900)
         self.flood(40, {"op": "GET", "key": "short"})
 
     def transactions_that_read(self):
