@@ -17,6 +17,7 @@
 #include "bus/node_log.hpp"
 #include "bus/trace_outlet.hpp"
 #include "bus/workers/job_runner.hpp"
+#include "os/memory_limit.hpp"
 
 namespace raftbus {
 
@@ -88,7 +89,7 @@ struct NodeShared {
 
     JobRunner::Failed job_failed() {
         return [this](ActorName actor, const std::exception& error) {
-            fail({actor, "background job", error.what()});
+            fail({actor, "background job", explain(error)});
         };
     }
 

@@ -16,6 +16,7 @@
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
 #include "messages/duration.hpp"
+#include "os/memory_limit.hpp"
 #include "os/text_file.hpp"
 #include "os/this_process.hpp"
 #include "toolkit/client/client.hpp"
@@ -187,7 +188,7 @@ Exit Runner::run(const std::vector<std::string>& arguments) {
         exit = failure.exit;
     } catch (const std::exception& bug) {
         out_.flush();
-        err_ << "raftbus: " << bug.what() << '\n';
+        err_ << "raftbus: " << explain(bug) << '\n';
     }
     err_.flush();
     return exit;

@@ -86,4 +86,9 @@ void economize_memory() {
     if (data_limit() != RLIM_INFINITY) shrink_stacks();
 }
 
+const char* explain(const std::exception& error) {
+    if (dynamic_cast<const std::bad_alloc*>(&error) == nullptr) return error.what();
+    return "out of memory; allow the process more memory (docs/operations/sizing.md)";
+}
+
 }  // namespace raftbus

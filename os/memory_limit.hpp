@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <exception>
 #include <filesystem>
 
 namespace raftbus {
@@ -20,5 +21,8 @@ std::uint64_t memory_limit(const std::filesystem::path& root = "/");
 // If the process has little memory, trades some speed of the allocator for a lower peak. Call this
 // function before the process starts a thread.
 void economize_memory();
+
+// Returns the text of an exception. The text of a failed allocation includes the next step.
+const char* explain(const std::exception& error);
 
 }  // namespace raftbus

@@ -7,6 +7,7 @@
 
 #include "messages/text.hpp"
 #include "os/clock.hpp"
+#include "os/memory_limit.hpp"
 #include "os/thread.hpp"
 
 namespace raftbus {
@@ -241,7 +242,7 @@ bool Worker::something_within(Duration limit) {
 }
 
 void Worker::fail(const std::exception& error) {
-    Failure failure{.what = error.what()};
+    Failure failure{.what = explain(error)};
     if (handling_ != nullptr) {
         failure.actor = handling_->name;
         failure.state = handling_->actor->describe();

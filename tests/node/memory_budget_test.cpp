@@ -84,5 +84,10 @@ TEST(MemoryBudgetTest, WarnsOnlyIfTheBudgetExceedsTheLimitOfTheProcess) {
                 ::testing::HasSubstr("allows only 1024 MiB"));
 }
 
+TEST(MemoryBudgetTest, AFailedAllocationIsReportedWithTheNextStep) {
+    EXPECT_THAT(explain(std::bad_alloc()), ::testing::HasSubstr("allow the process more memory"));
+    EXPECT_STREQ(explain(std::runtime_error("another cause")), "another cause");
+}
+
 }  // namespace memory_budget_test
 }  // namespace raftbus::cli
