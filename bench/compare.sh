@@ -19,8 +19,8 @@ machine idle otherwise.
                     (raftbus,floor,three-logs,etcd,redis,redis-replicated)
   --secure          raftbus with keys beside raftbus without, instead of those
   --large SIZES     data sets of these numbers of keys instead, for example 100000,1000000,10000000:
-                    warm and cold, uniform and Zipfian, scans, counts and a range delete
-                    (raftbus,rocksdb,etcd)
+                    warm and cold, uniform and Zipfian, scans, counts, transactions, watches and
+                    a range delete (raftbus,rocksdb,etcd)
   --rounds N        default 3
   --seconds N       how long each load is measured, after a second of warm-up (default 3)
   --connections N   connections over which requests in flight are spread, at most (default 4)

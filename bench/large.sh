@@ -7,7 +7,7 @@
 
 # The reads come first, so that they find the data set as it was loaded.
 readonly large_reads=(get get-zipfian scan count get-cold)
-readonly large_writes=(set-alone set-beside-cold set)
+readonly large_writes=(set-alone set-beside-cold set txn watch)
 
 # choose_sizes LIST: reads the value of --large.
 choose_sizes() {

@@ -21,6 +21,8 @@ ROWS = (
     ("get-cold", "ops", "GET, cold page cache"),
     ("scan", "ops", "SCAN of 100 keys"),
     ("set", "ops", "SET, uniform"),
+    ("txn", "ops", "TXN with a condition and two SETs"),
+    ("watch", "ops", "SET that reaches 100 watches"),
     ("count", "p50", "COUNT of all keys"),
     ("set-alone", "p50", "median of one SET, alone"),
     ("set-beside-cold", "p50", "median of one SET, beside cold GETs"),

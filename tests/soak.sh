@@ -12,6 +12,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh power-cuts [ROUNDS]
        tests/soak.sh pauses [N]
        tests/soak.sh memory
+       tests/soak.sh large [KEYS]
        tests/soak.sh permissions [N]
        tests/soak.sh clients [KILLS]
        tests/soak.sh replay [SECONDS]
@@ -27,6 +28,8 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   power-cuts  cuts the power of real nodes' disks, ROUNDS times for each file system (default 20)
   pauses      pauses and resumes real followers, N times (default 500)
   memory      fills every limit of real nodes that have 1 GiB of memory each
+  large       runs each load of `bench/compare.sh --large` on real nodes with KEYS keys, and fails
+              if a request does (default 100000000, which needs about 70 GB of disk)
   permissions sends N drawn requests under drawn roles to real nodes (default 10000000)
   clients     kills the leader under the Python, JavaScript, C++ and C clients, KILLS times for each
               (default 1000), after 10000 writes each time
@@ -193,6 +196,16 @@ if [[ ${1:-} == fuzz ]]; then
     done
     echo "targets with failures: $failed"
     ((failed == 0))
+    exit
+fi
+
+if [[ ${1:-} == large ]]; then
+    cd "$(dirname "${BASH_SOURCE[0]}")/.."
+    bench/compare.sh --only raftbus --large "${2:-100000000}" --rounds 1 --out build/soak-large
+    if grep 'with errors' build/soak-large/table.md >&2; then
+        echo "tests/soak.sh: requests of these loads failed; the lines above have their codes" >&2
+        exit 1
+    fi
     exit
 fi
 

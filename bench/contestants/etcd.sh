@@ -61,7 +61,10 @@ etcd_fill() {
 # etcd_large WORK: one of the works of large.sh.
 etcd_large() {
     case $1 in
-    get | set) etcd_load "$1" 256 "$value_bytes" ;;
+    get | get-zipfian | scan | set | txn) etcd_load "$1" 256 "$value_bytes" ;;
+    watch) etcd_load watch 16 "$value_bytes" ;;
+    count) etcd_load count 1 "$value_bytes" ;;
+    set-alone) warm_up=0 etcd_load set 1 "$value_bytes" ;;
     get-cold) evict_data etcd && warm_up=0 etcd_load get 256 "$value_bytes" ;;
     esac
 }

@@ -11,6 +11,8 @@ import (
 	"flag"
 	"fmt"
 	"io/ioutil"
+	"math"
+	"math/bits"
 	"math/rand"
 	"net"
 	"os"
@@ -30,11 +32,13 @@ const (
 	attempt   = 100 * time.Millisecond // of one write while nobody leads
 	fillTxn   = 128                    // etcd's limit of operations in a transaction
 	fillers   = 16
+	scanKeys  = 100
+	watches   = 100
 	idleTicks = 8 // commits without a key, after which etcd 3.4 reads as fast as it can
 )
 
 var (
-	op          = flag.String("op", "set", "set, get, fill, settle, leader, failover, serving")
+	op          = flag.String("op", "set", "set, get, get-zipfian, scan, txn, watch, count, fill, settle, leader, failover, serving")
 	endpoints   = flag.String("endpoints", "http://127.0.0.1:2379", "separated by commas")
 	concurrency = flag.Int("concurrency", 1, "requests outstanding")
 	connections = flag.Int("connections", 16, "over which they are spread, at most")
@@ -105,19 +109,91 @@ type worker struct {
 	errors map[string]int
 }
 
+// zipfianKey draws the same distribution as `raftbus bench --distribution zipfian`.
+func zipfianKey(random *rand.Rand) string {
+	rank := uint64(math.Pow(float64(*keys+1), random.Float64()))
+	high, low := bits.Mul64(rank, 11400714819323198549)
+	return key(int(bits.Rem64(high, low, uint64(*keys))))
+}
+
+// deliveries holds a channel for each writer's key. Each watch signals each event of that key there.
+var deliveries = map[string]chan struct{}{}
+
+func watchedKey(writer int64) string { return fmt.Sprint("watched", writer) }
+
+func startWatches(links []*clientv3.Client) {
+	for writer := 0; writer < *concurrency; writer++ {
+		deliveries[watchedKey(int64(writer))] = make(chan struct{}, watches)
+	}
+	for i := 0; i < watches; i++ {
+		replies := links[i%len(links)].Watch(context.Background(), "watched", clientv3.WithPrefix(),
+			clientv3.WithCreatedNotify())
+		<-replies
+		go func() {
+			for reply := range replies {
+				fail(reply.Err())
+				for _, event := range reply.Events {
+					deliveries[string(event.Kv.Key)] <- struct{}{}
+				}
+			}
+		}()
+	}
+}
+
+// perform sends one request of the load, and waits for its result.
+func perform(ctx context.Context, c *clientv3.Client, writer int64, random *rand.Rand, body string) (err error) {
+	name := key(random.Intn(*keys))
+	switch *op {
+	case "set":
+		_, err = c.Put(ctx, name, body)
+	case "get":
+		_, err = c.Get(ctx, name)
+	case "get-zipfian":
+		_, err = c.Get(ctx, zipfianKey(random))
+	case "scan":
+		// etcd counts all keys of a range, so the range ends after the wanted keys.
+		first := random.Intn(*keys)
+		_, err = c.Get(ctx, key(first), clientv3.WithRange(key(first+scanKeys)))
+	case "txn":
+		_, err = c.Txn(ctx).If(clientv3.Compare(clientv3.Version(name), ">", 0)).
+			Then(clientv3.OpPut(name, body), clientv3.OpPut(otherKey(random, name), body)).Commit()
+	case "watch":
+		_, err = c.Put(ctx, watchedKey(writer), body)
+		fail(err)
+		delivered := deliveries[watchedKey(writer)]
+		for i := 0; i < watches; i++ {
+			<-delivered
+		}
+	}
+	return err
+}
+
+// otherKey returns a random key besides `name`, because etcd refuses to write a key twice at once.
+func otherKey(random *rand.Rand, name string) string {
+	if other := key(random.Intn(*keys)); other != name {
+		return other
+	}
+	return key(*keys)
+}
+
+// count measures one count of all keys.
+func count() {
+	c := client(all()[leads()])
+	ctx, cancel := within(10 * patience)
+	defer cancel()
+	begun := time.Now()
+	_, err := c.Get(ctx, "key", clientv3.WithPrefix(), clientv3.WithCountOnly())
+	fail(err)
+	report([]worker{{took: []time.Duration{time.Since(begun)}}})
+}
+
 func (w *worker) run(c *clientv3.Client, seed int64, from, until time.Time) {
 	w.errors = map[string]int{}
 	random := rand.New(rand.NewSource(seed))
 	body := value()
 	for begun := time.Now(); begun.Before(until); begun = time.Now() {
-		name := key(random.Intn(*keys))
 		ctx, cancel := within(10 * time.Second)
-		var err error
-		if *op == "set" {
-			_, err = c.Put(ctx, name, body)
-		} else {
-			_, err = c.Get(ctx, name)
-		}
+		err := perform(ctx, c, seed, random, body)
 		cancel()
 		now := time.Now()
 		if begun.Before(from) || now.After(until) {
@@ -140,8 +216,11 @@ func load() {
 	for i := range links {
 		links[i] = client(leader)
 	}
-	if *op == "get" {
+	switch *op {
+	case "get", "get-zipfian", "scan":
 		commitWithoutKeys(links[0])
+	case "watch":
+		startWatches(links)
 	}
 	workers := make([]worker, *concurrency)
 	from := time.Now().Add(span(*warmUp))
@@ -329,8 +408,10 @@ func main() {
 	flag.Parse()
 	grpclog.SetLoggerV2(grpclog.NewLoggerV2(ioutil.Discard, ioutil.Discard, ioutil.Discard))
 	switch *op {
-	case "set", "get":
+	case "set", "get", "get-zipfian", "scan", "txn", "watch":
 		load()
+	case "count":
+		count()
 	case "fill":
 		fill()
 	case "settle":

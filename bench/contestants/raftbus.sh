@@ -90,6 +90,10 @@ raftbus_large() {
     get-zipfian) await "${many[@]}" --op get --seconds "$seconds" --distribution zipfian ;;
     get-cold) evict_data raftbus && await "${many[@]}" --op get --seconds "$seconds" --warm-up 0 ;;
     set-alone) await "${single[@]}" ;;
+    txn | watch)
+        await_load "$build/bench/native_load" "$1" "$(raftbus_client_of "$(raftbus_node leader)")" \
+            "$keys" "$value_bytes" "$seconds" "$warm_up"
+        ;;
     set-beside-cold)
         evict_data raftbus
         launch cold-gets "${many[@]}" --op get --seconds $((seconds + 60))
