@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include <algorithm>
 
+#include "actors/replicator/replicator.hpp"
 #include "sim/faults/families.hpp"
 #include "storage/log/format.hpp"
 
@@ -88,9 +89,26 @@ void DirectoryFaults::swap_in(const FaultEvent& event, std::uint32_t node,
     after(event.lasts + Duration(random.below(1'000'000)), [=, this] { swap_back(node); });
 }
 
+// A demotion lets the cluster bind a node to whichever directory it has. The old directory is then
+// the node's own again, and taking it away would be a lost disk that no limit has allowed for.
+bool DirectoryFaults::is_adopted(std::uint32_t node) const {
+    const Configurations::Entry* newest = nullptr;
+    for (std::uint32_t n = 1; n <= cluster_.size(); ++n) {
+        if (n == node || !cluster_.born(n) || !cluster_.node(n).runs()) continue;
+        const auto& committed = cluster_.node(n).replicator().log().committed_configuration();
+        if (!newest || committed.index > newest->index) newest = &committed;
+    }
+    const Member* member = newest ? newest->configuration.find(NodeId(node)) : nullptr;
+    return member && member->disk != 0 && member->disk == cluster_.node(node).directory_id();
+}
+
 void DirectoryFaults::swap_back(std::uint32_t node) {
     const auto own = own_.extract(node);
     if (!own) return;
+    if (uses_old_.contains(node) && is_adopted(node)) {
+        uses_old_.erase(node);
+        return;
+    }
     kill_if_alive(node);
     if (uses_old_.erase(node)) keep_copy(node);  // The copy keeps the promises made meanwhile.
     cluster_.node(node).put_back(own.mapped());

@@ -81,6 +81,7 @@ private:
     bool bring_back(const FaultEvent& event, Random& random);
     void swap_in(const FaultEvent& event, std::uint32_t node, const DataDirectory& directory,
                  Random& random);
+    bool is_adopted(std::uint32_t node) const;
     void swap_back(std::uint32_t node);
 
     std::map<std::uint32_t, DataDirectory> old_;  // Each node had this before it was emptied.
