@@ -102,7 +102,10 @@ std::optional<WallTime> moment_from(const Options& options, std::string_view nam
     rest.remove_suffix(utc);
     const auto us =
         rest.empty() ? 0 : number_from((std::string(rest.substr(1)) + "000000").substr(0, 6));
-    if (!us || (!rest.empty() && (!rest.starts_with('.') || rest.size() > 7)))
+    // strptime accepts February 30, which mktime would turn into a day of March.
+    const std::chrono::year_month_day day =
+        std::chrono::year(date.tm_year + 1900) / (date.tm_mon + 1) / date.tm_mday;
+    if (!us || !day.ok() || (!rest.empty() && (!rest.starts_with('.') || rest.size() > 7)))
         refuse(options.find(name)->where, text, "is not a date and time",
                "write '2026-12-25 14:02:11' for local time, or 2026-12-25T14:02:11.048Z");
     return WallTime((utc ? ::timegm(&date) : std::mktime(&date)) * 1'000'000 +
