@@ -50,18 +50,21 @@ void MemoryBudget::apply(NodeSettings& settings, const Options& options,
     const auto table = [&](node_config::Name name, std::uint64_t& option, std::uint64_t full_from) {
         set_default(name, option, share(option, full_from));
     };
-    table("flush-bytes", settings.state.flush_bytes, 512 * kMiB);
-    table("value-cache-bytes", settings.state.values.cache_bytes, kGiB);
+    // A flush holds the frozen changes beside the new ones.
+    std::uint64_t& flush_bytes = settings.state.flush_bytes;
+    set_default("flush-bytes", flush_bytes, between(flush_bytes / 2, flush_bytes));
+    table("value-cache-bytes", settings.state.values.cache_bytes, 2 * kGiB);
     table("value-index-bytes", settings.state.values.index_bytes_max, kGiB);
-    table("recording-bytes", settings.recording_bytes, 2 * kGiB);
+    table("recording-bytes", settings.recording_bytes, 4 * kGiB);
     OutcomeNoteLimits& notes = settings.state.outcome_notes;
     for (std::uint64_t* bound : {&notes.bytes_max, &notes.appended_bytes_max})
-        *bound = between(*bound / 2, *bound);
+        *bound = between(*bound / 4, *bound);
 
     GatewayOptions& gateway = settings.gateway;
     set_default("requests-bytes-max", gateway.bytes_max, buffer_bytes(gateway.bytes_max));
+    // Replies that cannot wait may fill four times this limit (unread_replies.hpp).
     set_default("unread-bytes-max", gateway.unread_bytes_max,
-                buffer_bytes(gateway.unread_bytes_max));
+                between(gateway.unread_bytes_max / 16, gateway.unread_bytes_max));
     gateway.streams.bytes_max = buffer_bytes(gateway.streams.bytes_max);
     gateway.watch_bytes_max = buffer_bytes(gateway.watch_bytes_max);
 

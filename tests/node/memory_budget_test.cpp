@@ -32,12 +32,12 @@ TEST(MemoryBudgetTest, GivesEachConsumerItsDocumentedShareOfOneGibibyte) {
     EXPECT_EQ(budget.state_bytes(), 384 * kMiB);
     EXPECT_EQ(budget.client_port().partial_bytes_max + budget.client_port().queued_bytes_max,
               72 * kMiB);
-    EXPECT_EQ(settings.state.flush_bytes, 48 * kMiB);
-    EXPECT_EQ(settings.state.values.cache_bytes, 32 * kMiB);
+    EXPECT_EQ(settings.state.flush_bytes, 24 * kMiB);
+    EXPECT_EQ(settings.state.values.cache_bytes, 16 * kMiB);
     EXPECT_EQ(settings.state.values.index_bytes_max, 64 * kMiB);
-    EXPECT_EQ(settings.recording_bytes, 24 * kMiB);
+    EXPECT_EQ(settings.recording_bytes, 12 * kMiB);
     EXPECT_EQ(settings.gateway.bytes_max, 32 * kMiB);
-    EXPECT_EQ(settings.gateway.unread_bytes_max, 32 * kMiB);
+    EXPECT_EQ(settings.gateway.unread_bytes_max, 16 * kMiB);
     EXPECT_EQ(settings.connections_max, 2'048U);
 }
 
@@ -50,7 +50,7 @@ TEST(MemoryBudgetTest, BuffersStopGrowingAtFourGibibytes) {
 TEST(MemoryBudgetTest, TheSmallestBudgetShrinksTablesButStillAcceptsTheLargestRequest) {
     const NodeSettings settings = settings_with({"--memory", "256MiB"});
     EXPECT_EQ(settings.state.flush_bytes, 24 * kMiB);
-    EXPECT_EQ(settings.state.values.cache_bytes, 8 * kMiB);
+    EXPECT_EQ(settings.state.values.cache_bytes, 4 * kMiB);
     EXPECT_GT(settings.gateway.bytes_max, 16 * kMiB);
 }
 
