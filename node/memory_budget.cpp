@@ -10,8 +10,11 @@ namespace {
 
 constexpr std::uint64_t kMiB = 1 << 20, kGiB = 1 << 30;
 
-// libzmq allocates about 85 KiB for each connection.
-constexpr std::uint64_t kBudgetPerConnection = 512 << 10;
+// libzmq allocates about 85 KiB for each connection. The first gibibyte has room for only half as
+// many connections as each further one.
+std::uint64_t connections_within(std::uint64_t bytes) {
+    return (bytes - std::min(bytes, kGiB) / 2) / (512 << 10);
+}
 
 }  // namespace
 
@@ -35,8 +38,10 @@ std::uint64_t MemoryBudget::share(std::uint64_t full, std::uint64_t full_from) c
 
 ClientPortOptions MemoryBudget::client_port() const {
     ClientPortOptions port;
-    for (std::uint64_t* bound : {&port.partial_bytes_max, &port.queued_bytes_max,
-                                 &port.stream_bytes_max, &port.short_bytes_max})
+    // One address gets half of this memory, which must hold a frame of the maximum size.
+    port.partial_bytes_max = between(36 * kMiB, port.partial_bytes_max);
+    for (std::uint64_t* bound :
+         {&port.queued_bytes_max, &port.stream_bytes_max, &port.short_bytes_max})
         *bound = buffer_bytes(*bound);
     return port;
 }
@@ -56,6 +61,8 @@ void MemoryBudget::apply(NodeSettings& settings, const Options& options,
     table("value-cache-bytes", settings.state.values.cache_bytes, 2 * kGiB);
     table("value-index-bytes", settings.state.values.index_bytes_max, kGiB);
     table("recording-bytes", settings.recording_bytes, 4 * kGiB);
+    std::uint64_t& tail_bytes = settings.raft.tail_bytes_max;
+    tail_bytes = between(tail_bytes / 2, tail_bytes);
     OutcomeNoteLimits& notes = settings.state.outcome_notes;
     for (std::uint64_t* bound : {&notes.bytes_max, &notes.appended_bytes_max})
         *bound = between(*bound / 4, *bound);
@@ -73,7 +80,7 @@ void MemoryBudget::apply(NodeSettings& settings, const Options& options,
     const std::uint64_t usable =
         options.given(node_config::Name("memory").text) ? bytes_ : std::max(bytes_, host.limit);
     set_default("connections-max", settings.connections_max,
-                std::min(settings.connections_max, usable / kBudgetPerConnection));
+                std::min(settings.connections_max, connections_within(usable)));
 }
 
 }  // namespace raftbus::cli

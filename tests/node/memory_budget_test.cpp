@@ -31,14 +31,14 @@ TEST(MemoryBudgetTest, GivesEachConsumerItsDocumentedShareOfOneGibibyte) {
     const MemoryBudget budget(settings.memory);
     EXPECT_EQ(budget.state_bytes(), 384 * kMiB);
     EXPECT_EQ(budget.client_port().partial_bytes_max + budget.client_port().queued_bytes_max,
-              72 * kMiB);
+              44 * kMiB);
     EXPECT_EQ(settings.state.flush_bytes, 24 * kMiB);
     EXPECT_EQ(settings.state.values.cache_bytes, 16 * kMiB);
     EXPECT_EQ(settings.state.values.index_bytes_max, 64 * kMiB);
     EXPECT_EQ(settings.recording_bytes, 12 * kMiB);
     EXPECT_EQ(settings.gateway.bytes_max, 32 * kMiB);
     EXPECT_EQ(settings.gateway.unread_bytes_max, 16 * kMiB);
-    EXPECT_EQ(settings.connections_max, 2'048U);
+    EXPECT_EQ(settings.connections_max, 1'024U);
 }
 
 TEST(MemoryBudgetTest, BuffersStopGrowingAtFourGibibytes) {
@@ -64,7 +64,7 @@ TEST(MemoryBudgetTest, AnOptionThatTheUserSetsKeepsItsValue) {
 }
 
 TEST(MemoryBudgetTest, ADefaultBudgetLimitsConnectionsByAllUsableMemory) {
-    EXPECT_EQ(settings_with({}, {4 * kGiB, 4 * kGiB}).connections_max, 8'192U);
+    EXPECT_EQ(settings_with({}, {4 * kGiB, 4 * kGiB}).connections_max, 7'168U);
 }
 
 TEST(MemoryBudgetTest, RefusesABudgetBelowTheMinimum) {

@@ -236,5 +236,5 @@ class AllLimits(Loads):
         many = (self.large_writes_on_many_connections, self.idle_connections)
         # The node refuses some of the connections, so the other loads run once without that competition.
         # Each later round begins with full caches and a fragmented heap.
-        for loads in (few, few + many, few + many):
+        for loads in (few, few + many, few + many) * 4:
             self.assertLess(self.survive(*loads), LIMIT_MIB * 0.95)
