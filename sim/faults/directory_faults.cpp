@@ -17,6 +17,17 @@ bool has_log(const SimDisk& disk) {
     });
 }
 
+// Returns the newest committed configuration that a running node knows, or null if no node runs.
+const Configurations::Entry* newest_configuration(const Cluster& cluster) {
+    const Configurations::Entry* newest = nullptr;
+    for (std::uint32_t n = 1; n <= cluster.size(); ++n) {
+        if (!cluster.born(n) || !cluster.node(n).runs()) continue;
+        const auto& committed = cluster.node(n).replicator().log().committed_configuration();
+        if (!newest || committed.index > newest->index) newest = &committed;
+    }
+    return newest;
+}
+
 }  // namespace
 
 bool DirectoryFaults::start(const FaultEvent& event, Random& random) {
@@ -69,8 +80,10 @@ bool DirectoryFaults::bring_back(const FaultEvent& event, Random& random) {
         own_[node] = old_.extract(node).mapped();
         swap_back(node);
     } else {
+        if (const auto* newest = newest_configuration(cluster_))
+            configured_ = std::max(configured_, newest->index);
+        uses_old_[node] = configured_;
         swap_in(event, node, old_.extract(node).mapped(), random);
-        uses_old_.insert(node);
     }
     return true;
 }
@@ -92,13 +105,10 @@ void DirectoryFaults::swap_in(const FaultEvent& event, std::uint32_t node,
 // A demotion lets the cluster bind a node to whichever directory it has. The old directory is then
 // the node's own again, and taking it away would be a lost disk that no limit has allowed for.
 bool DirectoryFaults::is_adopted(std::uint32_t node) const {
-    const Configurations::Entry* newest = nullptr;
-    for (std::uint32_t n = 1; n <= cluster_.size(); ++n) {
-        if (n == node || !cluster_.born(n) || !cluster_.node(n).runs()) continue;
-        const auto& committed = cluster_.node(n).replicator().log().committed_configuration();
-        if (!newest || committed.index > newest->index) newest = &committed;
-    }
-    const Member* member = newest ? newest->configuration.find(NodeId(node)) : nullptr;
+    const Configurations::Entry* newest = newest_configuration(cluster_);
+    // An earlier configuration may still hold the binding from before the rebuild.
+    if (!newest || newest->index <= uses_old_.at(node)) return false;
+    const Member* member = newest->configuration.find(NodeId(node));
     return member && member->disk != 0 && member->disk == cluster_.node(node).directory_id();
 }
 

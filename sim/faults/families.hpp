@@ -86,7 +86,10 @@ private:
 
     std::map<std::uint32_t, DataDirectory> old_;  // Each node had this before it was emptied.
     std::map<std::uint32_t, DataDirectory> own_;  // Each swapped node gets this back.
-    std::set<std::uint32_t> uses_old_;            // These nodes are swapped to their old directory.
+    // These nodes are swapped to their old directory. Each has the value of configured_ at that
+    // time.
+    std::map<std::uint32_t, LogIndex> uses_old_;
+    LogIndex configured_;  // The index of the newest configuration that an old-disk event has seen.
 };
 
 // Changes the configuration: membership and restore.
