@@ -151,7 +151,7 @@ class Restores(WithCommands):
         self.assertIn(f"ends with revision {last}", refusal("--archive", archive, "--at", last + 1))
         self.assertIn("older backup", refusal("--archive", archive, "--until", "2001-01-01 00:00:00"))
         self.assertIn("not a date and time", refusal("--archive", archive, "--until", "noon"))
-            self.assertIn("not a date and time", refusal("--archive", archive, "--until", "2026-02-30 00:00:00"))
+        self.assertIn("not a date and time", refusal("--archive", archive, "--until", "2026-02-30 00:00:00"))
         self.assertIn("does not reach", refusal("--archive", cluster.directory))
         only, = archive.glob("archive-*")
         sound = only.read_text()
