@@ -94,10 +94,6 @@ LogOptions SimNode::log_options() const {
 
 // As a real node does, except that it does not look whose directory it is: then its log has to
 // refuse another node's. nullopt: refusal_ says why not.
-std::uint64_t SimNode::directory_id() const {
-    return runs() ? process_->raft.disk : 0;
-}
-
 std::optional<Identity> SimNode::identify(Disk& disk) {
     if (!options_.identified) {
         Identity none{.cluster = {}, .node = id_, .members = {}};

@@ -98,8 +98,6 @@ public:
     void empty(Term term, const std::optional<Identity>& identity = {});
     // A copy of its data directory, and another one in its place; the latter while it is not alive.
     DataDirectory directory() const;
-    // Returns the id of the directory that the process runs on, or 0 if the node is not running.
-    std::uint64_t directory_id() const;
     // What `raftbus recover` does there, which has to succeed; the node is not alive.
     SoleSurvivor survive_alone(std::uint64_t random);
     void put_back(const DataDirectory& directory);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include <algorithm>
 
-#include "actors/replicator/replicator.hpp"
 #include "sim/faults/families.hpp"
 #include "storage/log/format.hpp"
 
@@ -15,17 +14,6 @@ bool has_log(const SimDisk& disk) {
         const auto header = decode_segment_header(file.second);
         return segment_number(file.first) && header && *header;
     });
-}
-
-// Returns the newest committed configuration that a running node knows, or null if no node runs.
-const Configurations::Entry* newest_configuration(const Cluster& cluster) {
-    const Configurations::Entry* newest = nullptr;
-    for (std::uint32_t n = 1; n <= cluster.size(); ++n) {
-        if (!cluster.born(n) || !cluster.node(n).runs()) continue;
-        const auto& committed = cluster.node(n).replicator().log().committed_configuration();
-        if (!newest || committed.index > newest->index) newest = &committed;
-    }
-    return newest;
 }
 
 }  // namespace
@@ -80,10 +68,8 @@ bool DirectoryFaults::bring_back(const FaultEvent& event, Random& random) {
         own_[node] = old_.extract(node).mapped();
         swap_back(node);
     } else {
-        if (const auto* newest = newest_configuration(cluster_))
-            configured_ = std::max(configured_, newest->index);
-        uses_old_[node] = configured_;
         swap_in(event, node, old_.extract(node).mapped(), random);
+        uses_old_.insert(node);
     }
     return true;
 }
@@ -102,23 +88,9 @@ void DirectoryFaults::swap_in(const FaultEvent& event, std::uint32_t node,
     after(event.lasts + Duration(random.below(1'000'000)), [=, this] { swap_back(node); });
 }
 
-// A demotion lets the cluster bind a node to whichever directory it has. The old directory is then
-// the node's own again, and taking it away would be a lost disk that no limit has allowed for.
-bool DirectoryFaults::is_adopted(std::uint32_t node) const {
-    const Configurations::Entry* newest = newest_configuration(cluster_);
-    // An earlier configuration may still hold the binding from before the rebuild.
-    if (!newest || newest->index <= uses_old_.at(node)) return false;
-    const Member* member = newest->configuration.find(NodeId(node));
-    return member && member->disk != 0 && member->disk == cluster_.node(node).directory_id();
-}
-
 void DirectoryFaults::swap_back(std::uint32_t node) {
     const auto own = own_.extract(node);
     if (!own) return;
-    if (uses_old_.contains(node) && is_adopted(node)) {
-        uses_old_.erase(node);
-        return;
-    }
     kill_if_alive(node);
     if (uses_old_.erase(node)) keep_copy(node);  // The copy keeps the promises made meanwhile.
     cluster_.node(node).put_back(own.mapped());

@@ -81,15 +81,11 @@ private:
     bool bring_back(const FaultEvent& event, Random& random);
     void swap_in(const FaultEvent& event, std::uint32_t node, const DataDirectory& directory,
                  Random& random);
-    bool is_adopted(std::uint32_t node) const;
     void swap_back(std::uint32_t node);
 
     std::map<std::uint32_t, DataDirectory> old_;  // Each node had this before it was emptied.
     std::map<std::uint32_t, DataDirectory> own_;  // Each swapped node gets this back.
-    // These nodes are swapped to their old directory. Each has the value of configured_ at that
-    // time.
-    std::map<std::uint32_t, LogIndex> uses_old_;
-    LogIndex configured_;  // The index of the newest configuration that an old-disk event has seen.
+    std::set<std::uint32_t> uses_old_;            // These nodes are swapped to their old directory.
 };
 
 // Changes the configuration: membership and restore.
