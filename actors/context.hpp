@@ -20,6 +20,7 @@ using namespace std::chrono_literals;
 
 using TimerId = std::uint32_t;  // chosen by each actor for itself
 using JobId = std::uint32_t;
+inline constexpr JobId kReadJobsEnd = 32;  // The ids of background reads are below this number.
 
 enum class LogLevel : std::uint8_t { debug, info, warning, error };
 
@@ -73,7 +74,8 @@ public:
     // Runs `work` on another thread, then calls on_job_done(id). For long work on data that nobody
     // changes meanwhile. Jobs of one actor run one after the other.
     virtual void run_in_background(JobId id, std::function<void()> work) = 0;
-    // The same on yet another thread, for short reads that clients wait for: they pass long work.
+    // The same for short reads that clients wait for. Each id has a thread of its own, so only jobs
+    // with the same id run one after the other.
     virtual void read_in_background(JobId id, std::function<void()> work) = 0;
 
     // One line for the operator. `text` is "what happened: why", without values of keys.

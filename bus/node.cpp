@@ -105,7 +105,7 @@ bool Node::wait() {
         end_workers();
         for (const auto& worker : workers_) worker->join();
         shared_.jobs.stop();
-        shared_.reads.stop();
+        for (JobRunner& reads : shared_.reads) reads.stop();
         shared_.storage_jobs.stop();
     }
     return !shared_.failed.load(std::memory_order_acquire);

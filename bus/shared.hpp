@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <vector>
 #include <zmq.hpp>
@@ -69,9 +70,10 @@ struct NodeShared {
           life(life_),
           log(config.id, config.logger),
           fail(std::move(fail_)),
-          jobs(zmq, "raftbus-jobs", job_failed()),
-          reads(zmq, "raftbus-reads", job_failed()),
-          storage_jobs(zmq, "raftbus-bodies", job_failed()) {
+          jobs(finished_jobs, "raftbus-jobs", job_failed()),
+          storage_jobs(finished_jobs, "raftbus-bodies", job_failed()) {
+        while (reads.size() < kReadJobsEnd)
+            reads.emplace_back(finished_jobs, "raftbus-reads", job_failed());
         for (const WorkerSpec& worker : config.layout)
             actors.insert(actors.end(), worker.actors.begin(), worker.actors.end());
         actors.push_back(ActorName::bus);
@@ -109,7 +111,9 @@ struct NodeShared {
     std::atomic<bool> failed{false};  // once set, no message of any actor leaves the process
     const Fail fail;
     zmq::context_t zmq;
-    JobRunner jobs, reads, storage_jobs;
+    JobOutbox finished_jobs{zmq};
+    JobRunner jobs, storage_jobs;
+    std::deque<JobRunner> reads;  // One per JobId. A thread starts with its first job.
 };
 
 }  // namespace raftbus

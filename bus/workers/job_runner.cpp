@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "bus/workers/job_runner.hpp"
 
-#include <map>
 #include <string>
 
 #include "bus/frames.hpp"
@@ -23,8 +22,8 @@ zmq::message_t frame_of(JobRunner::Job job) {
 
 }  // namespace
 
-JobRunner::JobRunner(zmq::context_t& context, const char* name, Failed failed)
-    : context_(context), name_(name), failed_(std::move(failed)) {}
+JobRunner::JobRunner(JobOutbox& outbox, const char* name, Failed failed)
+    : outbox_(outbox), name_(name), failed_(std::move(failed)) {}
 
 void JobRunner::submit(Job job) {
     const std::lock_guard lock(mutex_);
@@ -55,23 +54,27 @@ std::optional<JobRunner::Job> JobRunner::next() {
 
 void JobRunner::run() {
     enter_thread(name_);
-    std::map<std::size_t, zmq::socket_t> workers;
     while (std::optional<Job> job = next()) {
         try {
             job->work();
         } catch (const std::exception& error) {
             return failed_(job->actor, error);
         }
-        auto [it, fresh] = workers.try_emplace(job->worker, context_, zmq::socket_type::push);
-        if (fresh) {
-            it->second.set(zmq::sockopt::linger, 0);
-            it->second.set(zmq::sockopt::sndhwm, 0);
-            it->second.connect(inbox_of(job->worker));
-        }
-        Frames frames;
-        frames.push_back(frame_of(*std::move(job)));
-        send_frames(it->second, frames);
+        outbox_.send(*std::move(job));
     }
+}
+
+void JobOutbox::send(JobRunner::Job job) {
+    const std::lock_guard lock(mutex_);
+    auto [it, fresh] = workers_.try_emplace(job.worker, context_, zmq::socket_type::push);
+    if (fresh) {
+        it->second.set(zmq::sockopt::linger, 0);
+        it->second.set(zmq::sockopt::sndhwm, 0);
+        it->second.connect(inbox_of(job.worker));
+    }
+    Frames frames;
+    frames.push_back(frame_of(std::move(job)));
+    send_frames(it->second, frames);
 }
 
 JobInbox::JobInbox(zmq::context_t& context, std::size_t worker, Done done)

@@ -9,6 +9,7 @@
 #include <deque>
 #include <exception>
 #include <functional>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -20,6 +21,8 @@
 
 namespace raftbus {
 
+class JobOutbox;
+
 class JobRunner {
 public:
     struct Job {
@@ -30,7 +33,7 @@ public:
     };
     // `failed` is called, in the job's thread, with an exception that escapes from a job.
     using Failed = std::function<void(ActorName, const std::exception&)>;
-    JobRunner(zmq::context_t& context, const char* name, Failed failed);
+    JobRunner(JobOutbox& outbox, const char* name, Failed failed);
     ~JobRunner() { stop(); }
 
     // From any thread. Jobs run one after the other, in this order.
@@ -42,7 +45,7 @@ private:
     void run();
     std::optional<Job> next();
 
-    zmq::context_t& context_;
+    JobOutbox& outbox_;
     const char* const name_;  // of the thread
     Failed failed_;
     std::mutex mutex_;
@@ -50,6 +53,19 @@ private:
     std::deque<Job> waiting_;
     bool stopping_ = false;
     std::thread thread_;
+};
+
+// Sends finished jobs to their workers. All runners share it, because each socket is an open file.
+class JobOutbox {
+public:
+    explicit JobOutbox(zmq::context_t& context) : context_(context) {}
+    // Any thread may call this method.
+    void send(JobRunner::Job job);
+
+private:
+    zmq::context_t& context_;
+    std::mutex mutex_;
+    std::map<std::size_t, zmq::socket_t> workers_;
 };
 
 // A worker's control mailbox: receives the finished jobs of its actors.

@@ -90,7 +90,7 @@ void SystemContext::run_in_background(JobId id, std::function<void()> work) {
 }
 
 void SystemContext::read_in_background(JobId id, std::function<void()> work) {
-    shared_.reads.submit({parts_.index, self_.actor, id, std::move(work)});
+    shared_.reads.at(id).submit({parts_.index, self_.actor, id, std::move(work)});
 }
 
 void SystemContext::log(LogLevel level, std::string_view text) {
