@@ -64,7 +64,7 @@ using LocalMessages =
              WatchEnded, LogCompacted, StreamReplies, StreamsTaken, ReadBackup, BackupRead,
              StateJudged, RepliesTaken, ClientsConnected, PeerSpeaks, LongestTurn, PeersUnreachable,
              KeptOut, ClusterChanged, Sideload, Sideloaded, KeyringChanged, KeysInForce, ReadAudit,
-             AuditRead, GatewayReport, SettingsChanged, LogRoom>;
+             AuditRead, GatewayReport, SettingsChanged, LogRoom, DropRead>;
 
 using AllMessages = decltype(PeerMessages() + LocalMessages());
 inline constexpr MessageType kPeerMessageCount = PeerMessages::kCount;

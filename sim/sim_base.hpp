@@ -25,6 +25,9 @@ public:
         : room_(std::move(room)), room_to_receive_(std::move(room_to_receive)) {}
 
     std::optional<KvFound> find(std::string_view key) override;
+    bool find_cached(std::string_view key, std::optional<KvFound>& found) override {
+        return (!cached || cached()) && KvBase::find_cached(key, found);
+    }
     std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) override;
     std::optional<std::string> next_key(const std::string& from,
                                         const std::optional<std::string>& end) override;
@@ -48,6 +51,9 @@ public:
     bool sound() const { return rotten_.empty() && !value_rotten_; }
     // Holds from now on what the other one holds.
     void become(const SimBase& other);
+
+    // Decides whether the next look-up hits the cache. If it is empty, every look-up does.
+    std::function<bool()> cached;
 
 private:
     struct Record {

@@ -17,8 +17,8 @@
 // Sends: ClientReplies, StreamReplies, KeysInForce, GatewayReport, Stopped (bus);
 //   Campaign (elections of all nodes);
 //   Propose, BodyPiece, ReadIndex, ChangeMembers (the leader's replicator); AskReport
-//   (election, replicator, state machine); ReadState, ReadBackup, ReadAudit, FlushState, Watch,
-//   Unwatch, WatchCredit (state machine); ReadLog (storage); Introduction, NodeKeys (peers'
+//   (election, replicator, state machine); ReadState, DropRead, ReadBackup, ReadAudit, FlushState,
+//   Watch, Unwatch, WatchCredit (state machine); ReadLog (storage); Introduction, NodeKeys (peers'
 //   gateways).
 #pragma once
 

@@ -115,6 +115,7 @@ void GatewayReads::note(Group& group, RequestKey key) {
 }
 
 void GatewayReads::send_waiting() {
+    if (std::exchange(abandoned_, false)) drop_abandoned();
     if (!local_.empty()) read(std::exchange(local_, {}), LogIndex(), ReadKind::local);
     send_scans(ReadKind::confirmed);
     send_scans(ReadKind::local);
@@ -195,11 +196,7 @@ void GatewayReads::tell(Reading reading) {
     if (reading.reads.empty()) return;
     scans_reading_[static_cast<std::size_t>(reading.kind)] += reading.scans;
     last_read_ = last_read_.next();
-    ReadState read{last_read_, reading.at, {}, kAnswerBytes};
-    if (reading.queries.size() == 1)
-        read.queries = std::move(reading.queries);
-    else
-        read.queries = reading.queries;
+    ReadState read{last_read_, reading.at, reading.queries, kAnswerBytes};
     const Cause cause = context_.cause_for(reading.request);
     reading_.emplace(last_read_, std::move(reading));
     context_.tell(ActorName::state_machine, std::move(read), cause);
@@ -222,6 +219,16 @@ void GatewayReads::send_put_off() {
     for (Reading& waiting : put_off_)
         if (!waiting.reads.empty() && reading_.size() < kReadingMax)
             send(std::exchange(waiting, {}));
+}
+
+// A slow disk must not stay busy with reads whose deadlines have passed.
+void GatewayReads::drop_abandoned() {
+    const auto awaited = [this](RequestKey key) { return in_flight_.has(key); };
+    for (auto& [number, reading] : reading_) {
+        if (!reading.on_disk || std::ranges::any_of(reading.reads, awaited)) continue;
+        reading.on_disk = false;
+        context_.tell(ActorName::state_machine, DropRead{number});
+    }
 }
 
 // Parks the reads of clients with too much unread, and drops those that were answered.
@@ -350,15 +357,18 @@ void GatewayReads::on_answers(const StateRead& state) {
         next.queries.push_back(std::move(query));
     };
     for (std::size_t i = 0; i < count; ++i) {
-        if (std::holds_alternative<LaterAnswer>(state.answers[i]))
+        if (std::holds_alternative<LaterAnswer>(state.answers[i])) {
             later.reads.push_back(reading.reads[i]);
-        else if (std::holds_alternative<AskAgain>(state.answers[i]))
+            later.queries.push_back(std::move(reading.queries.at(i)));
+        } else if (std::holds_alternative<AskAgain>(state.answers[i])) {
             repeat_in(again, i, std::move(reading.queries.at(i)));
-        else if (const auto* unfinished = std::get_if<Unfinished>(&state.answers[i]))
+        } else if (const auto* unfinished = std::get_if<Unfinished>(&state.answers[i])) {
             repeat_in(rest, i, unfinished->rest);
-        else
+        } else {
             give(reading.reads[i], state, state.answers[i], reading.kind);
+        }
     }
+    later.on_disk = true;
     if (!later.reads.empty()) reading_.emplace(state.read, std::move(later));
     for (std::size_t i = count; i < reading.reads.size(); ++i)
         repeat_in(rest, i, std::move(reading.queries.at(i)));
@@ -412,10 +422,11 @@ void GatewayReads::prune(std::vector<RequestKey>& reads, std::vector<Query>& que
 }
 
 client::Failure GatewayReads::expired(bool local) {
+    abandoned_ = true;
     if (local && leader_.leader)
         return {ErrorCode::timeout,
-                "the read timed out, because this node is still catching up after a restart; the "
-                "read is safe to retry",
+                "the read timed out, because this node is still catching up after a restart or "
+                "its disk is slow; the read is safe to retry",
                 {}};
     if (local)
         return {ErrorCode::no_leader,

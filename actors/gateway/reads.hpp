@@ -6,7 +6,7 @@
 // newest revision, are reads that end with the confirmation. Reads change nothing, so a
 // confirmation that was refused or lost is asked for again, with a new number.
 // Takes ReadIndexReply, ReadRefused, StateRead, RepliesTaken, LeaderChanged; sends ReadIndex,
-// ReadState. Must not know: how a leader confirms that it still leads.
+// ReadState, DropRead. Must not know: how a leader confirms that it still leads.
 #pragma once
 
 #include <array>
@@ -79,12 +79,13 @@ private:
     };
     struct Reading {
         std::vector<RequestKey> reads;
-        std::vector<Query> queries;  // one for each of `reads`; a single one is not kept once sent
+        std::vector<Query> queries;  // one for each of `reads`
         LogIndex at;
         ReadKind kind = ReadKind::confirmed;
         RequestId request = {};  // that traces follow; 0: several groups were joined
         bool scans = false;      // the reads come from a ScanQueue
-        RAFTBUS_STATE(reads, queries, at, kind, request, scans);
+        bool on_disk = false;    // The reads wait for the disk, and no DropRead was sent.
+        RAFTBUS_STATE(reads, queries, at, kind, request, scans, on_disk);
     };
 
     Group& waiting(ReadMode mode) { return waiting_[static_cast<std::size_t>(mode)]; }
@@ -99,6 +100,7 @@ private:
     void park_if_full(Reading& reading);
     void put_off(Reading reading);
     void send_put_off();
+    void drop_abandoned();
     void wait_again(Asked asked);
     void hold();
     void prune(Group& group) const;
@@ -121,11 +123,12 @@ private:
     std::array<std::size_t, 2> scans_reading_{};  // groups of them in reading_
     ReadNumber last_read_;
     std::size_t expired_ = 0;  // answered at their deadline since the last prune
+    bool abandoned_ = false;   // A read has expired since the last drop_abandoned().
     bool held_ = false;        // after a refusal nothing is asked until the timer fires
     Timer retry_;              // runs while held_, and while a confirmation is awaited
     Moment retry_at_;          // when it fires, if it runs
     RAFTBUS_STATE(leader_, waiting_, local_, asked_, reading_, put_off_, prune_at_, parked_, scans_,
-                  scans_reading_, last_read_, expired_, held_, retry_, retry_at_);
+                  scans_reading_, last_read_, expired_, abandoned_, held_, retry_, retry_at_);
 };
 
 }  // namespace raftbus

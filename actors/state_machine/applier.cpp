@@ -13,10 +13,11 @@ void Applier::enqueue(const Apply& apply) {
     }
 }
 
-// Applying waits for data that the half-done batch needs, and for a slow audit or archive disk.
+// Applying waits for data that the first batch needs, and for a slow audit or archive disk.
 bool Applier::blocked() const {
     return stage_ == Stage::awaits_skip || state_.values().awaited() ||
-           audit_.writer().backlogged() || archive_.writer.backlogged();
+           prefetcher_.delays(queue_.front()) || audit_.writer().backlogged() ||
+           archive_.writer.backlogged();
 }
 
 void Applier::resume_if_ready() {
@@ -27,7 +28,8 @@ void Applier::tombstones_skipped() {
     if (stage_ == Stage::awaits_skip) stage_ = Stage::mid_batch;
 }
 
-bool Applier::run(ChangeSink* sink) {
+bool Applier::run(ChangeSink* sink, bool reads_wait) {
+    const bool yields = reads_wait && mid_batch();
     while (!idle() && pacer_.work().left() && !blocked()) {
         const Batch& batch = queue_.front();
         // A batch is already applied if it was resent after a start, or if its audit is half done.
@@ -36,14 +38,18 @@ bool Applier::run(ChangeSink* sink) {
                                                                       : Stage::mid_batch;
         if (mid_batch()) continue;
         const bool configures = batch.header.kind == BatchKind::config;
+        prefetcher_.applied(batch.header.last());
         queue_.pop_front();
-        if (configures) return true;
+        if (configures || yields) return true;
     }
     return false;
 }
 
 // Returns true if the batch is complete.
 bool Applier::execute(const Batch& batch, ChangeSink* sink) {
+    if (!mid_batch()) prefetcher_.prepare(queue_);
+    if (prefetcher_.delays(batch)) return false;
+    const KeyLookups::Pass pass(state_.lookups(), KeyLookups::OnMiss::block, prefetcher_.keys());
     const bool ours = batch.header.origin == self_ && batch.header.kind == BatchKind::commands;
     const std::size_t before = outcomes_.size();
     state_.tell_changes_to(archive_.sink(batch.header, !mid_batch(), sink));
@@ -91,6 +97,7 @@ OutcomesReady Applier::take_outcomes() {
 void Applier::abandon() {
     take_outcomes();
     queue_.clear();
+    prefetcher_.abandon();
     audit_.abandon();
 }
 

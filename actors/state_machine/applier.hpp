@@ -12,6 +12,7 @@
 #include "actors/state_machine/archive_trail.hpp"
 #include "actors/state_machine/audit_trail.hpp"
 #include "actors/state_machine/digest_history.hpp"
+#include "actors/state_machine/lookups/prefetcher.hpp"
 #include "actors/state_machine/pacer.hpp"
 #include "actors/state_machine/value_reader.hpp"
 
@@ -22,12 +23,13 @@ public:
     // All references must outlive the applier. `answer_bytes_max` bounds the answers of
     // transactions that wait to be reported.
     Applier(NodeId self, KvApplying& state, Pacer& pacer, ValueReader& reader,
-            DigestHistory& digests, AuditTrail& audit, ArchiveTrail& archive,
-            std::uint64_t answer_bytes_max)
+            Prefetcher& prefetcher, DigestHistory& digests, AuditTrail& audit,
+            ArchiveTrail& archive, std::uint64_t answer_bytes_max)
         : self_(self),
           state_(state),
           pacer_(pacer),
           reader_(reader),
+          prefetcher_(prefetcher),
           digests_(digests),
           audit_(audit),
           archive_(archive),
@@ -36,8 +38,9 @@ public:
     void enqueue(const Apply& apply);
     // Applies batches until none is left, the work runs out, or a job has to be awaited, and
     // reports the changes to `sink` unless that is null. Returns true if it stopped early, after a
-    // configuration. Throws StateDamaged.
-    bool run(ChangeSink* sink);
+    // configuration or, if `reads_wait`, after a batch that took several turns. Turns seldom end
+    // between two batches, so a long queue would starve the reads otherwise. Throws StateDamaged.
+    bool run(ChangeSink* sink, bool reads_wait);
     // Requests another turn if run() can make progress without waiting for a job.
     void resume_if_ready();
     void tombstones_skipped();
@@ -68,6 +71,7 @@ private:
     KvApplying& state_;
     Pacer& pacer_;
     ValueReader& reader_;
+    Prefetcher& prefetcher_;
     DigestHistory& digests_;
     AuditTrail& audit_;
     ArchiveTrail& archive_;

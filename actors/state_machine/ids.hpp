@@ -23,6 +23,13 @@ enum Id : JobId {
     kReadAudit,
     kWriteArchive
 };
+
+// The jobs of a KeyReader. Each id is one thread, and so one disk read in flight.
+struct Range {
+    JobId first, count;
+};
+inline constexpr Range kReadLookups{20, 8}, kWriteLookups{28, 4};
+static_assert(kWriteLookups.first + kWriteLookups.count <= kReadJobsEnd);
 }  // namespace state_job
 
 namespace state_timer {

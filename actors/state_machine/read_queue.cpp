@@ -42,8 +42,7 @@ bool ReadQueue::may_answer() const {
     return damage_.empty() && answered_bytes_ < kAnswersAtOnce && pacer_.work().left();
 }
 
-bool ReadQueue::waits_for_reader(const Query& query) const {
-    if (!reader_.full()) return false;
+bool ReadQueue::may_need_large_value(const Query& query) const {
     if (const auto* get = std::get_if<GetQuery>(&query))
         return values_.on_disk_only(get->key.view());
     if (const auto* key = std::get_if<TtlQuery>(&query))
@@ -76,6 +75,7 @@ std::string ReadQueue::answer_due() {
     if (long_due() && may_answer() && pacer_.work().fresh() &&
         answer(long_reads_.front().read, long_reads_.front().envelope))
         long_reads_.pop_front();
+    const bool loaded_due = !answer_loaded();
     while (disk_due() && may_answer()) {
         const Waiting first = std::move(disk_reads_.front());
         disk_reads_.pop_front();
@@ -86,23 +86,64 @@ std::string ReadQueue::answer_due() {
         answer_or_hold(first.read, first.envelope);
     }
     // Reads that wait for a job get their turn when that job ends.
-    if (damage_.empty() && (index_due() || disk_due() || long_due())) pacer_.resume_later();
+    if (damage_.empty() && (loaded_due || index_due() || disk_due() || long_due()))
+        pacer_.resume_later();
     return std::exchange(damage_, {});
 }
 
-void ReadQueue::answer_or_hold(const ReadState& read, const Envelope& envelope) {
-    if (answer(read, envelope)) return;
+// Answers the reads whose keys are loaded, and retries those for which the reader was full. Returns
+// false if the burst does not allow all of them.
+bool ReadQueue::answer_loaded() {
+    while (!key_reads_.empty()) {
+        const bool full = key_reader_.full();
+        const auto due = std::ranges::find_if(key_reads_, [full](const Loading& loading) {
+            return loading.keys ? loading.keys->done() : !full;
+        });
+        if (due == key_reads_.end()) break;
+        if (!may_answer()) return false;
+        const Loading loaded = std::move(*due);
+        key_reads_.erase(due);
+        key_reader_.release(loaded.keys);
+        answer_or_hold(loaded.read, loaded.envelope, loaded.keys.get());
+    }
+    return true;
+}
+
+void ReadQueue::load_keys(Waiting read, std::shared_ptr<KeySet> keys) {
+    if (key_reader_.full())
+        keys.reset();
+    else
+        key_reader_.load(keys);
+    key_reads_.push_back({std::move(read), std::move(keys)});
+}
+
+void ReadQueue::drop(ReadNumber number) {
+    const auto found = std::ranges::find(key_reads_, number,
+                                         [](const Loading& loading) { return loading.read.read; });
+    if (found == key_reads_.end()) return;
+    answer_all_with(AskAgain{}, found->read, found->envelope);
+    key_reader_.release(found->keys);
+    key_reads_.erase(found);
+    if (awaits_keys()) pacer_.resume_later();  // The reader may have room for another read.
+}
+
+void ReadQueue::answer_or_hold(const ReadState& read, const Envelope& envelope,
+                               const KeySet* loaded) {
+    if (answer(read, envelope, loaded)) return;
     long_reads_.push_back({envelope, read});
     pacer_.resume_later();
 }
 
 // Answers at least the first query, or queues the read if all its queries wait for the reader.
-// Returns false if the first query needs more turns.
-bool ReadQueue::answer(const ReadState& read, const Envelope& envelope) {
+// Returns false if the first query needs more turns. A read gets only one later reply, so its
+// queries wait either for large values or for keys, and the gateway asks again for the other kind.
+bool ReadQueue::answer(const ReadState& read, const Envelope& envelope, const KeySet* loaded) {
     CHECK(damage_.empty(), "a damaged state answers nothing");
     CHECK(read.at <= state_.applied().index, "a read waits for its index");
-    if (std::ranges::all_of(read.queries,
-                            [&](const Query& one) { return waits_for_reader(one); })) {
+    bool takes_large_values = !reader_.full();
+    if (!takes_large_values && std::ranges::all_of(read.queries, [&](const Query& one) {
+            return may_need_large_value(one);
+        })) {
         disk_reads_.push_back({envelope, read});
         return true;
     }
@@ -111,7 +152,9 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope) {
     reply.applied = state_.applied().index;
     StateRead later = reply;
     reply.answers.reserve(std::min(read.queries.size(), kAnswersExpected));
-    std::uint64_t bytes = 0;
+    ReadState missed{read.read, read.at, {}, read.bytes_max};
+    const KeyLookups::Pass pass(lookups_, KeyLookups::OnMiss::collect, loaded);
+    std::uint64_t bytes = 0, misses = lookups_.misses();
     for (std::size_t i = 0; i < read.queries.size() && bytes < read.bytes_max; ++i) {
         if (i > 0 && !pacer_.work().left()) break;
         if (i % kReadAhead == 0) prefetch(std::span(read.queries).subspan(i));
@@ -120,22 +163,33 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope) {
         std::optional<Query> rest;
         damage_ = damage_in([&] {
             const Query& query = read.queries[i];
-            answer =
-                waits_for_reader(query) ? AskAgain{} : queries_.answer(query, rest, pacer_.work());
+            answer = !takes_large_values && may_need_large_value(query)
+                         ? AskAgain{}
+                         : queries_.answer(query, rest, pacer_.work());
         });
         // The gateway decides whether a read that has made progress gets another turn.
         if (rest && *rest != read.queries[i])
             answer = Unfinished{std::get<RangeQuery>(*std::move(rest))};
         if (!answer && i == 0) {
-            reader_
-                .fetch();  // Otherwise the next read would wait for the values that it requested.
+            // Otherwise the next read would wait for the values that this one has requested.
+            reader_.fetch();
             awaits_skip_ = pacer_.skip_tombstones();
             return false;
         }
         if (!answer) break;
+        if (lookups_.misses() != misses) {
+            misses = lookups_.misses();
+            takes_large_values = false;
+            if (later.answers.empty()) missed.queries.push_back(read.queries[i]);
+            answer = later.answers.empty() ? Answer(LaterAnswer{}) : AskAgain{};
+        }
         bytes += bytes_of(*answer);
-        if (values_.wanted() > wanted)
-            later.answers.push_back(std::exchange(*answer, LaterAnswer{}));
+        if (values_.wanted() > wanted) {
+            if (missed.queries.empty())
+                later.answers.push_back(std::exchange(*answer, LaterAnswer{}));
+            else
+                answer = AskAgain{};
+        }
         reply.answers.push_back(std::move(*answer));
         if (!damage_.empty()) break;
     }
@@ -143,14 +197,20 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope) {
     answered_bytes_ += bytes;
     context_.reply(envelope, std::move(reply));
     reader_.fetch(std::move(later), envelope);
+    if (!missed.queries.empty()) load_keys({envelope, std::move(missed)}, pass.collected());
     return true;
 }
 
 void ReadQueue::refuse(const ReadState& read, const Envelope& envelope) {
+    answer_all_with(NoAnswer{}, read, envelope);
+}
+
+void ReadQueue::answer_all_with(const Answer& answer, const ReadState& read,
+                                const Envelope& envelope) {
     StateRead reply;
     reply.read = read.read;
     reply.applied = state_.applied().index;
-    reply.answers.resize(read.queries.size(), NoAnswer{});
+    reply.answers.resize(read.queries.size(), answer);
     context_.reply(envelope, std::move(reply));
 }
 
@@ -161,6 +221,12 @@ void ReadQueue::refuse_all() {
     for (auto* reads : {&long_reads_, &disk_reads_})
         for (const Waiting& waiting : std::exchange(*reads, {}))
             refuse(waiting.read, waiting.envelope);
+    for (const Loading& loading : key_reads_)
+        if (loading.keys) loading.keys->stop_loading();
+    for (const Loading& loading : std::exchange(key_reads_, {})) {
+        refuse(loading.read, loading.envelope);
+        key_reader_.release(loading.keys);
+    }
 }
 
 // Announces the keys of the next queries, so that the state can load them together.

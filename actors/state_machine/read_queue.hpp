@@ -9,7 +9,9 @@
 #include <map>
 #include <span>
 #include <string>
+#include <vector>
 
+#include "actors/state_machine/lookups/key_reader.hpp"
 #include "actors/state_machine/pacer.hpp"
 #include "actors/state_machine/queries.hpp"
 #include "actors/state_machine/value_reader.hpp"
@@ -31,6 +33,13 @@ public:
     // Answers the reads that are due, as far as the burst allows. The state must be at one index.
     [[nodiscard]] std::string answer_due();
 
+    // Stops loading the keys of a read for which no client waits.
+    void drop(ReadNumber number);
+    bool awaits_keys() const { return !key_reads_.empty(); }
+    // Call answer_due() after each job of this reader.
+    KeyReader& key_reader() { return key_reader_; }
+    const KeyReader& key_reader() const { return key_reader_; }
+
     // These two methods answer without data, because the state is damaged.
     void refuse(const ReadState& read, const Envelope& envelope);
     void refuse_all();
@@ -38,29 +47,44 @@ public:
     void tombstones_skipped() { awaits_skip_ = false; }
     void end_burst() { answered_bytes_ = 0; }
     // The gateway's limit on requests in flight bounds this number.
-    std::size_t size() const { return by_index_.size() + long_reads_.size() + disk_reads_.size(); }
+    std::size_t size() const {
+        return by_index_.size() + long_reads_.size() + disk_reads_.size() + key_reads_.size();
+    }
 
 private:
     struct Waiting {
         Envelope envelope;
         ReadState read;
     };
+    // Queries that are evaluated again once their keys are loaded.
+    struct Loading : Waiting {
+        std::shared_ptr<KeySet> keys;  // Null if the reader was full.
+    };
+    // The keys of one read are loaded until their values reach this size.
+    static constexpr std::uint64_t kLoadedBytesMax = 1 << 20;
 
     bool may_answer() const;
-    bool waits_for_reader(const Query& query) const;
-    void answer_or_hold(const ReadState& read, const Envelope& envelope);
-    bool answer(const ReadState& read, const Envelope& envelope);
+    bool may_need_large_value(const Query& query) const;
+    bool answer_loaded();
+    void load_keys(Waiting read, std::shared_ptr<KeySet> keys);
+    void answer_or_hold(const ReadState& read, const Envelope& envelope,
+                        const KeySet* loaded = nullptr);
+    bool answer(const ReadState& read, const Envelope& envelope, const KeySet* loaded = nullptr);
+    void answer_all_with(const Answer& answer, const ReadState& read, const Envelope& envelope);
     void prefetch(std::span<const Query> queries);
 
     Context& context_;
     KvReading& state_;
     const LargeValues& values_ = state_.values();
+    KeyLookups& lookups_ = state_.lookups();
+    KeyReader key_reader_{context_, lookups_, state_job::kReadLookups, kLoadedBytesMax};
     Pacer& pacer_;
     ValueReader& reader_;
     Queries& queries_;
     std::multimap<LogIndex, Waiting> by_index_;  // Ordered by awaited index, then by arrival.
     std::deque<Waiting> long_reads_;             // These scans need a whole turn, or several.
     std::deque<Waiting> disk_reads_;             // These reads wait until the reader has capacity.
+    std::vector<Loading> key_reads_;             // These reads wait for keys; oldest first.
     bool awaits_skip_ = false;          // Long reads wait for the job that skips tombstones.
     std::uint64_t answered_bytes_ = 0;  // The size of the answers in this burst.
     std::string damage_;                // The damage that the current call has found.

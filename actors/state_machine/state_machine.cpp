@@ -16,7 +16,7 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
     : context_(context),
       state_(state),
       pacer_(context, state, work_max),
-      applier_(context.self().node, state, pacer_, reader_, digests_, audit_, archive_,
+      applier_(context.self().node, state, pacer_, reader_, prefetcher_, digests_, audit_, archive_,
                txn_answer_bytes_max),
       watches_(context, state, queries_, past_piece_bytes),
       log_end_(log_end) {}
@@ -57,6 +57,8 @@ void StateMachine::on_timer(TimerId timer) {
 }
 
 void StateMachine::on_job_done(JobId job) {
+    for (KeyReader* reader : {&reads_.key_reader(), &prefetcher_.reader()})
+        if (reader->owns(job)) return on_keys_loaded(reader->on_job_done(job));
     using namespace state_job;
     CHECK(job >= kFlush && job <= kWriteArchive, "there are no other jobs");
     switch (static_cast<Id>(job)) {
@@ -113,7 +115,8 @@ void StateMachine::on(const Apply& apply, const Envelope& envelope) {
 void StateMachine::apply_queued() {
     CHECK(usable(), "nothing is applied to a damaged state");
     const std::string damage = damage_in([this] {
-        while (applier_.run(watches_.registry().sink(&pacer_.work()))) report_applied();
+        while (applier_.run(watches_.registry().sink(&pacer_.work()), reads_.awaits_keys()))
+            report_applied();
     });
     state_.tell_changes_to(nullptr);
     if (!damage.empty()) return on_damage(damage);
@@ -179,6 +182,12 @@ void StateMachine::on_tombstones_skipped() {
 void StateMachine::on_values_fetched() {
     const std::string damage = reader_.on_job_done();
     if (!installing()) on_damage(damage);
+    resume();
+}
+
+void StateMachine::on_keys_loaded(const std::string& damage) {
+    CHECK(!installing(), "an installation waits for the jobs that load keys");
+    on_damage(damage);
     resume();
 }
 
@@ -264,7 +273,9 @@ StateReport StateMachine::report() const {
                      incoming_.received(),
                      parts.leases.ids().size(),
                      parts.past.first({}, report.applied),
-                     parts.past.bytes()};
+                     parts.past.bytes(),
+                     reads_.key_reader().loaded() + prefetcher_.reader().loaded(),
+                     state_.lookups().blocking()};
     return report;
 }
 
@@ -308,6 +319,7 @@ void StateMachine::on(const WriteSnapshot& piece, const Envelope& envelope) {
 void StateMachine::on(const InstallState& install, const Envelope&) {
     CHECK(std::holds_alternative<NoInstall>(install_), "one installation at a time");
     install_ = install;
+    reads_.key_reader().pause(true);
 }
 
 // An installation waits for the jobs that use the old state, and for the entries that came first.
@@ -315,12 +327,15 @@ void StateMachine::begin_install_if_ready() {
     if (!std::holds_alternative<InstallState>(install_) || !flusher_.idle() || pacer_.skipping() ||
         !applier_.idle() || collector_.copying())
         return;
+    if (!reads_.key_reader().idle() || !prefetcher_.reader().idle()) return;
     CHECK(at_one_index(), "a half-done batch is still to be applied");
     const SnapshotName snapshot =
         std::get<InstallState>(std::exchange(install_, NoInstall())).snapshot;
     auto whole = incoming_.hand_over(snapshot);
-    if (!whole)
+    if (!whole) {
+        reads_.key_reader().pause(false);
         return context_.tell(ActorName::replicator, StateInstalled{snapshot, false, {}, {}});
+    }
     CHECK(snapshot.last.index >= state_.applied().index, "a snapshot never takes the state back");
     const auto result = std::make_shared<Status>(Done{});
     install_ = Installing{snapshot, result, report()};
@@ -334,6 +349,7 @@ void StateMachine::end_install() {
     const auto [snapshot, result, before] =
         std::get<Installing>(std::exchange(install_, NoInstall()));
     state_.end_install(result->ok());
+    reads_.key_reader().pause(false);
     if (result->ok()) {
         adopt_installed_state(snapshot);
     } else {

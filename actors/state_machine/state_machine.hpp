@@ -3,8 +3,9 @@
 // §5.3, §8).
 //
 // Takes: Apply, ReadSnapshot, WriteSnapshot, InstallState, LogCompacted (replicator); FlushState
-//   (gateway, replicator); ReadState, AskReport, ReadBackup, ReadAudit, Watch, Unwatch, WatchCredit
-//   (gateway); LogRead (storage); CompareDigest, DigestVerdict (the leader's replicator).
+//   (gateway, replicator); ReadState, DropRead, AskReport, ReadBackup, ReadAudit, Watch, Unwatch,
+//   WatchCredit (gateway); LogRead (storage); CompareDigest, DigestVerdict (the leader's
+//   replicator).
 // Sends: Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled (replicator);
 //   OutcomesReady, StateRead, StateReport, BackupRead, AuditRead, KeyringChanged, SettingsChanged,
 //   Watching, WatchEvents, WatchEnded (gateway); ReadLog (storage); CompareDigestReply (the
@@ -34,7 +35,7 @@ namespace raftbus {
 using StateMachineInbox =
     Messages<Apply, ReadState, AskReport, FlushState, ReadSnapshot, WriteSnapshot, InstallState,
              ReadBackup, CompareDigest, DigestVerdict, LogCompacted, Watch, Unwatch, WatchCredit,
-             LogRead, ReadAudit>;
+             LogRead, ReadAudit, DropRead>;
 
 class StateMachine : public ActorOf<StateMachine, StateMachineInbox> {
 public:
@@ -59,6 +60,7 @@ public:
     // an earlier index. They are answered all the same, with Applied and OutcomesReady.
     void on(const Apply& apply, const Envelope& envelope);
     void on(const ReadState& read, const Envelope& envelope);
+    void on(const DropRead& drop, const Envelope&) { reads_.drop(drop.read); }
     void on(const AskReport& ask, const Envelope& envelope);
 
     // Flushes what is applied, unless that is done, and answers with Flushed. Without room on the
@@ -125,6 +127,7 @@ private:
     void resume();
     void on_tombstones_skipped();
     void on_values_fetched();
+    void on_keys_loaded(const std::string& damage);
 
     bool recovered() const;
     void release_early_requests_if_recovered();
@@ -149,6 +152,7 @@ private:
     ArchiveTrail archive_{context_};
     ValueReader reader_{context_, state_.values()};
     ValueCollector collector_{context_, state_.values()};
+    Prefetcher prefetcher_{context_, state_};
     Applier applier_;
     Queries queries_{context_, state_};
     ReadQueue reads_{context_, state_, pacer_, reader_, queries_};

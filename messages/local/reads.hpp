@@ -163,7 +163,8 @@ struct NoAnswer {
     std::string what = {};  // is damaged; empty: this node's log says it
     RAFTBUS_FIELDS(NoAnswer, what);
 };
-// The answer waits for the disk. One more StateRead brings all such answers, in their order.
+// The answer waits for the disk. Such queries form a group under the same number, in their order,
+// and one more StateRead answers that group.
 struct LaterAnswer {
     RAFTBUS_FIELDS(LaterAnswer);
 };
@@ -187,6 +188,12 @@ struct ReadState {
     std::vector<Query> queries;
     std::uint64_t bytes_max = UINT64_MAX;  // of the answers; the one that exceeds it is the last
     RAFTBUS_FIELDS(ReadState, read, at, queries, bytes_max);
+};
+// gateway -> state machine: no client waits for this group of later answers. The group is still
+// answered once, but possibly with AskAgain.
+struct DropRead {
+    ReadNumber read;
+    RAFTBUS_FIELDS(DropRead, read);
 };
 // state machine -> gateway: the answers.
 struct StateRead {

@@ -103,8 +103,10 @@ struct StateCounts {
     std::uint64_t leases = 0;
     LogIndex history_first = {};      // the oldest revision at which all keys can be read
     std::uint64_t history_bytes = 0;  // of memory, for the history and for pins
+    // The keys that reader threads have loaded, and the look-ups that could block the main thread.
+    std::uint64_t background_lookups = 0, blocking_lookups = 0;
     RAFTBUS_FIELDS(StateCounts, sessions, expiring, flushed, snapshot_bytes, snapshot_received,
-                   leases, history_first, history_bytes);
+                   leases, history_first, history_bytes, background_lookups, blocking_lookups);
 };
 // state machine -> gateway: the report.
 struct StateReport {

@@ -155,6 +155,11 @@ void add_state(Exposition& out, const StateCounts& counts) {
         .sample(counts.snapshot_bytes);
     out.family("snapshot_received_bytes", "Bytes of the current snapshot received so far.")
         .sample(counts.snapshot_received);
+    out.family("state_background_lookups_total", "Keys that reader threads loaded from the state.")
+        .sample(counts.background_lookups);
+    out.family("state_blocking_lookups_total",
+               "Look-ups for which the main thread may have waited for the disk.")
+        .sample(counts.blocking_lookups);
 }
 
 void add_peers(Exposition& out, const Vitals& vitals) {

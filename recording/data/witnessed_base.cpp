@@ -105,14 +105,23 @@ public:
         : witness_(witness), real_(std::move(real)) {}
 
     std::optional<KvFound> find(std::string_view key) override {
-        const auto real = [&]() -> std::optional<Found> {
-            const std::optional<KvFound> found = real_->find(key);
-            if (!found) return std::nullopt;
-            return Found{std::string(found->value), found->revision, found->expires_at};
+        found_ = witness_.ask(
+            "base.find", [&] { return record_of(real_->find(key)); }, key);
+        return shown();
+    }
+    bool find_cached(std::string_view key, std::optional<KvFound>& found) override {
+        const auto real = [&] {
+            const bool cached = real_->find_cached(key, found);
+            return std::pair(cached, cached ? record_of(found) : std::nullopt);
         };
-        found_ = witness_.ask("base.find", real, key);
-        if (!found_) return std::nullopt;
-        return KvFound{found_->value, found_->revision, found_->expires_at};
+        auto [cached, record] = witness_.ask("base.find_cached", real, key);
+        found_ = std::move(record);
+        found = shown();
+        return cached;
+    }
+    MaybeRecord load(std::string_view key) override {
+        return witness_.ask(
+            "base.load", [&] { return real_->load(key); }, key);
     }
     std::uint64_t find_cost() const override {
         return witness_.ask("base.find_cost", [&] { return real_->find_cost(); });
@@ -158,12 +167,10 @@ public:
     }
 
 private:
-    struct Found {
-        std::string value;
-        std::uint64_t revision = 0;
-        WallTime expires_at;
-        RAFTBUS_STATE(value, revision, expires_at);
-    };
+    std::optional<KvFound> shown() const {
+        return found_ ? std::optional(found_->view()) : std::nullopt;
+    }
+
     struct Notes {
         std::vector<std::pair<std::string, std::string>> all;
         std::string damage;  // that ended them; empty: none
@@ -172,7 +179,7 @@ private:
 
     const Witness witness_;
     const std::shared_ptr<KvBase> real_;
-    std::optional<Found> found_;  // what the last view points to
+    MaybeRecord found_;  // what the last view points to
 };
 
 // `use` asks questions of its own, so it is called afterwards.

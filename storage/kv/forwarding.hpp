@@ -19,6 +19,7 @@ public:
     std::uint64_t keys() const override { return state_->keys(); }
     const std::string& damage() const override { return state_->damage(); }
     LargeValues& values() override { return state_->values(); }
+    KeyLookups& lookups() override { return state_->lookups(); }
     std::optional<Item> get_some(std::string_view key, Work&) override { return state_->get(key); }
     std::optional<ScanAnswer> scan_some(const ScanQuery& query, Work&) override {
         return state_->scan(query);

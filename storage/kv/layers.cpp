@@ -162,6 +162,7 @@ bool KvLayers::end_flush() {
     flushing_ = false;
     if (!frozen_->written) return false;
     CHECK(frozen_->progress.applied.index >= flushed_.index, "a flush never goes back");
+    lookups_.base_written(frozen_->table);
     flushed_ = frozen_->progress.applied;
     references_flushed_ = frozen_->references;
     retired_.push_back(std::exchange(frozen_, nullptr));
@@ -214,6 +215,7 @@ void KvLayers::end_install(bool installed) {
     execution_.reset();  // of a batch in which damage was found
     fetched_.reset();
     fetched_scan_.reset();
+    lookups_.base_replaced();
     take(std::move(*loaded));
 }
 
@@ -245,8 +247,7 @@ std::optional<KvFound> KvLayers::find_small(std::string_view key, Work& work) {
     if (const auto* entry = table_.find(key)) return found_at(*entry);
     if (frozen_)
         if (const auto* entry = frozen_->table.find(key)) return found_at(*entry);
-    work.spend(base_->find_cost());
-    return base_->find(key);
+    return lookups_.find(key, work);
 }
 
 void KvLayers::set(std::string_view key, std::string_view value, std::uint32_t crc,

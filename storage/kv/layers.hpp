@@ -15,6 +15,7 @@
 #include "messages/short_copies.hpp"
 #include "storage/kv/commands/execute.hpp"
 #include "storage/kv/layer_scanner.hpp"
+#include "storage/kv/lookups/key_lookups.hpp"
 #include "storage/kv/state.hpp"
 #include "storage/kv/table.hpp"
 #include "storage/values/large_values.hpp"
@@ -29,7 +30,16 @@ public:
 
     // Nullopt if the key is not there. The view is valid until the next call.
     virtual std::optional<KvFound> find(std::string_view key) = 0;
-    // Units of work that it may take besides Work::kFind.
+    // The defaults of the next two methods suit a base that is in memory and has one thread.
+    // Sets `found` as find() would, or returns false if the answer requires a read from the disk.
+    virtual bool find_cached(std::string_view key, std::optional<KvFound>& found) {
+        found = find(key);
+        return true;
+    }
+    // Returns a copy of what find() would return. Several threads may call it at once, beside all
+    // other methods except install().
+    virtual MaybeRecord load(std::string_view key) { return record_of(find(key)); }
+    // Units of work that one look-up may take besides Work::kFind.
     virtual std::uint64_t find_cost() const { return 0; }
     // Over the query's range, in its direction. The range may be empty but does not end before it
     // starts. `query` and the base must outlive the cursor. The cursor is lost once a single step
@@ -91,6 +101,7 @@ public:
     std::uint64_t keys() const override;
     const std::string& damage() const override { return damage_; }
     LargeValues& values() override { return values_; }
+    KeyLookups& lookups() override { return lookups_; }
 
     bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work& work) override;
     void tell_changes_to(ChangeSink* sink) override { changes_ = sink; }
@@ -157,6 +168,7 @@ private:
 
     const KvLayersOptions options_;
     const std::shared_ptr<KvBase> base_;
+    KeyLookups lookups_{base_};
     EntryId flushed_;
 
     std::string damage_;  // of the notes in the base

@@ -56,6 +56,7 @@ public:
     bool wants(std::string_view key) const {
         return whole_since_ || (!pins_.empty() && pinned(key));
     }
+    bool wants_any() const { return whole_since_ || !pins_.empty(); }
     // Revisions never fall. Returns the record's own copy.
     Undo add(const Undo& undo);
     // Drops what is beyond the limits and not pinned, in portions that outrun add().

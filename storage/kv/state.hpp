@@ -25,6 +25,7 @@
 
 namespace raftbus {
 
+class KeyLookups;
 class LargeValues;
 
 // The facts about the state that every caller may use.
@@ -43,6 +44,8 @@ public:
     virtual const std::string& damage() const = 0;
     // Returns the large values. The caller must fetch those that a read or a batch has requested.
     virtual LargeValues& values() = 0;
+    // Returns the object that decides whether the look-up of a single key may wait for the disk.
+    virtual KeyLookups& lookups() = 0;
 
     // KvProgress and KvParts describe these fields.
     EntryId applied() const { return parts().progress.applied; }

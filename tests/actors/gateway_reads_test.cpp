@@ -50,6 +50,24 @@ TEST(GatewayReads, AnAnswerThatWaitsForTheDiskHoldsUpNoOther) {
     EXPECT_EQ(node.reply().at("id"), 1);
 }
 
+TEST(GatewayReads, AGroupThatWaitsForTheDiskIsDroppedAfterItsLastDeadline) {
+    GatewayScene node;
+    node.leader(7, 2);
+    Json hasty = get(1, "a"), patient = get(2, "b");
+    hasty["timeout_ms"] = 100;
+    patient["timeout_ms"] = 300;
+    node.ask_all({hasty, patient});
+    confirm(node, node.sent<ReadIndex>().read, 40);
+    const ReadNumber read = node.sent<ReadState>().read;
+    node.deliver(StateRead{read, LogIndex(41), {LaterAnswer{}, LaterAnswer{}}});
+    node.pass(200ms);
+    EXPECT_EQ(node.count<DropRead>(), 0U);
+    node.pass(200ms);
+    EXPECT_EQ(node.sent<DropRead>().read, read);
+    node.deliver(StateRead{read, LogIndex(41), {AskAgain{}, AskAgain{}}});
+    EXPECT_EQ(node.count<ReadState>(), 0U);
+}
+
 TEST(GatewayReads, LocalReadsAskNoOtherNodeAndNameTheAppliedIndex) {
     GatewayScene node;
     Json local = get(1, "a");

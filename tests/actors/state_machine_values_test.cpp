@@ -18,6 +18,7 @@ protected:
         store.write(set("large", large('a')));
         store.write(set("small", "s"));
         store.flush();
+        store.get("small");  // The block cache now has this key.
         actor.start();
     }
     void give(const AnyMessage& message) {

@@ -225,7 +225,7 @@ class Replay(unittest.TestCase):
         self.assertLessEqual({"base.adopts", "base.install", "files.write", "files.read", "cursor.value", "base.write", "audit.append"},
                              set(re.findall(r"asks (\S+)", plain)))
         self.assertNotIn("vermilion", plain)
-        self.assertRegex(self.cli(*machine, "-v", "--values"), r"asks base.find .*vermilion")
+        self.assertRegex(self.cli(*machine, "-v", "--values"), r"asks base.(load|find_cached) .*vermilion")
         self.assertRegex(self.cli("replay", file, "--actor", "gateway", "--values", "--break", "ClientRequests *shade*", "--gdb",
                                   input="frame\nkill\nquit\n"), r"\(gdb\) #\d+ .*raftbus::Gateway::on ?\(")
         self.assertIn("without values", self.cli("replay", file, "--values", exits=2))

@@ -261,6 +261,15 @@ std::size_t append_command(std::string& body, const Command& command) {
     return value_end;
 }
 
+[[gnu::flatten]] std::uint64_t CommandReader::skip_plain_sets() {
+    Command ignored;
+    std::string_view rest = rest_;
+    std::uint64_t count = 0;
+    while (take_plain_set(rest, ignored) || take_numbered_set(rest, ignored)) ++count;
+    rest_ = rest;
+    return count;
+}
+
 Result<Command> CommandReader::next() {
     Command command;
     if (take_plain_set(rest_, command) || take_numbered_set(rest_, command)) return command;

@@ -118,6 +118,9 @@ public:
     bool done() const { return rest_.empty(); }
     // The next command. An error if the bytes are not one.
     Result<Command> next();
+    // Skips the following sets that have no options, and returns their number. This is several
+    // times faster than next().
+    std::uint64_t skip_plain_sets();
 
 private:
     std::string_view rest_;

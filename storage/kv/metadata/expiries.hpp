@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "messages/types.hpp"
 #include "storage/kv/key_hash.hpp"
@@ -40,6 +41,15 @@ public:
     // The first entry whose time is `clock` or earlier; null if nothing is due. Valid until the
     // next change.
     const Entry* due(WallTime clock) const;
+    // Returns the keys of the first `most` such entries. The views last until the next change.
+    std::vector<std::string_view> due_keys(WallTime clock, std::size_t most) const {
+        std::vector<std::string_view> keys;
+        for (const Slot& entry : entries_) {
+            if (entry.at > clock || keys.size() == most) break;
+            keys.emplace_back(entry.key());
+        }
+        return keys;
+    }
     // When the first entry is due; nullopt if there are no entries.
     std::optional<WallTime> next() const;
     std::size_t size() const { return entries_.size(); }

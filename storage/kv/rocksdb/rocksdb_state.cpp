@@ -150,15 +150,24 @@ public:
     }
 
     std::optional<KvFound> find(std::string_view key) override {
-        key_.assign(1, kUserPrefix).append(key);
-        value_.Reset();
+        return decoded(get(key, rocksdb::kReadAllTier), value_);
+    }
+
+    // RocksDB reports a file that is not open as success with an empty value. No record is empty.
+    bool find_cached(std::string_view key, std::optional<KvFound>& found) override {
+        const rocksdb::Status status = get(key, rocksdb::kBlockCacheTier);
+        if (!status.IsNotFound() && (!status.ok() || value_.empty())) return false;
+        found = decoded(status, value_);
+        return true;
+    }
+
+    // MultiGet saves less than a tenth of the CPU time, and has no firm bound on its memory.
+    MaybeRecord load(std::string_view key) override {
+        const std::string name = std::string(1, kUserPrefix).append(key);
+        rocksdb::PinnableSlice value;
         const rocksdb::Status status =
-            db_->Get(rocksdb::ReadOptions(), db_->DefaultColumnFamily(), key_, &value_);
-        if (status.IsNotFound()) return std::nullopt;
-        require_read(directory_, status);
-        const std::optional<KvFound> found = kv::decode_record(view(value_));
-        if (!found) throw_damaged(directory_, "a value without a revision");
-        return found;
+            db_->Get(rocksdb::ReadOptions(), db_->DefaultColumnFamily(), name, &value);
+        return record_of(decoded(status, value));
     }
 
     // A dozen files may have to be asked.
@@ -310,6 +319,25 @@ private:
           db_(std::move(db)),
           progress_(progress),
           installed_(std::filesystem::exists(mark(directory_))) {}
+
+    // Reads a user's key into value_.
+    rocksdb::Status get(std::string_view key, rocksdb::ReadTier tier) {
+        key_.assign(1, kUserPrefix).append(key);
+        value_.Reset();
+        value_.GetSelf()->clear();
+        rocksdb::ReadOptions options;
+        options.read_tier = tier;
+        return db_->Get(options, db_->DefaultColumnFamily(), key_, &value_);
+    }
+
+    std::optional<KvFound> decoded(const rocksdb::Status& status,
+                                   const rocksdb::Slice& value) const {
+        if (status.IsNotFound()) return std::nullopt;
+        require_read(directory_, status);
+        const std::optional<KvFound> found = kv::decode_record(view(value));
+        if (!found) throw_damaged(directory_, "a value without a revision");
+        return found;
+    }
 
     static std::string mark(const std::string& directory) {
         return directory + "/" + std::string(kInstalledFile);

@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: MPL-2.0
+// The state machine leaves the look-ups of keys that are not in memory to reader threads.
+#include <gtest/gtest.h>
+
+#include "actors/state_machine/state_machine.hpp"
+#include "sim/sim_base.hpp"
+#include "storage/kv/commands/transaction.hpp"
+#include "tests/testing/commands.hpp"
+#include "tests/testing/fake_context.hpp"
+
+namespace raftbus {
+namespace state_machine_lookups_test {
+
+using testing::erase;
+using testing::if_value;
+using testing::set;
+using Texts = std::vector<std::string>;
+
+// The keys "a" and "b" are in a base that has no cache.
+class StateMachineLookups : public ::testing::Test {
+protected:
+    explicit StateMachineLookups(const KvLayersOptions& options = {}) : state(base, options) {
+        base->cached = [] { return false; };
+        store({set("a", "1"), set("b", "2")});
+        actor.start();
+    }
+    Batch next(const std::vector<Command>& commands) {
+        const Batch batch = testing::batch_of(last.next(), Term(1), commands);
+        last = batch.header.last();
+        return batch;
+    }
+    void flush() {
+        state.begin_flush()();
+        ASSERT_TRUE(state.end_flush());
+    }
+    void store(const std::vector<Command>& commands) {
+        state.apply(next(commands), nullptr);
+        flush();
+    }
+    Texts store_many(std::size_t count, std::size_t bytes) {
+        const std::string value(bytes, 'v');
+        Texts keys;
+        for (std::size_t i = 0; i < count; ++i) keys.push_back("k" + std::to_string(i));
+        std::vector<Command> commands;
+        for (const std::string& key : keys) commands.push_back(set(key, value));
+        store(commands);
+        return keys;
+    }
+    void give(const AnyMessage& message) {
+        ASSERT_TRUE(actor.receive({.from = {NodeId(1), ActorName::gateway}}, message));
+        actor.on_drained();
+    }
+    void write(const std::vector<Command>& commands) { give(Apply{{next(commands)}}); }
+    void read(const Texts& keys) {
+        number = number.next();
+        ReadState read{number, {}, {}};
+        for (const std::string& key : keys)
+            read.queries.emplace_back(GetQuery{SharedBytes::copy(key)});
+        give(read);
+    }
+    // Returns the answers since the last call. An absent key is "-".
+    Texts answers() {
+        Texts texts;
+        for (const StateRead& read : node.take<StateRead>())
+            for (const Answer& answer : read.answers) {
+                if (const auto* get = std::get_if<GetAnswer>(&answer))
+                    texts.emplace_back(get->item ? get->item->value.view() : "-");
+                else if (std::holds_alternative<LaterAnswer>(answer))
+                    texts.emplace_back("later");
+                else
+                    texts.emplace_back(std::holds_alternative<AskAgain>(answer) ? "again" : "none");
+            }
+        return texts;
+    }
+    // The oldest job reads the disk now, and ends later.
+    void read_early() {
+        std::exchange(node.jobs.front().second, [] {})();
+    }
+    void finish_jobs() {
+        for (node.run(actor, {}); !node.jobs.empty(); node.run(actor, {})) node.finish_job(actor);
+    }
+    void expect_applied_after_lookups() {
+        EXPECT_LT(state.applied().index, last);
+        finish_jobs();
+        EXPECT_EQ(state.applied().index, last);
+        EXPECT_EQ(state.lookups().blocking(), 0U);
+    }
+
+    const std::shared_ptr<sim::SimBase> base = std::make_shared<sim::SimBase>();
+    KvLayers state;
+    testing::FakeContext node{{NodeId(1), ActorName::state_machine}};
+    StateMachine actor{node, state};
+    LogIndex last;
+    ReadNumber number;
+};
+
+TEST_F(StateMachineLookups, WritesAndReadsFromMemoryPassAReadFromTheDisk) {
+    read({"a"});
+    write({set("c", "3")});
+    read({"b", "c", "absent"});
+    EXPECT_EQ(answers(), (Texts{"later", "later", "3", "later"}));
+    std::ranges::reverse(node.jobs);
+    finish_jobs();
+    EXPECT_EQ(answers(), (Texts{"2", "-", "1"}));
+    EXPECT_EQ(state.lookups().blocking(), 0U);
+}
+
+TEST_F(StateMachineLookups, CachedKeysNeedNoJob) {
+    const Texts keys = store_many(100, 1);
+    base->cached = {};
+    read(keys);
+    write({if_value("1", set("a", "new"))});
+    EXPECT_EQ(answers(), Texts(100, "v"));
+    EXPECT_EQ(state.applied().index, last);
+    EXPECT_TRUE(node.jobs.empty());
+}
+
+TEST_F(StateMachineLookups, AFlushOverridesWhatAJobHasRead) {
+    read({"a", "b", "c"});
+    answers();
+    read_early();
+    write({set("a", "new"), erase("b"), set("c", "3")});
+    std::ranges::reverse(node.jobs);
+    node.finish_job(actor);
+    flush();
+    finish_jobs();
+    EXPECT_EQ(answers(), (Texts{"new", "-", "3"}));
+}
+
+TEST_F(StateMachineLookups, ALongValueIsLoadedAgainAfterItsFlush) {
+    read({"a"});
+    read_early();
+    const std::string value(5'000, 'v');
+    write({set("a", value)});
+    flush();
+    finish_jobs();
+    EXPECT_EQ(answers(), (Texts{"later", "later", value}));
+}
+
+TEST_F(StateMachineLookups, AnInstallationWaitsForJobsAndDiscardsTheirRecords) {
+    KvLayers other(std::make_shared<sim::SimBase>(), {});
+    other.apply(testing::batch_of(LogIndex(1), Term(1), std::vector(3, set("a", "new"))), nullptr);
+    other.begin_flush()();
+    ASSERT_TRUE(other.end_flush());
+    const auto snapshot = other.begin_snapshot()();
+    Texts keys{"a"};  // The first jobs load this key, but leave others for later jobs.
+    for (int i = 0; i < 1'100; ++i) keys.push_back(std::to_string(i));
+    read(keys);
+    const std::string bytes = snapshot->read(0, snapshot->size());
+    const SnapshotName name{snapshot->last(), 3, snapshot->size()};
+    give(WriteSnapshot{name, 0, crc32c(bytes), SharedBytes::copy(bytes)});
+    give(InstallState{name});
+    EXPECT_EQ(node.jobs.size(), state_job::kReadLookups.count);
+    finish_jobs();
+    EXPECT_TRUE(node.take<StateInstalled>().at(0).installed);
+    EXPECT_EQ(std::ranges::count(answers(), "new"), 1);
+}
+
+TEST_F(StateMachineLookups, ReadsPassABatchThatWaitsForItsKeys) {
+    write({set("c", "3"), if_value("1", set("a", "new"))});
+    read({"b"});
+    std::ranges::reverse(node.jobs);
+    node.finish_job(actor);
+    EXPECT_EQ(answers(), (Texts{"later", "2"}));
+    expect_applied_after_lookups();
+    EXPECT_EQ(state.get("a")->value.view(), "new");
+}
+
+TEST_F(StateMachineLookups, ALongQueueOfWritesDoesNotStarveALoadedRead) {
+    read({"a"});
+    answers();
+    Apply apply;
+    for (int i = 0; i < 4; ++i) apply.batches.push_back(next(std::vector(7'001, set("c", "3"))));
+    give(apply);
+    node.finish_job(actor);
+    finish_jobs();
+    EXPECT_LT(node.take<StateRead>().at(0).applied, last);
+}
+
+TEST_F(StateMachineLookups, BusyReaderThreadsDoNotDelayAWrite) {
+    for (int i = 0; i < 20; ++i) read({"b"});
+    EXPECT_EQ(std::exchange(node.jobs, {}).size(), state_job::kReadLookups.count);
+    write({erase("a")});
+    expect_applied_after_lookups();
+}
+
+TEST_F(StateMachineLookups, TheKeysOfATransactionAreLoadedFirst) {
+    Transaction steps{.items_max = 10, .bytes_max = 100};
+    steps.then = {{.kind = StepKind::get, .key = "a"}, {.kind = StepKind::erase, .key = "b"}};
+    std::string packed;
+    append_transaction(packed, steps);
+    write({set("c", "3"), testing::transaction(packed)});
+    expect_applied_after_lookups();
+}
+
+TEST_F(StateMachineLookups, ExpiringKeysAreLoadedFirst) {
+    store({testing::ttl(1, set("c", "3"))});
+    Batch batch = next({set("d", "4")});
+    batch.header.time = WallTime(1'000'000);
+    give(Apply{{batch}});
+    expect_applied_after_lookups();
+    EXPECT_FALSE(state.get("c"));
+}
+
+class StateMachineLookupsWithHistory : public StateMachineLookups {
+protected:
+    StateMachineLookupsWithHistory() : StateMachineLookups({.history = {.revisions = 100}}) {}
+};
+
+TEST_F(StateMachineLookupsWithHistory, TheOldValueOfAPlainSetIsLoadedFirst) {
+    const std::uint64_t blocking = state.lookups().blocking();
+    write({set("a", "new")});
+    EXPECT_LT(state.applied().index, last);
+    finish_jobs();
+    EXPECT_EQ(state.applied().index, last);
+    EXPECT_EQ(state.lookups().blocking(), blocking);
+}
+
+TEST_F(StateMachineLookups, BatchesWhoseValuesExceedTheBoundAreLoadedInSeveralRounds) {
+    Apply apply;
+    for (const std::string& key : store_many(20, 1 << 20))
+        apply.batches.push_back(next({erase(key)}));
+    give(apply);
+    expect_applied_after_lookups();
+}
+
+TEST_F(StateMachineLookups, LoadingPausesAtTheBoundOnMemory) {
+    const Texts keys = store_many(60, 256 << 10);
+    for (std::size_t i = 0; i < 40; ++i) read({keys[i]});
+    answers();
+    // A batch that is half done keeps all loaded values in memory.
+    write(std::vector(20'000, set("c", "3")));
+    std::size_t loaded = 0;
+    for (; !node.jobs.empty(); ++loaded) {
+        const auto [id, work] = std::move(node.jobs.front());
+        node.jobs.pop_front();
+        work();
+        actor.on_job_done(id);
+    }
+    EXPECT_LE(loaded, KeyReader::kBytesMax / (256 << 10) + state_job::kReadLookups.count);
+    actor.on_drained();
+    finish_jobs();
+    EXPECT_EQ(std::ranges::count(answers(), std::string(256 << 10, 'v')), 40);
+}
+
+TEST_F(StateMachineLookups, ReadsWaitForRoomWhenTheirKeysFillTheReader) {
+    Texts keys;
+    for (int i = 0; i < 100; ++i) keys.push_back(std::string(30'000, 'k') + std::to_string(i));
+    for (int i = 0; i < 5; ++i) read(keys);
+    answers();
+    finish_jobs();
+    const Texts all = answers();
+    EXPECT_EQ(std::ranges::count(all, "-"), 500);
+    EXPECT_EQ(std::ranges::count(all, "later"), 300);
+}
+
+TEST_F(StateMachineLookups, ADroppedReadIsAnsweredOnceAndNotLoaded) {
+    for (JobId i = 0; i <= state_job::kReadLookups.count; ++i) read({"a"});
+    answers();
+    give(DropRead{number});
+    give(DropRead{number});
+    EXPECT_EQ(answers(), Texts{"again"});
+    finish_jobs();
+    give(AskReport{});
+    EXPECT_EQ(node.take<StateReport>().at(0).counts.background_lookups,
+              state_job::kReadLookups.count);
+}
+
+TEST_F(StateMachineLookups, DamageThatAJobFindsFailsAllWaitingReads) {
+    Random random(1);
+    for (int i = 0; i < 50; ++i) base->rot(random);
+    read({"a"});
+    read({"absent"});
+    answers();
+    finish_jobs();
+    EXPECT_EQ(answers(), (Texts{"none", "none"}));
+    EXPECT_TRUE(actor.damage());
+}
+
+}  // namespace state_machine_lookups_test
+}  // namespace raftbus
