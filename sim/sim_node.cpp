@@ -63,12 +63,20 @@ struct SimNode::Process {
     GatewayOptions gateway;
     std::optional<recording::Recorder> recorder;
     std::array<std::unique_ptr<Slot>, kActorCount> slots;
-    std::array<std::deque<std::pair<JobId, std::function<void()>>>, 3> jobs;  // by thread
-    std::array<Moment, 3> jobs_until;
+    struct Jobs {
+        std::deque<std::pair<JobId, std::function<void()>>> waiting;
+        Moment until;
+    };
+    std::map<std::uint64_t, Jobs> jobs;  // by thread
 };
 
 SimNode::SimNode(World& world, NodeId id, const NodeOptions& options, std::uint64_t seed)
-    : world_(world), id_(id), options_(options), random_(seed), base_(new_base()) {
+    : world_(world),
+      id_(id),
+      options_(options),
+      random_(seed),
+      cache_random_(~seed),
+      base_(new_base()) {
     if (Tamper* tamper = world.tamper()) wrapped_disk_ = tamper->wrap(id, disk_);
 }
 
@@ -77,8 +85,11 @@ SimNode::~SimNode() = default;
 // ---- the data directory
 
 std::shared_ptr<SimBase> SimNode::new_base() {
-    return std::make_shared<SimBase>([this] { return disk_.room_for_flush(); },
-                                     [this] { return disk_.takes_snapshots(); });
+    auto base = std::make_shared<SimBase>([this] { return disk_.room_for_flush(); },
+                                          [this] { return disk_.takes_snapshots(); });
+    if (options_.cache_miss_percent > 0)
+        base->cached = [this] { return cache_random_.below(100) >= options_.cache_miss_percent; };
+    return base;
 }
 
 std::uint64_t SimNode::log_identity() const {
@@ -432,8 +443,9 @@ void SimNode::handle(ActorName actor, Waiting waiting) {
             });
         }
         case Todo::job: {
-            const auto [id, work] = std::move(process_->jobs[waiting.which].front());
-            process_->jobs[waiting.which].pop_front();
+            auto& jobs = process_->jobs.at(waiting.which).waiting;
+            const auto [id, work] = std::move(jobs.front());
+            jobs.pop_front();
             return guarded(actor, [&, id = id, work = work] {
                 worker.context.begin_event();
                 work();
@@ -509,14 +521,18 @@ void SimNode::start_timer(ActorName actor, TimerId id, std::uint32_t setting, Du
                           of_this_life(std::uint64_t(id) << 32 | setting));
 }
 
-// Jobs of one thread run one after the other.
+// Jobs of one thread run one after the other. A job normally does its work at its end. Half of the
+// look-ups work at their start instead, so that the state changes before their results arrive.
 void SimNode::start_job(ActorName actor, JobId id, Thread thread, std::function<void()> work) {
-    const auto which = static_cast<std::size_t>(thread);
+    const bool reads = thread == Thread::reads;
+    const std::uint64_t which = reads ? id : kReadJobsEnd + static_cast<std::uint64_t>(thread);
     const Duration longest =
         thread == Thread::jobs ? world_.pace().job_max : read_takes(world_.pace(), random_);
-    Moment& until = process_->jobs_until[which];
+    auto& [waiting, until] = process_->jobs[which];
+    if (reads && id >= state_job::kReadLookups.first && cache_random_.below(2) == 0)
+        std::exchange(work, [] {})();
     until = std::max(until, world_.schedule().now()) + up_to(random_, longest);
-    process_->jobs[which].emplace_back(id, std::move(work));
+    waiting.emplace_back(id, std::move(work));
     world_.schedule().add(until, *this, what(Todo::job, actor), of_this_life(which));
 }
 

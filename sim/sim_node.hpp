@@ -48,6 +48,7 @@ struct NodeOptions {
     std::uint64_t work_max = kStateWorkMax;  // of one burst of the state machine
     KvLayersOptions state{.flush_bytes = 1 << 20, .replay_bytes = 16 << 10};
     std::uint64_t past_piece_bytes = kPastPieceBytes;  // for watches
+    std::uint64_t cache_miss_percent = 0;              // of the look-ups in the state's base
     bool refines = false;                              // see sim/checkers/refinement.hpp
     bool raft_only = false;                            // the data actors are left out of that
 };
@@ -184,6 +185,7 @@ private:
     const NodeId id_;
     const NodeOptions& options_;
     Random random_;
+    Random cache_random_;  // Look-ups draw from it, so that they do not shift other draws.
     NodeClock clock_;
     SimDisk disk_;
     std::unique_ptr<Disk> wrapped_disk_;

@@ -145,6 +145,15 @@ void draw_small_limits(std::uint64_t seed, NodeOptions& node) {
     node.raft.incarnation_gap = one_of(random, kGaps);
 }
 
+// Keys reach the base only through flushes, so half of these runs flush after a few entries.
+void draw_cache(const RunOptions& options, NodeOptions& node) {
+    Random random = stream(options.seed, 52);
+    const bool drawn = random.below(4) == 0;
+    if (!options.cold_cache.value_or(drawn)) return;
+    node.cache_miss_percent = one_of(random, std::array<std::uint64_t, 3>{10, 50, 100});
+    if (random.below(2) == 0) node.state.replay_entries = 2 + random.below(10);
+}
+
 // The limits on what commands cause, on watches, and on the work of one turn.
 void draw_command_limits(std::uint64_t seed, Plan& plan) {
     Random random = stream(seed, 33);
@@ -344,6 +353,7 @@ Plan make_plan(const RunOptions& options) {
     plan.workload = draw_workload(options, plan);
     if (plan.workload.store) plan.node.state.history = draw_history(options.seed);
     draw_command_limits(options.seed, plan);
+    draw_cache(options, plan.node);
     if (plan.workload.named) plan.node.gateway.keys = auth::Founding{KeyClients::key(0)};
     plan.strikes = draw_strikes(options, plan.faults);
     return plan;

@@ -30,9 +30,10 @@ struct RunOptions {
     std::optional<Faults> faults;                     // nullopt: some of all, drawn
     Faults without;                                   // these are left out of what would be drawn
     std::optional<std::vector<std::size_t>> strikes;  // by number; nullopt: all
-    bool refine = false;     // see sim/checkers/refinement.hpp; the run stays the same
-    bool raft_only = false;  // with `refine`: the data actors are not replayed
-    bool step_rules = true;  // false: to learn what the other checks find without them
+    bool refine = false;             // see sim/checkers/refinement.hpp; the run stays the same
+    bool raft_only = false;          // with `refine`: the data actors are not replayed
+    bool step_rules = true;          // false: to learn what the other checks find without them
+    std::optional<bool> cold_cache;  // Look-ups miss the state's cache, and go to reader threads.
     Observer* observer = nullptr;
     Tamper* tamper = nullptr;
 };

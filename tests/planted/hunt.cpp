@@ -39,6 +39,7 @@ sim::RunResult play(const Bug& bug, std::uint64_t seed, Code code) {
     options.seed = seed;
     if (!options.faults)
         options.without |= *only({sim::Fault::keys, sim::Fault::store}).faults;  // faster
+    options.cold_cache = options.cold_cache.value_or(false);  // Few bugs need the reader threads.
     options.tamper = tamper.get();
     options.refine = bug.finder == Bug::Finder::one_piece_node;
     options.raft_only = options.refine;

@@ -116,6 +116,11 @@ mutate(snapshot_not_read sim/sim_base.cpp
 mutate(turn_without_end actors/state_machine/pacer.hpp
     REPLACE [[work_ = Work(work_max_);]] BY [[work_ = Work();]])
 
+# ---- look-ups on reader threads
+
+mutate(miss_taken_for_absence actors/state_machine/read_queue.cpp
+    REPLACE [[lookups_.misses() != misses]] BY false)
+
 # ---- sessions and times
 
 mutate(sessions_not_flushed storage/kv/layers.cpp

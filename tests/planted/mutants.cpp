@@ -56,6 +56,8 @@ std::vector<Bug> mutants() {
     const sim::RunOptions changes = only({Fault::membership, Fault::crash, Fault::cut,
                                           Fault::partition, Fault::delay, Fault::elect});
     const sim::RunOptions moves = only({Fault::move, Fault::crash, Fault::loss, Fault::elect});
+    sim::RunOptions cold = only({Fault::hang, Fault::crash});
+    cold.cold_cache = true;
     return {
         {"votes_twice", "a second vote is given in one term", kElection, 400, {}},
         {"half_elects", "half of the votes, of four, make a leader", kTally, 200, on_nodes(4)},
@@ -166,6 +168,8 @@ std::vector<Bug> mutants() {
          kStateMachine,
          200,
          {}},
+        {"miss_taken_for_absence", "a key that is not cached is reported as absent",
+         "read_queue.cpp", 50, cold},
         {"sessions_not_flushed", "a start forgets what sessions remember", kLayers, 100, {}},
         {"expiries_not_flushed", "a start forgets which keys expire", kLayers, 100, {}},
         {"outcome_not_remembered", "a write that comes again is executed again", kExecute, 50, {}},

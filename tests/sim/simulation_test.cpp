@@ -104,6 +104,7 @@ TEST(Plan, FaultsHaveNames) {
 RunResult replayed(RunOptions options) {
     options.without.set(static_cast<std::size_t>(Fault::keys));
     options.without.set(static_cast<std::size_t>(Fault::store));
+    options.cold_cache = false;
     return simulate(options);
 }
 
