@@ -57,7 +57,6 @@ public:
         : base_(std::move(base)), gaps_(gaps), reverse_(reverse) {}
     bool valid() const override { return base_->valid(); }
     void next() override {
-        if (gaps_.empty()) return base_->next();
         const std::string behind = reverse_ ? std::string(key()) : successor(key());
         if (reverse_ ? bool(gaps_.before(behind)) : bool(gaps_.find(behind)))
             seek(behind);
@@ -110,8 +109,10 @@ std::optional<ScanAnswer> LayerScanner::scan(const KvTable& newest, const KvTabl
     std::vector<std::unique_ptr<KvCursor>> layers;
     layers.push_back(std::make_unique<TableCursor>(newest, query));
     if (frozen) layers.push_back(std::make_unique<TableCursor>(*frozen, query));
-    layers.push_back(std::make_unique<HoppingCursor>(base_->cursor(beneath, kPassedAtOnce),
-                                                     base_gaps_, query.reverse));
+    std::unique_ptr<KvCursor> base = base_->cursor(beneath, kPassedAtOnce);
+    if (!base_gaps_.empty())
+        base = std::make_unique<HoppingCursor>(std::move(base), base_gaps_, query.reverse);
+    layers.push_back(std::move(base));
     ScanStep step =
         scan_layers(query, layers, gaps_, {kPassedAtOnce, in_parts, &values_.index()}, work);
     if (step.answer && !query.keys_only)

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "storage/kv/past.hpp"
+#include "storage/kv/scan.hpp"
 
 namespace raftbus {
 namespace {
@@ -77,6 +78,9 @@ private:
         const bool filters = query_.min_revision > 0 || query_.max_revision < UINT64_MAX;
         part.limit =
             query_.counted || filters ? kReadAtOnce : part.limit - answer_.items.size() + 1;
+        // Once a COUNT has proved long, one part takes the whole turn. That saves seeks, and the
+        // part is not discarded when the work runs out in it, as a part that began late would be.
+        if (query_.counted.value_or(0) >= kReadAtOnce && work_.fresh()) part.limit = kBulkScanKeys;
         return part;
     }
 

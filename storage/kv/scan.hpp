@@ -21,6 +21,9 @@ namespace raftbus {
 
 class ValueIndex;
 
+// A query with at least this limit is a bulk scan, which does not put its blocks into a cache.
+inline constexpr std::uint64_t kBulkScanKeys = 16'384;
+
 // Walks over the entries of a layer in the order of their keys, by unsigned bytes, or in reverse.
 // next() and the members that describe an entry may be called only while valid(); views are valid
 // until the cursor moves.

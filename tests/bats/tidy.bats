@@ -104,7 +104,7 @@ includes() {
 @test "what the simulator runs has no clock, no randomness, no thread and no socket" {
     grep -rnE '_clock::now|clock_gettime|random_device|sleep_for|thread_local|std::(mutex|thread|async|atomic)|#include <zmq' \
         messages storage actors recording sim --include='*.?pp' |
-        grep -vE '^storage/(disk/(posix_disk.cpp|posix_reserve.hpp|gentle_pace.hpp):|(values/(files|cache|cache_meter).hpp|kv/rocksdb/(room_merge.cpp|state_memory.hpp)):.*std::(atomic|mutex))' | none
+        grep -vE '^storage/(disk/(posix_disk.cpp|posix_reserve.hpp|gentle_pace.hpp):|(values/(files|cache|cache_meter).hpp|kv/rocksdb/(read_ahead.hpp|room_merge.cpp|state_memory.hpp)):.*std::(atomic|mutex))' | none
 }
 
 @test "only these places start threads or lock" {

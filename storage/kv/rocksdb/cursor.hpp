@@ -14,7 +14,7 @@ namespace raftbus {
 class RocksdbCursor final : public KvCursor {
 public:
     RocksdbCursor(rocksdb::DB& db, const std::string& directory, const ScanQuery& query,
-                  std::uint64_t hidden_max, bool fills_cache = true)
+                  std::uint64_t hidden_max)
         : directory_(directory), reverse_(query.reverse) {
         if (query.end) {
             end_ = kv::kUserPrefix;
@@ -26,7 +26,7 @@ public:
         rocksdb::ReadOptions options;
         options.iterate_upper_bound = &end_slice_;
         options.max_skippable_internal_keys = hidden_max;
-        options.fill_cache = fills_cache;
+        options.fill_cache = query.limit < kBulkScanKeys;
         if (reverse_) {
             start_ = kv::kUserPrefix + std::string(query.start.view());
             start_slice_ = start_;
@@ -35,10 +35,9 @@ public:
         iterator_.reset(db.NewIterator(options));
         reverse_ ? seek_before(end_) : seek_to(query.start.view());
     }
-    bool valid() const override { return iterator_->Valid(); }
+    bool valid() const override { return valid_; }
     void next() override {
-        const HiddenCount count(hidden_);
-        reverse_ ? iterator_->Prev() : iterator_->Next();
+        hidden_ = count_.during([&] { reverse_ ? iterator_->Prev() : iterator_->Next(); });
         check();
     }
     void seek(std::string_view key) override {
@@ -51,31 +50,35 @@ public:
     }
     bool lost() const override { return lost_; }
     std::uint64_t hidden() const override { return hidden_; }
-    std::string_view key() const override { return view(iterator_->key()).substr(1); }
+    std::string_view key() const override { return key_; }
     bool erased() const override { return false; }
     std::string_view value() const override { return found_.value; }
     std::uint64_t revision() const override { return found_.revision; }
 
 private:
     void seek_to(std::string_view key) {
-        const HiddenCount count(hidden_);
-        iterator_->Seek(kv::kUserPrefix + std::string(key));
+        hidden_ = count_.during([&] { iterator_->Seek(kv::kUserPrefix + std::string(key)); });
         check();
     }
 
     // `name`: as RocksDB has it.
     void seek_before(const std::string& name) {
-        const HiddenCount count(hidden_);
-        iterator_->SeekForPrev(name);
-        if (iterator_->Valid() && view(iterator_->key()) >= name) iterator_->Prev();
+        hidden_ = count_.during([&] {
+            iterator_->SeekForPrev(name);
+            if (iterator_->Valid() && view(iterator_->key()) >= name) iterator_->Prev();
+        });
         check();
     }
 
+    // Reading the status visits every file, and a valid iterator has no error.
     void check() {
-        lost_ = iterator_->status().IsIncomplete();
-        if (lost_) return;
-        require_read(directory_, iterator_->status());
-        if (!iterator_->Valid()) return;
+        valid_ = iterator_->Valid();
+        if (!valid_) {
+            lost_ = iterator_->status().IsIncomplete();
+            if (!lost_) require_read(directory_, iterator_->status());
+            return;
+        }
+        key_ = view(iterator_->key()).substr(1);
         const std::optional<KvFound> found = kv::decode_record(view(iterator_->value()));
         if (!found) throw_damaged(directory_, "a value without a revision");
         found_ = *found;
@@ -86,6 +89,9 @@ private:
     std::string start_, end_;                 // the first only in reverse
     rocksdb::Slice start_slice_, end_slice_;  // of them
     std::unique_ptr<rocksdb::Iterator> iterator_;
+    const HiddenCount count_;
+    bool valid_ = false;
+    std::string_view key_;
     KvFound found_;  // at the present key
     bool lost_ = false;
     std::uint64_t hidden_ = 0;

@@ -10,29 +10,30 @@
 
 namespace raftbus {
 
-// Counts during its lifetime. RocksDB counts per thread, and only while the level says so.
+// RocksDB counts per thread, and only while the level says so. The object therefore sets the level
+// for its lifetime, and must stay on the thread that created it.
 class HiddenCount {
 public:
-    explicit HiddenCount(std::uint64_t& hidden) : hidden_(hidden) {
-        rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
-        before_ = counted();
-    }
-    ~HiddenCount() {
-        hidden_ = counted() - before_;
-        rocksdb::SetPerfLevel(level_);
-    }
+    HiddenCount() { rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount); }
+    ~HiddenCount() { rocksdb::SetPerfLevel(level_); }
     HiddenCount(const HiddenCount&) = delete;
     HiddenCount& operator=(const HiddenCount&) = delete;
 
-private:
-    static std::uint64_t counted() {
-        const rocksdb::PerfContext& context = *rocksdb::get_perf_context();
-        return context.internal_delete_skipped_count + context.internal_key_skipped_count;
+    // Runs `step`, and returns the number of entries that it skipped.
+    template <class Step>
+    std::uint64_t during(const Step& step) const {
+        const std::uint64_t before = counted();
+        step();
+        return counted() - before;
     }
 
-    std::uint64_t& hidden_;
+private:
+    std::uint64_t counted() const {
+        return context_.internal_delete_skipped_count + context_.internal_key_skipped_count;
+    }
+
+    const rocksdb::PerfContext& context_ = *rocksdb::get_perf_context();
     const rocksdb::PerfLevel level_ = rocksdb::GetPerfLevel();
-    std::uint64_t before_ = 0;
 };
 
 }  // namespace raftbus

@@ -200,7 +200,7 @@ public:
     std::optional<std::uint64_t> counted() try {
         constexpr std::uint64_t kBytesMax = 64 << 10;
         std::uint64_t keys = 0, entries = 0, bytes = 0;
-        RocksdbCursor cursor(*db_, directory_, {}, kCountedMax, false);
+        RocksdbCursor cursor(*db_, directory_, KeyInterval().query(), kCountedMax);
         for (; cursor.valid(); cursor.next(), ++keys) {
             entries += 1 + cursor.hidden();
             bytes += cursor.value().size();

@@ -3,8 +3,8 @@
 //
 // Owns: the report of a write that fails: in builds with its own assertions, like Debian's, RocksDB
 // ends the process without a message after some of them, and it never reports those of its own
-// threads. Also the answer to a file system without hard links, after which RocksDB copies. Must
-// not know: what the files hold.
+// threads. Also the answer to a file system without hard links, after which RocksDB copies, and
+// the read-ahead of each table file. Must not know: what the files hold.
 #pragma once
 
 #include <rocksdb/env.h>
