@@ -21,7 +21,8 @@ enum Id : JobId {
     kSweep,
     kWriteAudit,
     kReadAudit,
-    kWriteArchive
+    kWriteArchive,
+    kRecount
 };
 
 // The jobs of a KeyReader. Each id is one thread, and so one disk read in flight.

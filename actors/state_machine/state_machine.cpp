@@ -39,6 +39,8 @@ void StateMachine::on_drained() {
     const bool stays = std::holds_alternative<NoInstall>(install_) && !damage_;
     if (auto job = flusher_.prepare(stays && !applier_.mid_batch()))
         write_state(state_job::kFlush, std::move(job));
+    if (auto job = stays ? state_.begin_recount() : nullptr)
+        context_.run_in_background(state_job::kRecount, std::move(job));
     collector_.go_on(stays && !flusher_.postponed());
     if (usable()) watches_.request_log();
 }
@@ -60,7 +62,7 @@ void StateMachine::on_job_done(JobId job) {
     for (KeyReader* reader : {&reads_.key_reader(), &prefetcher_.reader()})
         if (reader->owns(job)) return on_keys_loaded(reader->on_job_done(job));
     using namespace state_job;
-    CHECK(job >= kFlush && job <= kWriteArchive, "there are no other jobs");
+    CHECK(job >= kFlush && job <= kRecount, "there are no other jobs");
     switch (static_cast<Id>(job)) {
         case kFlush:
             return on_damage(flusher_.finish(damage_.has_value()));
@@ -74,6 +76,8 @@ void StateMachine::on_job_done(JobId job) {
             return end_install();
         case kLeftovers:
             return;
+        case kRecount:
+            return state_.end_recount();
         case kSkipTombstones:
             return on_tombstones_skipped();
         case kFetch:

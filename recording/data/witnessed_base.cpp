@@ -23,6 +23,7 @@ public:
     }
     bool valid() const override { return get("cursor.valid", &KvCursor::valid); }
     bool lost() const override { return get("cursor.lost", &KvCursor::lost); }
+    std::string lost_at() const override { return get("cursor.lost_at", &KvCursor::lost_at); }
     bool erased() const override { return get("cursor.erased", &KvCursor::erased); }
     std::uint64_t hidden() const override { return get("cursor.hidden", &KvCursor::hidden); }
     std::uint64_t revision() const override { return get("cursor.revision", &KvCursor::revision); }

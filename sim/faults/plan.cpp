@@ -143,6 +143,7 @@ void draw_small_limits(std::uint64_t seed, NodeOptions& node) {
     if (random.below(6) == 0) node.state.sessions.sessions_max = 1 + random.below(4);
     constexpr std::array<std::uint64_t, 3> kGaps{1, 30, kIncarnationGap};
     node.raft.incarnation_gap = one_of(random, kGaps);
+    if (random.below(8) == 0) node.state.sampled_keys_max = 3 + random.below(14);
 }
 
 // Keys reach the base only through flushes, so half of these runs flush after a few entries.

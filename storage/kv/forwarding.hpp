@@ -42,6 +42,8 @@ public:
     std::function<void()> begin_flush_some(Work&) override { return state_->begin_flush(); }
     bool end_flush() override { return state_->end_flush(); }
     std::function<void()> leftovers() override { return state_->leftovers(); }
+    std::function<void()> begin_recount() override { return state_->begin_recount(); }
+    void end_recount() override { state_->end_recount(); }
     std::function<std::shared_ptr<Snapshot>()> begin_snapshot() override {
         return state_->begin_snapshot();
     }

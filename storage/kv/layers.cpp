@@ -44,6 +44,8 @@ KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options,
     });
     if (files && !loaded.damage.empty()) loaded.references.keep(files->pin_all());
     loaded.parts.read_configuration();
+    loaded.key_sample =
+        KeyCounter::stored_in(base, loaded.parts.progress.applied.index, options.sampled_keys_max);
     return loaded;
 }
 
@@ -53,6 +55,7 @@ void KvLayers::take(Loaded loaded) {
     references_flushed_ = loaded.references.size() + parts_.leases.notes();
     retired_.push_back(std::make_shared<ValueIndex>(values_.replace(std::move(loaded.references))));
     flushed_ = parts_.progress.applied;
+    counter_.replace(std::move(loaded.key_sample));
     follow_settings();
 }
 
@@ -92,6 +95,7 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
 }
 
 std::uint64_t KvLayers::keys() const {
+    if (const auto counted = counter_.count()) return *counted;
     const auto beneath = static_cast<std::int64_t>(base_->keys(references_flushed_));
     const std::int64_t frozen = frozen_ ? frozen_->table.more_keys() : 0;
     return static_cast<std::uint64_t>(
@@ -119,6 +123,7 @@ bool KvLayers::wants_flush() const {
     if (frozen_) return !flushing_;  // A postponed flush is wanted again.
     // A node needs its keyring at start, before any leader can tell it what is committed.
     if (parts_.keyring.changed() > flushed_.index) return true;
+    if (counter_.wants_flush()) return true;
     const std::uint64_t replay = parts_.progress.applied.index.distance_from(flushed_.index);
     return values_.wants_flush() || unflushed_bytes() >= options_.flush_bytes ||
            replay_bytes_ >= options_.replay_bytes || replay >= options_.replay_entries;
@@ -146,6 +151,7 @@ void KvLayers::freeze() {
     frozen_->metadata.push_back(parts_.past.freeze(parts_.progress.applied.index));
     parts_.note_whole(table_);
     parts_.outcome_notes.note_changes(table_);
+    counter_.freeze(table_, parts_.progress.applied.index);
     frozen_->metadata.push_back(parts_.outcome_notes.appended().freeze());
     if (parts_.keyring.changed() > flushed_.index)
         table_.note(std::string(1, auth::Keyring::kSpace), parts_.keyring.encode());
@@ -168,6 +174,7 @@ bool KvLayers::end_flush() {
     retired_.push_back(std::exchange(frozen_, nullptr));
     values_.flushed();
     scanner_.base_written();
+    counter_.base_written();
     return true;
 }
 
@@ -259,13 +266,14 @@ void KvLayers::set(std::string_view key, std::string_view value, std::uint32_t c
         values_.erase(key);
     }
     scanner_.key_set(key);
-    table_.set(key, value, revision, expires_at);
+    if (table_.set(key, value, revision, expires_at)) counter_.key_set(key);
 }
 
 void KvLayers::erase(std::string_view key) {
     scanner_.key_erased(key);
     values_.erase(key);
     table_.erase(key);
+    counter_.key_erased(key);
 }
 
 }  // namespace raftbus

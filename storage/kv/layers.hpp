@@ -14,6 +14,7 @@
 
 #include "messages/short_copies.hpp"
 #include "storage/kv/commands/execute.hpp"
+#include "storage/kv/key_count/key_counter.hpp"
 #include "storage/kv/layer_scanner.hpp"
 #include "storage/kv/lookups/key_lookups.hpp"
 #include "storage/kv/state.hpp"
@@ -84,7 +85,8 @@ struct KvLayersOptions {
     SessionLimits sessions;  // the same on all nodes
     LargeValueOptions values;
     HistoryLimits history;
-    CommandLimits commands;  // the same on all nodes
+    CommandLimits commands;                               // the same on all nodes
+    std::size_t sampled_keys_max = KeySample::kCapacity;  // The count is exact up to this number.
 };
 
 class KvLayers : public KvState, private CommandTarget {
@@ -96,8 +98,7 @@ public:
 
     const KvParts& parts() const override { return parts_; }
     EntryId flushed() const override { return flushed_; }
-    // A set counts as a new key unless the newest table has the key, until the base has merged its
-    // files.
+    // Without a usable sample, an overwritten key may count several times until the recount ends.
     std::uint64_t keys() const override;
     const std::string& damage() const override { return damage_; }
     LargeValues& values() override { return values_; }
@@ -128,6 +129,8 @@ public:
     std::function<void()> begin_flush_some(Work& work) override;
     bool end_flush() override;
     std::function<void()> leftovers() override;
+    std::function<void()> begin_recount() override { return counter_.begin_job(); }
+    void end_recount() override { counter_.end_job(table_, frozen_table()); }
 
     std::function<std::shared_ptr<Snapshot>()> begin_snapshot() override;
     std::unique_ptr<IncomingSnapshot> receive_snapshot() override { return base_->receive(); }
@@ -152,6 +155,7 @@ private:
     struct Loaded {
         KvParts parts;
         ValueIndex references;
+        KeySample key_sample;
         std::string damage;
     };
     static Loaded loaded(KvBase& base, const KvLayersOptions& options, const ValueFiles* files);
@@ -183,6 +187,7 @@ private:
 
     LargeValues values_;
     LayerScanner scanner_{base_, values_};
+    KeyCounter counter_{base_};
     std::uint64_t references_flushed_ = 0;  // with the notes on leases
     // What the batch has asked for last; complete unless values_ awaits it.
     std::optional<std::pair<ValueRef, SharedBytes>> fetched_;

@@ -23,6 +23,8 @@
 //   'y' + number     -> a value that APPENDs have made (storage/kv/commands/appended_values.hpp);
 //   or a
 //                       deletion
+//   'z' + …          -> the sample that counts the keys (storage/kv/key_count/key_sample.hpp); or a
+//                       deletion
 //
 // Owns: these formats, and the message that says that they are damaged. Must not know: RocksDB.
 #pragma once

@@ -38,6 +38,9 @@ public:
     // Not valid, but not at the end either: the next step would have to pass over more entries than
     // it may. Stays so.
     virtual bool lost() const { return false; }
+    // Returns the key that a lost forward cursor has reached. The cursor has offered all entries
+    // before that key.
+    virtual std::string lost_at() const { return {}; }
     // Entries that the last step passed over without offering them.
     virtual std::uint64_t hidden() const { return 0; }
     virtual std::string_view key() const = 0;

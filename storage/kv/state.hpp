@@ -37,7 +37,7 @@ public:
     virtual const KvParts& parts() const = 0;
     // Returns the last entry that a restart would find, which is that of the last finished flush.
     virtual EntryId flushed() const = 0;
-    // Returns the approximate number of keys, for display.
+    // Returns the number of keys, for display. KeySample describes its accuracy.
     virtual std::uint64_t keys() const = 0;
     // Describes the damage that was found when the state was opened or installed; empty if there
     // was none. A damaged state may only be replaced.
@@ -115,6 +115,11 @@ public:
     // Returns a job that frees the memory left by a flush or an installation, or an empty function
     // if nothing is left. The job takes tens of milliseconds and may run at any time.
     virtual std::function<void()> leftovers() = 0;
+    // Returns a short job that reads flushed keys to make keys() accurate again, or an empty
+    // function. Other work may proceed meanwhile, but all jobs must run and end in one order.
+    virtual std::function<void()> begin_recount() = 0;
+    // Call it after the job has returned.
+    virtual void end_recount() = 0;
 };
 
 // Makes and installs snapshots. The jobs must not overlap with each other or with that of a flush.

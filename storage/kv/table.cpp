@@ -43,16 +43,17 @@ WallTime KvTable::Record::expires_at() const {
     return at;
 }
 
-void KvTable::set(std::string_view key, std::string_view value, std::uint64_t revision,
+bool KvTable::set(std::string_view key, std::string_view value, std::uint64_t revision,
                   WallTime expires_at) {
     const std::size_t before = expires_at ? sizeof expires_at : 0;
     const std::size_t bytes = before + value.size();
     CHECK(bytes <= kRecordBytesMax, "`room` has 31 bits");
     CHECK(revision != 0, "revision 0 means that a key is absent");
     Record*& at = record(key);
-    if (!at) ++more_keys_;
+    const bool added = !at;
+    if (added) ++more_keys_;
     // The arena keeps every record, so a value that grows must outgrow only a few of them.
-    if (!at)
+    if (added)
         at = make_record(bytes);
     else if (const std::size_t room = at->room; room < bytes)
         at = make_record(std::clamp(room + room / 2, bytes, kRecordBytesMax));
@@ -62,6 +63,7 @@ void KvTable::set(std::string_view key, std::string_view value, std::uint64_t re
     at->size = static_cast<std::uint32_t>(value.size());
     at->timed = bool(expires_at);
     at->revision = revision;
+    return added;
 }
 
 void KvTable::erase(std::string_view key) {

@@ -75,7 +75,8 @@ public:
     // `keys`: how many there may be soon; the table grows beyond that.
     explicit KvTable(std::size_t keys = 0) { index_.reserve(keys); }
 
-    void set(std::string_view key, std::string_view value, std::uint64_t revision,
+    // Returns false if the table already held a value for the key.
+    bool set(std::string_view key, std::string_view value, std::uint64_t revision,
              WallTime expires_at = {});
     void erase(std::string_view key);
     // A named record to be written along with the keys; nullopt: its deletion. The first byte of

@@ -146,6 +146,8 @@ class Upgrade(unittest.TestCase):
             with self.cluster.client(number) as client:
                 for prefix, items in (b"load/", written), (b"rest/", AT_REST):
                     self.assertEqual([tuple(item[:2]) for item in client.scan_all(prefix)], items)
+            eventually(lambda: self.cluster.status(number, PATIENCE)["keys"] == len(written) + len(AT_REST),
+                       f"node {number} counts its keys exactly")
         print(f"{sum(one.rounds for one in self.writers) * len(SIZES)} writes", end=" ", flush=True)
 
     # ---- faults of a mixed cluster

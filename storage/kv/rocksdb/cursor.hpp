@@ -49,6 +49,11 @@ public:
         seek_to(key);
     }
     bool lost() const override { return lost_; }
+    std::string lost_at() const override {
+        std::string name;
+        require_read(directory_, iterator_->GetProperty("rocksdb.iterator.internal-key", &name));
+        return name.substr(1);
+    }
     std::uint64_t hidden() const override { return hidden_; }
     std::string_view key() const override { return key_; }
     bool erased() const override { return false; }

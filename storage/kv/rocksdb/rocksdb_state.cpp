@@ -190,25 +190,7 @@ public:
         std::uint64_t keys = 0;
         db_->GetIntProperty(rocksdb::DB::Properties::kEstimateNumKeys, &keys);
         const std::uint64_t others = 1 + notes_ + references;  // 1 for the progress
-        const std::uint64_t estimate = keys > others ? keys - others : 0;
-        return keys <= kCountedMax ? counted().value_or(estimate) : estimate;
-    }
-
-    // The estimate takes each version of a note for a key, which shows where there are few. nullopt
-    // if counting takes long, or meets damage, which is for a real read to report.
-    static constexpr std::uint64_t kCountedMax = 1'000;
-    std::optional<std::uint64_t> counted() try {
-        constexpr std::uint64_t kBytesMax = 64 << 10;
-        std::uint64_t keys = 0, entries = 0, bytes = 0;
-        RocksdbCursor cursor(*db_, directory_, KeyInterval().query(), kCountedMax);
-        for (; cursor.valid(); cursor.next(), ++keys) {
-            entries += 1 + cursor.hidden();
-            bytes += cursor.value().size();
-            if (entries > kCountedMax || bytes > kBytesMax) return std::nullopt;
-        }
-        return cursor.lost() ? std::nullopt : std::optional(keys);
-    } catch (const StateDamaged&) {
-        return std::nullopt;
+        return keys > others ? keys - others : 0;
     }
 
     void each_note(char space, const UseNote& use) override {
