@@ -151,8 +151,10 @@ suite_sim() {
     # recovered node sends a snapshot right after its start. In 11013365 a second node claims a term.
     # In 11066604 sideloaded bodies leave the log of an idle node. In 13000353, 13000391 and 13004319
     # a disk fills at once, and the writes in flight exceed their share of the reserve. In 13001811 a
-    # node finds its state damaged while the disks are full.
-    local seed short_seeds=(10016871 10018502 11013365 11066604 13000353 13000391 13001811 13004319)
+    # node finds its state damaged while the disks are full. In 15005977 a member is demoted while an
+    # old directory of it exists.
+    local seed short_seeds=(10016871 10018502 11013365 11066604 13000353 13000391 13001811 13004319
+        15005977)
     local program=${RAFTBUS_BIN:-build/raftbus} failed=0
     run "$log" "$program" sim --seeds 1..400 -j "$jobs" || failed=1
     run "$log" "$program" sim --seed 10000023 || failed=1

@@ -59,8 +59,10 @@ void DirectoryFaults::mix_up(const FaultEvent& event, Random& random) {
 // accept a directory that was lost and never replaced.
 bool DirectoryFaults::bring_back(const FaultEvent& event, Random& random) {
     Nodes nodes;
-    for (const auto& [node, directory] : old_)
+    for (const auto& [node, directory] : old_) {
+        if (state_.unbound.contains(NodeId(node))) continue;
         if (is_intact(node) || state_.lost.contains(NodeId(node))) nodes.push_back(node);
+    }
     if (nodes.empty()) return has(plan_.faults, Fault::lost_disk);
     const std::uint32_t node = nodes[random.below(nodes.size())];
     report(event, names({node}) + " has its old data");

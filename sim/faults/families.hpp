@@ -91,6 +91,8 @@ private:
 // Changes the configuration: membership and restore.
 class MemberFaults : public FaultFamily {
 public:
+    MemberFaults(const FaultFamily& base, const DirectoryFaults& directories)
+        : FaultFamily(base), directories_(directories) {}
     void start(const FaultEvent& event, Random& random);
     // Starts the members that were added and have never run.
     void heal();
@@ -98,6 +100,8 @@ public:
 private:
     MemberChange draw_change(const Configuration& now, Random& random) const;
     void send_to_next_leader(Term old, const ChangeMembers& request, int tries);
+
+    const DirectoryFaults& directories_;
 };
 
 // Restarts nodes at other addresses: move.

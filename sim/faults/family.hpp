@@ -21,9 +21,12 @@ struct FaultState {
     bool all_are_bound(const Cluster& cluster);
 
     std::set<NodeId> lost;  // These nodes have damaged or replaced disks, and cannot come back.
-    NodeId rebuilding;      // This node stays down until its data is removed. 0 means none.
-    bool bound = false;     // The result of all_are_bound(), which never becomes false again.
-    bool healed = false;    // The time for faults is over.
+    // A demotion binds a member to the directory with which it next answers. These members may
+    // have been demoted without a rebuild, so they must never run with an old directory.
+    std::set<NodeId> unbound;
+    NodeId rebuilding;    // This node stays down until its data is removed. 0 means none.
+    bool bound = false;   // The result of all_are_bound(), which never becomes false again.
+    bool healed = false;  // The time for faults is over.
 };
 
 class FaultFamily {

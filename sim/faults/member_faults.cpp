@@ -23,6 +23,10 @@ void MemberFaults::start(const FaultEvent& event, Random& random) {
     }
     const ChangeMembers request{number, draw_change(*cluster_.configuration(), random)};
     const std::uint32_t node = request.wanted.member.node.value;
+    if (request.wanted.kind == ChangeKind::demote) {
+        if (directories_.is_swapped(node)) return;
+        state_.unbound.insert(NodeId(node));
+    }
     constexpr const char* kVerbs[] = {"add ", "remove ", "promote ", "demote "};
     report(event, kVerbs[static_cast<std::size_t>(request.wanted.kind)] + names({node}));
     if (request.wanted.kind == ChangeKind::add)

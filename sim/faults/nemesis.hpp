@@ -31,7 +31,7 @@ private:
     ProcessFaults processes_{base_};
     DiskFaults disks_{base_};
     DirectoryFaults directories_{base_};
-    MemberFaults members_{base_};
+    MemberFaults members_{base_, directories_};
     AddressFaults addresses_{base_};
     RepairFaults repairs_{base_, directories_};
     SurvivorFault survivor_{base_, directories_};
