@@ -75,9 +75,18 @@ struct SettingsChanged {
 struct HistoryLimits {
     std::uint64_t time_ms = 0;
     std::uint64_t revisions = 0;
-    std::uint64_t bytes = 0;  // of memory; the past has a bound of its own without it
+    std::uint64_t bytes = 0;  // On disk, before compression.
     bool on() const { return time_ms || revisions || bytes; }
     bool operator==(const HistoryLimits&) const = default;
 };
+
+// Why a history is shorter than its limits of time and revisions. Data directories store these
+// numbers.
+enum class HistoryCut : std::uint8_t { none, bytes, disk, segments };
+
+constexpr std::string_view name_of(HistoryCut cut) {
+    constexpr std::string_view kNames[] = {"", "bytes", "disk", "segments"};
+    return kNames[static_cast<std::size_t>(cut)];
+}
 
 }  // namespace raftbus

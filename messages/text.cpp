@@ -37,6 +37,7 @@ public:
     void value(WatchEnd v) { one_of(v, {"compacted", "ahead", "other", "forgotten"}); }
     void value(WatchOnly v) { one_of(v, {"all", "sets", "deletes"}); }
     void value(KeyEvent v) { one_of(v, {"set", "delete", "expire"}); }
+    void value(HistoryCut v) { one_of(v, {"none", "bytes", "disk", "segments"}); }
     void value(LeaseForm v) { one_of(v, {"list", "renewed_one", "renewed_many"}); }
     void value(Obstacle v) { one_of(v, {"lease_expired", "quota", "not_a_number", "too_large"}); }
     void value(Incarnation::Cause v) { one_of(v, {"formed", "restored", "recovered"}); }

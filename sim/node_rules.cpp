@@ -46,8 +46,7 @@ Broken NodeRules::check_memory(const SimNode& node, const std::vector<Committed>
     constexpr std::uint64_t kBytesPerLogByte = 8, kFixedBytes = 16 << 10;
     for (; counted_ < log.size(); ++counted_) log_bytes_ += log[counted_].batch.bytes();
     const KvState& state = node.kv();
-    const std::uint64_t bytes = state.unflushed_bytes() - state.parts().past.unflushed_bytes() +
-                                state.outcome_notes().bytes();
+    const std::uint64_t bytes = state.unflushed_bytes() + state.outcome_notes().bytes();
     if (bytes <= kFixedBytes + kBytesPerLogByte * log_bytes_) return std::nullopt;
     return to_text(node.id()) + ": its state takes " + std::to_string(bytes) +
            " bytes of memory for a log of " + std::to_string(log_bytes_) + " bytes";

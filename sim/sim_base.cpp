@@ -4,6 +4,7 @@
 #include "sim/sim_disk.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/kv/numbers.hpp"
+#include "storage/kv/records.hpp"
 
 namespace raftbus::sim {
 
@@ -118,6 +119,29 @@ bool SimBase::write(const KvTable& table, const KvProgress& progress) {
     });
     installed_ = installed_ && progress.applied == progress_.applied;
     progress_ = progress;
+    return true;
+}
+
+// ---- the history
+
+std::optional<std::string> SimBase::read_block(std::uint64_t segment, std::uint64_t block) {
+    const auto found = notes_.find(kv::name_of_block(segment, block));
+    return found == notes_.end() ? std::nullopt : std::optional(found->second);
+}
+
+bool SimBase::write_segment(std::uint64_t segment, std::span<const std::string_view> blocks) {
+    for (std::size_t block = 0; block < blocks.size(); ++block) {
+        const bool fresh = notes_.emplace(kv::name_of_block(segment, block), blocks[block]).second;
+        CHECK(fresh, "RocksDB could not remove a segment that overlaps with another");
+    }
+    return true;
+}
+
+bool SimBase::remove_segments(std::uint64_t first, std::uint64_t last) {
+    const auto begin = notes_.lower_bound(kv::name_of_block(first, 0));
+    const auto end = notes_.upper_bound(kv::name_of_block(last, UINT64_MAX));
+    if (begin != end && !room_()) return false;
+    notes_.erase(begin, end);
     return true;
 }
 

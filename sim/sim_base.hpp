@@ -18,7 +18,8 @@ class SimDisk;
 
 class SimBase final : public KvBase {
 public:
-    // `room`: asked before each flush. `room_to_receive`: before each snapshot of another node.
+    // `room`: asked before each flush. `room_to_receive`: before each snapshot of another node,
+    // and for the history.
     explicit SimBase(
         std::function<bool()> room = [] { return true; },
         std::function<bool()> room_to_receive = [] { return true; })
@@ -34,6 +35,11 @@ public:
     std::uint64_t keys(std::uint64_t) override { return records_.size(); }
     void each_note(char space, const UseNote& use) override;
     bool write(const KvTable& table, const KvProgress& progress) override;
+
+    std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override;
+    bool has_space_for_history(std::uint64_t) override { return room_to_receive_(); }
+    bool write_segment(std::uint64_t segment, std::span<const std::string_view> blocks) override;
+    bool remove_segments(std::uint64_t first, std::uint64_t last) override;
 
     KvProgress progress() override { return progress_; }
 
@@ -74,7 +80,7 @@ private:
 
     const std::function<bool()> room_, room_to_receive_;
     Records records_;
-    std::map<std::string, std::string> notes_;
+    std::map<std::string, std::string> notes_;  // They include the blocks of the history.
     KvProgress progress_;
     bool installed_ = false;                     // and no later entry written since
     std::set<std::string, std::less<>> rotten_;  // keys of records

@@ -13,11 +13,12 @@ void Applier::enqueue(const Apply& apply) {
     }
 }
 
-// Applying waits for data that the first batch needs, and for a slow audit or archive disk.
+// Applying waits for data that the first batch needs, and for the disk of the audit, the archive or
+// the history.
 bool Applier::blocked() const {
     return stage_ == Stage::awaits_skip || state_.values().awaited() ||
            prefetcher_.delays(queue_.front()) || audit_.writer().backlogged() ||
-           archive_.writer.backlogged();
+           archive_.writer.backlogged() || state_.history().log().backlogged();
 }
 
 void Applier::resume_if_ready() {

@@ -22,7 +22,10 @@ enum Id : JobId {
     kWriteAudit,
     kReadAudit,
     kWriteArchive,
-    kRecount
+    kRecount,
+    kWriteHistory,
+    kSearchHistory,
+    kReadHistory
 };
 
 // The jobs of a KeyReader. Each id is one thread, and so one disk read in flight.

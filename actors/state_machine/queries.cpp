@@ -10,6 +10,7 @@ namespace {
 // After a page that is not the last, its revision stays readable for this long.
 constexpr Duration kPinnedFor = std::chrono::seconds(30);
 constexpr Duration kLookAtPinsEvery = std::chrono::seconds(2);
+constexpr std::size_t kUnfinishedSearchesMax = 4;
 
 std::string name_of_owner(std::uint32_t owner, const auth::Keyring& keyring) {
     return owner > 0 && owner <= keyring.holders().size() ? keyring.holder({owner}).name : "";
@@ -17,16 +18,18 @@ std::string name_of_owner(std::uint32_t owner, const auth::Keyring& keyring) {
 
 }  // namespace
 
-std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& rest, Work& work) {
+std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& rest,
+                                      SharedSearch& search, Work& work) {
     if (const auto* get = std::get_if<GetQuery>(&query)) {
-        if (get->as_of) return get_as_of(state_, *get, work);
+        if (get->as_of) return get_as_of(state_, *get, search, work);
         GetAnswer answer{state_.get_some(get->key.view(), work)};
         work.spend_find(answer.item ? answer.item->value.size() : 0);
         return answer;
     }
     if (const auto* plain = std::get_if<ScanQuery>(&query)) return scan(*plain, work);
-    if (const auto* keys = std::get_if<RangeQuery>(&query)) return range(*keys, rest, work);
-    if (const auto* key = std::get_if<HistoryQuery>(&query)) return history_of(state_, *key, work);
+    if (const auto* keys = std::get_if<RangeQuery>(&query)) return range(*keys, rest, search, work);
+    if (const auto* key = std::get_if<HistoryQuery>(&query))
+        return history_of(state_, *key, search, work);
     if (const auto* wanted = std::get_if<LeaseQuery>(&query)) return leases(*wanted, work);
     if (const auto* key = std::get_if<TtlQuery>(&query)) return with_ttl(key->key.view(), work);
     CHECK(std::holds_alternative<QuotaQuery>(query), "there are no other queries");
@@ -40,9 +43,20 @@ std::optional<Answer> Queries::scan(const ScanQuery& query, Work& work) {
     return std::move(*answer);
 }
 
-std::optional<Answer> Queries::range(RangeQuery query, std::optional<Query>& rest, Work& work) {
+std::optional<Answer> Queries::range(RangeQuery query, std::optional<Query>& rest,
+                                     SharedSearch& search, Work& work) {
     const KeyInterval keys = KeyInterval::of(query.scan);
-    std::optional<Answer> answer = read_range(state_, query, work);
+    for (auto kept = unfinished_.begin(); !search && kept != unfinished_.end(); ++kept)
+        if ((*kept)->images->continue_with(query.scan, query.as_of)) {
+            search = std::move(*kept);
+            unfinished_.erase(kept);
+            break;
+        }
+    std::optional<Answer> answer = read_range(state_, query, search, work);
+    if (!answer && search && !search->pending) {
+        if (unfinished_.size() == kUnfinishedSearchesMax) unfinished_.erase(unfinished_.begin());
+        unfinished_.push_back(std::exchange(search, nullptr));
+    }
     const auto* page = answer ? std::get_if<ScanAnswer>(&*answer) : nullptr;
     if (!answer || (page && page->more)) pin(keys, query.as_of);
     if (!answer) rest = std::move(query);
@@ -95,7 +109,11 @@ void Queries::applied() {
 // ---- pins
 
 void Queries::pin(const KeyInterval& keys, LogIndex as_of) {
-    state_.past().pin(keys, as_of, state_.applied().index, context_.now() + kPinnedFor);
+    const LogIndex applied = state_.applied().index;
+    if (state_.past().first(keys, applied) <= as_of)
+        state_.past().pin(keys, as_of, applied, context_.now() + kPinnedFor);
+    else
+        state_.history().hold(as_of, context_.now() + kPinnedFor);
     if (!tick_.running()) tick_.start(kLookAtPinsEvery);
 }
 
@@ -108,9 +126,13 @@ void Queries::pin_from(const KeyInterval& keys, LogIndex from) {
 void Queries::release_pins(bool readable) {
     if (readable) {
         state_.past().release(context_.now());
-        state_.past().trim(state_.applied().index, state_.clock());
+        state_.past().trim(state_.applied().index);
+        state_.history().release(context_.now());
+        state_.history().trim(state_.applied().index, state_.clock());
+        if (!state_.history().held()) forget_searches();
     }
-    if ((!readable || state_.past().busy()) && !tick_.running()) tick_.start(kLookAtPinsEvery);
+    const bool again = !readable || state_.past().busy() || state_.history().held();
+    if (again && !tick_.running()) tick_.start(kLookAtPinsEvery);
 }
 
 }  // namespace raftbus

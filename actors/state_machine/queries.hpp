@@ -8,6 +8,7 @@
 
 #include "actors/state_machine/ids.hpp"
 #include "actors/timer.hpp"
+#include "storage/kv/history/history_search.hpp"
 #include "storage/kv/key_interval.hpp"
 #include "storage/kv/state.hpp"
 
@@ -20,12 +21,15 @@ public:
 
     // The next two methods require the state to be at one index.
     // Returns nullopt if the query needs another turn; repeat it, or `rest` if that was set.
-    std::optional<Answer> answer(const Query& query, std::optional<Query>& rest, Work& work);
+    // `search` is null at first. If it is pending afterwards, advance it and repeat the call.
+    std::optional<Answer> answer(const Query& query, std::optional<Query>& rest,
+                                 SharedSearch& search, Work& work);
     // Keeps the values readable that changes from revision `from` on replace; 0 is the next one.
     void pin_from(const KeyInterval& keys, LogIndex from);
 
     // Call it when entries were applied, or the state was replaced.
     void applied();
+    void forget_searches() { unfinished_.clear(); }
     // Returns true if it is time to renew the pins that are still needed, and then to release.
     bool release_due(TimerId timer) { return tick_.fired(timer); }
     // Releases the expired pins, or tries again later if the state is not `readable` now.
@@ -33,7 +37,8 @@ public:
 
 private:
     std::optional<Answer> scan(const ScanQuery& query, Work& work);
-    std::optional<Answer> range(RangeQuery query, std::optional<Query>& rest, Work& work);
+    std::optional<Answer> range(RangeQuery query, std::optional<Query>& rest, SharedSearch& search,
+                                Work& work);
     WallTime now() const;
     TtlAnswer with_ttl(std::string_view key, Work& work);
     LeaseAnswer leases(const LeaseQuery& query, Work& work) const;
@@ -43,8 +48,10 @@ private:
     KvReading& state_;
     Timer tick_{context_,
                 state_timer::kReleasePins};  // runs while the past has pins, or what they have left
-    WallTime clock_;                         // of the state,
-    Moment clock_since_;                     // which it has shown since then
+    // The searches of the newest unfinished range reads, which their next turns can use again.
+    std::vector<SharedSearch> unfinished_;
+    WallTime clock_;      // of the state,
+    Moment clock_since_;  // which it has shown since then
 };
 
 }  // namespace raftbus

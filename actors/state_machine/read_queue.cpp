@@ -76,6 +76,7 @@ std::string ReadQueue::answer_due() {
         answer(long_reads_.front().read, long_reads_.front().envelope))
         long_reads_.pop_front();
     const bool loaded_due = !answer_loaded();
+    answer_searched();
     while (disk_due() && may_answer()) {
         const Waiting first = std::move(disk_reads_.front());
         disk_reads_.pop_front();
@@ -86,7 +87,8 @@ std::string ReadQueue::answer_due() {
         answer_or_hold(first.read, first.envelope);
     }
     // Reads that wait for a job get their turn when that job ends.
-    if (damage_.empty() && (loaded_due || index_due() || disk_due() || long_due()))
+    if (damage_.empty() &&
+        (loaded_due || history_reads_.due() || index_due() || disk_due() || long_due()))
         pacer_.resume_later();
     return std::exchange(damage_, {});
 }
@@ -104,9 +106,24 @@ bool ReadQueue::answer_loaded() {
         const Loading loaded = std::move(*due);
         key_reads_.erase(due);
         key_reader_.release(loaded.keys);
-        answer_or_hold(loaded.read, loaded.envelope, loaded.keys.get());
+        answer_or_hold(loaded.read, loaded.envelope, loaded.searches, loaded.keys.get());
     }
     return true;
+}
+
+void ReadQueue::answer_searched() {
+    while (history_reads_.due() && may_answer()) {
+        const Waiting first = history_reads_.take();
+        answer_or_hold(first.read, first.envelope, first.searches);
+    }
+    if (damage_.empty()) history_reads_.start_job();
+}
+
+void ReadQueue::forget_searches() {
+    queries_.forget_searches();
+    for (Loading& loading : key_reads_) loading.searches.clear();
+    for (const Waiting& waiting : history_reads_.remove_all())
+        answer_all_with(AskAgain{}, waiting.read, waiting.envelope);
 }
 
 void ReadQueue::load_keys(Waiting read, std::shared_ptr<KeySet> keys) {
@@ -118,26 +135,32 @@ void ReadQueue::load_keys(Waiting read, std::shared_ptr<KeySet> keys) {
 }
 
 void ReadQueue::drop(ReadNumber number) {
+    if (const std::optional<Waiting> dropped = history_reads_.remove(number)) {
+        answer_all_with(AskAgain{}, dropped->read, dropped->envelope);
+        return pacer_.resume_later();
+    }
     const auto found = std::ranges::find(key_reads_, number,
                                          [](const Loading& loading) { return loading.read.read; });
     if (found == key_reads_.end()) return;
     answer_all_with(AskAgain{}, found->read, found->envelope);
     key_reader_.release(found->keys);
     key_reads_.erase(found);
-    if (awaits_keys()) pacer_.resume_later();  // The reader may have room for another read.
+    if (awaits_disk()) pacer_.resume_later();  // The reader may have room for another read.
 }
 
 void ReadQueue::answer_or_hold(const ReadState& read, const Envelope& envelope,
-                               const KeySet* loaded) {
-    if (answer(read, envelope, loaded)) return;
+                               std::span<const SharedSearch> searches, const KeySet* loaded) {
+    if (answer(read, envelope, searches, loaded)) return;
     long_reads_.push_back({envelope, read});
     pacer_.resume_later();
 }
 
 // Answers at least the first query, or queues the read if all its queries wait for the reader.
 // Returns false if the first query needs more turns. A read gets only one later reply, so its
-// queries wait either for large values or for keys, and the gateway asks again for the other kind.
-bool ReadQueue::answer(const ReadState& read, const Envelope& envelope, const KeySet* loaded) {
+// queries wait for one of large values, keys and the history. The gateway asks again for the
+// others.
+bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
+                       std::span<const SharedSearch> searches, const KeySet* loaded) {
     CHECK(damage_.empty(), "a damaged state answers nothing");
     CHECK(read.at <= state_.applied().index, "a read waits for its index");
     bool takes_large_values = !reader_.full();
@@ -152,7 +175,8 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope, const Ke
     reply.applied = state_.applied().index;
     StateRead later = reply;
     reply.answers.reserve(std::min(read.queries.size(), kAnswersExpected));
-    ReadState missed{read.read, read.at, {}, read.bytes_max};
+    Waiting missed{envelope, {read.read, read.at, {}, read.bytes_max}};
+    bool searching = false;  // The missed queries wait for the history, and not for keys.
     const KeyLookups::Pass pass(lookups_, KeyLookups::OnMiss::collect, loaded);
     std::uint64_t bytes = 0, misses = lookups_.misses();
     for (std::size_t i = 0; i < read.queries.size() && bytes < read.bytes_max; ++i) {
@@ -161,12 +185,25 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope, const Ke
         std::optional<Answer> answer = NoAnswer{};
         const std::size_t wanted = values_.wanted();
         std::optional<Query> rest;
+        SharedSearch search = i < searches.size() ? searches[i] : nullptr;
         damage_ = damage_in([&] {
             const Query& query = read.queries[i];
             answer = !takes_large_values && may_need_large_value(query)
                          ? AskAgain{}
-                         : queries_.answer(query, rest, pacer_.work());
+                         : queries_.answer(query, rest, search, pacer_.work());
         });
+        const bool lacks_key = std::exchange(misses, lookups_.misses()) != lookups_.misses();
+        if (damage_.empty() && (lacks_key || (!answer && search && search->pending))) {
+            takes_large_values = false;
+            if (missed.read.queries.empty()) searching = !lacks_key;
+            const bool waits = later.answers.empty() && searching != lacks_key;
+            if (waits) {
+                missed.read.queries.push_back(read.queries[i]);
+                missed.searches.push_back(std::move(search));
+            }
+            answer = waits ? Answer(LaterAnswer{}) : AskAgain{};
+            rest.reset();
+        }
         // The gateway decides whether a read that has made progress gets another turn.
         if (rest && *rest != read.queries[i])
             answer = Unfinished{std::get<RangeQuery>(*std::move(rest))};
@@ -177,15 +214,9 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope, const Ke
             return false;
         }
         if (!answer) break;
-        if (lookups_.misses() != misses) {
-            misses = lookups_.misses();
-            takes_large_values = false;
-            if (later.answers.empty()) missed.queries.push_back(read.queries[i]);
-            answer = later.answers.empty() ? Answer(LaterAnswer{}) : AskAgain{};
-        }
         bytes += bytes_of(*answer);
         if (values_.wanted() > wanted) {
-            if (missed.queries.empty())
+            if (missed.read.queries.empty())
                 later.answers.push_back(std::exchange(*answer, LaterAnswer{}));
             else
                 answer = AskAgain{};
@@ -197,7 +228,13 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope, const Ke
     answered_bytes_ += bytes;
     context_.reply(envelope, std::move(reply));
     reader_.fetch(std::move(later), envelope);
-    if (!missed.queries.empty()) load_keys({envelope, std::move(missed)}, pass.collected());
+    if (missed.read.queries.empty()) return true;
+    if (searching) {
+        history_reads_.add(std::move(missed));
+        if (damage_.empty()) history_reads_.start_job();
+    } else {
+        load_keys(std::move(missed), pass.collected());
+    }
     return true;
 }
 
@@ -221,6 +258,8 @@ void ReadQueue::refuse_all() {
     for (auto* reads : {&long_reads_, &disk_reads_})
         for (const Waiting& waiting : std::exchange(*reads, {}))
             refuse(waiting.read, waiting.envelope);
+    for (const Waiting& waiting : history_reads_.remove_all())
+        refuse(waiting.read, waiting.envelope);
     for (const Loading& loading : key_reads_)
         if (loading.keys) loading.keys->stop_loading();
     for (const Loading& loading : std::exchange(key_reads_, {})) {

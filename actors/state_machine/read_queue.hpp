@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/state_machine/history/search_queue.hpp"
 #include "actors/state_machine/lookups/key_reader.hpp"
 #include "actors/state_machine/pacer.hpp"
 #include "actors/state_machine/queries.hpp"
@@ -33,10 +34,13 @@ public:
     // Answers the reads that are due, as far as the burst allows. The state must be at one index.
     [[nodiscard]] std::string answer_due();
 
-    // Stops loading the keys of a read for which no client waits.
+    // Stops reading the disk for a read for which no client waits.
     void drop(ReadNumber number);
-    bool awaits_keys() const { return !key_reads_.empty(); }
-    // Call answer_due() after each job of this reader.
+    bool awaits_disk() const { return !key_reads_.empty() || history_reads_.size() > 0; }
+    // Discards what was found in the history of a state that has been replaced.
+    void forget_searches();
+    // Call answer_due() after each job of these readers.
+    HistoryReader& history_reader() { return history_reads_.reader(); }
     KeyReader& key_reader() { return key_reader_; }
     const KeyReader& key_reader() const { return key_reader_; }
 
@@ -48,14 +52,12 @@ public:
     void end_burst() { answered_bytes_ = 0; }
     // The gateway's limit on requests in flight bounds this number.
     std::size_t size() const {
-        return by_index_.size() + long_reads_.size() + disk_reads_.size() + key_reads_.size();
+        return by_index_.size() + long_reads_.size() + disk_reads_.size() + key_reads_.size() +
+               history_reads_.size();
     }
 
 private:
-    struct Waiting {
-        Envelope envelope;
-        ReadState read;
-    };
+    using Waiting = HeldRead;
     // Queries that are evaluated again once their keys are loaded.
     struct Loading : Waiting {
         std::shared_ptr<KeySet> keys;  // Null if the reader was full.
@@ -67,9 +69,12 @@ private:
     bool may_need_large_value(const Query& query) const;
     bool answer_loaded();
     void load_keys(Waiting read, std::shared_ptr<KeySet> keys);
+    void answer_searched();
     void answer_or_hold(const ReadState& read, const Envelope& envelope,
+                        std::span<const SharedSearch> searches = {},
                         const KeySet* loaded = nullptr);
-    bool answer(const ReadState& read, const Envelope& envelope, const KeySet* loaded = nullptr);
+    bool answer(const ReadState& read, const Envelope& envelope,
+                std::span<const SharedSearch> searches = {}, const KeySet* loaded = nullptr);
     void answer_all_with(const Answer& answer, const ReadState& read, const Envelope& envelope);
     void prefetch(std::span<const Query> queries);
 
@@ -85,6 +90,7 @@ private:
     std::deque<Waiting> long_reads_;             // These scans need a whole turn, or several.
     std::deque<Waiting> disk_reads_;             // These reads wait until the reader has capacity.
     std::vector<Loading> key_reads_;             // These reads wait for keys; oldest first.
+    SearchQueue history_reads_{context_, state_};
     bool awaits_skip_ = false;          // Long reads wait for the job that skips tombstones.
     std::uint64_t answered_bytes_ = 0;  // The size of the answers in this burst.
     std::string damage_;                // The damage that the current call has found.

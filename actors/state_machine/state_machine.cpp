@@ -18,7 +18,7 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
       pacer_(context, state, work_max),
       applier_(context.self().node, state, pacer_, reader_, prefetcher_, digests_, audit_, archive_,
                txn_answer_bytes_max),
-      watches_(context, state, queries_, past_piece_bytes),
+      watches_(context, state, pacer_, queries_, past_piece_bytes),
       log_end_(log_end) {}
 
 void StateMachine::start() {
@@ -42,7 +42,9 @@ void StateMachine::on_drained() {
     if (auto job = stays ? state_.begin_recount() : nullptr)
         context_.run_in_background(state_job::kRecount, std::move(job));
     collector_.go_on(stays && !flusher_.postponed());
-    if (usable()) watches_.request_log();
+    if (!usable()) return;
+    history_writer_.write_if_due();
+    watches_.read_past(at_one_index());
 }
 
 void StateMachine::on_timer(TimerId timer) {
@@ -60,12 +62,23 @@ void StateMachine::on_timer(TimerId timer) {
 
 void StateMachine::on_job_done(JobId job) {
     for (KeyReader* reader : {&reads_.key_reader(), &prefetcher_.reader()})
-        if (reader->owns(job)) return on_keys_loaded(reader->on_job_done(job));
+        if (reader->owns(job)) return on_loaded(reader->on_job_done(job));
     using namespace state_job;
-    CHECK(job >= kFlush && job <= kRecount, "there are no other jobs");
+    CHECK(job >= kFlush && job <= kReadHistory, "there are no other jobs");
     switch (static_cast<Id>(job)) {
         case kFlush:
-            return on_damage(flusher_.finish(damage_.has_value()));
+            on_damage(flusher_.finish(damage_.has_value()));
+            break;
+        case kWriteHistory:
+            on_damage(history_writer_.on_job_done());
+            break;
+        case kSearchHistory:
+            return on_loaded(reads_.history_reader().on_job_done());
+        case kReadHistory: {
+            const std::string damage = watches_.history_reader().on_job_done();
+            watches_.on_history_read(usable(), at_one_index());
+            return on_damage(damage);
+        }
         case kMakeSnapshot:
         case kReadSnapshot:
             return on_damage(snapshots_.on_job_done(job));
@@ -96,7 +109,7 @@ void StateMachine::on_job_done(JobId job) {
             archive_.writer.on_job_done();
             break;
     }
-    applier_.resume_if_ready();  // Applying may have waited for the audit or the archive.
+    applier_.resume_if_ready();  // Applying may have waited for one of these writes.
 }
 
 std::string StateMachine::describe() const {
@@ -119,7 +132,8 @@ void StateMachine::on(const Apply& apply, const Envelope& envelope) {
 void StateMachine::apply_queued() {
     CHECK(usable(), "nothing is applied to a damaged state");
     const std::string damage = damage_in([this] {
-        while (applier_.run(watches_.registry().sink(&pacer_.work()), reads_.awaits_keys()))
+        while (applier_.run(watches_.registry().sink(&pacer_.work()),
+                            reads_.awaits_disk() || watches_.registry().has_turns()))
             report_applied();
     });
     state_.tell_changes_to(nullptr);
@@ -161,6 +175,7 @@ void StateMachine::send_settings_if_changed() {
 void StateMachine::resume_requests() {
     CHECK(at_one_index(), "a half-done batch is shown to nobody");
     watches_.resume();
+    if (usable() && state_.history().enabled()) watches_.read_past(/*at_one_index=*/true);
     release_early_requests_if_recovered();
     answer_due_reads();
     if (const auto due = digests_.due()) context_.reply(due->asked, due->reply);
@@ -189,8 +204,8 @@ void StateMachine::on_values_fetched() {
     resume();
 }
 
-void StateMachine::on_keys_loaded(const std::string& damage) {
-    CHECK(!installing(), "an installation waits for the jobs that load keys");
+void StateMachine::on_loaded(const std::string& damage) {
+    CHECK(!installing(), "an installation waits for the jobs that read for queries");
     on_damage(damage);
     resume();
 }
@@ -270,16 +285,18 @@ StateReport StateMachine::report() const {
     report.damaged = damage_;
     report.values = state_.values().usage();
     const KvParts& parts = state_.parts();
-    report.counts = {parts.sessions.size(),
-                     parts.expiries.size(),
-                     state_.flushed().index,
-                     incoming_.size(),
-                     incoming_.received(),
-                     parts.leases.ids().size(),
-                     parts.past.first({}, report.applied),
-                     parts.past.bytes(),
-                     reads_.key_reader().loaded() + prefetcher_.reader().loaded(),
-                     state_.lookups().blocking()};
+    report.counts = {
+        parts.sessions.size(),
+        parts.expiries.size(),
+        state_.flushed().index,
+        incoming_.size(),
+        incoming_.received(),
+        parts.leases.ids().size(),
+        std::min(parts.past.first({}, report.applied), parts.history.first(report.applied)),
+        parts.past.bytes() + parts.history.log().bytes(),
+        parts.history.cut(),
+        reads_.key_reader().loaded() + prefetcher_.reader().loaded(),
+        state_.lookups().blocking()};
     return report;
 }
 
@@ -296,6 +313,7 @@ void StateMachine::on(const FlushState& flush, const Envelope&) {
     if (damage_ && !flush.ask) return;
     if (!flush.ask) {
         state_.values().need_room();
+        if (!installing()) state_.history().check_space();
         snapshots_.close_if_idle();
     }
     flusher_.request(flush.ask);
@@ -323,7 +341,14 @@ void StateMachine::on(const WriteSnapshot& piece, const Envelope& envelope) {
 void StateMachine::on(const InstallState& install, const Envelope&) {
     CHECK(std::holds_alternative<NoInstall>(install_), "one installation at a time");
     install_ = install;
-    reads_.key_reader().pause(true);
+    pause_readers(true);
+}
+
+void StateMachine::pause_readers(bool paused) {
+    reads_.key_reader().pause(paused);
+    reads_.history_reader().pause(paused);
+    watches_.history_reader().pause(paused);
+    if (!paused && reads_.awaits_disk()) pacer_.resume_later();
 }
 
 // An installation waits for the jobs that use the old state, and for the entries that came first.
@@ -331,13 +356,15 @@ void StateMachine::begin_install_if_ready() {
     if (!std::holds_alternative<InstallState>(install_) || !flusher_.idle() || pacer_.skipping() ||
         !applier_.idle() || collector_.copying())
         return;
-    if (!reads_.key_reader().idle() || !prefetcher_.reader().idle()) return;
+    if (!reads_.key_reader().idle() || !prefetcher_.reader().idle() || !history_writer_.idle() ||
+        !reads_.history_reader().idle() || !watches_.history_reader().idle())
+        return;
     CHECK(at_one_index(), "a half-done batch is still to be applied");
     const SnapshotName snapshot =
         std::get<InstallState>(std::exchange(install_, NoInstall())).snapshot;
     auto whole = incoming_.hand_over(snapshot);
     if (!whole) {
-        reads_.key_reader().pause(false);
+        pause_readers(false);
         return context_.tell(ActorName::replicator, StateInstalled{snapshot, false, {}, {}});
     }
     CHECK(snapshot.last.index >= state_.applied().index, "a snapshot never takes the state back");
@@ -353,7 +380,7 @@ void StateMachine::end_install() {
     const auto [snapshot, result, before] =
         std::get<Installing>(std::exchange(install_, NoInstall()));
     state_.end_install(result->ok());
-    reads_.key_reader().pause(false);
+    pause_readers(false);
     if (result->ok()) {
         adopt_installed_state(snapshot);
     } else {
@@ -374,15 +401,16 @@ void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
     reader_.state_replaced();
     // Before that index, this node's log may hold entries that were never committed.
     state_.log_begins_at(applied.index.next());
-    watches_.update_incarnation();
+    const bool was_wrong = digests_.diverged() || damage_;
+    const bool new_incarnation = watches_.update_incarnation();
     send_keyring_if_changed();
     send_settings_if_changed();
-    watches_.end_overtaken();
+    watches_.end_overtaken(/*sound=*/!was_wrong && !new_incarnation);
+    reads_.forget_searches();
     queries_.applied();
     watches_.pin_previous_values();
     // The gateway must know that it will not receive the outcomes of the entries in between.
     context_.tell(ActorName::gateway, OutcomesReady{applied.index, applied.term, {}, true});
-    const bool was_wrong = digests_.diverged() || damage_;
     damage_.reset();
     digests_.begin(applied.index, state_.digest());
     if (was_wrong) report_health();

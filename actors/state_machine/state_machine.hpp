@@ -24,6 +24,7 @@
 #include "actors/actor.hpp"
 #include "actors/state_machine/applier.hpp"
 #include "actors/state_machine/flusher.hpp"
+#include "actors/state_machine/history/history_writer.hpp"
 #include "actors/state_machine/limits.hpp"
 #include "actors/state_machine/read_queue.hpp"
 #include "actors/state_machine/snapshots/snapshot_reader.hpp"
@@ -127,7 +128,7 @@ private:
     void resume();
     void on_tombstones_skipped();
     void on_values_fetched();
-    void on_keys_loaded(const std::string& damage);
+    void on_loaded(const std::string& damage);
 
     bool recovered() const;
     void release_early_requests_if_recovered();
@@ -136,6 +137,7 @@ private:
     StateReport report() const;
 
     void write_state(JobId id, std::function<void()> job);
+    void pause_readers(bool paused);
     void begin_install_if_ready();
     void end_install();
     void adopt_installed_state(const SnapshotName& snapshot);
@@ -161,6 +163,7 @@ private:
     BackupReader backups_{context_, state_};
     SnapshotReceiver incoming_{context_, [this] { return state_.receive_snapshot(); }};
     Flusher flusher_{context_, state_, pacer_, backups_, collector_};
+    HistoryWriter history_writer_{context_, state_};
 
     // An InstallState waits here until the old state is no longer in use.
     std::variant<NoInstall, InstallState, Installing> install_;

@@ -13,6 +13,7 @@
 #include "messages/fields.hpp"
 #include "messages/local/state.hpp"
 #include "messages/raft/membership.hpp"
+#include "messages/settings.hpp"
 #include "messages/time_buckets.hpp"
 #include "messages/types.hpp"
 
@@ -102,11 +103,13 @@ struct StateCounts {
     std::uint64_t snapshot_bytes = 0, snapshot_received = 0;  // of the one that is arriving
     std::uint64_t leases = 0;
     LogIndex history_first = {};      // the oldest revision at which all keys can be read
-    std::uint64_t history_bytes = 0;  // of memory, for the history and for pins
+    std::uint64_t history_bytes = 0;  // of the history and of what pins retain
+    HistoryCut history_cut = HistoryCut::none;
     // The keys that reader threads have loaded, and the look-ups that could block the main thread.
     std::uint64_t background_lookups = 0, blocking_lookups = 0;
     RAFTBUS_FIELDS(StateCounts, sessions, expiring, flushed, snapshot_bytes, snapshot_received,
-                   leases, history_first, history_bytes, background_lookups, blocking_lookups);
+                   leases, history_first, history_bytes, history_cut, background_lookups,
+                   blocking_lookups);
 };
 // state machine -> gateway: the report.
 struct StateReport {

@@ -155,6 +155,13 @@ void add_state(Exposition& out, const StateCounts& counts) {
         .sample(counts.snapshot_bytes);
     out.family("snapshot_received_bytes", "Bytes of the current snapshot received so far.")
         .sample(counts.snapshot_received);
+    out.family("history_first_revision", "Oldest revision at which all keys can be read.")
+        .sample(counts.history_first.value);
+    out.family("history_size_bytes", "Size of the history before compression.")
+        .sample(counts.history_bytes);
+    out.family("history_cut_short",
+               "1 if a lack of space has made the history shorter than configured, else 0.")
+        .sample(std::uint64_t{counts.history_cut != HistoryCut::none});
     out.family("state_background_lookups_total", "Keys that reader threads loaded from the state.")
         .sample(counts.background_lookups);
     out.family("state_blocking_lookups_total",

@@ -147,6 +147,24 @@ public:
         return witness_.ask(
             "base.write", [&] { return real_->write(table, progress); }, progress);
     }
+    std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
+        return witness_.ask(
+            "base.read_block", [&] { return real_->read_block(segment, block); }, segment, block);
+    }
+    bool has_space_for_history(std::uint64_t bytes) override {
+        return witness_.ask(
+            "base.has_space_for_history", [&] { return real_->has_space_for_history(bytes); },
+            bytes);
+    }
+    bool write_segment(std::uint64_t segment, std::span<const std::string_view> blocks) override {
+        return witness_.ask(
+            "base.write_segment", [&] { return real_->write_segment(segment, blocks); }, segment);
+    }
+    bool remove_segments(std::uint64_t first, std::uint64_t last) override {
+        return witness_.ask(
+            "base.remove_segments", [&] { return real_->remove_segments(first, last); }, first,
+            last);
+    }
     std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) override {
         std::shared_ptr<Snapshot> made;
         const auto real = [&] { return (made = real_->snapshot(attachments)) != nullptr; };

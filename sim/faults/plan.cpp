@@ -204,10 +204,12 @@ LargeValueOptions draw_values(std::uint64_t seed) {
     return values;
 }
 
-HistoryLimits draw_history(std::uint64_t seed) {
+void draw_history(std::uint64_t seed, KvLayersOptions& state) {
     Random random = stream(seed, 16);
-    return one_of(random, std::array<HistoryLimits, 4>{
-                              {{}, {.time_ms = 5'000}, {.revisions = 1'000}, {.bytes = 8'000}}});
+    state.history =
+        one_of(random, std::array<HistoryLimits, 4>{
+                           {{}, {.time_ms = 5'000}, {.revisions = 1'000}, {.bytes = 8'000}}});
+    state.segment_bytes = 100 << random.below(8);
 }
 
 // In some runs many bodies count as huge, or are throttled. Not where bits of values change: in a
@@ -352,7 +354,7 @@ Plan make_plan(const RunOptions& options) {
     plan.priorities = draw_priorities(options.seed, plan.nodes + plan.spares);
     plan.clock_rates = draw_clocks(options, plan);
     plan.workload = draw_workload(options, plan);
-    if (plan.workload.store) plan.node.state.history = draw_history(options.seed);
+    if (plan.workload.store) draw_history(options.seed, plan.node.state);
     draw_command_limits(options.seed, plan);
     draw_cache(options, plan.node);
     if (plan.workload.named) plan.node.gateway.keys = auth::Founding{KeyClients::key(0)};

@@ -40,19 +40,43 @@ std::string StateView::name_of(std::uint64_t owner) const {
 
 Status StateView::go_back_to(LogIndex revision) {
     const LogIndex applied = parts_.progress.applied.index;
-    const Past& past = parts_.past;
-    if (const LogIndex first = past.first({}, applied); revision < first)
+    if (const LogIndex first = parts_.history.first(applied); revision < first)
         return Error{first == applied
                          ? "it has no history"
                          : "its history begins with revision " + std::to_string(first.value)};
-    clock_ = clock_at(revision);
     drop_leases_granted_after(revision);
-    for (const std::string_view key : past.keys())
-        if (const auto first_later = past.after(key, revision)) undo(*first_later);
+    const std::string damage = damage_in([&] {
+        clock_ = clock_at(revision);
+        each_change(revision, [&](const ChangeRecord& change) {
+            if (change.revision > revision.value && !amended_.contains(change.key)) undo(change);
+            return true;
+        });
+    });
+    if (!damage.empty()) return Error{damage};
     // Later renewals are not recorded. Without them a lease had at most its whole time left.
     for (auto& [id, lease] : leases_)
         lease.expires_at = std::min(lease.expires_at, after(lease.ttl_ms));
     return Done{};
+}
+
+void StateView::each_change(LogIndex revision,
+                            const std::function<bool(const ChangeRecord&)>& use) const {
+    const HistoryView view = parts_.history.view({}, parts_.progress.applied.index);
+    const auto page_at = [&](const HistoryPosition& at) {
+        return read_piece(view, stored_, at, 1);
+    };
+    try {
+        HistoryPosition at = page_at({revision}).begin;
+        if (at.revision && at.ordinal == 0)
+            at = page_at({at.revision.previous(), UINT64_MAX}).begin;
+        while (at < view.end) {
+            const HistoryPiece piece = page_at(at);
+            const auto each = [&](const ChangeRecord& change, auto) { return use(change); };
+            if ((at = piece.each(at, each)) != piece.end) return;
+        }
+    } catch (const SegmentMissing&) {
+        throw StateDamaged("a part of its history is missing");
+    }
 }
 
 // The history has the clock only for revisions that changed a key. For the others, this errs on the
@@ -61,20 +85,15 @@ Status StateView::go_back_to(LogIndex revision) {
 WallTime StateView::clock_at(LogIndex revision) const {
     constexpr std::int64_t kEntryEveryUs = 1'000'000;
     constexpr std::uint64_t kEntriesMax = 1'000'000'000;
-    const Past& past = parts_.past;
     WallTime earlier, later = parts_.progress.clock;
-    LogIndex later_revision = parts_.progress.applied.index;
-    for (const std::string_view key : past.keys()) {
-        const std::size_t up_to = past.changes_after(key, {}) - past.changes_after(key, revision);
-        if (const auto last = up_to > 0 ? past.after(key, {}, up_to - 1) : std::nullopt) {
-            if (last->revision == revision.value) return last->clock;
-            earlier = std::max(earlier, last->clock);
-        }
-        const auto next = past.after(key, revision);
-        if (!next || next->revision > later_revision.value) continue;
-        later_revision = LogIndex(next->revision);
-        later = next->clock;
-    }
+    LogIndex earlier_revision, later_revision = parts_.progress.applied.index;
+    each_change(revision, [&](const ChangeRecord& change) {
+        const bool after = change.revision > revision.value;
+        (after ? later : earlier) = change.clock;
+        (after ? later_revision : earlier_revision) = LogIndex(change.revision);
+        return !after;
+    });
+    if (earlier_revision == revision && earlier) return earlier;
     if (earlier && may_be_old(revision)) return earlier;
     const auto entries =
         static_cast<std::int64_t>(std::min(later_revision.distance_from(revision), kEntriesMax));
@@ -95,11 +114,11 @@ void StateView::drop_leases_granted_after(LogIndex revision) {
         leases_.erase(parts_.sessions.fresh_id(parts_.incarnation.id, index.value));
 }
 
-void StateView::undo(const Past::Undo& undo) {
+void StateView::undo(const ChangeRecord& undo) {
     std::optional<Amended>& amended = amended_[std::string(undo.key)];
     if (!undo.before) return;
     const KvFound& before = *undo.before;
-    const Past::Leased& leased = undo.leased;
+    const ChangeRecord::Leased& leased = undo.leased;
     amended = {std::string(before.value), before.revision, before.expires_at, 0, leased.id};
     lost_leases_ |= may_be_old(LogIndex(undo.revision)) && before.expires_at && !leased.id;
     if (!leased.id) return;

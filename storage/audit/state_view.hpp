@@ -71,10 +71,12 @@ private:
     StateView(KvArchive& stored, WallTime made) : stored_(stored), time_(made) {}
     void take_parts();
     Status go_back_to(LogIndex revision);
+    // Calls `use` for the changes from `revision` on, and the one before, until it returns false.
+    void each_change(LogIndex revision, const std::function<bool(const ChangeRecord&)>& use) const;
     WallTime clock_at(LogIndex revision) const;
     bool may_be_old(LogIndex revision) const;
     void drop_leases_granted_after(LogIndex revision);
-    void undo(const Past::Undo& undo);
+    void undo(const ChangeRecord& undo);
     std::string name_of(std::uint64_t owner) const;
     WallTime after(std::uint64_t ms) const;
     std::uint64_t left_ms(WallTime expires_at, std::uint64_t otherwise) const;

@@ -20,12 +20,17 @@ public:
     const std::string& damage() const override { return state_->damage(); }
     LargeValues& values() override { return state_->values(); }
     KeyLookups& lookups() override { return state_->lookups(); }
+    KvHistory& history() override { return state_->history(); }
+    std::shared_ptr<SegmentStore> segments() override { return state_->segments(); }
     std::optional<Item> get_some(std::string_view key, Work&) override { return state_->get(key); }
     std::optional<ScanAnswer> scan_some(const ScanQuery& query, Work&) override {
         return state_->scan(query);
     }
     WallTime expiry_of(std::string_view key, Work& work) override {
         return state_->expiry_of(key, work);
+    }
+    std::uint64_t revision_of(std::string_view key, Work& work) override {
+        return state_->revision_of(key, work);
     }
     void expect(std::span<const std::string_view> keys) override { state_->expect(keys); }
     Past& past() override { return state_->past(); }

@@ -35,9 +35,12 @@ KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options,
     loaded.parts.limits = options.commands;
     loaded.parts.sessions = Sessions(options.sessions);
     loaded.parts.outcome_notes = OutcomeNotes(options.outcome_notes);
+    // The history's pages in memory take about as much as the table.
+    loaded.parts.history =
+        KvHistory(std::clamp<std::uint64_t>(options.flush_bytes / 3, 1, options.segment_bytes));
     loaded.parts.progress = base.progress();
     loaded.damage = damage_in([&] {
-        loaded.parts.load(std::bind_front(&KvBase::each_note, &base));
+        loaded.parts.load(std::bind_front(&KvBase::each_note, &base), base);
         base.each_note(ValueRef::kSpace, [&](std::string_view name, std::string_view content) {
             loaded.references.load(name, content, files);
         });
@@ -65,10 +68,10 @@ void KvLayers::follow_settings() {
         return setting_in(followed_, name, option).value;
     };
     const HistoryLimits& history = options_.history;
-    parts_.past.limit({in_force("history-time", history.time_ms),
-                       in_force("history-revisions", history.revisions),
-                       in_force("history-bytes", history.bytes)},
-                      parts_.progress.applied.index);
+    parts_.history.limit({in_force("history-time", history.time_ms),
+                          in_force("history-revisions", history.revisions),
+                          in_force("history-bytes", history.bytes)},
+                         parts_.progress.applied.index);
     values_.collect_at(in_force("collect-rate", options_.values.collect_rate));
 }
 
@@ -86,7 +89,8 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
     CHECK(parts_.progress.applied == batch.last(), "a batch that is done is applied");
     execution_.reset();
     if (parts_.settings != followed_) follow_settings();
-    parts_.past.trim(parts_.progress.applied.index, parts_.progress.clock);
+    parts_.past.trim(parts_.progress.applied.index);
+    parts_.history.trim(parts_.progress.applied.index, parts_.progress.clock);
     values_.applying(nullptr);
     values_.table_holds(table_.bytes());
     fetched_.reset();
@@ -115,6 +119,11 @@ WallTime KvLayers::expiry_of(std::string_view key, Work& work) {
     return find_small(key, work).value_or(KvFound()).expires_at;
 }
 
+std::uint64_t KvLayers::revision_of(std::string_view key, Work& work) {
+    if (const ValueRef* large = values_.index().find(key)) return large->revision;
+    return find_small(key, work).value_or(KvFound()).revision;
+}
+
 std::uint64_t KvLayers::unflushed_bytes() const {
     return table_.bytes() + values_.unflushed_bytes() + parts_.unflushed_bytes();
 }
@@ -134,7 +143,9 @@ std::function<void()> KvLayers::begin_flush_some(Work& work) {
     if (!frozen_) freeze();
     if (!parts_.sessions.note_some(frozen_->table, work)) return {};
     flushing_ = true;
+    frozen_->history = parts_.history.begin_flush();
     return [base = base_, frozen = frozen_] {
+        frozen->history->run(*base);
         for (const auto& add_records : std::exchange(frozen->metadata, {}))
             add_records(frozen->table);
         Expiries::note(std::exchange(frozen->expiries, {}), frozen->table);
@@ -148,7 +159,7 @@ void KvLayers::freeze() {
     frozen_->expiries = parts_.expiries.take_changes();
     parts_.sessions.freeze();
     frozen_->metadata.push_back(parts_.leases.freeze());
-    frozen_->metadata.push_back(parts_.past.freeze(parts_.progress.applied.index));
+    parts_.history.freeze(table_, parts_.progress.applied.index);
     parts_.note_whole(table_);
     parts_.outcome_notes.note_changes(table_);
     counter_.freeze(table_, parts_.progress.applied.index);
@@ -166,6 +177,7 @@ void KvLayers::freeze() {
 bool KvLayers::end_flush() {
     CHECK(flushing_, "a flush was begun");
     flushing_ = false;
+    parts_.history.end_write(*std::exchange(frozen_->history, nullptr));
     if (!frozen_->written) return false;
     CHECK(frozen_->progress.applied.index >= flushed_.index, "a flush never goes back");
     lookups_.base_written(frozen_->table);

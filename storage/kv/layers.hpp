@@ -25,10 +25,8 @@ namespace raftbus {
 
 // The durable layer. Errors: throws StateDamaged if something cannot be read as it was written,
 // otherwise DiskFailed.
-class KvBase {
+class KvBase : public SegmentStore {
 public:
-    virtual ~KvBase() = default;
-
     // Nullopt if the key is not there. The view is valid until the next call.
     virtual std::optional<KvFound> find(std::string_view key) = 0;
     // The defaults of the next two methods suit a base that is in memory and has one thread.
@@ -87,6 +85,8 @@ struct KvLayersOptions {
     HistoryLimits history;
     CommandLimits commands;                               // the same on all nodes
     std::size_t sampled_keys_max = KeySample::kCapacity;  // The count is exact up to this number.
+    // The size of a segment of the history, unless a third of `flush_bytes` is less.
+    std::uint64_t segment_bytes = KvHistory::kSegmentBytesMax;
 };
 
 class KvLayers : public KvState, private CommandTarget {
@@ -103,6 +103,8 @@ public:
     const std::string& damage() const override { return damage_; }
     LargeValues& values() override { return values_; }
     KeyLookups& lookups() override { return lookups_; }
+    KvHistory& history() override { return parts_.history; }
+    std::shared_ptr<SegmentStore> segments() override { return base_; }
 
     bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work& work) override;
     void tell_changes_to(ChangeSink* sink) override { changes_ = sink; }
@@ -111,6 +113,7 @@ public:
     Past& past() override { return parts_.past; }
     std::optional<Item> get_some(std::string_view key, Work& work) override;
     WallTime expiry_of(std::string_view key, Work& work) override;
+    std::uint64_t revision_of(std::string_view key, Work& work) override;
     std::optional<ScanAnswer> scan_some(const ScanQuery& query, Work& work) override {
         return scanner_.scan(table_, frozen_table(), query, /*in_parts=*/false, work);
     }
@@ -165,6 +168,7 @@ private:
         KvTable table;  // The job adds the metadata records of the next two members.
         Expiries::Changes expiries;
         std::vector<std::function<void(KvTable&)>> metadata;
+        std::shared_ptr<HistoryWrite> history;  // The job runs it first.
         KvProgress progress;
         std::uint64_t references = 0;  // The number of large values and of lease records.
         bool written = false;          // The job sets this flag if the disk had enough space.

@@ -13,38 +13,89 @@ constexpr std::uint64_t kReadAtOnce = 1'024;  // keys of the present, if not all
 // Keys of the past that one part passes whatever work is left: the present's were read already.
 constexpr std::uint64_t kPastKeysAtOnce = 4'096;
 
-// A page of HISTORY grows to this size rather than end inside its only revision.
-constexpr std::uint64_t kRevisionBytesMax = 16 << 20;
+// The main thread searches the history itself if only so many changes in memory are concerned.
+constexpr std::uint64_t kChangesAtOnce = 4'096;
+
+LogIndex first_pinned(KvReading& state, const KeyInterval& keys) {
+    return state.past().first(keys, state.applied().index);
+}
 
 std::optional<OutOfReach> out_of_reach(KvReading& state, const KeyInterval& keys, LogIndex as_of) {
     const LogIndex applied = state.applied().index;
-    const LogIndex first = state.past().first(keys, applied);
+    const LogIndex first = std::min(first_pinned(state, keys), state.history().first(applied));
     if (first <= as_of && as_of <= applied) return std::nullopt;
-    return OutOfReach{as_of, first, applied, state.past().keeps_history()};
+    return OutOfReach{as_of, first, applied, state.history().enabled()};
 }
 
-std::optional<Item> item_of(const std::optional<KvFound>& found) {
-    if (!found) return std::nullopt;
-    return Item{{}, SharedBytes::copy(found->value), found->revision};
+// Brings the search up to the applied index. Returns false if that needs a job.
+bool catch_up(KvReading& state, HistorySearch& search, Work& work) {
+    const KvHistory& history = state.history();
+    const LogIndex applied = state.applied().index;
+    const HistoryPosition from = search.needs_from(history.first(applied));
+    const auto changes = history.log().changes_in_memory(from, kChangesAtOnce);
+    search.pending = !changes || *changes > kChangesAtOnce;
+    if (search.pending) return false;
+    std::uint64_t no_segments = 0;
+    const std::uint64_t bytes = search.bytes();
+    search.advance(history.view(from.revision, applied), *state.segments(), no_segments);
+    work.spend(*changes + (std::max(search.bytes(), bytes) - bytes) / Work::kBytes);
+    return !search.pending;
 }
 
-void add_lifetime(KeyVersion& version, const Past::Undo& undo) {
-    if (undo.event == KeyEvent::expire || !undo.before || !undo.before->expires_at) return;
-    version.prev_ttl_ms = std::max<std::uint64_t>(1, ms_until(undo.before->expires_at, undo.clock));
-    version.prev_lease = undo.leased.id;
+// Nullopt means that the key is absent.
+using Held = std::optional<Item>;
+
+Held pinned_value(KvReading& state, std::string_view key, LogIndex as_of, Work& work) {
+    const auto undo = state.past().after(key, as_of);
+    if (!undo) return state.get_some(key, work);
+    if (!undo->before) return std::nullopt;
+    return Item{{}, SharedBytes::copy(undo->before->value), undo->before->revision};
 }
 
-// Walks over the keys of the past that are in a query's range, in its direction.
-class PastKeys {
+// Returns nullopt if the search is pending.
+std::optional<Held> searched_value(KvReading& state, std::string_view key, HistorySearch& search,
+                                   Work& work) {
+    if (!search.images) search.images = ImageSearch::of_key(key, search.as_of);
+    if (!search.images->settled() && !catch_up(state, search, work)) return std::nullopt;
+    if (!search.images->settled()) return state.get_some(key, work);
+    const ImageSearch::Image& image = search.images->images().begin()->second;
+    return image.revision ? Held(Item{{}, image.value, image.revision}) : Held();
+}
+
+Answer pinned_versions(KvReading& state, const HistoryQuery& query, LogIndex as_of, Work& work) {
+    const std::string_view key = query.key.view();
+    const Past& past = state.past();
+    const LogIndex first = first_pinned(state, KeyInterval::of_key(key));
+    VersionPage page(query);
+    page.set_newest(pinned_value(state, key, as_of, work));
+    for (std::size_t left = past.changes_after(key, first) - past.changes_after(key, as_of);
+         left > 0 && !page.complete(); --left) {
+        if (page.skip()) continue;
+        page.add(past.after(key, first, left - 1).value());
+        work.spend(Work::kFind);
+    }
+    page.end();
+    work.spend_find(page.bytes());
+    return page.answer(first);
+}
+
+// Walks over the changed keys of a query's range, in its direction.
+template <class Sorted>
+class ChangedKeys {
 public:
-    PastKeys(const Past& past, const ScanQuery& query) : reverse_(query.reverse) {
-        const auto& keys = past.keys();
+    ChangedKeys(const Sorted& keys, const ScanQuery& query) : reverse_(query.reverse) {
         low_ = keys.lower_bound(query.start.view());
         high_ = query.end ? keys.lower_bound(std::max(query.end->view(), query.start.view()))
                           : keys.end();
     }
     bool valid() const { return low_ != high_; }
-    std::string_view key() const { return reverse_ ? *std::prev(high_) : *low_; }
+    std::string_view key() const {
+        const auto& element = reverse_ ? *std::prev(high_) : *low_;
+        if constexpr (std::is_same_v<Sorted, ImageSearch::Images>)
+            return element.first;
+        else
+            return element;
+    }
     void next() { reverse_ ? --high_ : ++low_; }
     bool before(std::string_view other) const {
         return valid() && (reverse_ ? key() > other : key() < other);
@@ -52,14 +103,41 @@ public:
 
 private:
     const bool reverse_;
-    absl::btree_set<std::string_view>::const_iterator low_, high_;
+    typename Sorted::const_iterator low_, high_;
 };
 
+// The two sources of what changed keys held at a revision. An image with revision 0 means that the
+// key was absent, and nullopt that it has not changed since.
+struct PinnedImages {
+    const Past& past;
+    LogIndex as_of;
+
+    const auto& keys() const { return past.keys(); }
+    std::optional<KvFound> image(std::string_view key) const {
+        const auto undo = past.after(key, as_of);
+        return undo ? std::optional(undo->before.value_or(KvFound())) : std::nullopt;
+    }
+};
+struct SearchedImages {
+    const ImageSearch::Images& images;
+
+    const auto& keys() const { return images; }
+    std::optional<KvFound> image(std::string_view key) const {
+        const ImageSearch::Image& found = images.find(key)->second;
+        return KvFound{found.value.view(), found.revision, {}};
+    }
+};
+
+bool filters(const RangeQuery& query) {
+    return query.min_revision > 0 || query.max_revision < UINT64_MAX;
+}
+
 // Reads the present part by part, and undoes in each what has happened since.
+template <class Images>
 class RangeRead {
 public:
-    RangeRead(KvReading& state, RangeQuery& query, Work& work)
-        : state_(state), past_(state.past()), query_(query), work_(work) {}
+    RangeRead(KvReading& state, Images images, RangeQuery& query, Work& work)
+        : state_(state), images_(images), query_(query), work_(work) {}
 
     std::optional<Answer> run() {
         do {
@@ -75,9 +153,8 @@ public:
 private:
     ScanQuery next_part() const {
         ScanQuery part = query_.scan;
-        const bool filters = query_.min_revision > 0 || query_.max_revision < UINT64_MAX;
         part.limit =
-            query_.counted || filters ? kReadAtOnce : part.limit - answer_.items.size() + 1;
+            query_.counted || filters(query_) ? kReadAtOnce : part.limit - answer_.items.size() + 1;
         // Once a COUNT has proved long, one part takes the whole turn. That saves seeks, and the
         // part is not discarded when the work runs out in it, as a part that began late would be.
         if (query_.counted.value_or(0) >= kReadAtOnce && work_.fresh()) part.limit = kBulkScanKeys;
@@ -93,7 +170,7 @@ private:
     }
 
     bool take_all(const ScanAnswer& part) {
-        PastKeys changed(past_, query_.scan);
+        ChangedKeys changed(images_.keys(), query_.scan);
         std::uint64_t passed = 0;
         const auto take_changed = [&] {
             work_.spend(Work::kItem);
@@ -114,24 +191,22 @@ private:
 
     // `now`: null if the key is absent at present. False: the answer is full.
     bool take(std::string_view key, const Item* now, bool has_past) {
-        const auto undo = has_past ? past_.after(key, query_.as_of) : std::nullopt;
-        const std::uint64_t revision = undo  ? undo->before.value_or(KvFound()).revision
-                                       : now ? now->revision
-                                             : 0;
+        const auto image = has_past ? images_.image(key) : std::nullopt;
+        const std::uint64_t revision = image ? image->revision : now ? now->revision : 0;
         if (revision > 0 && query_.min_revision <= revision && revision <= query_.max_revision) {
             if (query_.counted)
                 ++*query_.counted;
-            else if (!add(undo ? item_before(*undo) : *now))
+            else if (!add(image ? item_of(key, *image) : *now))
                 return false;
         }
         last_ = key;
         return true;
     }
 
-    Item item_before(const Past::Undo& undo) {
-        const std::string_view value = query_.scan.keys_only ? "" : undo.before->value;
+    Item item_of(std::string_view key, const KvFound& image) {
+        const std::string_view value = query_.scan.keys_only ? "" : image.value;
         work_.spend(Work::kItem + value.size() / Work::kBytes);
-        return {SharedBytes::copy(undo.key), SharedBytes::copy(value), undo.before->revision};
+        return {SharedBytes::copy(key), SharedBytes::copy(value), image.revision};
     }
 
     bool add(Item item) {
@@ -151,75 +226,104 @@ private:
     }
 
     KvReading& state_;
-    const Past& past_;
+    const Images images_;
     RangeQuery& query_;
     Work& work_;
     ScanAnswer answer_;
     std::optional<std::string_view> last_;  // that was looked at, in this part
 };
 
+// Reads the part of the range for which the images are complete, and moves the query past it.
+std::optional<Answer> read_searched(KvReading& state, const ImageSearch& search, RangeQuery& query,
+                                    Work& work) {
+    const SearchedImages images{search.images()};
+    if (!search.shortened()) return RangeRead(state, images, query, work).run();
+    ScanQuery& scan = query.scan;
+    const ScanQuery whole = scan, covered = search.range().query();
+    scan.start = covered.start;
+    scan.end = covered.end;
+    std::optional<Answer> answer = RangeRead(state, images, query, work).run();
+    auto* const page = answer ? std::get_if<ScanAnswer>(&*answer) : nullptr;
+    const bool finished = answer && !(page && page->more);
+    if (scan.reverse) {
+        if (finished) scan.end = covered.start;
+        scan.start = whole.start;
+    } else {
+        if (finished) scan.start = covered.end.value();
+        scan.end = whole.end;
+    }
+    if (!page || page->items.empty()) return std::nullopt;
+    page->more = true;
+    return answer;
+}
+
 }  // namespace
 
-Answer get_as_of(KvReading& state, const GetQuery& query, Work& work) {
+std::optional<Answer> get_as_of(KvReading& state, const GetQuery& query, SharedSearch& search,
+                                Work& work) {
     const std::string_view key = query.key.view();
-    if (auto beyond = out_of_reach(state, KeyInterval::of_key(key), query.as_of)) return *beyond;
-    const auto undo = state.past().after(key, query.as_of);
-    GetAnswer answer{undo ? item_of(undo->before) : state.get_some(key, work), query.as_of};
-    work.spend_find(answer.item ? answer.item->value.size() : 0);
-    return answer;
-}
-
-Answer history_of(KvReading& state, const HistoryQuery& query, Work& work) {
-    const std::string_view key = query.key.view();
-    const LogIndex applied = state.applied().index, as_of = query.as_of ? query.as_of : applied;
     const KeyInterval keys = KeyInterval::of_key(key);
-    if (auto beyond = out_of_reach(state, keys, as_of)) return *beyond;
-    const Past& past = state.past();
-    const LogIndex first = past.first(keys, applied);
-    // The key's versions are numbered from 0, which is what the key held at `first`. The value that
-    // a change wrote is the before-image of the next change.
-    const std::size_t changes = past.changes_after(key, first);
-    const auto version = [&](std::size_t n) -> std::optional<KeyVersion> {
-        const std::optional<Item> held =
-            n < changes ? item_of(past.after(key, first, n)->before) : state.get_some(key, work);
-        const SharedBytes value = held ? held->value : SharedBytes();
-        work.spend(Work::kFind + value.size() / Work::kBytes);
-        if (n > 0) {
-            const Past::Undo undo = past.after(key, first, n - 1).value();
-            KeyVersion changed{undo.event, value, undo.revision};
-            add_lifetime(changed, undo);
-            return changed;
-        }
-        if (!held) return std::nullopt;
-        return KeyVersion{KeyEvent::set, value, held->revision};
+    if (auto beyond = out_of_reach(state, keys, query.as_of)) return *beyond;
+    const auto unchanged = [&] {
+        const std::uint64_t revision = state.revision_of(key, work);
+        return revision != 0 && revision <= query.as_of.value;
     };
-    HistoryAnswer answer{query.key, {}, std::max(first, LogIndex(1))};
-    std::vector<KeyVersion>& page = answer.versions;
-    std::size_t left = changes - past.changes_after(key, as_of) + 1;
-    left -= std::min<std::uint64_t>(left, query.offset.value_or(0));
-    for (std::uint64_t bytes = 0; left > 0 && !answer.more; --left) {
-        std::optional<KeyVersion> next = version(left - 1);
-        if (!next) break;
-        bytes += key.size() + next->value.size();
-        const bool full = page.size() >= query.limit || (bytes > query.bytes_max && !page.empty());
-        // Without an offset the next page begins at a revision, so this page holds whole ones.
-        const bool inside = full && !query.offset && page.back().revision == next->revision;
-        if (inside && page.front().revision == next->revision) {
-            if (bytes > kRevisionBytesMax)
-                return RevisionTooLarge{next->revision, kRevisionBytesMax};
-        } else if (full) {
-            while (inside && page.back().revision == next->revision) page.pop_back();
-            answer.more = true;
-        }
-        if (!answer.more) page.push_back(*std::move(next));
+    std::optional<Held> held;
+    if (first_pinned(state, keys) <= query.as_of) {
+        held = pinned_value(state, key, query.as_of, work);
+    } else if (!search && unchanged()) {
+        held = state.get_some(key, work);
+    } else {
+        if (!search) search = std::make_shared<HistorySearch>(HistorySearch{query.as_of});
+        held = searched_value(state, key, *search, work);
     }
-    return answer;
+    if (!held) return std::nullopt;
+    work.spend_find(*held ? (*held)->value.size() : 0);
+    return GetAnswer{*std::move(held), query.as_of};
 }
 
-std::optional<Answer> read_range(KvReading& state, RangeQuery& query, Work& work) {
+std::optional<Answer> history_of(KvReading& state, const HistoryQuery& query, SharedSearch& search,
+                                 Work& work) {
+    const std::string_view key = query.key.view();
+    const KeyInterval keys = KeyInterval::of_key(key);
+    const LogIndex applied = state.applied().index, as_of = query.as_of ? query.as_of : applied;
+    if (auto beyond = out_of_reach(state, keys, as_of)) return *beyond;
+    const LogIndex first = state.history().first(applied);
+    if (first_pinned(state, keys) <= first) return pinned_versions(state, query, as_of, work);
+
+    // A query without a revision reads the one at which its search began, while that is kept.
+    if (!search || search->as_of < first)
+        search = std::make_shared<HistorySearch>(HistorySearch{as_of, VersionSearch(query, as_of)});
+    VersionSearch& versions = *search->versions;
+    if (!versions.page().complete() && !catch_up(state, *search, work)) return std::nullopt;
+    // The caller may discard this evaluation, so the search's own page must not take the value.
+    VersionPage page = versions.page();
+    if (page.lacks_value()) {
+        std::optional<Held> held = searched_value(state, key, *search, work);
+        if (!held) return std::nullopt;
+        page.set_newest(*std::move(held));
+    }
+    work.spend_find(page.bytes());
+    return page.answer(versions.first());
+}
+
+std::optional<Answer> read_range(KvReading& state, RangeQuery& query, SharedSearch& search,
+                                 Work& work) {
     if (!query.as_of) query.as_of = state.applied().index;
-    if (auto beyond = out_of_reach(state, KeyInterval::of(query.scan), query.as_of)) return *beyond;
-    return RangeRead(state, query, work).run();
+    const KeyInterval keys = KeyInterval::of(query.scan);
+    if (auto beyond = out_of_reach(state, keys, query.as_of)) return *beyond;
+    // A range without keys needs no images.
+    if (first_pinned(state, keys) <= query.as_of || !keys.contains(keys.start))
+        return RangeRead(state, PinnedImages{state.past(), query.as_of}, query, work).run();
+
+    if (!search || !search->images->continue_with(query.scan, query.as_of)) {
+        ScanQuery wanted = query.scan;
+        if (query.counted || filters(query)) wanted.limit = UINT64_MAX;
+        search = std::make_shared<HistorySearch>(
+            HistorySearch{query.as_of, {}, ImageSearch(wanted, query.as_of)});
+    }
+    if (!catch_up(state, *search, work)) return std::nullopt;
+    return read_searched(state, *search->images, query, work);
 }
 
 }  // namespace raftbus

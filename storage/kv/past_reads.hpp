@@ -5,16 +5,25 @@
 // state's own reads do. The state must be at one index. Must not know: who asks.
 #pragma once
 
+#include "storage/kv/history/history_search.hpp"
 #include "storage/kv/state.hpp"
 
 namespace raftbus {
 
+// These functions use the pinned past if it reaches the revision, and otherwise the history.
+// `search` is null at first. If a function returns nullopt and leaves a pending search, the caller
+// advances that search and repeats the call with it.
+
 // GetAnswer, or OutOfReach.
-Answer get_as_of(KvReading& state, const GetQuery& query, Work& work);
-// HistoryAnswer, or OutOfReach.
-Answer history_of(KvReading& state, const HistoryQuery& query, Work& work);
+std::optional<Answer> get_as_of(KvReading& state, const GetQuery& query, SharedSearch& search,
+                                Work& work);
+// HistoryAnswer, RevisionTooLarge, or OutOfReach.
+std::optional<Answer> history_of(KvReading& state, const HistoryQuery& query, SharedSearch& search,
+                                 Work& work);
 // ScanAnswer, CountAnswer, or OutOfReach; as far as the work reaches. Nullopt: not done yet, and
-// `query` is what is left, as of a revision that the caller has to pin.
-std::optional<Answer> read_range(KvReading& state, RangeQuery& query, Work& work);
+// `query` is what is left, as of a revision that the caller has to pin. The search may be used for
+// that rest.
+std::optional<Answer> read_range(KvReading& state, RangeQuery& query, SharedSearch& search,
+                                 Work& work);
 
 }  // namespace raftbus

@@ -73,6 +73,13 @@ std::optional<StoredConfiguration> decode_configuration(std::string_view bytes) 
     return StoredConfiguration{index, SharedBytes::copy(bytes)};
 }
 
+std::string name_of_block(std::uint64_t segment, std::uint64_t block) {
+    std::string name(1, kSegmentPrefix);
+    append_big_endian(name, segment);
+    append_big_endian(name, block);
+    return name;
+}
+
 std::string damaged(const std::string& directory, const std::string& cause) {
     return "the state in " + directory + " is damaged: " + cause +
            "; stop the node, run `raftbus check` on its data directory, and let " +

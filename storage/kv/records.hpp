@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // records: the records in the files of the durable state. A file holds
+//   'H' + segment + block (8 bytes each, big-endian) -> a block of the history
+//                       (storage/kv/history/segment.hpp). Each segment has a file of its own
 //   'k' + key        -> revision (8 bytes, little-endian) + value; or a deletion. If the revision's
 //                       highest bit is set, the key's expiry time (8 bytes) precedes the value
 //   'm' + "progress" -> version (1 byte), applied index, its term, digest, clock (8 bytes each,
@@ -9,7 +11,7 @@
 //                       configuration is applied
 //   'n' + …          -> outcome notes (storage/kv/commands/outcome_notes.hpp); or a deletion
 //   'o'              -> the cluster's settings (storage/kv/metadata/parts.cpp)
-//   'p' + …          -> the history (storage/kv/past.hpp); or a deletion
+//   'p' + …          -> the history of cluster version 8, until it is converted; or a deletion
 //   'q'              -> the quotas (storage/kv/metadata/quotas.hpp)
 //   'r'              -> the keyring (messages/auth/keyring.hpp)
 //   's' + id         -> a session (storage/kv/metadata/sessions.cpp); or a deletion
@@ -25,6 +27,8 @@
 //                       deletion
 //   'z' + …          -> the sample that counts the keys (storage/kv/key_count/key_sample.hpp); or a
 //                       deletion
+//   '~'              -> which segments form the history (storage/kv/history/history.hpp); or a
+//                       deletion
 //
 // Owns: these formats, and the message that says that they are damaged. Must not know: RocksDB.
 #pragma once
@@ -39,6 +43,7 @@
 
 namespace raftbus::kv {
 
+inline constexpr char kSegmentPrefix = 'H';
 inline constexpr char kUserPrefix = 'k';
 inline constexpr std::string_view kUserEnd = "l";  // comes after every user's key
 inline constexpr std::string_view kConfigurationKey = "mconfiguration";
@@ -56,6 +61,8 @@ std::optional<StoredConfiguration> decode_configuration(std::string_view bytes);
 // What is stored under a key, as a view of the bytes; nullopt if it is damaged.
 std::optional<KvFound> decode_record(std::string_view bytes);
 void append_record(std::string& out, const KvFound& record);
+
+std::string name_of_block(std::uint64_t segment, std::uint64_t block);
 
 // "the state in DIR is damaged: …", and what to do about it.
 std::string damaged(const std::string& directory, const std::string& cause);

@@ -46,6 +46,11 @@ public:
     virtual LargeValues& values() = 0;
     // Returns the object that decides whether the look-up of a single key may wait for the disk.
     virtual KeyLookups& lookups() = 0;
+    // Returns the history, which lives as long as the state. Unless the owner runs its writes, the
+    // history stays in memory until the next flush.
+    virtual KvHistory& history() = 0;
+    // Returns the history's segments, for jobs. No such job may overlap with an installation.
+    virtual std::shared_ptr<SegmentStore> segments() = 0;
 
     // KvProgress and KvParts describe these fields.
     EntryId applied() const { return parts().progress.applied; }
@@ -67,9 +72,11 @@ public:
     virtual std::optional<ScanAnswer> scan_some(const ScanQuery& query, Work& work) = 0;
     // Returns when the key's own TTL ends; 0 if the key is absent, permanent, or has a lease.
     virtual WallTime expiry_of(std::string_view key, Work& work) = 0;
+    // Returns the revision of the key's last write; 0 if the key is absent.
+    virtual std::uint64_t revision_of(std::string_view key, Work& work) = 0;
     // Announces the keys that will be read next. This only makes the look-ups faster.
     virtual void expect(std::span<const std::string_view> keys) = 0;
-    // Returns the earlier values of keys. The object lives as long as the state.
+    // Returns the earlier values of pinned keys. The object lives as long as the state.
     virtual Past& past() = 0;
 };
 

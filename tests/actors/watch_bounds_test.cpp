@@ -18,6 +18,7 @@ public:
     explicit Watched(std::uint64_t piece_bytes, const KvLayersOptions& options = {})
         : replica(options), registry_(piece_bytes) {
         registry_.look_back_in(replica->past());
+        registry_.use_history(replica->history());
     }
 
     void watch(std::uint64_t number, std::string_view prefix, LogIndex from = {},
@@ -34,8 +35,15 @@ public:
         replica.run(Transaction{.then = std::move(steps)});
         take(registry_.applied(replica->applied().index));
     }
-    void read_the_past() {
-        while (const auto from = registry_.begin_read()) {
+    void read_the_past(std::size_t pieces = SIZE_MAX) {
+        for (std::optional<LogIndex> from; pieces > 0 && (from = registry_.begin_read());
+             --pieces) {
+            const LogIndex applied = replica->applied().index;
+            if (const auto position = registry_.asked_of_history(applied)) {
+                const HistoryView view = replica->history().view(*from, applied);
+                take(registry_.read(read_piece(view, *replica->segments(), *position, 1), applied));
+                continue;
+            }
             LogRead read{StorageNumber(1), LogIndex(1), replica->applied().index, {}};
             for (const Batch& batch : replica.log)
                 if (batch.header.last() >= *from) read.batches.push_back(batch);
@@ -95,9 +103,41 @@ TEST(WatchBounds, ARangeDeleteArrivesWholeInBoundedPieces) {
     EXPECT_LT(store.most_bytes, 64U * 500);
 }
 
-TEST(WatchBounds, EachAppendOfATransactionHasItsValueAndItsPreviousValue) {
-    Watched store(100, {.history = {.revisions = 100}});
+TEST(WatchBounds, ARevisionThatLeavesTheHistoryContinuesFromTheLog) {
+    Watched store(500, {.history = {.revisions = 100}});
+    for (int i = 1'000; i < 3'000; ++i)
+        store.replica.run(testing::set("k/" + std::to_string(i), ""));
+    store.run({{.kind = StepKind::erase_range, .key = "k/"}});
+    store.watch(1, "k/", store.replica->applied().index);
+    store.read_the_past(/*pieces=*/3);
+    ASSERT_FALSE(store.told[1].empty());
+    store.replica->history().begin_at(store.replica->applied().index);
+    store.read_the_past();
+    ASSERT_EQ(store.ends[1], std::string(1'999, '+') + ".");
+    for (std::size_t i = 0; i < 2'000; ++i)
+        ASSERT_EQ(store.told[1][i]["key"].text(), "k/" + std::to_string(1'000 + i));
+}
+
+TEST(WatchBounds, PreviousValuesComeFromTheHistoryWhereTheLogOverlapsIt) {
+    Watched store(kPastPieceBytes);
+    store.replica.run(testing::set("k", "old"));
+    const LogIndex from = store.replica.next();
+    store.replica.run({CommandKind::setting, "history-revisions", pack_numbers({{100}})});
+    store.replica.run(testing::set("k", "new"));
+    store.watch(1, "k", from, /*previous=*/true);
+    store.read_the_past();
+    EXPECT_EQ(store.told[1].at(0)["previous"]["value"].text(), "old");
+}
+
+// The parameter is the length of the history. Without one, a pin keeps the previous values.
+class WatchOfAppends : public ::testing::TestWithParam<std::uint64_t> {};
+INSTANTIATE_TEST_SUITE_P(History, WatchOfAppends, ::testing::Values(0, 100));
+
+TEST_P(WatchOfAppends, EachAppendOfATransactionHasItsValueAndItsPreviousValue) {
+    Watched store(100, {.history = {.revisions = GetParam()}});
     store.replica.run(testing::set("journal", std::string(1'000, 'j')));
+    const LogIndex applied = store.replica->applied().index;
+    store.replica->past().pin({}, applied, applied, Moment::max());
     store.watch(1, "journal", {}, /*previous=*/true);
     store.run(std::vector(50, append("journal")));
     store.read_the_past();

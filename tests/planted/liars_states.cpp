@@ -26,6 +26,16 @@ public:
     }
     std::uint64_t keys(std::uint64_t references) override { return base_.keys(references); }
     void each_note(char space, const UseNote& use) override { base_.each_note(space, use); }
+    std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
+        return base_.read_block(segment, block);
+    }
+    bool has_space_for_history(std::uint64_t) override { return true; }
+    bool write_segment(std::uint64_t segment, std::span<const std::string_view> blocks) override {
+        return base_.write_segment(segment, blocks);
+    }
+    bool remove_segments(std::uint64_t first, std::uint64_t last) override {
+        return base_.remove_segments(first, last);
+    }
     KvProgress progress() override { return base_.progress(); }
     std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) override {
         return base_.snapshot(std::move(attachments));

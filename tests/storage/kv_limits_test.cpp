@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/kv/metadata/outcome_codec.hpp"
-#include "storage/kv/past_reads.hpp"
+#include "tests/testing/past_reads.hpp"
 #include "tests/testing/replica.hpp"
 
 namespace raftbus {
@@ -275,8 +275,7 @@ protected:
     Answer ask(HistoryQuery query) {
         query.key = SharedBytes::copy("n");
         query.bytes_max = 1 << 20;
-        Work work;
-        return history_of(*replica, query, work);
+        return testing::finish_read(history_of, *replica, query);
     }
     std::string page(const HistoryQuery& query) {
         const auto answer = std::get<HistoryAnswer>(ask(query));

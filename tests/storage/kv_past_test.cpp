@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "messages/random.hpp"
-#include "storage/kv/past_reads.hpp"
 #include "tests/storage/kv_subject.hpp"
+#include "tests/testing/past_reads.hpp"
 
 namespace raftbus {
 namespace kv_past_test {
@@ -21,17 +21,17 @@ protected:
         state.apply({CommandKind::setting, limit, pack_numbers({{value}})});
     }
     LogIndex applied() { return state->applied().index; }
-    LogIndex first(const KeyInterval& keys = {}) { return state->past().first(keys, applied()); }
+    LogIndex first(const KeyInterval& keys = {}) {
+        return std::min(state->past().first(keys, applied()), state->history().first(applied()));
+    }
     void set(std::string_view key) { state.apply(testing::set(key, "v")); }
 
     // In pages, and with so little work that most reads take several turns.
     std::vector<std::string> read_all(RangeQuery query) {
         std::vector<std::string> all;
         for (;;) {
-            Work little(30);
-            const std::optional<Answer> answer = read_range(*state, query, little);
-            if (!answer) continue;
-            const auto& page = std::get<ScanAnswer>(*answer);
+            const auto page =
+                std::get<ScanAnswer>(testing::finish_read(read_range, *state, query, 30));
             for (const Item& item : page.items)
                 all.push_back(std::string(item.key.view()) + "=" + std::string(item.value.view()));
             if (!page.more) return all;
@@ -116,8 +116,8 @@ TEST_P(KvPastTest, AHistoryEndsAtItsTimeAndAtItsBytes) {
     EXPECT_EQ(first(), old);
     keep("history-bytes", 1'000);
     for (int i = 0; i < 50; ++i) set(std::to_string(i));
-    EXPECT_LT(state->past().bytes(), 1'200U);
-    EXPECT_GT(first(), old + 40);
+    EXPECT_LE(state->history().log().bytes(), 1'000U);
+    EXPECT_GT(first(), old + 10);
 }
 
 TEST_P(KvPastTest, AHistoryThatWasOffForAWhileDoesNotReachAcrossThat) {
@@ -132,7 +132,9 @@ TEST_P(KvPastTest, AHistoryThatWasOffForAWhileDoesNotReachAcrossThat) {
     set("a");
     state.restart();
     EXPECT_EQ(first(), again);
-    EXPECT_EQ(state->past().changes_after("a", again), 1U);
+    HistoryQuery query{SharedBytes::copy("a"), 100, 1'000};
+    const Answer changes = testing::finish_read(history_of, *state, query);
+    EXPECT_EQ(std::get<HistoryAnswer>(changes).versions.size(), 2U) << "and the value at `again`";
 }
 
 TEST(Deletions, BusyPrefixesGetCoarseAndQuietOnesStayExact) {

@@ -27,7 +27,8 @@ protected:
     // Returns the result, or nullopt if the COUNT needs another turn.
     std::optional<std::uint64_t> turn() {
         Work work(20'000);
-        const std::optional<Answer> answer = read_range(*state, query, work);
+        SharedSearch search;
+        const std::optional<Answer> answer = read_range(*state, query, search, work);
         EXPECT_LT(work.spent(), 21'000U);
         if (!answer) return std::nullopt;
         return std::get<CountAnswer>(*answer).count;

@@ -85,6 +85,7 @@ WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, Log
     if (tells && watch.incarnation != incarnation_.id)
         return refuse(applied.next(), WatchEnd::other);
     if (from > applied.next() && !watch.checked) return refuse(applied.next(), WatchEnd::ahead);
+    known_from = std::min(known_from, history_from(applied));
     if (from <= applied && from < known_from) return refuse(known_from, WatchEnd::compacted);
     State& state = watches_[watch.watch];
     state.key = {std::string(watch.key.view()), watch.prefix};
@@ -134,7 +135,7 @@ void WatchRegistry::on_change(const Change& change) {
 }
 
 // A change is encoded once or twice, however many watches are on its key.
-void WatchRegistry::gather(const Change& change, const WatchIndex& index, const ChangePosition& at,
+void WatchRegistry::gather(const Change& change, const WatchIndex& index, const HistoryPosition& at,
                            std::uint64_t bytes_max) {
     const WatchOnly unwanted = change.event == KeyEvent::set ? WatchOnly::deletes : WatchOnly::sets;
     const bool full = gathered_bytes_ >= bytes_max;
@@ -180,7 +181,8 @@ void WatchRegistry::end_forgotten(LogIndex applied, News& news) {
             continue;
         }
         const LogIndex first = past_ ? past_->first(interval_of(at->second.key), applied) : applied;
-        news.ended.push_back({number, first.next(), WatchEnd::forgotten, incarnation_});
+        news.ended.push_back({number, std::min(first.next(), history_from(applied)),
+                              WatchEnd::forgotten, incarnation_});
         remove(number);
     }
 }
@@ -233,7 +235,45 @@ std::optional<LogIndex> WatchRegistry::begin_read() {
     const State& state = watches_.at(turns_.front());
     CHECK(state.where == Where::past, "only watches of the past take turns");
     asked_ = state.next;
+    asked_ordinal_ = state.ordinal;
     return asked_;
+}
+
+std::optional<HistoryPosition> WatchRegistry::asked_of_history(LogIndex applied) const {
+    if (asked_ < history_from(applied)) return std::nullopt;
+    return HistoryPosition{asked_, asked_ordinal_};
+}
+
+WatchRegistry::News WatchRegistry::read(const HistoryPiece& piece, LogIndex applied) {
+    News news;
+    CHECK(bool(std::exchange(asked_, LogIndex())), "one piece is read at a time");
+    if (std::exchange(stale_, false)) return news;
+    std::vector<WatchNumber> readers;
+    HistoryPosition from = piece.end;
+    for (const WatchNumber number : std::exchange(turns_, {})) {
+        const auto at = watches_.find(number);
+        if (at == watches_.end()) continue;
+        const HistoryPosition position = at->second.position();
+        if (position < piece.begin || position >= piece.end || readers.size() == kReadersAtOnce) {
+            turns_.push_back(number);
+            continue;
+        }
+        readers.push_back(number);
+        from = std::min(from, position);
+    }
+    const WatchIndex index = begin_gathering(readers);
+    const HistoryPosition reached =
+        piece.each(from, [&](const ChangeRecord& record, const HistoryPosition& at) {
+            if (gathered_bytes_ >= past_bytes_max_) return false;
+            gathered_bytes_ += kReadCost;
+            Change change{record.event, record.key, record.value.value(), record.revision,
+                          record.traceparent};
+            change.before = &record.before;
+            gather(change, index, at, UINT64_MAX);
+            return true;
+        });
+    end_gathering(readers, {reached}, applied, news);
+    return news;
 }
 
 WatchRegistry::News WatchRegistry::read(const LogRead& read, const OutcomeNotes& notes,
@@ -245,14 +285,29 @@ WatchRegistry::News WatchRegistry::read(const LogRead& read, const OutcomeNotes&
     const Piece piece = piece_of(read, asked, std::max(read.first, notes.first()), applied);
     const std::vector<WatchNumber> readers = choose_readers(piece, applied, news);
     if (readers.empty()) return news;
+    end_gathering(readers, gather_past(read, piece, notes, readers, applied), applied, news);
+    return news;
+}
+
+WatchIndex WatchRegistry::begin_gathering(const std::vector<WatchNumber>& readers) {
     CHECK(gathered_.empty(), "the events of the present are sent before the past is read");
     work_ = nullptr;
-    const ChangePosition reached = gather_past(read, piece, notes, readers, applied);
+    WatchIndex index;
+    for (const WatchNumber number : readers) {
+        State& state = watches_.at(number);
+        index.add(state.key, number);
+        if (state.held) share(number, state, add_event(*std::exchange(state.held, {})));
+    }
+    gathered_bytes_ = 0;
+    return index;
+}
+
+void WatchRegistry::end_gathering(const std::vector<WatchNumber>& readers, const Reached& reached,
+                                  LogIndex applied, News& news) {
     end_forgotten(applied, news);
     for (const WatchNumber number : readers)
         if (watches_.contains(number)) advance(number, reached, applied, news);
     news.events.events = take_gathered();
-    return news;
 }
 
 WatchRegistry::Piece WatchRegistry::piece_of(const LogRead& read, LogIndex asked,
@@ -272,18 +327,20 @@ WatchRegistry::Piece WatchRegistry::piece_of(const LogRead& read, LogIndex asked
 std::vector<WatchNumber> WatchRegistry::choose_readers(const Piece& piece, LogIndex applied,
                                                        News& news) {
     std::vector<WatchNumber> readers;
+    const LogIndex history = history_from(applied);
     for (const WatchNumber number : std::exchange(turns_, {})) {
         const auto at = watches_.find(number);
         if (at == watches_.end()) continue;
         const LogIndex next = at->second.next;
-        if (piece.covers(next) && readers.size() < kReadersAtOnce) {
+        if (next < history && piece.covers(next) && readers.size() < kReadersAtOnce) {
             readers.push_back(number);
-        } else if (piece.covers(next)) {
+        } else if (next >= history || piece.covers(next)) {
             turns_.push_back(number);
         } else if (next < piece.known_from) {
-            end_compacted(number, piece.known_from, news);
+            end_compacted(number, std::min(piece.known_from, history), news);
         } else if (next == piece.asked) {  // the log does not have it
-            end_compacted(number, piece.begin > next ? piece.begin : applied.next(), news);
+            end_compacted(number, piece.begin > next ? std::min(piece.begin, history) : history,
+                          news);
         } else {
             turns_.push_back(number);
         }
@@ -293,21 +350,26 @@ std::vector<WatchNumber> WatchRegistry::choose_readers(const Piece& piece, LogIn
 
 // Reads from the position of the slowest reader, and returns the position at which the bound or the
 // piece ended the reading. At least one group of changes is read.
-ChangePosition WatchRegistry::gather_past(const LogRead& read, const Piece& piece,
-                                          const OutcomeNotes& notes,
-                                          const std::vector<WatchNumber>& readers,
-                                          LogIndex applied) {
-    WatchIndex index;
+WatchRegistry::Reached WatchRegistry::gather_past(const LogRead& read, const Piece& piece,
+                                                  const OutcomeNotes& notes,
+                                                  const std::vector<WatchNumber>& readers,
+                                                  LogIndex applied) {
+    const WatchIndex index = begin_gathering(readers);
     ChangePosition from{piece.end.next()};
+    HistoryPosition at;
     bool previous = false;
+    LogIndex end = piece.end.next();
     for (const WatchNumber number : readers) {
-        State& state = watches_.at(number);
-        index.add(state.key, number);
-        from = std::min(from, state.position());
+        const State& state = watches_.at(number);
+        if (const ChangePosition position{state.next, state.groups}; position < from) {
+            from = position;
+            at = {state.next, state.changes_in_groups};
+        }
         previous = previous || state.previous;
-        if (state.held) share(number, state, add_event(*std::exchange(state.held, {})));
+        // Only the history has the previous values for this watch, so the reading stops there.
+        if (state.previous && past_ && past_->first(interval_of(state.key), applied) >= state.next)
+            end = std::min(end, history_from(applied));
     }
-    gathered_bytes_ = 0;
     auto batch = std::ranges::find_if(
         read.batches, [&](const Batch& one) { return one.header.last() >= from.revision; });
     std::optional<LookBack> look_back;
@@ -316,33 +378,41 @@ ChangePosition WatchRegistry::gather_past(const LogRead& read, const Piece& piec
             tell_changes(*first, notes, sink, {from.revision},
                          [&](const ChangePosition& next) { return next < from; });
         });
-    ChangePosition at;
     ChangeSinkOf sink([&](Change change) {
         gathered_bytes_ += kReadCost;
         if (look_back) change.before = look_back->before(change);
+        at.enter(change.revision);
         gather(change, index, at, UINT64_MAX);
+        ++at.ordinal;
     });
     const ContinueAt within_bound = [&](const ChangePosition& next) {
-        at = next;
-        return gathered_bytes_ < past_bytes_max_;
+        return gathered_bytes_ < past_bytes_max_ && next.revision < end;
     };
     for (; batch != read.batches.end() && batch->header.last() <= piece.end; ++batch) {
         const ChangePosition reached = tell_changes(*batch, notes, sink, from, within_bound);
-        if (reached.revision <= batch->header.last()) return reached;
+        if (reached.revision > batch->header.last()) continue;
+        at.enter(reached.revision.value);
+        return {at, reached.group};
     }
-    return {piece.end.next()};
+    return {{piece.end.next()}};
 }
 
 // Everything before `reached` was gathered for the reader. It now moves to the present, waits for
 // its client, or queues for its next turn.
-void WatchRegistry::advance(WatchNumber reader, const ChangePosition& reached, LogIndex applied,
+void WatchRegistry::advance(WatchNumber reader, const Reached& reached, LogIndex applied,
                             News& news) {
     State& state = watches_.at(reader);
     if (!std::exchange(state.begun, true))
         news.begun.push_back({reader, state.next.previous(), incarnation_.id});
-    if (state.position() < reached) {
-        state.next = reached.revision;
-        state.group = reached.group;
+    const auto& [revision, ordinal] = reached.position;
+    if (state.next < revision) {
+        state.next = revision;
+        state.ordinal = state.groups = state.changes_in_groups = 0;
+    }
+    if (state.next == revision) state.ordinal = std::max(state.ordinal, ordinal);
+    if (state.next == revision && state.groups < reached.groups) {
+        state.groups = reached.groups;
+        state.changes_in_groups = ordinal;
     }
     WatchShare share{reader, std::exchange(state.events, {}), state.next.previous(),
                      state.next <= applied};
@@ -364,12 +434,25 @@ void WatchRegistry::advance(WatchNumber reader, const ChangePosition& reached, L
     news.events.shares.push_back(std::move(share));
 }
 
-WatchRegistry::News WatchRegistry::jumped(LogIndex applied) {
+WatchRegistry::News WatchRegistry::jumped(LogIndex applied, std::optional<LogIndex> told) {
     News news;
     stale_ = bool(asked_);
     std::vector<WatchNumber> left_behind;
-    for (const auto& [number, state] : watches_)
-        if (state.next <= applied) left_behind.push_back(number);
+    for (auto& [number, state] : watches_) {
+        const bool present = state.where == Where::present;
+        const LogIndex next = present && told ? std::max(state.next, told->next()) : state.next;
+        if (next > applied) continue;
+        if (!told || next < history_from(applied)) {
+            left_behind.push_back(number);
+        } else if (present) {
+            present_.remove(state.key, number);
+            state.next = next;
+            state.where = Where::past;
+            turns_.push_back(number);
+            // Otherwise the gateway would report progress up to the new index.
+            news.events.shares.push_back({number, {}, next.previous(), true});
+        }
+    }
     for (const WatchNumber number : left_behind) end_compacted(number, applied.next(), news);
     return news;
 }

@@ -21,11 +21,44 @@ void WatchServer::remove(WatchNumber watch) {
     registry_.remove(watch);
 }
 
-void WatchServer::request_log() {
+// Applying can record several pieces of the log in one turn, and a watch has to read faster.
+void WatchServer::read_past(bool at_one_index) {
+    constexpr std::uint64_t kLogPiecesPerHistoryPiece = 8;
+    const KvHistory& history = state_.history();
+    if (history.enabled() && !(at_one_index && history_reader_.ready())) return;
     const std::optional<LogIndex> from = registry_.begin_read();
     if (!from) return;
-    last_request_ = last_request_.next();
-    context_.tell(ActorName::storage, ReadLog{last_request_, *from, piece_bytes_});
+    const LogIndex applied = state_.applied().index;
+    const std::optional<HistoryPosition> position = registry_.asked_of_history(applied);
+    if (!position) {
+        last_request_ = last_request_.next();
+        return context_.tell(ActorName::storage, ReadLog{last_request_, *from, piece_bytes_});
+    }
+    HistoryView view = history.view(*from, applied);
+    const bool in_memory = view.segment_at(*position) == view.segments.size();
+    auto read = [view = std::move(view), at = *position, oldest = history.events_after(applied),
+                 bytes = kLogPiecesPerHistoryPiece * piece_bytes_](SegmentSource& source) {
+        HistoryPiece piece = read_piece(view, source, at, bytes);
+        piece.begin = std::max(piece.begin, {oldest.next()});
+        return piece;
+    };
+    if (in_memory) {
+        send(registry_.read(read(*state_.segments()), applied));
+        if (registry_.has_turns()) pacer_.resume_later();
+        return;
+    }
+    piece_ = std::make_shared<std::optional<HistoryPiece>>();
+    history_reader_.start(
+        [piece = piece_, read = std::move(read)](SegmentSource& source) { *piece = read(source); });
+}
+
+void WatchServer::on_history_read(bool usable, bool at_one_index) {
+    if (!usable || !*piece_) {
+        piece_.reset();
+        return registry_.forget_read();
+    }
+    if (at_one_index)
+        send(registry_.read(**std::exchange(piece_, nullptr), state_.applied().index));
 }
 
 void WatchServer::on_log_read(const LogRead& read, bool usable, bool at_one_index) {
@@ -37,6 +70,7 @@ void WatchServer::on_log_read(const LogRead& read, bool usable, bool at_one_inde
 
 void WatchServer::drop_log_read() {
     if (std::exchange(held_read_, std::nullopt)) registry_.forget_read();
+    if (piece_ && history_reader_.idle()) on_history_read(/*usable=*/false, false);
 }
 
 void WatchServer::serve(const LogRead& read) {
@@ -52,14 +86,21 @@ bool WatchServer::update_incarnation() {
 }
 
 void WatchServer::send_applied() {
-    send(registry_.applied(state_.applied().index));
-    if (update_incarnation()) end_overtaken();
+    told_ = state_.applied().index;
+    send(registry_.applied(told_));
+    if (update_incarnation()) end_overtaken(/*sound=*/false);
+}
+
+void WatchServer::end_overtaken(bool sound) {
+    const LogIndex told = std::exchange(told_, state_.applied().index);
+    send(registry_.jumped(told_, sound ? std::optional(told) : std::nullopt));
 }
 
 void WatchServer::resume() {
     while (!pending_.empty() && pending_.begin()->first <= state_.applied().index)
         begin(pending_.extract(pending_.begin()).mapped());
     if (held_read_) serve(*std::exchange(held_read_, std::nullopt));
+    if (piece_ && history_reader_.idle()) on_history_read(/*usable=*/true, /*at_one_index=*/true);
 }
 
 void WatchServer::pin_previous_values() {

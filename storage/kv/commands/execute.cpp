@@ -104,6 +104,7 @@ public:
             parts_.keyring.suspend_all_but_admins(LogIndex(index));
         parts_.outcome_notes.compact_before(LogIndex(index).next());
         parts_.past.begin_at(LogIndex(index));
+        parts_.history.begin_at(LogIndex(index));
         note_gone(Gone::sessions, index, parts_.incarnation.id);
     }
 

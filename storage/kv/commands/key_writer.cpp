@@ -39,17 +39,22 @@ void KeyWriter::remove(std::string_view key, KeyEvent event) {
 // `size`: of what takes the place of `old`.
 void KeyWriter::replace(Change& change, std::optional<KvFound> old, Quotas::Size size) {
     parts.quotas.count(change.key, old ? Quotas::Size(old->size()) : std::nullopt, size);
-    if (!parts.past.wants(change.key)) return;
-    Past::Leased leased;
+    if (!parts.records(change.key)) return;
+    ChangeRecord::Leased leased;
     if (const std::uint64_t id = parts.leases.of(change.key)) {
         const Leases::Lease& lease = *parts.leases.find(id);
         old.value().expires_at = lease.expires_at;
         if (parts.version >= kKnowsBounds)  // older releases cannot read such a record
             leased = {id, lease.ttl_ms, lease.owner, parts.sessions.owner(id).has_value()};
     }
-    before_ =
-        parts.past.add({change.key, revision_, change.event, parts.progress.clock, old, leased})
-            .before;
+    ChangeRecord record{change.key, revision_, change.event, parts.progress.clock, old, leased};
+    if (parts.past.wants(change.key)) before_ = parts.past.add(record).before;
+    if (parts.history.enabled()) {
+        record.value = change.value;
+        record.traceparent = change.traceparent;
+        before_ = parts.history.add(record).before;
+        recorded_bytes_ += change.value.size() + (old ? old->size() : 0);
+    }
     change.before = &before_;
 }
 

@@ -67,8 +67,8 @@ public:
     // again in a later turn.
     bool ready(std::string_view key, Work& work) {
         if (!looks_up(key)) return true;
-        work.spend(Work::kFind);
-        return !parts.past.wants(key) || target.fetch(key);
+        work.spend_find(std::exchange(recorded_bytes_, 0));
+        return !parts.records(key) || target.fetch(key);
     }
     // `crc` is the value's CRC32C. A key that nothing keeps track of is not looked up.
     void set(std::string_view key, std::string_view value, std::uint32_t crc, Lifetime lifetime);
@@ -84,7 +84,7 @@ public:
 
 private:
     bool looks_up(std::string_view key) const {
-        return parts.past.wants(key) || parts.quotas.cover(key);
+        return parts.records(key) || parts.quotas.cover(key);
     }
     void remove(std::string_view key, KeyEvent event);
     void replace(Change& change, std::optional<KvFound> old, Quotas::Size size);
@@ -92,7 +92,8 @@ private:
     ChangeSink* changes_ = nullptr;
     std::uint64_t revision_ = 0;
     std::string_view traceparent_;
-    std::optional<KvFound> before_;  // of the last change, in the past's memory
+    std::optional<KvFound> before_;     // of the last change, in the past's memory
+    std::uint64_t recorded_bytes_ = 0;  // The next change pays for the history of the last one.
 };
 
 // A command that may take several turns. Until it is done, nobody else may change anything.

@@ -10,7 +10,7 @@ namespace raftbus {
 namespace {
 
 bool old_value_is_tracked(std::string_view key, const KvParts& parts) {
-    return parts.past.wants(key) || parts.quotas.cover(key);
+    return parts.records(key) || parts.quotas.cover(key);
 }
 
 void each_key_of_step(const TransactionStep& step, std::uint64_t revision, const KvParts& parts,
@@ -37,7 +37,8 @@ void each_key_of_transaction(std::string_view bytes, std::uint64_t revision, con
 void each_key_looked_up(const Batch& batch, const KvParts& parts, UseKey use) {
     if (batch.header.kind != BatchKind::commands) return;
     CommandReader reader(batch.body.view());
-    const bool tracks_keys = parts.past.wants_any() || !parts.quotas.all().empty();
+    const bool tracks_keys =
+        parts.history.enabled() || parts.past.wants_any() || !parts.quotas.all().empty();
     for (std::uint64_t i = 0;; ++i) {
         if (!tracks_keys) i += reader.skip_plain_sets();
         if (i >= batch.header.count || reader.done()) return;

@@ -41,8 +41,7 @@ void KvParts::read_configuration() {
 
 std::uint64_t KvParts::unflushed_bytes() const {
     constexpr std::uint64_t kChangeBytes = 128;
-    return (expiries.changed() + sessions.changed() + leases.changed()) * kChangeBytes +
-           past.unflushed_bytes();
+    return (expiries.changed() + sessions.changed() + leases.changed()) * kChangeBytes;
 }
 
 std::optional<WallTime> KvParts::due() const {
@@ -52,7 +51,8 @@ std::optional<WallTime> KvParts::due() const {
     return std::min(lease->first, key.value_or(lease->first));
 }
 
-void KvParts::load(const std::function<void(char space, const UseNote& use)>& each_note) {
+void KvParts::load(const std::function<void(char space, const UseNote& use)>& each_note,
+                   SegmentSource& segments) {
     using Bytes = std::string_view;
     const auto load = [&](char space, const std::string& what, auto load_one) {
         each_note(space, [&](Bytes name, Bytes content) {
@@ -78,10 +78,14 @@ void KvParts::load(const std::function<void(char space, const UseNote& use)>& ea
          [&](Bytes, Bytes content) { return deletions.load(content); });
     load(kSettingsSpace, "a setting",
          [&](Bytes, Bytes content) { return load_settings(content, settings); });
-    load(Past::kSpace, "its history", std::bind_front(&Past::load, &past));
+    const LogIndex applied = progress.applied.index;
+    load(KvHistory::kSpace, "its history",
+         [&](Bytes, Bytes content) { return history.load(content, segments, applied); });
+    load(KvHistory::kOldSpace, "its history",
+         [&](Bytes name, Bytes content) { return history.load_old(name, content, applied); });
     sessions.loaded();
-    outcome_notes.loaded(progress.applied.index);
-    past.loaded(progress.applied.index);
+    outcome_notes.loaded(applied);
+    past.begin_at(applied);
 }
 
 void KvParts::note_whole(KvTable& table) const {

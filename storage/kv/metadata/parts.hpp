@@ -12,6 +12,7 @@
 #include "messages/local/local.hpp"
 #include "messages/raft/membership.hpp"
 #include "storage/kv/commands/outcome_notes.hpp"
+#include "storage/kv/history/history.hpp"
 #include "storage/kv/metadata/command_limits.hpp"
 #include "storage/kv/metadata/deletions.hpp"
 #include "storage/kv/metadata/expiries.hpp"
@@ -57,10 +58,13 @@ struct KvParts {
     Deletions deletions;
     std::vector<SettingValue> settings;  // of the cluster
     Past past;
+    KvHistory history;
     // From the configuration. One that cannot be read leaves them as they are.
     std::uint32_t version = 1;
     Incarnation incarnation;
 
+    // Returns true if a change of the key must be recorded with the value that it replaces.
+    bool records(std::string_view key) const { return history.enabled() || past.wants(key); }
     // Call it when progress.configuration has changed.
     void read_configuration();
     // Roughly the memory that the next flush needs for the changes of these parts.
@@ -70,7 +74,8 @@ struct KvParts {
 
     // Calls `each_note(space, use)` for the notes of all parts. Throws StateDamaged.
     using UseNote = std::function<void(std::string_view name, std::string_view content)>;
-    void load(const std::function<void(char space, const UseNote& use)>& each_note);
+    void load(const std::function<void(char space, const UseNote& use)>& each_note,
+              SegmentSource& segments);
     // Notes the parts that are small enough to be written whole by every flush.
     void note_whole(KvTable& table) const;
     static constexpr char kSettingsSpace = 'o';

@@ -11,6 +11,7 @@
 #include "storage/kv/metadata/expiries.hpp"
 #include "storage/kv/metadata/sessions.hpp"
 #include "storage/kv/records.hpp"
+#include "storage/kv/rocksdb/segment_files.hpp"
 #include "storage/kv/rocksdb/state_files.hpp"
 #include "storage/values/transfer.hpp"
 
@@ -168,17 +169,23 @@ public:
         parts.read_configuration();
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(rocksdb::ReadOptions()));
         const std::string damage = damage_in([&] {
-            parts.load([&](char space, const KvParts::UseNote& use) {
+            const auto each_note = [&](char space, const KvParts::UseNote& use) {
                 if (space == Expiries::kSpace || space == OutcomeNotes::kSpace) return;
-                if (space == Past::kSpace && !with_history) return;
+                const bool history = space == KvHistory::kSpace || space == KvHistory::kOldSpace;
+                if (history && !with_history) return;
                 const std::string begin(1, space);
                 for (at->Seek(begin); at->Valid() && at->key().starts_with(begin); at->Next())
                     use(view(at->key()), view(at->value()));
                 if (!at->status().ok()) throw StateDamaged(at->status().ToString());
-            });
+            };
+            parts.load(each_note, *this);
         });
         if (!damage.empty()) return Error{kv::damaged(directory_, damage)};
         return Done{};
+    }
+
+    std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
+        return segment_files::read_block(*db_, directory_, segment, block);
     }
 
     Status each(std::string_view prefix, const Use& use) override {

@@ -26,11 +26,10 @@ struct ArchiveCounts {
     auth::Keyring keyring = {};
 };
 
-class KvArchive {
+class KvArchive : public SegmentSource {
 public:
     // The error names the directory and the cause.
     static Result<std::unique_ptr<KvArchive>> open(const std::string& directory);
-    virtual ~KvArchive() = default;
 
     virtual const KvProgress& progress() const = 0;
     // The size of its tables and its large values.

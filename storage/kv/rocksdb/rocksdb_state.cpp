@@ -21,6 +21,7 @@
 #include "storage/kv/rocksdb/cursor.hpp"
 #include "storage/kv/rocksdb/failures.hpp"
 #include "storage/kv/rocksdb/room_merge.hpp"
+#include "storage/kv/rocksdb/segment_files.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
 #include "storage/kv/rocksdb/state_directory.hpp"
 #include "storage/kv/rocksdb/state_files.hpp"
@@ -212,15 +213,29 @@ public:
         if (!find_room(directory_, table.bytes() + table.note_bytes(), make_room_) &&
             !find_room(directory_, file_bytes_of(table), make_room_))
             return false;
-        const rocksdb::Status status = try_write(table, progress);
-        if (status.IsNoSpace() || state_directory::too_many_open(status.ToString())) return false;
-        require(directory_, status);
+        if (!add_file([&](auto& writer) { return put_table(writer, table, progress); }))
+            return false;
         merge_.run_if_due(
             *db_, [this](std::uint64_t bytes) { return find_room(directory_, bytes, make_room_); });
         if (std::exchange(progress_, progress).applied == progress.applied) return true;
         std::error_code ignored;  // the mark only matters until the log was restarted
         if (std::exchange(installed_, false)) std::filesystem::remove(mark(directory_), ignored);
         return true;
+    }
+
+    std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
+        return segment_files::read_block(*db_, directory_, segment, block);
+    }
+    bool has_space_for_history(std::uint64_t bytes) override {
+        return segment_files::has_space(directory_, bytes + kRoomBesides);
+    }
+    bool write_segment(std::uint64_t segment, std::span<const std::string_view> blocks) override {
+        return add_file([&](auto& writer) { return segment_files::put(writer, segment, blocks); });
+    }
+    bool remove_segments(std::uint64_t first, std::uint64_t last) override {
+        if (!segment_files::exist(*db_, first, last)) return true;
+        return find_room(directory_, 0, make_room_) &&
+               change_files([&] { return segment_files::remove(*db_, first, last); });
     }
 
     std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) override {
@@ -412,29 +427,40 @@ private:
         remove_directory(old);
     }
 
-    rocksdb::Status try_write(const KvTable& table, const KvProgress& progress) {
-        const std::string file = directory_ + "/" + std::string(state_directory::kFlushFile);
-        rocksdb::Status status = write_file(file, table, progress);
-        rocksdb::IngestExternalFileOptions ingest;
-        ingest.move_files = true;           // a hard link, synced, then the manifest, synced
-        ingest.write_global_seqno = false;  // the file is not modified
-        if (status.ok() && std::exchange(resume_, false)) status = db_->Resume();
-        if (status.ok()) status = db_->IngestExternalFile({file}, ingest);
-        if (!status.ok()) {
-            resume_ = true;  // RocksDB may have stopped because its manifest found no room
-            std::error_code ignored;
-            std::filesystem::remove(file, ignored);
-        }
-        return status;
+    // Runs something that changes the list of files. Returns false if the disk is full.
+    bool change_files(const std::function<rocksdb::Status()>& change) {
+        rocksdb::Status status = resume_ ? db_->Resume() : rocksdb::Status::OK();
+        if (status.ok()) status = change();
+        resume_ = !status.ok();  // RocksDB may have stopped because its manifest found no room
+        if (status.IsNoSpace() || state_directory::too_many_open(status.ToString())) return false;
+        require(directory_, status);
+        return true;
     }
 
-    rocksdb::Status write_file(const std::string& file, const KvTable& table,
-                               const KvProgress& progress) {
-        rocksdb::EnvOptions files;
-        files.bytes_per_sync = kDirtyBytes;
-        rocksdb::SstFileWriter writer(files, options_, nullptr,
-                                      /*invalidate_page_cache=*/false);
-        rocksdb::Status status = writer.Open(file);
+    // Writes one sorted file and ingests it. Returns false if the disk is full.
+    bool add_file(const std::function<rocksdb::Status(rocksdb::SstFileWriter&)>& put) {
+        return change_files([&] {
+            const std::string file = directory_ + "/" + std::string(state_directory::kFlushFile);
+            rocksdb::EnvOptions files;
+            files.bytes_per_sync = kDirtyBytes;
+            rocksdb::SstFileWriter writer(files, options_, nullptr,
+                                          /*invalidate_page_cache=*/false);
+            rocksdb::Status status = writer.Open(file);
+            if (status.ok()) status = put(writer);
+            if (status.ok()) status = writer.Finish();  // syncs the file
+            rocksdb::IngestExternalFileOptions ingest;
+            ingest.move_files = true;           // a hard link, synced, then the manifest, synced
+            ingest.write_global_seqno = false;  // the file is not modified
+            if (status.ok()) status = db_->IngestExternalFile({file}, ingest);
+            std::error_code ignored;
+            if (!status.ok()) std::filesystem::remove(file, ignored);
+            return status;
+        });
+    }
+
+    static rocksdb::Status put_table(rocksdb::SstFileWriter& writer, const KvTable& table,
+                                     const KvProgress& progress) {
+        rocksdb::Status status;
         std::string key, value;
         for (const auto& [user_key, entry] : table.entries()) {
             if (!status.ok()) return status;
@@ -453,7 +479,7 @@ private:
                 status =
                     content ? writer.Put(slice(name), slice(*content)) : writer.Delete(slice(name));
         });
-        return status.ok() ? writer.Finish() : status;  // syncs the file
+        return status;
     }
 
     const std::string directory_;
@@ -518,7 +544,7 @@ void KvRocksdb::resize_cache() {
     memory_->resize({.leases = held.leases.memory_bytes(),
                      .sessions = held.sessions.memory_bytes(),
                      .expiries = held.expiries.memory_bytes(),
-                     .history = held.past.bytes(),
+                     .history = held.past.bytes() + held.history.log().memory_bytes(),
                      .outcome_notes = held.outcome_notes.bytes(),
                      .value_index = values().index().memory_bytes(),
                      .changes = unflushed_bytes()});

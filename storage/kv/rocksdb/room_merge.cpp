@@ -8,6 +8,8 @@
 #include <atomic>
 #include <filesystem>
 
+#include "storage/kv/records.hpp"
+
 namespace raftbus {
 namespace {
 
@@ -70,6 +72,9 @@ void RoomMerge::merge_newest(rocksdb::DB& db, const FindRoom& find_room) const {
 void RoomMerge::merge_all(rocksdb::DB& db, const FindRoom& find_room) const {
     std::vector<rocksdb::LiveFileMetaData> files;
     db.GetLiveFilesMetaData(&files);
+    // The history's files hold no deletions, and must stay separate so that each can be removed.
+    const rocksdb::Slice first_key(&kv::kUserPrefix, 1);
+    std::erase_if(files, [&](const auto& file) { return first_key.compare(file.largestkey) > 0; });
     std::uint64_t bytes = 0, written = 0, deleted = 0;
     for (const rocksdb::LiveFileMetaData& file : files) {
         bytes += file.size;
@@ -88,7 +93,7 @@ void RoomMerge::merge_all(rocksdb::DB& db, const FindRoom& find_room) const {
         room_->found = find_room(rest + rest / 4);
         db.ContinueBackgroundWork().PermitUncheckedError();
         if (!room_->found) return;
-        const rocksdb::Status merged = db.CompactRange(all, nullptr, nullptr);
+        const rocksdb::Status merged = db.CompactRange(all, &first_key, nullptr);
         room_->found = false;
         if (!merged.IsNoSpace()) return;
     }

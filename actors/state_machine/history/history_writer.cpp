@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "actors/state_machine/history/history_writer.hpp"
+
+#include <utility>
+
+namespace raftbus {
+namespace {
+
+constexpr Duration kCutWarningEvery = std::chrono::hours(1);
+
+std::string cause_and_remedy(HistoryCut cut) {
+    switch (cut) {
+        case HistoryCut::none:
+            break;
+        case HistoryCut::bytes:
+            return "it has reached its size limit: raise history-bytes";
+        case HistoryCut::disk:
+            return "the disk is short of free space: free some space, or enlarge the disk";
+        case HistoryCut::segments:
+            return "it has reached " + std::to_string(KvHistory::kSegmentsMax) +
+                   " files: raise --flush-bytes, or configure a shorter history";
+    }
+    return {};
+}
+
+}  // namespace
+
+void HistoryWriter::write_if_due() {
+    warn_if_cut();
+    std::shared_ptr<HistoryWrite> write = job_ ? nullptr : state_.history().begin_write();
+    if (!write) return;
+    job_ = std::make_shared<Job>(Job{std::move(write)});
+    context_.run_in_background(state_job::kWriteHistory, [job = job_, store = state_.segments()] {
+        job->damage = damage_in([&] { job->write->run(*store); });
+    });
+}
+
+std::string HistoryWriter::on_job_done() {
+    CHECK(job_, "a job that is done was begun");
+    const std::shared_ptr<Job> job = std::exchange(job_, nullptr);
+    state_.history().end_write(*job->write);
+    return job->damage;
+}
+
+void HistoryWriter::warn_if_cut() {
+    const HistoryCut cut = state_.history().cut();
+    if (cut == HistoryCut::none) return;
+    if (cut == warned_of_ && context_.now() - warned_at_ < kCutWarningEvery) return;
+    warned_of_ = cut;
+    warned_at_ = context_.now();
+    context_.log(LogLevel::warning,
+                 "the history is shorter than configured, because " + cause_and_remedy(cut));
+}
+
+}  // namespace raftbus

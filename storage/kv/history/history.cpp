@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/kv/history/history.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/kv/table.hpp"
+
+namespace raftbus {
+namespace {
+
+constexpr std::uint64_t kHistoryFormat = 1;
+// A limit of bytes is divided into this many segments, so dropping one keeps most of the history.
+constexpr std::uint64_t kSegmentsPerLimit = 8;
+
+}  // namespace
+
+// ---- recording
+
+void KvHistory::limit(const HistoryLimits& limits, LogIndex applied) {
+    limits_ = limits;
+    log_.limit_segments_to(limits.bytes ? limits.bytes / kSegmentsPerLimit : UINT64_MAX);
+    if (!enabled_ || !limits.on()) {
+        begin_at(applied);
+        cut_ = {};
+    }
+    enabled_ = limits.on();
+    enforce_size();
+}
+
+ChangeRecord KvHistory::add(const ChangeRecord& record) {
+    enforce_size();
+    marks_.add(LogIndex(record.revision), record.clock);
+    return log_.append(record);
+}
+
+void KvHistory::trim(LogIndex applied, WallTime clock) {
+    if (!enabled_) return;
+    LogIndex obsolete;
+    if (limits_.revisions && applied.value > limits_.revisions)
+        obsolete = LogIndex(applied.value - limits_.revisions);
+    const WallTime oldest(clock.value - static_cast<std::int64_t>(limits_.time_ms * 1'000));
+    if (limits_.time_ms) obsolete = std::max(obsolete, marks_.older_than(oldest));
+    if (cut_.revision <= obsolete || (limits_.time_ms && cut_.clock < oldest)) cut_ = {};
+    begin_at(std::min(obsolete, holds_.oldest_or(applied)));
+    enforce_size();
+}
+
+void KvHistory::begin_at(LogIndex first) {
+    first_ = std::max(first_, first);
+    marks_.forget_through(first_);
+    while (!log_.empty() && log_.oldest_ends_at() <= first_) log_.drop_oldest();
+}
+
+void KvHistory::enforce_size() {
+    while (log_.segments() > kSegmentsMax) cut_at(log_.drop_oldest(), HistoryCut::segments);
+    while (limits_.bytes && log_.bytes() > limits_.bytes) {
+        const bool held = !holds_.empty() && log_.oldest_ends_at() > holds_.oldest_or({});
+        if (held && log_.bytes() - limits_.bytes <= kHeldBytes) return;
+        const bool promised_more = limits_.time_ms || limits_.revisions;
+        cut_at(log_.drop_oldest(), promised_more ? HistoryCut::bytes : HistoryCut::none);
+    }
+}
+
+void KvHistory::cut_at(LogIndex revision, HistoryCut reason) {
+    if (revision <= first_) return;
+    const WallTime oldest = marks_.oldest();
+    cut_ = {reason, revision, std::max(oldest, marks_.forget_through(revision))};
+    begin_at(revision);
+}
+
+// ---- reading
+
+HistoryView KvHistory::view(LogIndex from, LogIndex applied) const {
+    CHECK(log_.last() <= applied, "a half-done batch is shown to nobody");
+    HistoryView view = log_.view(from);
+    view.first = first(applied);
+    view.end = {applied.next()};
+    return view;
+}
+
+void KvHistory::segment_missing(std::uint64_t segment) {
+    cut_at(log_.drop_before(segment), HistoryCut::disk);
+}
+
+// ---- the disk
+
+std::shared_ptr<HistoryWrite> KvHistory::begin_write() {
+    return log_.wants_write() ? log_.begin_write(/*sealed_only=*/false) : nullptr;
+}
+
+void KvHistory::end_write(const HistoryWrite& write) {
+    cut_at(log_.end_write(write), HistoryCut::disk);
+}
+
+void KvHistory::freeze(KvTable& table, LogIndex applied) {
+    for (std::string& name : std::exchange(old_names_, {})) table.note(std::move(name), {});
+    const std::uint64_t end_page = log_.seal();
+    if (std::exchange(stored_, enabled_) && !enabled_) table.note(std::string(1, kSpace), {});
+    if (!enabled_) return;
+    std::string record;
+    for (const std::uint64_t number :
+         {kHistoryFormat, applied.value, first_.value, values_after_.value, end_page,
+          log_.last().value, static_cast<std::uint64_t>(cut_.reason), cut_.revision.value,
+          static_cast<std::uint64_t>(cut_.clock.value)})
+        append_varint(record, number);
+    marks_.append_to(record);
+    table.note(std::string(1, kSpace), std::move(record));
+}
+
+// Another release may have moved the state on and left the record as it was. The history then
+// begins anew, and its segments are removed as stale ones.
+bool KvHistory::load(std::string_view content, SegmentSource& source, LogIndex applied) {
+    stored_ = true;
+    VarintReader in(content);
+    if (in.number() != kHistoryFormat || in.number() != applied.value) return in.ok();
+    first_ = LogIndex(in.number());
+    values_after_ = LogIndex(in.number());
+    const std::uint64_t end_page = in.number(), last = in.number(), reason = in.number();
+    cut_ = {static_cast<HistoryCut>(reason), LogIndex(in.number()),
+            WallTime(static_cast<std::int64_t>(in.number()))};
+    marks_.read_from(in);
+    if (!in.ok() || reason > static_cast<std::uint64_t>(HistoryCut::segments) ||
+        last > applied.value)
+        return false;
+    enabled_ = true;
+    begin_at(log_.open(source, end_page, LogIndex(last), first_));
+    return true;
+}
+
+// The old records are a header with the first and the last revision, and then the pages. Their
+// changes become the newest part of the log, and are written as segments like any others.
+bool KvHistory::load_old(std::string_view name, std::string_view content, LogIndex applied) {
+    old_names_.emplace_back(name);
+    VarintReader in(content);
+    if (name.size() == 1) {
+        const LogIndex first(in.number());
+        takes_old_pages_ = in.number() == applied.value && !enabled_;
+        if (!takes_old_pages_) return in.ok();
+        enabled_ = true;
+        first_ = first;
+        values_after_ = applied;
+        return in.ok();
+    }
+    while (takes_old_pages_ && !in.done()) {
+        const ChangeRecord record = read_change(in);
+        if (!in.ok() || record.revision < log_.last().value || record.revision > applied.value)
+            return false;
+        if (record.revision > first_.value) add(record);
+    }
+    return true;
+}
+
+}  // namespace raftbus

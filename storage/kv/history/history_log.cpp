@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/kv/history/history_log.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "messages/crc32c.hpp"
+
+namespace raftbus {
+namespace {
+
+// Reading one record means reading its page. A segment has at least a few pages.
+constexpr std::uint64_t kPageBytes = 16 << 10, kPagesMin = 4;
+// Upper estimates of the numbers in an index entry and in a record.
+constexpr std::uint64_t kIndexEntryBytes = 16, kRecordNumberBytes = 128;
+
+}  // namespace
+
+// ---- appending and dropping
+
+ChangeRecord HistoryLog::append(const ChangeRecord& record) {
+    CHECK(record.revision >= next_.revision.value, "revisions never fall");
+    const std::uint64_t page_bytes = std::min(kPageBytes, segment_bytes_ / kPagesMin);
+    next_.enter(record.revision);
+    if (!open_) {
+        pages_.push_back(std::make_shared<HistoryPage>(HistoryPage{next_, {}}));
+        pages_.back()->records.reserve(page_bytes);
+    }
+    ++next_.ordinal;
+
+    HistoryPage& page = *pages_.back();
+    const std::size_t offset = page.records.size();
+    page.records.reserve(offset + kRecordNumberBytes + record.key.size() +
+                         record.before.value_or(KvFound()).value.size() +
+                         record.value.value_or("").size() + record.traceparent.size());
+    append_change(page.records, record);
+    page.last = next_.revision;
+    page.key_hashes.push_back(crc32c(record.key));
+    const std::uint64_t added = page.records.size() - offset + record.key.size() + kIndexEntryBytes;
+    for (std::uint64_t* sum : {&page.bytes, &bytes_, &memory_bytes_, &unassigned_bytes_})
+        *sum += added;
+    open_ = page.bytes < page_bytes;
+    return change_in(std::string_view(page.records).substr(offset));
+}
+
+LogIndex HistoryLog::oldest_ends_at() const {
+    CHECK(!empty());
+    return segments_.empty() ? pages_.front()->last : segments_.front().last;
+}
+
+LogIndex HistoryLog::drop_oldest() {
+    const LogIndex last = oldest_ends_at();
+    if (segments_.empty()) {
+        CHECK(first_in_memory_ == first_unassigned_, "every earlier page is in a segment");
+        bytes_ -= pages_.front()->bytes;
+        unassigned_bytes_ -= pages_.front()->bytes;
+        before_unassigned_ = last;
+        release_pages_before(++first_unassigned_);
+        open_ = open_ && !pages_.empty();
+    } else {
+        bytes_ -= segments_.front().bytes;
+        release_pages_before(segments_.front().end_page);
+        segments_.pop_front();
+        removal_due_ = true;
+    }
+    return last;
+}
+
+LogIndex HistoryLog::drop_before(std::uint64_t page) {
+    LogIndex last;
+    while (!segments_.empty() && segments_.front().end_page <= page) last = drop_oldest();
+    return last;
+}
+
+void HistoryLog::release_pages_before(std::uint64_t page) {
+    for (; first_in_memory_ < page; ++first_in_memory_) {
+        memory_bytes_ -= pages_.front()->bytes;
+        pages_.pop_front();
+    }
+}
+
+// ---- reading
+
+std::optional<std::uint64_t> HistoryLog::changes_in_memory(const HistoryPosition& from,
+                                                           std::uint64_t most) const {
+    std::uint64_t changes = 0;
+    for (auto page = pages_.rbegin(); page != pages_.rend(); ++page) {
+        if ((*page)->last < from.revision) return changes;
+        changes += (*page)->key_hashes.size();
+        if ((*page)->start <= from || changes > most) return changes;
+    }
+    const auto stored = std::ranges::find_if(
+        segments_.rbegin(), segments_.rend(),
+        [&](const SegmentInfo& segment) { return segment.end_page <= first_in_memory_; });
+    if (stored != segments_.rend() && stored->last >= from.revision) return std::nullopt;
+    return changes;
+}
+
+HistoryView HistoryLog::view(LogIndex from) const {
+    HistoryView view;
+    for (auto segment = std::ranges::lower_bound(segments_, from, {}, &SegmentInfo::last);
+         segment != segments_.end() && segment->end_page <= first_in_memory_; ++segment)
+        view.segments.push_back(*segment);
+    view.pages.assign(
+        std::ranges::lower_bound(pages_, from, {}, [](const auto& page) { return page->last; }),
+        pages_.end());
+    if (open_ && !view.pages.empty())
+        view.pages.back() = std::make_shared<HistoryPage>(*pages_.back());
+    return view;
+}
+
+// ---- writing
+
+std::uint64_t HistoryLog::seal() {
+    open_ = false;
+    return sealed_ = end_page();
+}
+
+bool HistoryLog::wants_write() const {
+    const std::uint64_t complete = unassigned_bytes_ - (open_ ? pages_.back()->bytes : 0);
+    return removal_due_ || space_check_due_ || (complete > 0 && complete >= write_bytes_);
+}
+
+std::shared_ptr<HistoryWrite> HistoryLog::begin_write(bool sealed_only) {
+    auto write = std::make_shared<HistoryWrite>();
+    if (std::exchange(removal_due_, false) || !cleaned_)
+        write->obsolete_through =
+            segments_.empty() ? first_unassigned_ : segments_.front().begin_page;
+    if (!cleaned_) write->stale_after = first_unassigned_;
+    space_check_due_ = false;
+    for (const SegmentInfo& segment : segments_) write->kept.push_back(segment.end_page);
+    while (first_unassigned_ < sealed_) write->added.push_back(next_segment(sealed_));
+    // A write that is due for another reason leaves a small rest, so that segments stay large.
+    const std::uint64_t complete = end_page() - (open_ ? 1 : 0);
+    if (!sealed_only && unassigned_bytes_ >= write_bytes_)
+        while (first_unassigned_ < complete && unassigned_bytes_ >= segment_bytes_)
+            write->added.push_back(next_segment(complete));
+    return write;
+}
+
+// Assigns pages before `end` to a new segment, until that has its size.
+HistoryWrite::NewSegment HistoryLog::next_segment(std::uint64_t end) {
+    HistoryWrite::NewSegment segment;
+    SegmentInfo& info = segment.info;
+    info.begin_page = first_unassigned_;
+    do {
+        segment.pages.push_back(pages_[first_unassigned_++ - first_in_memory_]);
+        info.bytes += segment.pages.back()->bytes;
+    } while (first_unassigned_ < end && info.bytes < segment_bytes_);
+    info.end_page = first_unassigned_;
+    info.start = segment.pages.front()->start;
+    info.last = segment.pages.back()->last;
+    info.previous = std::exchange(before_unassigned_, info.last);
+    unassigned_bytes_ -= info.bytes;
+    segments_.push_back(info);
+    return segment;
+}
+
+LogIndex HistoryLog::end_write(const HistoryWrite& write) {
+    if (!write.added.empty()) release_pages_before(write.added.back().info.end_page);
+    const bool was_due = removal_due_;
+    const LogIndex lost = drop_before(write.given_up);
+    removal_due_ = was_due;
+    // A removal that failed is repeated by the next flush. Repeating it at once would fail again.
+    cleaned_ = write.removed && (cleaned_ || write.stale_after);
+    return lost;
+}
+
+LogIndex HistoryLog::open(SegmentSource& source, std::uint64_t end_page, LogIndex last,
+                          LogIndex first) {
+    CHECK(empty(), "a log is opened once");
+    first_in_memory_ = first_unassigned_ = sealed_ = end_page;
+    next_ = {last};
+    before_unassigned_ = last;
+    LogIndex missing = last;
+    while (missing > first) {
+        const std::optional<SegmentInfo> info = read_segment_info(source, end_page);
+        if (!info || info->last != missing) break;
+        segments_.push_front(*info);
+        bytes_ += info->bytes;
+        end_page = info->begin_page;
+        missing = info->previous;
+    }
+    return std::max(first, missing);
+}
+
+}  // namespace raftbus

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: MPL-2.0
+// history_log: the pages of the history: the newest in memory, the others in segments on disk.
+//
+// Segments are written independently of flushes, so even one huge revision needs bounded memory.
+// After a crash, the segments beyond the last flush are removed, and the replay writes them again.
+//
+// Owns: which pages exist, where they are, and the jobs that write and remove them. Must not know:
+// how long changes are kept.
+#pragma once
+
+#include "storage/kv/history/history_view.hpp"
+#include "storage/kv/history/history_write.hpp"
+
+namespace raftbus {
+
+class HistoryLog {
+public:
+    // Pages are written once they have `write_bytes` together.
+    explicit HistoryLog(std::uint64_t write_bytes) : write_bytes_(write_bytes) {}
+    // Pages are dropped a segment at a time, so a short history needs small segments.
+    void limit_segments_to(std::uint64_t bytes) { segment_bytes_ = std::min(bytes, write_bytes_); }
+
+    // Revisions never fall. Returns a copy whose views are valid until the next change of the log.
+    ChangeRecord append(const ChangeRecord& record);
+    // Returns the revision of the newest change, which may have been dropped.
+    LogIndex last() const { return next_.revision; }
+
+    // These two methods concern the oldest segment, or the oldest page if no segment is left. The
+    // log must not be empty. They return the revision of its last change.
+    LogIndex oldest_ends_at() const;
+    LogIndex drop_oldest();
+    // Drops the pages before that number. Returns the last revision among them, or 0.
+    LogIndex drop_before(std::uint64_t page);
+
+    bool empty() const { return segments_.empty() && pages_.empty(); }
+    std::size_t segments() const { return segments_.size(); }
+    std::uint64_t bytes() const { return bytes_; }
+    std::uint64_t memory_bytes() const { return memory_bytes_; }
+    // Returns true if the disk is so far behind that nothing should be appended.
+    bool backlogged() const { return memory_bytes_ / kWritesInMemory >= write_bytes_; }
+
+    // Returns the number of changes in the pages from `from` on, counted until it exceeds `most`.
+    // Returns nullopt if some of them are only on disk.
+    std::optional<std::uint64_t> changes_in_memory(const HistoryPosition& from,
+                                                   std::uint64_t most) const;
+    // Returns the segments and pages that may hold changes from revision `from` on.
+    HistoryView view(LogIndex from) const;
+
+    // Ends the current page and its segment, for a flush. Returns the number of the next page.
+    std::uint64_t seal();
+    // Makes the next write check the free space, even if it has no pages.
+    void check_space() { space_check_due_ = !segments_.empty(); }
+    bool wants_write() const;
+    // Hands out the pages up to the last seal(), or all complete pages. Writes must run and end in
+    // the order in which they were begun.
+    std::shared_ptr<HistoryWrite> begin_write(bool sealed_only);
+    // Returns the last revision that the write has given up, or 0.
+    LogIndex end_write(const HistoryWrite& write);
+
+    // Continues after the pages that a flush has named, and finds the segments with changes after
+    // `first`. Returns the revision after which no change is missing. Throws StateDamaged.
+    LogIndex open(SegmentSource& source, std::uint64_t end_page, LogIndex last, LogIndex first);
+
+private:
+    static constexpr std::uint64_t kWritesInMemory = 3;
+
+    std::uint64_t end_page() const { return first_in_memory_ + pages_.size(); }
+    void release_pages_before(std::uint64_t page);
+    HistoryWrite::NewSegment next_segment(std::uint64_t end);
+
+    std::uint64_t write_bytes_, segment_bytes_ = write_bytes_;
+
+    // The segments include those that are being written, whose pages are still in memory.
+    std::deque<SegmentInfo> segments_;
+    std::deque<std::shared_ptr<HistoryPage>> pages_;  // The pages that are not durable yet.
+    std::uint64_t first_in_memory_ = 0;               // The number of the first of these pages.
+    std::uint64_t first_unassigned_ = 0;              // The first page that is in no segment.
+    LogIndex before_unassigned_;                      // The last revision before that page.
+    std::uint64_t sealed_ = 0;                        // A segment must end before this page.
+    bool open_ = false;                               // The last page takes further records.
+    HistoryPosition next_;                            // The position after the newest change.
+    std::uint64_t bytes_ = 0, memory_bytes_ = 0, unassigned_bytes_ = 0;
+
+    bool removal_due_ = false;      // Segments were dropped, and are still on disk.
+    bool space_check_due_ = false;  // See check_space().
+    bool cleaned_ = false;          // The segments that a crash may have left were removed.
+};
+
+}  // namespace raftbus

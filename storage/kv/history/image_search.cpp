@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/kv/history/image_search.hpp"
+
+#include <algorithm>
+
+#include "messages/crc32c.hpp"
+
+namespace raftbus {
+
+ImageSearch::ImageSearch(const ScanQuery& query, LogIndex as_of)
+    : query_(query),
+      as_of_(as_of),
+      whole_(KeyInterval::of(query)),
+      range_(whole_),
+      next_{as_of.next()} {}
+
+ImageSearch ImageSearch::of_key(std::string_view key, LogIndex as_of) {
+    ImageSearch search(KeyInterval::of_key(key).query(), as_of);
+    search.key_hash_ = crc32c(key);
+    return search;
+}
+
+bool ImageSearch::advance(const HistoryView& view, SegmentSource& source,
+                          std::uint64_t& segments_left) {
+    for (std::size_t i = view.segment_at(next_); i < view.segments.size() && !settled(); ++i) {
+        if (segments_left == 0) return false;
+        --segments_left;
+        SegmentReader reader(source, view.segments[i].end_page);
+        query_.reverse ? search_backward(reader) : search_forward(reader);
+        next_ = view.end_of_segment(i);
+    }
+    for (std::size_t i = view.page_at(next_); i < view.pages.size() && !settled(); ++i)
+        search_page(*view.pages[i]);
+    next_ = view.end;
+    return true;
+}
+
+void ImageSearch::search_page(const HistoryPage& page) {
+    if (key_hash_ && std::ranges::find(page.key_hashes, *key_hash_) == page.key_hashes.end())
+        return;
+    page.each([&](const ChangeRecord& change, std::size_t) {
+        if (change.revision > as_of_.value && range_.contains(change.key) &&
+            !images_.contains(change.key)) {
+            const KvFound before = change.before.value_or(KvFound());
+            add(change.key, before.value, before.revision);
+        }
+        return true;
+    });
+}
+
+void ImageSearch::search_forward(SegmentReader& reader) {
+    std::string key = range_.start;
+    for (std::uint64_t revision = as_of_.next().value;;) {
+        const std::optional<IndexEntry> entry = reader.seek({key, revision}).next;
+        if (!entry || !range_.contains(entry->key)) return;
+        key = entry->key;
+        const bool later = entry->revision > as_of_.value;
+        if (later) take(reader, *entry);
+        if (settled()) return;
+        revision = later ? UINT64_MAX : as_of_.next().value;
+    }
+}
+
+void ImageSearch::search_backward(SegmentReader& reader) {
+    std::optional<IndexEntry> newest =
+        range_.end ? reader.seek({*range_.end}).previous : reader.last();
+    for (std::string key; newest && range_.contains(newest->key);
+         newest = reader.seek({key}).previous) {
+        key = newest->key;
+        if (newest->revision > as_of_.value)
+            take(reader, reader.seek({key, as_of_.next().value}).next.value());
+    }
+}
+
+// `entry` is the segment's first change of its key after the revision.
+void ImageSearch::take(SegmentReader& reader, const IndexEntry& entry) {
+    if (images_.contains(entry.key)) return;
+    const bool needs_value = entry.replaced != 0 && !query_.keys_only;
+    add(entry.key, needs_value ? reader.record_of(entry).before.value_or(KvFound()).value : "",
+        entry.replaced);
+}
+
+void ImageSearch::add(std::string_view key, std::string_view value, std::uint64_t revision) {
+    if (query_.keys_only) value = {};
+    images_.emplace(key, Image{SharedBytes::copy(value), revision});
+    existing_ += revision != 0;
+    bytes_ += key.size() + value.size();
+    while (images_.size() > 1 && (images_.size() > kImagesMax || bytes_ > query_.bytes_max ||
+                                  (existing_ > 0 && existing_ - 1 > query_.limit))) {
+        const auto last = query_.reverse ? images_.begin() : std::prev(images_.end());
+        if (query_.reverse)
+            range_.start = successor(last->first);
+        else
+            range_.end = last->first;
+        remove(last);
+    }
+}
+
+void ImageSearch::remove(Images::iterator image) {
+    existing_ -= image->second.revision != 0;
+    bytes_ -= image->first.size() + image->second.value.size();
+    images_.erase(image);
+}
+
+bool ImageSearch::continue_with(const ScanQuery& rest, LogIndex as_of) {
+    if (as_of != as_of_ || rest.reverse != query_.reverse || rest.keys_only != query_.keys_only)
+        return false;
+    const KeyInterval wanted = KeyInterval::of(rest);
+    const bool same_end = rest.reverse ? wanted.start == whole_.start : wanted.end == whole_.end;
+    const KeyInterval covered = rest.reverse ? KeyInterval{range_.start, wanted.end}
+                                             : KeyInterval{wanted.start, range_.end};
+    if (!same_end || !range_.contains(covered) || !covered.contains(covered.start)) return false;
+    whole_ = wanted;
+    range_ = covered;
+    while (!images_.empty()) {
+        const auto first = rest.reverse ? std::prev(images_.end()) : images_.begin();
+        if (range_.contains(first->first)) break;
+        remove(first);
+    }
+    return true;
+}
+
+}  // namespace raftbus

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: MPL-2.0
+// image_search: finds what the keys of a range held at a past revision, for those keys that have
+// changed since. Such an image is the value that the key's first later change has replaced.
+//
+// The search goes through the history from the oldest change to the newest, so it can continue when
+// further changes have been applied. Its memory is bounded: at the bound it shortens the range.
+//
+// Owns: the images, and the range for which they are complete. Must not know: the present state.
+#pragma once
+
+#include <map>
+
+#include "messages/local/reads.hpp"
+#include "storage/kv/history/history_view.hpp"
+#include "storage/kv/key_interval.hpp"
+
+namespace raftbus {
+
+class ImageSearch {
+public:
+    struct Image {
+        SharedBytes value;           // It is empty if the query is for keys only.
+        std::uint64_t revision = 0;  // 0 means that the key was absent.
+    };
+    using Images = std::map<std::string, Image, std::less<>>;
+    static constexpr std::uint64_t kImagesMax = 4'096;
+
+    // Searches for the first `query.limit` + 1 images of keys that existed, or fewer if they have
+    // `query.bytes_max`. The range always keeps at least one changed key.
+    ImageSearch(const ScanQuery& query, LogIndex as_of);
+    static ImageSearch of_key(std::string_view key, LogIndex as_of);
+
+    // Examines the view from next() on. Each segment takes one from `segments_left`. Returns true
+    // if the end of the view was reached. Throws SegmentMissing or StateDamaged.
+    bool advance(const HistoryView& view, SegmentSource& source, std::uint64_t& segments_left);
+    // Returns the position of the first change that was not examined.
+    const HistoryPosition& next() const { return next_; }
+    // Returns true if no later change can alter the result.
+    bool settled() const { return key_hash_ && !images_.empty(); }
+
+    const Images& images() const { return images_; }
+    std::uint64_t bytes() const { return bytes_; }
+    // Returns the keys for which the images are complete; and whether the query has further keys.
+    const KeyInterval& range() const { return range_; }
+    bool shortened() const { return range_.start != whole_.start || range_.end != whole_.end; }
+    // If `rest` is what remains of this search's query and begins inside range(), this drops the
+    // images before it and returns true.
+    bool continue_with(const ScanQuery& rest, LogIndex as_of);
+
+private:
+    void search_page(const HistoryPage& page);
+    void search_forward(SegmentReader& reader);
+    void search_backward(SegmentReader& reader);
+    void take(SegmentReader& reader, const IndexEntry& entry);
+    void add(std::string_view key, std::string_view value, std::uint64_t revision);
+    void remove(Images::iterator image);
+
+    ScanQuery query_;
+    LogIndex as_of_;
+    KeyInterval whole_, range_;
+    std::optional<std::uint32_t> key_hash_;  // It is set if the range is a single key.
+    HistoryPosition next_;
+    Images images_;
+    std::uint64_t existing_ = 0, bytes_ = 0;  // The images with a revision, and the bytes of all.
+};
+
+}  // namespace raftbus

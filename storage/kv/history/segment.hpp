@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: MPL-2.0
+// segment: consecutive pages of the history on disk, with an index by key.
+//
+// The index is a B-tree that is built once. An entry of an inner node repeats the last entry of its
+// child, so one descent finds both neighbours of a key.
+//
+// Owns: the blocks of a segment, which docs/reference/formats.md describes. Must not know: which
+// segments exist, and how blocks are stored.
+#pragma once
+
+#include <deque>
+#include <tuple>
+
+#include "storage/kv/history/history_page.hpp"
+#include "storage/kv/history/segment_store.hpp"
+
+namespace raftbus {
+
+// The header of a segment. A node keeps nothing else of a stored segment in memory.
+struct SegmentInfo {
+    // Pages are numbered through the whole history. `end_page` is exclusive, and is also the
+    // segment's number, so each segment names its predecessor.
+    std::uint64_t begin_page = 0, end_page = 0;
+    LogIndex previous;      // The revision of the last change before this segment.
+    HistoryPosition start;  // The position of the first record.
+    LogIndex last;          // The revision of the last record.
+    std::uint64_t bytes = 0;
+};
+
+// Thrown if a segment was removed while a reader still needed it.
+struct SegmentMissing {
+    std::uint64_t segment = 0;
+};
+
+// Returns false if the disk is full.
+bool write_segment(SegmentStore& store, const SegmentInfo& info, std::span<const SharedPage> pages);
+// Returns nullopt if the segment does not exist. Throws StateDamaged.
+std::optional<SegmentInfo> read_segment_info(SegmentSource& source, std::uint64_t segment);
+
+struct IndexEntry {
+    std::string_view key;
+    std::uint64_t revision = 0;
+    std::uint64_t page = 0, offset = 0;  // The place of the record. Pages count from 0 here.
+    std::uint64_t replaced = 0;          // The revision of the replaced value; 0 if there was none.
+
+    auto order() const { return std::tie(key, revision, page, offset); }
+};
+
+// Reads one segment. All methods throw SegmentMissing or StateDamaged.
+class SegmentReader {
+public:
+    SegmentReader(SegmentSource& source, std::uint64_t segment)
+        : source_(source), segment_(segment) {}
+
+    // The last entry before a target, and the first entry that is not before it.
+    struct Neighbours {
+        std::optional<IndexEntry> previous, next;
+    };
+    // The keys of the result are valid until the next call. `target` must not point to them.
+    Neighbours seek(const IndexEntry& target);
+    // Returns the last entry, with the same validity.
+    IndexEntry last();
+    // The views of the record are valid until the next call.
+    ChangeRecord record_of(const IndexEntry& entry);
+
+    // Returns the position of each page's first record.
+    std::vector<HistoryPosition> page_starts();
+    std::string page(std::uint64_t number);
+
+private:
+    struct Node {
+        std::uint64_t block = 0;  // 0 means that nothing is loaded.
+        std::string bytes;
+        std::vector<IndexEntry> entries;      // There is at least one. The keys point into `bytes`.
+        std::vector<std::uint64_t> children;  // The block of each entry's child; empty in a leaf.
+    };
+    std::string block(std::uint64_t number);
+    const Node& node(std::size_t depth, std::uint64_t number);
+
+    SegmentSource& source_;
+    const std::uint64_t segment_;
+    std::deque<Node> path_;  // The nodes of the last descent, from the root.
+    std::optional<std::uint64_t> page_number_;
+    std::string page_;  // The page that record_of() has read last.
+};
+
+}  // namespace raftbus

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/kv/history/version_search.hpp"
+
+#include <algorithm>
+#include <ranges>
+
+#include "messages/crc32c.hpp"
+
+namespace raftbus {
+
+bool VersionSearch::advance(const HistoryView& view, SegmentSource& source,
+                            std::uint64_t& segments_left) {
+    if (page_.complete()) return true;
+    first_ = view.first;
+    if (!examined_ || examined_->revision <= first_) {
+        // The search begins, or begins again because the history has lost changes that it took.
+        page_ = VersionPage(query_);
+        for (const SharedPage& page : view.pages | std::views::reverse)
+            if (!page_.complete() && page->start.revision <= as_of_ && page->last > first_)
+                search_page(*page);
+        examined_ = view.pages.empty() ? view.end : view.pages.front()->start;
+    }
+    for (const SegmentInfo& segment : view.segments | std::views::reverse) {
+        if (page_.complete() || segment.last <= first_) break;
+        if (segment.start >= *examined_ || segment.start.revision > as_of_) continue;
+        if (segments_left == 0) return false;
+        --segments_left;
+        SegmentReader reader(source, segment.end_page);
+        // If the segment is removed halfway, the search begins again.
+        examined_.reset();
+        search_segment(reader);
+        examined_ = segment.start;
+    }
+    page_.end();
+    return true;
+}
+
+void VersionSearch::search_page(const HistoryPage& page) {
+    const std::string_view key = query_.key.view();
+    if (std::ranges::find(page.key_hashes, crc32c(key)) == page.key_hashes.end()) return;
+    std::vector<ChangeRecord> changes;
+    page.each([&](const ChangeRecord& change, std::size_t) {
+        if (change.key == key && change.revision > first_.value && change.revision <= as_of_.value)
+            changes.push_back(change);
+        return true;
+    });
+    for (const ChangeRecord& change : changes | std::views::reverse)
+        if (!page_.complete() && !page_.skip()) page_.add(change);
+}
+
+void VersionSearch::search_segment(SegmentReader& reader) {
+    const std::string_view key = query_.key.view();
+    for (IndexEntry after{key, as_of_.next().value}; !page_.complete();) {
+        const std::optional<IndexEntry> entry = reader.seek(after).previous;
+        if (!entry || entry->key != key || entry->revision <= first_.value) return;
+        if (!page_.skip()) page_.add(reader.record_of(*entry));
+        after = {key, entry->revision, entry->page, entry->offset};
+    }
+}
+
+}  // namespace raftbus

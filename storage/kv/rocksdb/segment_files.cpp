@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/kv/rocksdb/segment_files.hpp"
+
+#include <rocksdb/convenience.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "storage/kv/records.hpp"
+#include "storage/kv/rocksdb/failures.hpp"
+#include "storage/kv/rocksdb/state_files.hpp"
+
+namespace raftbus::segment_files {
+
+std::optional<std::string> read_block(rocksdb::DB& db, const std::string& directory,
+                                      std::uint64_t segment, std::uint64_t block) {
+    rocksdb::ReadOptions options;
+    options.fill_cache = false;  // One watch could otherwise evict all current keys.
+    std::string bytes;
+    const rocksdb::Status status = db.Get(options, kv::name_of_block(segment, block), &bytes);
+    if (status.IsNotFound()) return std::nullopt;
+    require_read(directory, status);
+    return bytes;
+}
+
+bool has_space(const std::string& directory, std::uint64_t bytes) {
+    constexpr std::uint64_t kFreeOneIn = 10, kFreeBytesMax = 1 << 30;
+    std::error_code error;
+    const std::filesystem::space_info space = std::filesystem::space(directory, error);
+    return error || space.available >= bytes + std::min(space.capacity / kFreeOneIn, kFreeBytesMax);
+}
+
+rocksdb::Status put(rocksdb::SstFileWriter& writer, std::uint64_t segment,
+                    std::span<const std::string_view> blocks) {
+    rocksdb::Status status;
+    for (std::size_t block = 0; block < blocks.size() && status.ok(); ++block)
+        status = writer.Put(kv::name_of_block(segment, block), slice(blocks[block]));
+    return status;
+}
+
+bool exist(rocksdb::DB& db, std::uint64_t first, std::uint64_t last) {
+    const std::string low = kv::name_of_block(first, 0), high = kv::name_of_block(last, UINT64_MAX);
+    std::vector<rocksdb::LiveFileMetaData> files;
+    db.GetLiveFilesMetaData(&files);
+    return std::ranges::any_of(files, [&](const rocksdb::LiveFileMetaData& file) {
+        return low <= file.smallestkey && file.largestkey <= high;
+    });
+}
+
+rocksdb::Status remove(rocksdb::DB& db, std::uint64_t first, std::uint64_t last) {
+    const std::string low = kv::name_of_block(first, 0), high = kv::name_of_block(last, UINT64_MAX);
+    const rocksdb::Slice begin = low, end = high;
+    return rocksdb::DeleteFilesInRange(&db, db.DefaultColumnFamily(), &begin, &end);
+}
+
+}  // namespace raftbus::segment_files
