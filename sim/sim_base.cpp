@@ -10,14 +10,17 @@ namespace raftbus::sim {
 
 class SimBase::Cursor final : public KvCursor {
 public:
-    Cursor(const SimBase& base, const ScanQuery& query)
+    Cursor(const SimBase& base, const ScanQuery& query, bool may_miss)
         : base_(base),
+          may_miss_(may_miss),
           reverse_(query.reverse),
           low_(base.records_.lower_bound(query.start.view())),
           high_(query.end ? base.records_.lower_bound(query.end->view()) : base.records_.end()) {
         check();
     }
-    bool valid() const override { return low_ != high_; }
+    bool valid() const override { return low_ != high_ && !cold_; }
+    bool lost() const override { return cold_; }
+    bool cold() const override { return cold_; }
     void next() override {
         step();
         check();
@@ -34,12 +37,14 @@ public:
 private:
     Records::const_iterator at() const { return reverse_ ? std::prev(high_) : low_; }
     void step() { reverse_ ? --high_ : ++low_; }
-    void check() const {
+    void check() {
+        cold_ = cold_ || (may_miss_ && !base_.cached());
         if (valid()) base_.read(key());
     }
 
     const SimBase& base_;
-    const bool reverse_;
+    const bool may_miss_, reverse_;
+    bool cold_ = false;
     Records::const_iterator low_, high_;  // what is left
 };
 
@@ -51,7 +56,11 @@ std::optional<KvFound> SimBase::find(std::string_view key) {
 }
 
 std::unique_ptr<KvCursor> SimBase::cursor(const ScanQuery& query, std::uint64_t) {
-    return std::make_unique<Cursor>(*this, query);
+    return std::make_unique<Cursor>(*this, query, /*may_miss=*/false);
+}
+
+std::unique_ptr<KvCursor> SimBase::cached_cursor(const ScanQuery& query, std::uint64_t) {
+    return std::make_unique<Cursor>(*this, query, /*may_miss=*/bool(cached));
 }
 
 std::optional<std::string> SimBase::next_key(const std::string& from,

@@ -30,6 +30,8 @@ public:
         return (!cached || cached()) && KvBase::find_cached(key, found);
     }
     std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) override;
+    std::unique_ptr<KvCursor> cached_cursor(const ScanQuery& query,
+                                            std::uint64_t hidden_max) override;
     std::optional<std::string> next_key(const std::string& from,
                                         const std::optional<std::string>& end) override;
     std::uint64_t keys(std::uint64_t) override { return records_.size(); }
@@ -58,7 +60,7 @@ public:
     // Holds from now on what the other one holds.
     void become(const SimBase& other);
 
-    // Decides whether the next look-up hits the cache. If it is empty, every look-up does.
+    // Decides whether the next look-up or step of a cursor hits the cache. If it is empty, all do.
     std::function<bool()> cached;
 
 private:

@@ -180,13 +180,21 @@ void GatewayWrites::on_outcomes(const OutcomesReady& ready) {
         const InFlightRequest* request = in_flight_.find(key);
         if (request == nullptr) continue;  // its client was told TIMEOUT
         CHECK(bool(request->batch), "a write is in a batch until its outcome is known");
-        if (too_much_at_once(reply_bytes(*outcome))) {
+        if (const auto* result = std::get_if<Transacted>(&*outcome); result && result->deleting) {
+            deleting_.push_back({key, result->deleting});
+            in_flight_.set_batch(key, BatchNumber());
+        } else if (too_much_at_once(reply_bytes(*outcome))) {
             late_.push_back({key, request->op, *outcome});
             in_flight_.set_batch(key, BatchNumber());
         } else {
             give(key, request->op, *outcome);
         }
     }
+    for (const Transacted& ended : ready.deletions) {
+        const auto waiting = std::ranges::find(deleting_, ended.deleting, &Deleting::revision);
+        if (waiting != deleting_.end()) give_answer(waiting->key, ended);
+    }
+    std::erase_if(deleting_, [this](const Deleting& one) { return !in_flight_.has(one.key); });
 }
 
 bool GatewayWrites::too_much_at_once(std::uint64_t bytes) {

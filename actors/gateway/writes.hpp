@@ -70,6 +70,13 @@ private:
         RAFTBUS_STATE(key, op, outcome);
     };
 
+    // A range deletion that was applied, and whose reply follows when its last key is gone.
+    struct Deleting {
+        RequestKey key;
+        std::uint64_t revision = 0;
+        RAFTBUS_STATE(key, revision);
+    };
+
     bool too_much_at_once(std::uint64_t bytes);
     void give_late();
     void give(RequestKey key, client::Op op, const CommandOutcome& outcome);
@@ -85,11 +92,12 @@ private:
     Proposals proposals_;
     WritePacer pacer_;
     LeaderChanged leader_;
-    Term applied_term_;          // of the last entry that this node has applied
-    Incarnation incarnation_;    // of the cluster
-    Duration hold_for_;          // how long to wait after the next refusal
-    Timer retry_;                // runs while nothing is proposed after a refusal
-    std::deque<Late> late_;      // bounded by the state machine's limit on transactions' replies
+    Term applied_term_;        // of the last entry that this node has applied
+    Incarnation incarnation_;  // of the cluster
+    Duration hold_for_;        // how long to wait after the next refusal
+    Timer retry_;              // runs while nothing is proposed after a refusal
+    std::deque<Late> late_;    // bounded by the state machine's limit on transactions' replies
+    std::vector<Deleting> deleting_;
     std::uint64_t given_ = 0;    // the cost of this turn's replies, in bytes
     Timer more_;                 // the next turn for late_
     std::uint32_t version_ = 1;  // of the cluster
@@ -98,7 +106,7 @@ private:
     std::optional<BodyTransfer> body_;      // of the first of them
     Timer body_again_;                      // brings turns, in which lost pieces are repeated
     RAFTBUS_STATE(proposals_, pacer_, leader_, applied_term_, incarnation_, hold_for_, retry_,
-                  late_, given_, more_, version_, huge_, body_, body_again_);
+                  late_, deleting_, given_, more_, version_, huge_, body_, body_again_);
 };
 
 }  // namespace raftbus

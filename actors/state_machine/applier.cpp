@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "storage/kv/deletion/long_deletion.hpp"
+
 namespace raftbus {
 
 void Applier::enqueue(const Apply& apply) {
@@ -13,25 +15,59 @@ void Applier::enqueue(const Apply& apply) {
     }
 }
 
-// Applying waits for data that the first batch needs, and for the disk of the audit, the archive or
-// the history.
-bool Applier::blocked() const {
-    return stage_ == Stage::awaits_skip || state_.values().awaited() ||
-           prefetcher_.delays(queue_.front()) || audit_.writer().backlogged() ||
+// Applying waits for large values, and for the disk of the audit, the archive or the history.
+bool Applier::awaits_disk() const {
+    return state_.values().awaited() || audit_.writer().backlogged() ||
            archive_.writer.backlogged() || state_.history().log().backlogged();
 }
 
+bool Applier::may_apply() const {
+    if (queue_.empty() || (deleting() && state_.parts().deletion->awaited())) return false;
+    return stage_ != Stage::awaits_skip && !prefetcher_.delays(queue_.front()) && !awaits_disk();
+}
+
+// A half-done command must not see the deletion's progress.
+bool Applier::may_delete() const {
+    return deleting() && (!mid_batch() || state_.parts().deletion->awaited()) &&
+           !deletion_awaits_skip_ && !awaits_disk();
+}
+
 void Applier::resume_if_ready() {
-    if (!idle() && !blocked()) pacer_.resume_later();
+    if (may_apply() || may_delete()) pacer_.resume_later();
 }
 
 void Applier::tombstones_skipped() {
     if (stage_ == Stage::awaits_skip) stage_ = Stage::mid_batch;
+    deletion_awaits_skip_ = false;
+}
+
+// A write passes the main thread several times, and waits for one step of the deletion each time.
+// So the steps are short, unless everything waits for the deletion anyway.
+void Applier::delete_some() {
+    constexpr std::uint64_t kStepsPerTurn = 16;
+    const LongDeletion& deletion = *state_.parts().deletion;
+    const std::uint64_t revision = deletion.revision();
+    const bool whole_turn = deletion.awaited() && pacer_.work().left();
+    Work step(pacer_.work_max() / kStepsPerTurn + 1);
+    const KeyLookups::Pass pass(state_.lookups(), KeyLookups::OnMiss::block);
+    const std::optional<Transacted> outcome = state_.delete_some(whole_turn ? pacer_.work() : step);
+    pacer_.work().spend(step.spent());
+    if (outcome) {
+        ready_.deletions.push_back({outcome->reply, revision});
+        if (stage_ == Stage::reported) stage_ = Stage::applied;
+        return;
+    }
+    reader_.fetch();
+    deletion_awaits_skip_ = !state_.values().awaited() && pacer_.skip_tombstones();
 }
 
 bool Applier::run(ChangeSink* sink, bool reads_wait) {
-    const bool yields = reads_wait && mid_batch();
-    while (!idle() && pacer_.work().left() && !blocked()) {
+    if (deletion_turn_ && may_delete()) {
+        deletion_turn_ = false;
+        delete_some();
+    }
+    const bool yields = (reads_wait || deleting()) && mid_batch();
+    while (pacer_.work().left() && may_apply()) {
         const Batch& batch = queue_.front();
         // A batch is already applied if it was resent after a start, or if its audit is half done.
         if (batch.header.last() > state_.applied().index && !execute(batch, sink)) continue;
@@ -53,6 +89,8 @@ bool Applier::execute(const Batch& batch, ChangeSink* sink) {
     const KeyLookups::Pass pass(state_.lookups(), KeyLookups::OnMiss::block, prefetcher_.keys());
     const bool ours = batch.header.origin == self_ && batch.header.kind == BatchKind::commands;
     const std::size_t before = outcomes_.size();
+    // The audit and the archive are written batch by batch, and need all keys of a deletion.
+    if (!audit_.writer().files() && !archive_.writer.files()) state_.detach_deletions();
     state_.tell_changes_to(archive_.sink(batch.header, !mid_batch(), sink));
     const bool complete = state_.apply_some(batch, ours ? &outcomes_ : nullptr, pacer_.work());
     bound_answers(before);
@@ -97,6 +135,7 @@ OutcomesReady Applier::take_outcomes() {
 
 void Applier::abandon() {
     take_outcomes();
+    abandoned_ = true;
     queue_.clear();
     prefetcher_.abandon();
     audit_.abandon();

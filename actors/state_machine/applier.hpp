@@ -45,7 +45,12 @@ public:
     void resume_if_ready();
     void tombstones_skipped();
 
-    bool idle() const { return queue_.empty(); }
+    // Lets a long deletion take one step in the next run(). Call it once in each turn.
+    void begin_turn() { deletion_turn_ = true; }
+
+    bool idle() const { return queue_.empty() && !deleting(); }
+    // Returns true while a range deletion runs beside the batches.
+    bool deleting() const { return !abandoned_ && state_.parts().deletion; }
     // While a batch is half done the state is between two indexes, and must not be shown.
     bool mid_batch() const { return stage_ == Stage::mid_batch || stage_ == Stage::awaits_skip; }
     // Returns true if anything was applied, even in part, since the last take_outcomes().
@@ -54,6 +59,7 @@ public:
     OutcomesReady take_outcomes();
     // Drops all batches, because the state is damaged.
     void abandon();
+    void state_replaced() { abandoned_ = false; }
 
 private:
     enum class Stage : std::uint8_t {
@@ -63,7 +69,10 @@ private:
         awaits_skip,  // The half-done batch waits for the job that skips tombstones.
     };
 
-    bool blocked() const;
+    bool awaits_disk() const;
+    bool may_apply() const;
+    bool may_delete() const;
+    void delete_some();
     bool execute(const Batch& batch, ChangeSink* sink);
     void bound_answers(std::size_t first);
 
@@ -77,6 +86,9 @@ private:
     ArchiveTrail& archive_;
     std::deque<Batch> queue_;  // The replicator's credit bounds the queue.
     Stage stage_ = Stage::reported;
+    bool abandoned_ = false;                // The state is damaged.
+    bool deletion_turn_ = false;            // See begin_turn().
+    bool deletion_awaits_skip_ = false;     // The deletion waits for the pacer's job.
     std::vector<CommandOutcome> outcomes_;  // The outcomes of the first batch so far.
     OutcomesReady ready_;                   // The outcomes of complete batches.
     std::uint64_t answer_bytes_ = 0;        // The size of the transactions' answers in both.

@@ -25,7 +25,8 @@ enum Id : JobId {
     kRecount,
     kWriteHistory,
     kSearchHistory,
-    kReadHistory
+    kReadHistory,
+    kWriteSnapshot
 };
 
 // The jobs of a KeyReader. Each id is one thread, and so one disk read in flight.

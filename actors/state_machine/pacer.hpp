@@ -24,6 +24,7 @@ public:
 
     // Returns the budget of the current burst.
     Work& work() { return work_; }
+    std::uint64_t work_max() const { return work_max_; }
     void end_burst() {
         last_work_ = work_.spent();
         most_work_ = std::max(most_work_, last_work_);
@@ -38,16 +39,18 @@ public:
     }
     bool turn_due(TimerId timer) { return next_turn_.fired(timer); }
 
-    // Starts the job if a batch or a scan has stopped at a long run of tombstones. Returns true if
+    // Starts the job if a batch or a scan has stopped at tombstones or at the disk. Returns true if
     // the job is running; the caller should then wait for its end instead of the next turn.
     bool skip_tombstones() {
         if (skipping()) return true;
         auto job = state_.begin_skip_tombstones();
         if (!job) return false;
         skip_damage_ = std::make_shared<std::string>();
-        context_.run_in_background(
-            state_job::kSkipTombstones,
-            [damage = skip_damage_, job = std::move(job)] { *damage = damage_in(job); });
+        auto run = [damage = skip_damage_, job = std::move(job)] { *damage = damage_in(job); };
+        if (state_.reads_ahead())
+            context_.read_in_background(state_job::kSkipTombstones, std::move(run));
+        else
+            context_.run_in_background(state_job::kSkipTombstones, std::move(run));
         return true;
     }
     bool skipping() const { return skip_damage_ != nullptr; }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/state_machine/queries.hpp"
 
+#include "storage/kv/deletion/long_deletion.hpp"
 #include "storage/kv/metadata/key_ttl.hpp"
 #include "storage/kv/past_reads.hpp"
 
@@ -17,6 +18,27 @@ std::string name_of_owner(std::uint32_t owner, const auth::Keyring& keyring) {
 }
 
 }  // namespace
+
+// The history lacks the deletion's revision and all later ones, and so may the pinned past.
+bool Queries::awaits_deletion(const Query& query) const {
+    const LongDeletion& deletion = *state_.parts().deletion;
+    const auto on_keys = [&](const KeyInterval& keys, LogIndex as_of) {
+        if (keys.overlaps(deletion.range())) return true;
+        return as_of &&
+               (deletion.pinned() || state_.past().first(keys, state_.applied().index) > as_of);
+    };
+    if (const auto* get = std::get_if<GetQuery>(&query))
+        return get->as_of ? on_keys(KeyInterval::of_key(get->key.view()), get->as_of)
+                          : deletion.range().contains(get->key.view());
+    if (const auto* key = std::get_if<TtlQuery>(&query))
+        return deletion.range().contains(key->key.view());
+    if (const auto* plain = std::get_if<ScanQuery>(&query))
+        return on_keys(KeyInterval::of(*plain), {});
+    if (const auto* keys = std::get_if<RangeQuery>(&query))
+        return on_keys(KeyInterval::of(keys->scan), keys->as_of);
+    const auto* leases = std::get_if<LeaseQuery>(&query);
+    return !leases || leases->form == LeaseForm::list;
+}
 
 std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& rest,
                                       SharedSearch& search, Work& work) {

@@ -19,6 +19,8 @@ public:
     // The context and the state must outlive this object.
     Queries(Context& context, KvReading& state) : context_(context), state_(state) {}
 
+    // Returns true if the query cannot be answered before a long deletion has ended.
+    bool awaits_deletion(const Query& query) const;
     // The next two methods require the state to be at one index.
     // Returns nullopt if the query needs another turn; repeat it, or `rest` if that was set.
     // `search` is null at first. If it is pending afterwards, advance it and repeat the call.

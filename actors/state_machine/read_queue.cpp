@@ -67,6 +67,9 @@ std::string ReadQueue::add(const ReadState& read, const Envelope& envelope, bool
 // The first long read continues if the burst has most of its work left. Other reads queue behind it
 // only if they need many turns themselves.
 std::string ReadQueue::answer_due() {
+    if (!state_.parts().deletion)
+        for (Waiting& waiting : std::exchange(deletion_reads_, {}))
+            by_index_.emplace(waiting.read.at, std::move(waiting));
     const auto long_due = [this] { return !long_reads_.empty() && !awaits_skip_; };
     const auto disk_due = [this] { return !disk_reads_.empty() && !reader_.full(); };
     const auto index_due = [this] {
@@ -116,7 +119,20 @@ void ReadQueue::answer_searched() {
         const Waiting first = history_reads_.take();
         answer_or_hold(first.read, first.envelope, first.searches);
     }
-    if (damage_.empty()) history_reads_.start_job();
+    if (damage_.empty() && !state_.parts().deletion) history_reads_.start_job();
+}
+
+void ReadQueue::hold(Waiting read, Awaited awaited, std::shared_ptr<KeySet> keys) {
+    switch (awaited) {
+        case Awaited::keys:
+            return load_keys(std::move(read), std::move(keys));
+        case Awaited::history:
+            history_reads_.add(std::move(read));
+            if (damage_.empty()) history_reads_.start_job();
+            return;
+        case Awaited::deletion:
+            return deletion_reads_.push_back({read.envelope, std::move(read.read)});
+    }
 }
 
 void ReadQueue::forget_searches() {
@@ -157,8 +173,8 @@ void ReadQueue::answer_or_hold(const ReadState& read, const Envelope& envelope,
 
 // Answers at least the first query, or queues the read if all its queries wait for the reader.
 // Returns false if the first query needs more turns. A read gets only one later reply, so its
-// queries wait for one of large values, keys and the history. The gateway asks again for the
-// others.
+// queries wait for one of large values, keys, the history and a deletion. The gateway asks again
+// for the others.
 bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
                        std::span<const SharedSearch> searches, const KeySet* loaded) {
     CHECK(damage_.empty(), "a damaged state answers nothing");
@@ -176,7 +192,7 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
     StateRead later = reply;
     reply.answers.reserve(std::min(read.queries.size(), kAnswersExpected));
     Waiting missed{envelope, {read.read, read.at, {}, read.bytes_max}};
-    bool searching = false;  // The missed queries wait for the history, and not for keys.
+    Awaited awaited = Awaited::keys;  // by the missed queries
     const KeyLookups::Pass pass(lookups_, KeyLookups::OnMiss::collect, loaded);
     std::uint64_t bytes = 0, misses = lookups_.misses();
     for (std::size_t i = 0; i < read.queries.size() && bytes < read.bytes_max; ++i) {
@@ -186,17 +202,21 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
         const std::size_t wanted = values_.wanted();
         std::optional<Query> rest;
         SharedSearch search = i < searches.size() ? searches[i] : nullptr;
+        const Query& query = read.queries[i];
+        std::optional<Awaited> needs;
+        if (state_.parts().deletion && queries_.awaits_deletion(query)) needs = Awaited::deletion;
         damage_ = damage_in([&] {
-            const Query& query = read.queries[i];
+            if (needs) return;
             answer = !takes_large_values && may_need_large_value(query)
                          ? AskAgain{}
                          : queries_.answer(query, rest, search, pacer_.work());
         });
-        const bool lacks_key = std::exchange(misses, lookups_.misses()) != lookups_.misses();
-        if (damage_.empty() && (lacks_key || (!answer && search && search->pending))) {
+        if (!answer && search && search->pending) needs = Awaited::history;
+        if (std::exchange(misses, lookups_.misses()) != lookups_.misses()) needs = Awaited::keys;
+        if (needs && damage_.empty()) {
             takes_large_values = false;
-            if (missed.read.queries.empty()) searching = !lacks_key;
-            const bool waits = later.answers.empty() && searching != lacks_key;
+            if (missed.read.queries.empty()) awaited = *needs;
+            const bool waits = later.answers.empty() && awaited == *needs;
             if (waits) {
                 missed.read.queries.push_back(read.queries[i]);
                 missed.searches.push_back(std::move(search));
@@ -228,13 +248,7 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
     answered_bytes_ += bytes;
     context_.reply(envelope, std::move(reply));
     reader_.fetch(std::move(later), envelope);
-    if (missed.read.queries.empty()) return true;
-    if (searching) {
-        history_reads_.add(std::move(missed));
-        if (damage_.empty()) history_reads_.start_job();
-    } else {
-        load_keys(std::move(missed), pass.collected());
-    }
+    if (!missed.read.queries.empty()) hold(std::move(missed), awaited, pass.collected());
     return true;
 }
 
@@ -255,7 +269,7 @@ void ReadQueue::refuse_all() {
     awaits_skip_ = false;
     for (const auto& [index, waiting] : std::exchange(by_index_, {}))
         refuse(waiting.read, waiting.envelope);
-    for (auto* reads : {&long_reads_, &disk_reads_})
+    for (auto* reads : {&long_reads_, &disk_reads_, &deletion_reads_})
         for (const Waiting& waiting : std::exchange(*reads, {}))
             refuse(waiting.read, waiting.envelope);
     for (const Waiting& waiting : history_reads_.remove_all())

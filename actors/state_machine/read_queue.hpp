@@ -36,7 +36,9 @@ public:
 
     // Stops reading the disk for a read for which no client waits.
     void drop(ReadNumber number);
-    bool awaits_disk() const { return !key_reads_.empty() || history_reads_.size() > 0; }
+    bool awaits_disk() const {
+        return !key_reads_.empty() || history_reads_.size() > 0 || !deletion_reads_.empty();
+    }
     // Discards what was found in the history of a state that has been replaced.
     void forget_searches();
     // Call answer_due() after each job of these readers.
@@ -53,11 +55,13 @@ public:
     // The gateway's limit on requests in flight bounds this number.
     std::size_t size() const {
         return by_index_.size() + long_reads_.size() + disk_reads_.size() + key_reads_.size() +
-               history_reads_.size();
+               history_reads_.size() + deletion_reads_.size();
     }
 
 private:
     using Waiting = HeldRead;
+    // What the queries of a read wait for, if it is not a large value.
+    enum class Awaited : std::uint8_t { keys, history, deletion };
     // Queries that are evaluated again once their keys are loaded.
     struct Loading : Waiting {
         std::shared_ptr<KeySet> keys;  // Null if the reader was full.
@@ -70,6 +74,7 @@ private:
     bool answer_loaded();
     void load_keys(Waiting read, std::shared_ptr<KeySet> keys);
     void answer_searched();
+    void hold(Waiting read, Awaited awaited, std::shared_ptr<KeySet> keys);
     void answer_or_hold(const ReadState& read, const Envelope& envelope,
                         std::span<const SharedSearch> searches = {},
                         const KeySet* loaded = nullptr);
@@ -90,6 +95,7 @@ private:
     std::deque<Waiting> long_reads_;             // These scans need a whole turn, or several.
     std::deque<Waiting> disk_reads_;             // These reads wait until the reader has capacity.
     std::vector<Loading> key_reads_;             // These reads wait for keys; oldest first.
+    std::deque<Waiting> deletion_reads_;         // These reads wait for the end of a long deletion.
     SearchQueue history_reads_{context_, state_};
     bool awaits_skip_ = false;          // Long reads wait for the job that skips tombstones.
     std::uint64_t answered_bytes_ = 0;  // The size of the answers in this burst.

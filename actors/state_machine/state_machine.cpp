@@ -37,7 +37,7 @@ void StateMachine::on_drained() {
     pacer_.end_burst();
     begin_install_if_ready();
     const bool stays = std::holds_alternative<NoInstall>(install_) && !damage_;
-    if (auto job = flusher_.prepare(stays && !applier_.mid_batch()))
+    if (auto job = flusher_.prepare(stays && !applier_.mid_batch() && !applier_.deleting()))
         write_state(state_job::kFlush, std::move(job));
     if (auto job = stays ? state_.begin_recount() : nullptr)
         context_.run_in_background(state_job::kRecount, std::move(job));
@@ -56,15 +56,16 @@ void StateMachine::on_timer(TimerId timer) {
     collector_.on_timer(timer);
     flusher_.on_timer(timer);
     if (!queries_.release_due(timer)) return;
-    if (readable()) watches_.pin_previous_values();
-    queries_.release_pins(readable());
+    const bool pins_change = at_one_index() && !damage_;
+    if (pins_change) watches_.pin_previous_values();
+    queries_.release_pins(pins_change);
 }
 
 void StateMachine::on_job_done(JobId job) {
     for (KeyReader* reader : {&reads_.key_reader(), &prefetcher_.reader()})
         if (reader->owns(job)) return on_loaded(reader->on_job_done(job));
     using namespace state_job;
-    CHECK(job >= kFlush && job <= kReadHistory, "there are no other jobs");
+    CHECK(job >= kFlush && job <= kWriteSnapshot, "there are no other jobs");
     switch (static_cast<Id>(job)) {
         case kFlush:
             on_damage(flusher_.finish(damage_.has_value()));
@@ -87,6 +88,8 @@ void StateMachine::on_job_done(JobId job) {
             return on_damage(backups_.on_job_done(job));
         case kInstall:
             return end_install();
+        case kWriteSnapshot:
+            return incoming_.on_job_done();
         case kLeftovers:
             return;
         case kRecount:
@@ -186,7 +189,8 @@ void StateMachine::resume() {
     if (!usable()) return;
     reads_first_ = !reads_first_;
     if (reads_first_) answer_due_reads();
-    if (!applier_.idle()) apply_queued();
+    applier_.begin_turn();
+    if (usable() && !applier_.idle()) apply_queued();
     answer_due_reads();
 }
 
@@ -238,7 +242,7 @@ void StateMachine::on(const ReadState& read, const Envelope& envelope) {
 }
 
 void StateMachine::answer_due_reads() {
-    if (readable()) on_damage(reads_.answer_due());
+    if (at_one_index() && !damage_) on_damage(reads_.answer_due());
 }
 
 void StateMachine::on(const Watch& watch, const Envelope& envelope) {
@@ -335,7 +339,7 @@ void StateMachine::on(const ReadBackup& read, const Envelope& envelope) {
 // ---- installing another node's snapshot
 
 void StateMachine::on(const WriteSnapshot& piece, const Envelope& envelope) {
-    context_.send(envelope.from, incoming_.take(piece));
+    incoming_.take(piece, envelope);
 }
 
 void StateMachine::on(const InstallState& install, const Envelope&) {
@@ -354,7 +358,7 @@ void StateMachine::pause_readers(bool paused) {
 // An installation waits for the jobs that use the old state, and for the entries that came first.
 void StateMachine::begin_install_if_ready() {
     if (!std::holds_alternative<InstallState>(install_) || !flusher_.idle() || pacer_.skipping() ||
-        !applier_.idle() || collector_.copying())
+        !applier_.idle() || collector_.copying() || !incoming_.idle())
         return;
     if (!reads_.key_reader().idle() || !prefetcher_.reader().idle() || !history_writer_.idle() ||
         !reads_.history_reader().idle() || !watches_.history_reader().idle())
@@ -398,6 +402,7 @@ void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
     incoming_.installed();
     flusher_.release_memory();
     flusher_.state_replaced();
+    applier_.state_replaced();
     reader_.state_replaced();
     // Before that index, this node's log may hold entries that were never committed.
     state_.log_begins_at(applied.index.next());

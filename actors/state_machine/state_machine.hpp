@@ -99,7 +99,7 @@ public:
     const WatchRegistry& watches() const { return watches_.registry(); }
     const std::optional<StateDamage>& damage() const { return damage_; }
     // Returns true if the state is intact and at one index, so that others may inspect it.
-    bool readable() const { return at_one_index() && !damage_; }
+    bool readable() const { return at_one_index() && !damage_ && !applier_.deleting(); }
 
 private:
     // A request without an index that arrived before the state had reached `log_end_`.

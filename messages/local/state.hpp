@@ -48,7 +48,9 @@ struct Transacted {
     // What the client is told of it: the pairs `succeeded`, `revision` and `results` of a msgpack
     // map, without the map's head. Of a write that is no TXN to its client: a whole map.
     SharedBytes reply;
-    RAFTBUS_FIELDS(Transacted, reply);
+    // Unless it is 0, the range deletion of this revision is still running, and `reply` is empty.
+    std::uint64_t deleting = 0;
+    RAFTBUS_FIELDS(Transacted, reply, deleting);
 };
 // The transaction would have read more than a reply may hold. Nothing was done.
 struct AnswerTooLarge {
@@ -129,7 +131,9 @@ struct OutcomesReady {
     std::vector<BatchOutcome> batches;  // those whose origin is this node
     // A snapshot replaced some entries, whose outcomes are not known here.
     bool skipped = false;
-    RAFTBUS_FIELDS(OutcomesReady, index, term, batches, skipped);
+    // The replies of range deletions that have ended, each with its revision in `deleting`.
+    std::vector<Transacted> deletions = {};
+    RAFTBUS_FIELDS(OutcomesReady, index, term, batches, skipped, deletions);
 };
 
 // What large values take on this node's disk.

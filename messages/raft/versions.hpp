@@ -26,7 +26,7 @@ struct Versions {
 };
 
 // Known by this release.
-inline constexpr Versions kVersions{1, 9};
+inline constexpr Versions kVersions{1, 10};
 // From this version on, the addresses of a member can change.
 inline constexpr std::uint32_t kKnowsUpdate = 2;
 // From this version on, nodes know each other by their data directories
@@ -48,6 +48,9 @@ inline constexpr std::uint32_t kKnowsLeases = 8;
 // From this version on, the state machine bounds what a command causes and stores refusals as
 // codes, and transactions can read and keep the TTL of a key.
 inline constexpr std::uint32_t kKnowsBounds = 9;
+// From this version on, neither the digest nor the size of a session depends on how many keys a
+// range deletion removes, so later commands can overtake it (storage/kv/deletion/).
+inline constexpr std::uint32_t kKnowsLongDeletions = 10;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

@@ -46,8 +46,9 @@ RAFTBUS_PARTS(CommandLimits, leases_max, quotas_max, lease_expiry_max, portion_b
 RAFTBUS_PARTS(SessionLimits, sessions_max, numbers_max, outcome_bytes_max, bytes_max);
 RAFTBUS_PARTS(LargeValueOptions, threshold, cache_bytes, index_bytes_max, file_bytes, slack_bytes,
               collect_rate);
+RAFTBUS_PARTS(DeletionLimits, detach_after_keys, overtaking_bytes_max);
 RAFTBUS_PARTS(KvLayersOptions, flush_bytes, replay_bytes, replay_entries, outcome_notes, sessions,
-              values, history, commands, sampled_keys_max, segment_bytes);
+              values, history, commands, sampled_keys_max, segment_bytes, deletions);
 RAFTBUS_PARTS(MachineOptions, state, log_end, past_piece_bytes, work_max, answer_bytes_max, audit,
               archive);
 

@@ -23,6 +23,7 @@ public:
     }
     bool valid() const override { return get("cursor.valid", &KvCursor::valid); }
     bool lost() const override { return get("cursor.lost", &KvCursor::lost); }
+    bool cold() const override { return get("cursor.cold", &KvCursor::cold); }
     std::string lost_at() const override { return get("cursor.lost_at", &KvCursor::lost_at); }
     bool erased() const override { return get("cursor.erased", &KvCursor::erased); }
     std::uint64_t hidden() const override { return get("cursor.hidden", &KvCursor::hidden); }
@@ -131,6 +132,13 @@ public:
         std::unique_ptr<KvCursor> made;
         witness_.tell(
             "base.cursor", [&] { made = real_->cursor(query, hidden_max); }, query);
+        return std::make_unique<WitnessedCursor>(witness_, std::move(made));
+    }
+    std::unique_ptr<KvCursor> cached_cursor(const ScanQuery& query,
+                                            std::uint64_t hidden_max) override {
+        std::unique_ptr<KvCursor> made;
+        witness_.tell(
+            "base.cached_cursor", [&] { made = real_->cached_cursor(query, hidden_max); }, query);
         return std::make_unique<WitnessedCursor>(witness_, std::move(made));
     }
     std::optional<std::string> next_key(const std::string& from,

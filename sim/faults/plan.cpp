@@ -186,6 +186,11 @@ void draw_command_limits(std::uint64_t seed, Plan& plan) {
     if (sometimes(6, state.sessions.bytes_max, 1'000, 4'000)) load.session_life = {};
     if (!load.named && sometimes(8, plan.node.gateway.watches_max, 1, 2))
         load.watchers = load.lockers = 0;  // these clients insist on a watch
+    // A range deletion then takes several turns, and later commands overtake it.
+    state.deletions.detach_after_keys = 1;
+    if (plan.node.work_max > 200 && sometimes(4, plan.node.work_max, 100, 200))
+        plan.pace.work = std::min(plan.pace.work, Duration(1'000));
+    sometimes(4, state.deletions.overtaking_bytes_max, 0, 2'000);
     load.limits = state.commands;
     load.bulky = plan.node.raft.pieces.huge_bytes == PieceOptions().huge_bytes &&
                  plan.node.work_max >= 1'000;

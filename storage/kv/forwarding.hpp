@@ -38,9 +38,12 @@ public:
         state_->apply(batch, outcomes);
         return true;
     }
+    void detach_deletions() override {}
+    std::optional<Transacted> delete_some(Work&) override { return std::nullopt; }
     void tell_changes_to(ChangeSink* sink) override { state_->tell_changes_to(sink); }
     void log_begins_at(LogIndex first) override { state_->log_begins_at(first); }
     std::function<void()> begin_skip_tombstones() override { return {}; }
+    bool reads_ahead() const override { return false; }
     void end_skip_tombstones() override {}
     std::uint64_t unflushed_bytes() const override { return state_->unflushed_bytes(); }
     bool wants_flush() const override { return state_->wants_flush(); }

@@ -30,6 +30,10 @@ struct KeyInterval {
     bool contains(const KeyInterval& other) const {
         return other.start >= start && (!end || (other.end && *other.end <= *end));
     }
+    // An empty interval may count as overlapping.
+    bool overlaps(const KeyInterval& other) const {
+        return (!end || other.start < *end) && (!other.end || start < *other.end);
+    }
     // A query for these keys, without a limit.
     ScanQuery query() const {
         ScanQuery query{SharedBytes::copy(start), {}, UINT64_MAX, UINT64_MAX};

@@ -11,6 +11,9 @@ namespace {
 // Deleted keys that one step of a scan may pass over: a few milliseconds of work.
 constexpr std::uint64_t kPassedAtOnce = 10'000;
 
+// A job reads ahead for a small scan by what that returns, and otherwise by several turns of work.
+constexpr std::uint64_t kKeysAheadMax = 64 << 10, kBytesAheadMax = 4 << 20;
+
 // The table must outlive the cursor.
 class TableCursor final : public KvCursor {
 public:
@@ -70,6 +73,7 @@ public:
         base_->seek(gap->value_or(std::string(kBehindAllKeys, '\xff')));
     }
     bool lost() const override { return base_->lost(); }
+    bool cold() const override { return base_->cold(); }
     std::uint64_t hidden() const override { return base_->hidden(); }
     std::string_view key() const override { return base_->key(); }
     bool erased() const override { return base_->erased(); }
@@ -97,34 +101,72 @@ ScanQuery behind(const KvGaps& gaps, ScanQuery query) {
     return query;
 }
 
+// Reads up to `keys` keys of the range, and narrows the range to them.
+void read_ahead(KvBase& base, KeyInterval& range, bool reverse, std::uint64_t keys) {
+    ScanQuery query = range.query();
+    query.reverse = reverse;
+    query.limit = keys;
+    if (empty_range(query)) return;
+    const std::unique_ptr<KvCursor> cursor = base.cursor(query, 0);
+    for (std::uint64_t bytes = 0; cursor->valid() && keys > 0 && bytes < kBytesAheadMax; --keys) {
+        bytes += cursor->key().size() + cursor->value().size();
+        cursor->next();
+    }
+    if (!cursor->valid()) return;
+    if (reverse)
+        range.start = cursor->key();
+    else
+        range.end = cursor->key();
+}
+
 }  // namespace
 
 std::optional<ScanAnswer> LayerScanner::scan(const KvTable& newest, const KvTable* frozen,
                                              const ScanQuery& asked, bool in_parts, Work& work) {
     const ScanQuery query = behind(gaps_, asked);
     if (empty_range(query)) return ScanAnswer();
+    const ScanBounds bounds{kPassedAtOnce, in_parts, &values_.index()};
+    const Work before = work;
+    auto [result, cold] = step(newest, frozen, query, bounds, !lookups_.in_pass(), work);
+    if (cold && read_ahead_ && read_ahead_->start <= *result.lost_at &&
+        (!read_ahead_->end || *result.lost_at <= *read_ahead_->end)) {
+        read_ahead_.reset();
+        cold = false;
+        result = step(newest, frozen, query, bounds, /*waits=*/true, work = before).step;
+    }
+    if (result.answer && !query.keys_only)
+        for (Item& item : result.answer->items)
+            if (const ValueRef* large =
+                    item.value.empty() ? values_.index().find(item.key.view()) : nullptr)
+                item.value = values_.read(*large);
+    if (result.lost_at) {
+        wanted_ = std::make_shared<Search>(
+            Search{KeyInterval::of(query), KeyInterval::of(query), query.reverse});
+        (query.reverse ? *wanted_->keys.end : wanted_->keys.start) = *result.lost_at;
+        // A caller that reads in parts comes back for more.
+        const bool small = query.limit < kKeysAheadMax && (!in_parts || query.limit == 1);
+        if (cold) wanted_->keys_ahead = small ? query.limit + 1 : kKeysAheadMax;
+    }
+    return std::move(result.answer);
+}
+
+LayerScanner::Step LayerScanner::step(const KvTable& newest, const KvTable* frozen,
+                                      const ScanQuery& query, const ScanBounds& bounds, bool waits,
+                                      Work& work) {
     const ScanQuery beneath = behind(base_gaps_, query);
     CHECK(!beneath.end || beneath.start.view() <= beneath.end->view(),
           "a hop over a gap ends within the range");
     std::vector<std::unique_ptr<KvCursor>> layers;
     layers.push_back(std::make_unique<TableCursor>(newest, query));
     if (frozen) layers.push_back(std::make_unique<TableCursor>(*frozen, query));
-    std::unique_ptr<KvCursor> base = base_->cursor(beneath, kPassedAtOnce);
+    std::unique_ptr<KvCursor> base = waits ? base_->cursor(beneath, kPassedAtOnce)
+                                           : base_->cached_cursor(beneath, kPassedAtOnce);
     if (!base_gaps_.empty())
         base = std::make_unique<HoppingCursor>(std::move(base), base_gaps_, query.reverse);
     layers.push_back(std::move(base));
-    ScanStep step =
-        scan_layers(query, layers, gaps_, {kPassedAtOnce, in_parts, &values_.index()}, work);
-    if (step.answer && !query.keys_only)
-        for (Item& item : step.answer->items)
-            if (const ValueRef* large =
-                    item.value.empty() ? values_.index().find(item.key.view()) : nullptr)
-                item.value = values_.read(*large);
-    if (step.lost_at) {
-        wanted_ = std::make_shared<Search>(Search{KeyInterval::of(query), query.reverse});
-        (query.reverse ? *wanted_->keys.end : wanted_->keys.start) = *step.lost_at;
-    }
-    return std::move(step.answer);
+    ScanStep result = scan_layers(query, layers, gaps_, bounds, work);
+    const bool cold = result.lost_at && layers.back()->cold();
+    return {std::move(result), cold};
 }
 
 // The job asks the base for its next key, however many tombstones precede that key.
@@ -134,7 +176,9 @@ std::function<void()> LayerScanner::begin_skip_tombstones() {
     running_ = std::exchange(wanted_, nullptr);
     return [base = base_, search = running_] {
         KeyInterval& keys = search->keys;
-        if (search->reverse) {
+        if (search->keys_ahead > 0) {
+            read_ahead(*base, keys, search->reverse, search->keys_ahead);
+        } else if (search->reverse) {
             ScanQuery query = keys.query();
             query.reverse = true;
             const auto last = base->cursor(query, 0);
@@ -148,7 +192,13 @@ std::function<void()> LayerScanner::begin_skip_tombstones() {
 void LayerScanner::end_skip_tombstones() {
     const auto search = std::exchange(running_, nullptr);
     CHECK(search, "a search was begun");
-    base_gaps_.add(search->keys.start, search->keys.end);
+    if (search->keys_ahead == 0) return base_gaps_.add(search->keys.start, search->keys.end);
+    read_ahead_ = search->keys;
+    // The scan is repeated from its beginning, where it may stop again.
+    if (search->reverse)
+        read_ahead_->end = search->scanned.end;
+    else
+        read_ahead_->start = search->scanned.start;
 }
 
 void LayerScanner::state_replaced() {

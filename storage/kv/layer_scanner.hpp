@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 // layer_scanner: reads key ranges from the layers of the state, in either direction.
 //
-// Owns: the ranges that are known to hold only tombstones, and the search that finds the end of a
-// long one. Must not know: when the layers are flushed.
+// Owns: the ranges that are known to hold only tombstones, the search that finds the end of a long
+// one, and the job that reads ahead for a scan that must not wait for the disk. Must not know: when
+// the layers are flushed.
 #pragma once
 
 #include <functional>
@@ -15,20 +16,22 @@
 namespace raftbus {
 
 class KvBase;
+class KeyLookups;
 class LargeValues;
 
 class LayerScanner {
 public:
-    // `values` must outlive the scanner.
-    LayerScanner(std::shared_ptr<KvBase> base, LargeValues& values)
-        : base_(std::move(base)), values_(values) {}
+    // `values` and `lookups` must outlive the scanner.
+    LayerScanner(std::shared_ptr<KvBase> base, LargeValues& values, const KeyLookups& lookups)
+        : base_(std::move(base)), values_(values), lookups_(lookups) {}
 
     // Merges `newest`, `frozen` (which may be null) and the base, as KvReading::scan_some()
     // describes. ScanBounds explains `in_parts`.
     std::optional<ScanAnswer> scan(const KvTable& newest, const KvTable* frozen,
                                    const ScanQuery& query, bool in_parts, Work& work);
-    // These two methods implement KvSkipping.
+    // These three methods implement KvSkipping.
     std::function<void()> begin_skip_tombstones();
+    bool reads_ahead() const { return running_ && running_->keys_ahead > 0; }
     void end_skip_tombstones();
 
     // The owner reports every change of the layers, so that the known gaps stay true.
@@ -40,12 +43,25 @@ public:
 private:
     // A range in which the base could not find the next key within one step.
     struct Search {
-        KeyInterval keys;  // The job narrows the range to the part that holds no key.
+        KeyInterval scanned;  // The range of the scan that has stopped.
+        KeyInterval keys;     // The job narrows the range to the part that it has covered.
         bool reverse = false;
+        // If it is 0, the job looks for the first key. Otherwise it reads this many keys.
+        std::uint64_t keys_ahead = 0;
     };
+    struct Step {
+        ScanStep step;
+        bool cold = false;  // The step has stopped instead of waiting for the disk.
+    };
+    Step step(const KvTable& newest, const KvTable* frozen, const ScanQuery& query,
+              const ScanBounds& bounds, bool waits, Work& work);
 
     const std::shared_ptr<KvBase> base_;
     LargeValues& values_;
+    const KeyLookups& lookups_;
+    // The last job that read ahead has covered this range. The first scan that stops inside it may
+    // wait for the disk, so that scans make progress even if the page cache keeps nothing.
+    std::optional<KeyInterval> read_ahead_;
     KvGaps gaps_;                      // These ranges hold no key in the merged layers.
     KvGaps base_gaps_;                 // These ranges hold no key in the base.
     std::shared_ptr<Search> wanted_;   // A scan needs this search; null if none does.

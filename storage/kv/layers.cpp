@@ -7,6 +7,7 @@
 #include "messages/check.hpp"
 #include "messages/raft/versions.hpp"
 #include "storage/disk/disk.hpp"
+#include "storage/kv/deletion/long_deletion.hpp"
 #include "storage/values/transfer.hpp"
 
 namespace raftbus {
@@ -53,6 +54,7 @@ KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options,
 }
 
 void KvLayers::take(Loaded loaded) {
+    loaded.parts.detaches = parts_.detaches;
     parts_ = std::move(loaded.parts);
     damage_ = std::move(loaded.damage);
     references_flushed_ = loaded.references.size() + parts_.leases.notes();
@@ -95,7 +97,22 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
     values_.table_holds(table_.bytes());
     fetched_.reset();
     replay_bytes_ += batch.bytes();
+    constexpr std::uint64_t kTableBytesPerKey = 100;
+    if (parts_.deletion)
+        parts_.deletion->overtaken_by(batch.bytes() + batch.header.count * kTableBytesPerKey);
     return true;
+}
+
+std::optional<Transacted> KvLayers::delete_some(Work& work) {
+    CHECK(!values_.awaited() && (!execution_ || parts_.deletion->awaited()));
+    work_ = &work;
+    std::swap(fetched_, fetched_for_deletion_);
+    std::optional<Transacted> outcome = parts_.deletion->go_on(work);
+    std::swap(fetched_, fetched_for_deletion_);
+    if (!outcome) return outcome;
+    parts_.deletion.reset();
+    fetched_for_deletion_.reset();
+    return outcome;
 }
 
 std::uint64_t KvLayers::keys() const {
@@ -154,7 +171,7 @@ std::function<void()> KvLayers::begin_flush_some(Work& work) {
 }
 
 void KvLayers::freeze() {
-    CHECK(!execution_, "a flush holds whole batches");
+    CHECK(!execution_ && !parts_.deletion, "a flush holds whole batches");
     frozen_ = std::make_shared<Frozen>();
     frozen_->expiries = parts_.expiries.take_changes();
     parts_.sessions.freeze();
@@ -228,6 +245,8 @@ void KvLayers::end_install(bool installed) {
     if (!installed) return;
     retired_.push_back(std::make_shared<KvTable>(std::exchange(table_, KvTable())));
     retired_.push_back(std::exchange(frozen_, nullptr));
+    parts_.deletion.reset();  // Damage has interrupted it.
+    fetched_for_deletion_.reset();
     retired_.push_back(std::make_shared<KvParts>(std::move(parts_)));
     replay_bytes_ = 0;
     scanner_.state_replaced();
@@ -256,6 +275,8 @@ bool KvLayers::fetch(std::string_view key) {
 
 // A transaction repeats the query once the large values have been fetched.
 std::optional<ScanAnswer> KvLayers::read(const ScanQuery& query, Work& work) {
+    if (query.keys_only)
+        return scanner_.scan(table_, frozen_table(), query, /*in_parts=*/true, work);
     if (!fetched_scan_)
         fetched_scan_ = scanner_.scan(table_, frozen_table(), query, /*in_parts=*/true, work);
     values_.await();

@@ -45,6 +45,12 @@ public:
     // would have to pass over more than `hidden_max` entries; 0: any number, and then it may be
     // used like next_key().
     virtual std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) = 0;
+    // The same as cursor(), but the cursor is also lost instead of waiting for the disk. No other
+    // method may be called on this thread while it exists.
+    virtual std::unique_ptr<KvCursor> cached_cursor(const ScanQuery& query,
+                                                    std::uint64_t hidden_max) {
+        return cursor(query, hidden_max);
+    }
     // The first key from `from` (inclusive) to `end` (exclusive; nullopt: the end of all keys), or
     // nullopt. May run on another thread, like write().
     virtual std::optional<std::string> next_key(const std::string& from,
@@ -87,6 +93,7 @@ struct KvLayersOptions {
     std::size_t sampled_keys_max = KeySample::kCapacity;  // The count is exact up to this number.
     // The size of a segment of the history, unless a third of `flush_bytes` is less.
     std::uint64_t segment_bytes = KvHistory::kSegmentBytesMax;
+    DeletionLimits deletions;
 };
 
 class KvLayers : public KvState, private CommandTarget {
@@ -107,6 +114,8 @@ public:
     std::shared_ptr<SegmentStore> segments() override { return base_; }
 
     bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work& work) override;
+    void detach_deletions() override { parts_.detaches = options_.deletions; }
+    std::optional<Transacted> delete_some(Work& work) override;
     void tell_changes_to(ChangeSink* sink) override { changes_ = sink; }
     void log_begins_at(LogIndex first) override { parts_.outcome_notes.compact_before(first); }
 
@@ -120,6 +129,7 @@ public:
     std::function<void()> begin_skip_tombstones() override {
         return scanner_.begin_skip_tombstones();
     }
+    bool reads_ahead() const override { return scanner_.reads_ahead(); }
     void end_skip_tombstones() override { scanner_.end_skip_tombstones(); }
     void expect(std::span<const std::string_view> keys) override {
         table_.expect(keys);
@@ -190,11 +200,12 @@ private:
     Work* work_ = nullptr;  // valid during apply_some()
 
     LargeValues values_;
-    LayerScanner scanner_{base_, values_};
+    LayerScanner scanner_{base_, values_, lookups_};
     KeyCounter counter_{base_};
     std::uint64_t references_flushed_ = 0;  // with the notes on leases
     // What the batch has asked for last; complete unless values_ awaits it.
     std::optional<std::pair<ValueRef, SharedBytes>> fetched_;
+    std::optional<std::pair<ValueRef, SharedBytes>> fetched_for_deletion_;
     std::optional<ScanAnswer> fetched_scan_;
 
     std::shared_ptr<Loaded> installed_;                 // by the installation under way

@@ -12,6 +12,7 @@
 
 #include <absl/container/btree_set.h>
 
+#include <algorithm>
 #include <deque>
 #include <memory>
 #include <vector>
@@ -32,6 +33,9 @@ public:
     // True: each change of the key has to be added.
     bool wants(std::string_view key) const { return !pins_.empty() && pinned(key); }
     bool wants_any() const { return !pins_.empty(); }
+    bool wants_any(const KeyInterval& keys) const {
+        return std::ranges::any_of(pins_, [&](const Pin& pin) { return pin.keys.overlaps(keys); });
+    }
     // Revisions never fall. Returns the record's own copy. Views are valid until the past changes.
     ChangeRecord add(const ChangeRecord& undo);
     // Drops what is not pinned, in portions that outrun add().

@@ -38,6 +38,8 @@ public:
     // Not valid, but not at the end either: the next step would have to pass over more entries than
     // it may. Stays so.
     virtual bool lost() const { return false; }
+    // Returns true if the cursor is lost because its next step would wait for the disk.
+    virtual bool cold() const { return false; }
     // Returns the key that a lost forward cursor has reached. The cursor has offered all entries
     // before that key.
     virtual std::string lost_at() const { return {}; }

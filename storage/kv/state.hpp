@@ -89,18 +89,29 @@ public:
     // or after an exception, nothing may be read and no flush may begin; running jobs continue.
     virtual bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes,
                             Work& work) = 0;
+    // From now on a long range deletion may leave its batch, and run beside later commands. While
+    // parts().deletion exists, the caller must call delete_some(), must not read what the deletion
+    // affects, and must not begin a flush.
+    virtual void detach_deletions() = 0;
+    // Continues that deletion, between two batches or while a batch awaits it. Returns its outcome
+    // when it is complete. It may stop for the same reasons as apply_some().
+    virtual std::optional<Transacted> delete_some(Work& work) = 0;
     // Reports every later change to `sink`. Null, the initial value, turns the reports off.
     virtual void tell_changes_to(ChangeSink* sink) = 0;
     // Discards the outcome notes before `first`, the first index of the compacted log.
     virtual void log_begins_at(LogIndex first) = 0;
 };
 
-// Helps a scan or a batch that has stopped at a long run of tombstones in the base.
+// Helps a scan or a batch that has stopped at a long run of tombstones in the base, or, within a
+// KeyLookups::Pass, at keys that are only on disk.
 class KvSkipping : public virtual KvView {
 public:
-    // Returns a job that finds the end of the run, or an empty function if nothing has stopped.
+    // Returns a job that finds the end of the run or reads the next keys into the page cache, or an
+    // empty function if nothing has stopped.
     // Anything except an installation may proceed while the job runs.
     virtual std::function<void()> begin_skip_tombstones() = 0;
+    // Returns true if that job only reads ahead. Otherwise it must run in order with the flushes.
+    virtual bool reads_ahead() const = 0;
     // Records the result. Call it after the job has returned.
     virtual void end_skip_tombstones() = 0;
 };

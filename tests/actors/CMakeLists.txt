@@ -19,6 +19,7 @@ raftbus_test(actors_test
         identity_test.cpp
         snapshot_test.cpp
         state_machine_bounds_test.cpp
+        state_machine_deletion_test.cpp
         state_machine_history_test.cpp
         state_machine_lookups_test.cpp
         state_machine_test.cpp

@@ -180,7 +180,14 @@ TEST_F(SenderTest, KeepsTheLogForAPeerThatMakesProgress) {
 class ReceiverTest : public ::testing::Test {
 protected:
     std::uint64_t take(std::uint64_t offset, const std::string& bytes) {
-        return receiver.take({name, offset, crc32c(bytes), SharedBytes::copy(bytes)}).received;
+        return take({name, offset, crc32c(bytes), SharedBytes::copy(bytes)});
+    }
+    std::uint64_t take(const WriteSnapshot& piece) {
+        receiver.take(piece, {});
+        EXPECT_TRUE(context.sent.empty()) << "a job writes the piece";
+        for (const auto& [id, job] : std::exchange(context.jobs, {})) job();
+        receiver.on_job_done();
+        return context.take<SnapshotWritten>().at(0).received;
     }
     FakeContext context{{kSelf, ActorName::state_machine}};
     sim::SimBase base;
@@ -203,8 +210,13 @@ TEST_F(ReceiverTest, TakesPiecesInOrderAndWithoutGaps) {
 
 TEST_F(ReceiverTest, DropsADamagedPiece) {
     EXPECT_EQ(take(0, "abcd"), 4U);
-    EXPECT_EQ(receiver.take({name, 4, crc32c("efg"), SharedBytes::copy("eFg")}).received, 4U);
+    EXPECT_EQ(take({name, 4, crc32c("efg"), SharedBytes::copy("eFg")}), 4U);
     EXPECT_EQ(take(4, "efg"), 7U);
+}
+
+TEST_F(ReceiverTest, BoundsThePiecesThatWaitForASlowDisk) {
+    for (int i = 0; i < 100; ++i) receiver.take({name, 0, crc32c("a"), SharedBytes::copy("a")}, {});
+    EXPECT_EQ(context.jobs.size(), SnapshotReceiver::kWaitingMax);
 }
 
 TEST_F(ReceiverTest, AnotherSnapshotReplacesAnIncompleteOne) {
@@ -238,6 +250,9 @@ protected:
         const std::string bytes = snapshot->read(0, snapshot->size());
         const SnapshotName name{snapshot->last(), 3, snapshot->size()};
         give(WriteSnapshot{name, 0, crc32c(bytes), SharedBytes::copy(bytes)});
+        context.jobs.push_front(std::move(context.jobs.back()));  // The piece comes first.
+        context.jobs.pop_back();
+        context.finish_job(actor);
         EXPECT_EQ(context.take<SnapshotWritten>(),
                   (std::vector<SnapshotWritten>{{name, name.size}}));
         give(InstallState{name});

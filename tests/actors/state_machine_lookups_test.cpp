@@ -105,6 +105,15 @@ TEST_F(StateMachineLookups, WritesAndReadsFromMemoryPassAReadFromTheDisk) {
     EXPECT_EQ(state.lookups().blocking(), 0U);
 }
 
+TEST_F(StateMachineLookups, WritesAndReadsFromMemoryPassAScanOfTheDisk) {
+    give(ReadState{number = number.next(), {}, {KeyInterval().query()}});
+    write({set("c", "3")});
+    read({"c"});
+    EXPECT_EQ(answers(), Texts{"3"});
+    finish_jobs();
+    EXPECT_EQ(std::get<ScanAnswer>(node.take<StateRead>().at(0).answers.at(0)).items.size(), 3U);
+}
+
 TEST_F(StateMachineLookups, CachedKeysNeedNoJob) {
     const Texts keys = store_many(100, 1);
     base->cached = {};
@@ -150,7 +159,7 @@ TEST_F(StateMachineLookups, AnInstallationWaitsForJobsAndDiscardsTheirRecords) {
     const SnapshotName name{snapshot->last(), 3, snapshot->size()};
     give(WriteSnapshot{name, 0, crc32c(bytes), SharedBytes::copy(bytes)});
     give(InstallState{name});
-    EXPECT_EQ(node.jobs.size(), state_job::kReadLookups.count);
+    EXPECT_EQ(node.jobs.size(), state_job::kReadLookups.count + 1) << "and one for the piece";
     finish_jobs();
     EXPECT_TRUE(node.take<StateInstalled>().at(0).installed);
     EXPECT_EQ(std::ranges::count(answers(), "new"), 1);

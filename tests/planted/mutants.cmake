@@ -119,7 +119,7 @@ mutate(turn_without_end actors/state_machine/pacer.hpp
 # ---- look-ups on reader threads
 
 mutate(miss_taken_for_absence actors/state_machine/read_queue.cpp
-    REPLACE [[lookups_.misses() != misses]] BY false)
+    REPLACE [[std::exchange(misses, lookups_.misses()) != lookups_.misses()]] BY false)
 
 # ---- sessions and times
 
@@ -189,8 +189,8 @@ mutate(emptied_disk_counts actors/replicator/replicator.cpp
 mutate(present_too_early actors/state_machine/watches/watch_registry.cpp
     AFTER [[state.next.previous(),]] REPLACE [[state.next <= applied]] BY [[state.next < applied]])
 mutate(past_skipped actors/state_machine/watches/watch_registry.cpp
-    REPLACE [[state.next = reached.revision;]]
-    BY [[state.next = reached.revision > applied ? reached.revision : reached.revision.next();]])
+    REPLACE [[state.next = revision;]]
+    BY [[state.next = revision > applied ? revision : revision.next();]])
 mutate(removed_watch_silent actors/gateway/gateway.cpp
     REPLACE [[if (changed.expelled) watches_.expelled();]])
 mutate(removed_watch_silent actors/gateway/watches/watches.cpp
@@ -293,14 +293,25 @@ mutate(quotas_not_flushed storage/kv/layers.cpp
     REPLACE [[parts_.note_whole(table_);]])
 mutate(renewal_covers_too_long actors/gateway/renewals.cpp
     REPLACE [[renewal_slack(answer.leases.back().ttl_ms) / 2]] BY [[Duration(1s)]])
-mutate(deleted_range_unnoticed storage/kv/commands/transaction_execution.cpp
-    REPLACE [[walked_ > 0]] BY false)
-mutate(deleted_range_not_noted storage/kv/commands/transaction_execution.cpp
-    REPLACE [[erased_->finish();]])
+mutate(deleted_range_unnoticed storage/kv/deletion/range_erasure.cpp
+    REPLACE [[keys.parts.deletions.add(notes_.first(), notes_.last(), keys.revision());]])
+mutate(deleted_range_not_noted storage/kv/deletion/range_erasure.cpp
+    AFTER [[notes_.last(), keys.revision()); } }]] REPLACE [[notes_.finish();]])
 mutate(obstacle_ignored storage/kv/commands/execute.cpp
     REPLACE [[parts_.quotas.cover(command.key)]] BY false)
-mutate(past_claims_too_much storage/kv/past.cpp
-    REPLACE [[begin_at(LogIndex(oldest.revision));]])
+mutate(past_claims_too_much storage/kv/history/history.cpp
+    REPLACE [[begin_at(revision);]])
+mutate(stale_segments_stay storage/kv/history/history_write.cpp
+    REPLACE [[store.remove_segments(*stale_after + 1, UINT64_MAX)]] BY true)
+mutate(search_misses_new_changes storage/kv/past_reads.cpp
+    REPLACE [[search.needs_from(history.first(applied))]]
+    BY [[std::max(search.needs_from(history.first(applied)), HistoryPosition{applied})]])
+mutate(watch_skips_snapshot actors/state_machine/watches/watch_registry.cpp
+    REPLACE [[told->next()]] BY [[applied]])
+mutate(deletion_overtaken_in_its_range storage/kv/deletion/conflicts.cpp
+    REPLACE [[keys.contains(key)]] BY [[(void(keys), false)]])
+mutate(watch_misses_long_deletion actors/state_machine/watches/watch_registry.cpp
+    REPLACE [[!interval_of(state.key).overlaps(keys)]] BY true)
 mutate(pin_covers_all_keys storage/kv/past.cpp
     AFTER [[for (const Pin& pin : pins_) if (]] REPLACE [[pin.keys.contains(keys)]] BY true)
 mutate(previous_of_first_step actors/state_machine/watches/watch_registry.cpp

@@ -6,6 +6,8 @@
 #include <deque>
 
 #include "messages/random.hpp"
+#include "storage/kv/commands/change_history.hpp"
+#include "storage/kv/deletion/long_deletion.hpp"
 #include "tests/testing/replica.hpp"
 
 namespace raftbus {
@@ -24,7 +26,9 @@ KvLayersOptions small_limits(Random& random) {
 
 class CommandStream {
 public:
-    explicit CommandStream(Random& random) : random_(random) {}
+    // With `deletions`, many commands fill a range or delete it.
+    explicit CommandStream(Random& random, bool deletions = false)
+        : random_(random), deletions_(deletions) {}
 
     // Without an incarnation, the id of a session or lease is the index of its command.
     std::vector<Command> next_batch(LogIndex first) {
@@ -46,6 +50,7 @@ public:
 
 private:
     Command next_command() {
+        if (deletions_ && random_.below(4) == 0) return fill_or_delete();
         switch (random_.below(14)) {
             case 0:
                 return testing::open_session(some_ttl());
@@ -70,6 +75,22 @@ private:
             default:
                 return testing::transaction(texts_.emplace_back(some_transaction()));
         }
+    }
+
+    Command fill_or_delete() {
+        Transaction transaction{.alone = random_.below(2) == 0};
+        const std::string_view prefix = random_.below(2) ? "a" : "b";
+        if (transaction.alone)
+            transaction.then.push_back(
+                {.kind = StepKind::erase_range, .key = prefix, .end = prefix == "a" ? "b" : "b9"});
+        for (int i = 0; i < 8 && !transaction.alone; ++i)
+            transaction.then.push_back(
+                {.kind = StepKind::set,
+                 .key = texts_.emplace_back(std::string(prefix) + std::to_string(i)),
+                 .ttl_ms = random_.below(10) == 0 ? some_ttl() : 0});
+        std::string& packed = texts_.emplace_back();
+        append_transaction(packed, transaction);
+        return testing::transaction(packed);
     }
 
     std::string some_transaction() {
@@ -128,6 +149,7 @@ private:
     }
 
     Random& random_;
+    const bool deletions_;
     std::deque<std::string> texts_;  // that the current batch points into
     std::vector<std::uint64_t> ids_{1};
     std::uint64_t writes_ = 0;
@@ -161,6 +183,100 @@ TEST(Replicas, AgreeWhereverOneIsFlushedRestartedOrInstalled) {
             if (event == 2) disturbed.install_from(source);
         }
     }
+}
+
+// Applies batches in tiny turns, and continues a long deletion only now and then.
+class Overtaking {
+public:
+    Overtaking(const KvLayersOptions& options, Random& random) : replica(options), random_(random) {
+        replica->detach_deletions();
+    }
+    void apply(const Batch& batch) {
+        std::vector<CommandOutcome> applied;
+        for (Work work(30); !replica->apply_some(batch, &applied, work); work = Work(30))
+            while (deletion() && deletion()->awaited()) delete_some();
+        for (std::size_t i = 0; i < applied.size(); ++i)
+            outcomes.emplace(batch.header.first.value + i, applied[i]);
+        if (deletion() && deletion()->revision() < batch.header.last().value) ++overtaken;
+        if (deletion() && random_.below(2) == 0) delete_some();
+    }
+    void finish() {
+        while (deletion()) delete_some();
+    }
+
+    Replica replica;
+    std::map<std::uint64_t, CommandOutcome> outcomes;
+    std::size_t overtaken = 0;
+
+private:
+    const LongDeletion* deletion() { return replica->parts().deletion.get(); }
+    void delete_some() {
+        Work work(30);
+        const std::uint64_t revision = deletion()->revision();
+        if (const auto outcome = replica->delete_some(work)) outcomes[revision] = *outcome;
+    }
+    Random& random_;
+};
+
+// Returns the stored keys and metadata, and the changes in the history, the pinned past and the
+// log.
+std::vector<std::string> everything_of(Replica& replica, const std::vector<Batch>& log) {
+    std::vector<std::string> all;
+    const auto add = [&](std::string_view key, std::string_view value, std::uint64_t revision) {
+        all.push_back(std::string(key) + "=" + std::string(value) + "@" + std::to_string(revision));
+    };
+    for (const Item& item : replica->scan(KeyInterval().query()).items)
+        add(item.key.view(), item.value.view(), item.revision);
+    replica.flush();
+    for (const char space : std::string_view("qstuw"))
+        replica.base().each_note(space, [&](auto name, auto content) { add(name, content, 0); });
+    const HistoryView view = replica->history().view({}, replica->applied().index);
+    for (HistoryPosition at; at < view.end;)
+        at = read_piece(view, replica.base(), at, 1).each(at, [&](const auto& change, auto) {
+            add(change.key, change.before.value_or(KvFound()).value, change.revision);
+            return true;
+        });
+    for (const std::string_view key : replica->past().keys())
+        for (std::size_t n = 0; const auto change = replica->past().after(key, {}, n); ++n)
+            add(key, change->before.value_or(KvFound()).value, change->revision);
+    ChangeSinkOf sink(
+        [&](const Change& change) { add(change.key, change.value, change.revision); });
+    for (const Batch& batch : log) tell_changes(batch, replica->outcome_notes(), sink);
+    return all;
+}
+
+TEST(Replicas, AgreeWhetherOrNotCommandsOvertakeADeletion) {
+    std::size_t overtaken = 0;
+    for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+        Random random(seed);
+        KvLayersOptions options = small_limits(random);
+        options.history.revisions = random.below(2) * 1'000'000;
+        options.outcome_notes.page_bytes = 1 + random.below(100);
+        options.deletions = {1, std::uint64_t{100} << random.below(8)};
+        Replica steady(options);
+        Overtaking other(options, random);
+        const KeyInterval pinned = KeyInterval::of_prefix(random.below(2) ? "" : "a");
+        for (Replica* one : {&steady, &other.replica})
+            (*one)->past().pin(pinned, LogIndex(1), LogIndex(1), Moment::max());
+        CommandStream stream(random, /*deletions=*/true);
+        std::map<std::uint64_t, CommandOutcome> outcomes;
+        for (int step = 0; step < 120; ++step) {
+            steady.time =
+                WallTime(steady.time.value + static_cast<std::int64_t>(random.below(200'000)));
+            const Batch batch = steady.next_batch(stream.next_batch(steady.next()));
+            std::uint64_t index = batch.header.first.value;
+            for (const CommandOutcome& outcome : steady.apply(batch)) outcomes[index++] = outcome;
+            other.apply(batch);
+            ASSERT_EQ(other.replica->digest(), steady->digest())
+                << "seed " << seed << ", index " << batch.header.first.value;
+        }
+        other.finish();
+        ASSERT_TRUE(other.outcomes == outcomes) << "seed " << seed;
+        ASSERT_EQ(everything_of(other.replica, steady.log), everything_of(steady, steady.log))
+            << "seed " << seed;
+        overtaken += other.overtaken;
+    }
+    EXPECT_GT(overtaken, 50U);
 }
 
 TEST(Replicas, ThatVersion8HasOrderedDifferentlyAgreeAfterTheUpgrade) {

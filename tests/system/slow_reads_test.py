@@ -90,6 +90,13 @@ class SlowReads(unittest.TestCase):
         self.assertTrue(self.waiting.receive()["ok"])
         self.cluster.wait_until_equal()
 
+    def test_writes_and_heartbeats_do_not_wait_for_a_count(self):
+        with self.held("COUNT", prefix=b"key"):
+            self.client.done("SET", key=b"new", value=b"v")
+            for node in self.cluster.numbers():
+                self.assertEqual(self.cluster.ask(node, "GET", key=b"new")["value"], b"v")
+        self.assertEqual(self.waiting.receive()["count"], KEYS)
+
     def test_reads_among_many_writes_are_answered_without_blocking_the_main_thread(self):
         replies = self.all_done(
             ("GET", {"key": key(n), **PATIENT}) if n % 2 else ("DELETE", {"key": key(n), **PATIENT})

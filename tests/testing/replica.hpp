@@ -91,6 +91,7 @@ public:
     }
 
     LogIndex next() const { return state_->applied().index.next(); }
+    sim::SimBase& base() { return *base_; }
     KvLayers& operator*() { return *state_; }
     KvLayers* operator->() { return state_.get(); }
 

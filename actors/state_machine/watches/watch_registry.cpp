@@ -134,6 +134,17 @@ void WatchRegistry::on_change(const Change& change) {
     gather(change, present_, {LogIndex(change.revision)}, present_bytes_max_);
 }
 
+// The watches on these keys read the revision from the past, once the deletion has ended.
+void WatchRegistry::on_detached(const KeyInterval& keys, std::uint64_t revision) {
+    for (auto& [number, state] : watches_) {
+        if (state.where != Where::present || state.overflow || state.next.value > revision ||
+            !interval_of(state.key).overlaps(keys))
+            continue;
+        if (state.events.empty()) sharers_.push_back(number);
+        state.overflow = LogIndex(revision);
+    }
+}
+
 // A change is encoded once or twice, however many watches are on its key.
 void WatchRegistry::gather(const Change& change, const WatchIndex& index, const HistoryPosition& at,
                            std::uint64_t bytes_max) {

@@ -134,6 +134,7 @@ private:
                           LogIndex applied);
 
     void on_change(const Change& change) override;
+    void on_detached(const KeyInterval& keys, std::uint64_t revision) override;
     void gather(const Change& change, const WatchIndex& index, const HistoryPosition& at,
                 std::uint64_t bytes_max);
     std::uint32_t add_event(WatchEvent event);

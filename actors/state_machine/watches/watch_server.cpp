@@ -25,6 +25,7 @@ void WatchServer::remove(WatchNumber watch) {
 void WatchServer::read_past(bool at_one_index) {
     constexpr std::uint64_t kLogPiecesPerHistoryPiece = 8;
     const KvHistory& history = state_.history();
+    if (deleting()) return;
     if (history.enabled() && !(at_one_index && history_reader_.ready())) return;
     const std::optional<LogIndex> from = registry_.begin_read();
     if (!from) return;
@@ -57,14 +58,14 @@ void WatchServer::on_history_read(bool usable, bool at_one_index) {
         piece_.reset();
         return registry_.forget_read();
     }
-    if (at_one_index)
+    if (at_one_index && !deleting())
         send(registry_.read(**std::exchange(piece_, nullptr), state_.applied().index));
 }
 
 void WatchServer::on_log_read(const LogRead& read, bool usable, bool at_one_index) {
     CHECK(read.request == last_request_, "one piece is read at a time");
     if (!usable) return registry_.forget_read();
-    if (at_one_index) return serve(read);
+    if (at_one_index && !deleting()) return serve(read);
     held_read_ = read;
 }
 
@@ -99,6 +100,7 @@ void WatchServer::end_overtaken(bool sound) {
 void WatchServer::resume() {
     while (!pending_.empty() && pending_.begin()->first <= state_.applied().index)
         begin(pending_.extract(pending_.begin()).mapped());
+    if (deleting()) return;
     if (held_read_) serve(*std::exchange(held_read_, std::nullopt));
     if (piece_ && history_reader_.idle()) on_history_read(/*usable=*/true, /*at_one_index=*/true);
 }

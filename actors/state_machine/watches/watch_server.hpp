@@ -62,6 +62,8 @@ public:
     void pin_previous_values();
 
 private:
+    // The past is incomplete while a long deletion runs.
+    bool deleting() const { return state_.parts().deletion != nullptr; }
     void begin(const Watch& watch);
     void serve(const LogRead& read);
     void send(WatchRegistry::News updates);

@@ -15,6 +15,8 @@
 
 namespace raftbus {
 
+struct KeyInterval;
+
 // What is stored under a key.
 struct KvFound {
     std::string_view value;
@@ -66,6 +68,8 @@ class ChangeSink {
 public:
     virtual void on_change(const Change& change) = 0;
     virtual void on_part(const PartChange&) {}
+    // The remaining deletions of this revision in the range will not be reported.
+    virtual void on_detached(const KeyInterval&, std::uint64_t /* revision */) {}
 
 protected:
     ~ChangeSink() = default;

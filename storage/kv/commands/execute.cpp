@@ -12,6 +12,8 @@
 #include "storage/kv/commands/permission.hpp"
 #include "storage/kv/commands/store_commands.hpp"
 #include "storage/kv/commands/transaction_execution.hpp"
+#include "storage/kv/deletion/long_deletion.hpp"
+#include "storage/kv/deletion/range_deletion.hpp"
 
 namespace raftbus {
 namespace {
@@ -86,7 +88,9 @@ public:
     bool go_on(const Batch& batch, std::vector<CommandOutcome>* outcomes, ChangeSink* changes,
                Work& work) {
         keys_.tell_to(changes);
+        if (parts_.deletion && parts_.deletion->awaited()) return false;
         const BatchHeader& header = batch.header;
+        if (waits([&](const Conflicts&) { return header.kind == BatchKind::config; })) return false;
         if (!advanced_ && !advance(header, work)) return false;
         advanced_ = true;
         if (header.kind != BatchKind::commands) {
@@ -109,11 +113,24 @@ public:
     }
 
 private:
+    // Returns true if the next step has to wait for the end of a long deletion.
+    template <class Conflicting>
+    bool waits(const Conflicting& conflicting) {
+        LongDeletion* const deletion = parts_.deletion.get();
+        if (!deletion || (!deletion->full() && !conflicting(deletion->conflicts()))) return false;
+        deletion->wait();
+        return true;
+    }
+
     bool execute_all(const BatchHeader& header, std::vector<CommandOutcome>* outcomes, Work& work) {
         while (done_ < header.count) {
             if (at_ == ahead_) read_ahead(header.count - done_);
             for (; at_ < ahead_; ++at_, ++done_) {
                 if (!work.left()) return false;
+                const auto with_command = [&](const Conflicts& conflicts) {
+                    return commands_[at_] && conflicts.with_command(*commands_[at_]);
+                };
+                if (!running_ && waits(with_command)) return false;
                 const std::uint64_t index = (header.first + done_).value;
                 std::optional<CommandOutcome> outcome =
                     commands_[at_] ? execute(*commands_[at_], index, work)
@@ -155,11 +172,16 @@ private:
         const std::size_t keys = portions ? kKeysGoneAtOnce : SIZE_MAX;
         const std::size_t sessions = portions ? kSessionsGoneAtOnce : SIZE_MAX;
         while (const Expiries::Entry* due = gone_ < keys ? parts_.expiries.due(clock) : nullptr) {
+            if (waits([&](const Conflicts& conflicts) { return conflicts.with_key(due->key); }))
+                return false;
             if (!work.left() || !keys_.ready(due->key, work)) return false;
             work.spend(Work::kCommand + Work::kFind);
             expire(*due, index);
         }
-        if (!expire_leases(index, work)) return false;
+        const auto with_leases = [&](const Conflicts& conflicts) {
+            return !std::exchange(leases_checked_, true) && conflicts.with_due_leases(work);
+        };
+        if (waits(with_leases) || !expire_leases(index, work)) return false;
         if (!parts_.sessions.expire(clock, sessions, work, ended_)) return false;
         std::sort(ended_.begin(), ended_.end());
         sessions_ended(Gone::unused_session, index, ended_);
@@ -239,9 +261,10 @@ private:
         std::optional<CommandOutcome> outcome =
             command.seq ? execute_once(command, index, work) : run(command, index, work);
         if (!outcome) return outcome;
-        running_.reset();
         digest_ = digest_after(digest_, index, command, value_crc_, *outcome);
         note_details(command, *outcome);
+        running_.reset();
+        deleting_ = nullptr;
         return outcome;
     }
 
@@ -273,8 +296,10 @@ private:
         std::optional<CommandOutcome> outcome = run(command, index, work);
         if (!outcome || !sessions.owner(command.session)) return outcome;  // it has revoked its own
         if (std::holds_alternative<Denied>(*outcome)) return outcome;  // it may be allowed later
-        sessions_ended(Gone::crowded_out_session, index,
-                       sessions.remember(command.session, command.seq, *outcome));
+        sessions_ended(
+            Gone::crowded_out_session, index,
+            deleting_ ? sessions.remember(command.session, command.seq, deleting_->remembered())
+                      : sessions.remember(command.session, command.seq, *outcome));
         return outcome;
     }
 
@@ -291,8 +316,7 @@ private:
             case CommandKind::session:
                 return open_session(command, index);
             case CommandKind::transaction:
-                if (!running_)
-                    running_ = execute_transaction(read_transaction(command.value).value(), keys_);
+                if (!running_) begin_transaction(command);
                 return running_->go_on(work);
             case CommandKind::lease:
             case CommandKind::renew:
@@ -307,6 +331,17 @@ private:
         }
         CHECK(false, "a command of no known kind");
         return {};
+    }
+
+    void begin_transaction(const Command& command) {
+        Transaction transaction = read_transaction(command.value).value();
+        if (RangeDeletion::executes(transaction, parts_)) {
+            auto deletion = std::make_unique<RangeDeletion>(command, transaction, keys_);
+            deleting_ = deletion.get();
+            running_ = std::move(deletion);
+        } else {
+            running_ = execute_transaction(std::move(transaction), keys_);
+        }
     }
 
     CommandOutcome set(const Command& command, std::uint64_t index) {
@@ -381,7 +416,7 @@ private:
         if (info_of(command.kind).has(CommandInfo::kDigestsValue)) digest(crc32c(command.value));
         if (const auto* renewed = std::get_if<Renewed>(&outcome))
             for (const std::uint64_t ttl_ms : renewed->ttl_ms) digest(ttl_ms);
-        if (const auto* transacted = std::get_if<Transacted>(&outcome))
+        if (const auto* transacted = std::get_if<Transacted>(&outcome); transacted && !deleting_)
             digest(crc32c(transacted->reply.view()));
         if (!command.seq) return;
         digest(command.session);
@@ -401,12 +436,14 @@ private:
     std::uint32_t value_crc_ = 0;  // of the set under way: for its reference, and for the digest
     auth::Caller caller_;          // the author of the command under way
     bool advanced_ = false;
-    std::size_t gone_ = 0;   // keys, before this batch
-    Sessions::Ended ended_;  // before this batch
+    bool leases_checked_ = false;  // for conflicts with a long deletion
+    std::size_t gone_ = 0;         // keys, before this batch
+    Sessions::Ended ended_;        // before this batch
     std::array<std::optional<Command>, kReadAhead> commands_;
     std::uint64_t ahead_ = 0, at_ = 0;           // of these: as many were read, and carried out
     std::uint64_t done_ = 0;                     // commands of the batch
     std::unique_ptr<CommandExecution> running_;  // of a command that takes several turns
+    const RangeDeletion* deleting_ = nullptr;    // running_, if it is one
     Quotas planned_;                             // kept to reuse its memory
 };
 

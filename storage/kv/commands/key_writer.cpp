@@ -2,6 +2,7 @@
 #include "storage/kv/commands/key_writer.hpp"
 
 #include "messages/raft/versions.hpp"
+#include "storage/kv/deletion/long_deletion.hpp"
 
 namespace raftbus {
 
@@ -47,15 +48,30 @@ void KeyWriter::replace(Change& change, std::optional<KvFound> old, Quotas::Size
         if (parts.version >= kKnowsBounds)  // older releases cannot read such a record
             leased = {id, lease.ttl_ms, lease.owner, parts.sessions.owner(id).has_value()};
     }
-    ChangeRecord record{change.key, revision_, change.event, parts.progress.clock, old, leased};
-    if (parts.past.wants(change.key)) before_ = parts.past.add(record).before;
-    if (parts.history.enabled()) {
-        record.value = change.value;
-        record.traceparent = change.traceparent;
-        before_ = parts.history.add(record).before;
-        recorded_bytes_ += change.value.size() + (old ? old->size() : 0);
-    }
+    record({change.key, revision_, change.event, clock_, old, leased}, change);
     change.before = &before_;
+}
+
+void KeyWriter::record(ChangeRecord change, const Change& made) {
+    LongDeletion* const deletion = parts.deletion.get();
+    const bool overtakes = deletion && deletion->revision() < revision_;
+    // A pin that was made during a long deletion does not need the deletion's records.
+    const bool pinned =
+        parts.past.wants(change.key) && (!deletion || overtakes || deletion->pinned());
+    const bool pin_waits = pinned && overtakes && deletion->pinned();
+    if (pinned && !pin_waits) before_ = parts.past.add(change).before;
+    if (!parts.history.enabled() && !pin_waits) return;
+    change.value = made.value;
+    change.traceparent = made.traceparent;
+    before_ = (overtakes ? deletion->defer(change, pin_waits) : parts.history.add(change)).before;
+    recorded_bytes_ += made.value.size() + (before_ ? before_->size() : 0);
+}
+
+bool KeyWriter::waits_for_deletion() const {
+    LongDeletion& deletion = *parts.deletion;
+    if (deletion.revision() == revision_ || !deletion.full()) return false;
+    deletion.wait();
+    return true;
 }
 
 }  // namespace raftbus

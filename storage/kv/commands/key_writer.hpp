@@ -55,6 +55,7 @@ public:
     void begin(std::uint64_t revision, std::string_view traceparent = {}) {
         revision_ = revision;
         traceparent_ = traceparent;
+        clock_ = parts.progress.clock;
     }
     std::uint64_t revision() const { return revision_; }
     // `ttl_ms` from now; 0: never.
@@ -68,7 +69,8 @@ public:
     bool ready(std::string_view key, Work& work) {
         if (!looks_up(key)) return true;
         work.spend_find(std::exchange(recorded_bytes_, 0));
-        return !parts.records(key) || target.fetch(key);
+        return !parts.records(key) ||
+               (!(parts.deletion && waits_for_deletion()) && target.fetch(key));
     }
     // `crc` is the value's CRC32C. A key that nothing keeps track of is not looked up.
     void set(std::string_view key, std::string_view value, std::uint32_t crc, Lifetime lifetime);
@@ -81,8 +83,13 @@ public:
               std::string_view name = {}) const {
         if (changes_) changes_->on_part({kind, revision_, numbers, name});
     }
+    void tell_detached(const KeyInterval& keys) const {
+        if (changes_) changes_->on_detached(keys, revision_);
+    }
 
 private:
+    bool waits_for_deletion() const;
+    void record(ChangeRecord change, const Change& made);
     bool looks_up(std::string_view key) const {
         return parts.records(key) || parts.quotas.cover(key);
     }
@@ -92,6 +99,7 @@ private:
     ChangeSink* changes_ = nullptr;
     std::uint64_t revision_ = 0;
     std::string_view traceparent_;
+    WallTime clock_;
     std::optional<KvFound> before_;     // of the last change, in the past's memory
     std::uint64_t recorded_bytes_ = 0;  // The next change pays for the history of the last one.
 };

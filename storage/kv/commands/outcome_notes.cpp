@@ -63,10 +63,14 @@ std::string name_of_page(std::uint64_t first) {
 
 // A page is named by its first index, so the notes on one index are never split between pages.
 void OutcomeNotes::add(const OutcomeNote& note) {
-    const bool full = !pages_.empty() && pages_.back().bytes.size() >= limits_.page_bytes &&
-                      pages_.back().last < note.index;
+    const bool full =
+        !pages_.empty() && pages_.back().last < note.index &&
+        (pages_.back().bytes.size() >= limits_.page_bytes || pages_.back().last == open_);
+    if (open_ && note.index == open_ && (pages_.empty() || pages_.front().first > open_))
+        return;  // dropped
     if (pages_.empty() || full) pages_.push_back({note.index, note.index, {}});
-    Page& page = pages_.back();
+    Page& page = note.index == open_ ? *std::ranges::lower_bound(pages_, open_, {}, &Page::last)
+                                     : pages_.back();
     CHECK(note.index >= page.last, "indexes never fall");
     const std::size_t before = page.bytes.size();
     append_note(page.bytes, note, page.last);

@@ -55,8 +55,10 @@ public:
     explicit OutcomeNotes(const OutcomeNoteLimits& limits = {})
         : limits_(limits), appended_(limits.appended_bytes_max) {}
 
-    // Indexes never fall.
+    // Indexes never fall, except to the one that is kept open.
     void add(const OutcomeNote& note);
+    // Further notes on the index of the last note may follow those on later indexes.
+    void keep_open(std::uint64_t index) { open_ = index; }
     void add_nothing(std::uint64_t index) { add({index}); }
 
     // Notes the value that a step of the command at `index` has computed for the key.
@@ -94,6 +96,7 @@ private:
     OutcomeNoteLimits limits_;
     AppendedValues appended_;
     std::deque<Page> pages_;  // by index
+    std::uint64_t open_ = 0;  // The page that ends with this index takes no later index.
     std::uint64_t bytes_ = 0;
     LogIndex first_{1};
     bool first_known_ = false;                // it was loaded

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/commands/transaction_execution.hpp"
 
-#include <array>
 #include <deque>
 #include <utility>
 
 #include "messages/crc32c.hpp"
 #include "messages/raft/versions.hpp"
 #include "storage/kv/commands/transaction_plan.hpp"
+#include "storage/kv/deletion/range_erasure.hpp"
 #include "storage/kv/metadata/key_ttl.hpp"
 
 namespace raftbus {
@@ -16,7 +16,6 @@ namespace {
 // Of the cluster, from which on all that scans read counts against bytes_max, even values that they
 // do not return; and the bytes that GETs would return are added up only until they are too many.
 constexpr std::uint32_t kCountsVersion = 2;
-constexpr std::size_t kExpectedTogether = 16;             // keys of a range that is deleted
 constexpr std::uint64_t kWholeValuesBytesMax = 32 << 20;  // in the notes on one transaction
 
 bool holds_for(const TransactionCondition& condition, const std::optional<KvFound>& found) {
@@ -56,7 +55,7 @@ public:
             if (!work.left() || !carry_out((*steps_)[at_], work)) return std::nullopt;
             work.spend(Work::kCommand + Work::kFind + (*steps_)[at_].value.size() / Work::kBytes);
         }
-        CHECK(!scanned_ && !walk_, "the last step has answered");
+        CHECK(!scanned_ && !walk_ && !erasure_, "the last step has answered");
         if (note_.otherwise || !note_.missed.empty()) keys_.parts.outcome_notes.add(note_);
         return reply_->finish();
     }
@@ -256,50 +255,14 @@ private:
     }
 
     bool erase_range(const TransactionStep& step, Work& work) {
-        if (!walk_) {
-            begin_walk(KeyInterval::of(step.key, step.end));
-            erased_.emplace(keys_.parts.outcome_notes, revision_, static_cast<std::uint32_t>(at_));
-        }
-        const std::uint64_t most = step.limit ? step.limit : UINT64_MAX;
-        for (;;) {
-            if (!erase_doomed(work)) return false;
-            if (walk_->done() || walked_ == most) break;
-            const std::optional<ScanAnswer> part = walk_->next(target_, work, most - walked_);
-            if (!part) return false;
-            doomed_.assign(part->items.rbegin(), part->items.rend());
-        }
-        if (walked_ > 0) keys_.parts.deletions.add(erased_->first(), erased_->last(), revision_);
-        erased_->finish();
-        reply_->erased_many(revision_, walked_,
-                            step.limit ? std::optional(!walk_->done()) : std::nullopt);
-        walk_.reset();
+        if (!erasure_)
+            erasure_.emplace(KeyInterval::of(step.key, step.end), step.limit, keys_,
+                             static_cast<std::uint32_t>(at_));
+        if (!erasure_->go_on(keys_, work)) return false;
+        reply_->erased_many(revision_, erasure_->erased(),
+                            step.limit ? std::optional(erasure_->more()) : std::nullopt);
+        erasure_.reset();
         return true;
-    }
-
-    bool erase_doomed(Work& work) {
-        for (; !doomed_.empty(); doomed_.pop_back(), ++walked_) {
-            const std::string_view key = doomed_.back().key.view();
-            if (!work.left()) return false;
-            if (walked_ % kExpectedTogether == 0) expect_doomed();
-            if (!keys_.ready(key, work)) {
-                for (auto later = doomed_.rbegin() + 1; later != doomed_.rend(); ++later)
-                    target_.fetch_along(later->key.view());
-                return false;
-            }
-            work.spend(Work::kCommand);
-            keys_.erase_in_range(key);
-            erased_->add(key);
-        }
-        return true;
-    }
-
-    // Their places are anywhere in memory: one wait for all is much shorter than one for each.
-    void expect_doomed() {
-        std::array<std::string_view, kExpectedTogether> keys;
-        const std::size_t count = std::min(keys.size(), doomed_.size());
-        for (std::size_t i = 0; i < count; ++i)
-            keys[i] = doomed_[doomed_.size() - 1 - i].key.view();
-        target_.expect({keys.data(), count});
     }
 
     // In parts; nobody changes anything in between.
@@ -374,8 +337,7 @@ private:
     std::optional<ScanAnswer> scanned_;
     std::optional<RangeWalk> walk_;
     std::uint64_t walked_ = 0;  // keys
-    std::vector<Item> doomed_;  // read and not deleted yet, the next one last
-    std::optional<ErasedKeys> erased_;
+    std::optional<RangeErasure> erasure_;
 };
 
 }  // namespace

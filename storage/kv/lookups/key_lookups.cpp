@@ -40,7 +40,8 @@ std::size_t LookupJob::finish() {
 
 KeyLookups::Pass::Pass(KeyLookups& lookups, OnMiss on_miss, const KeySet* loaded)
     : lookups_(lookups) {
-    CHECK(lookups.on_miss_ == OnMiss::block && !lookups.loaded_, "passes are not nested");
+    CHECK(!lookups.in_pass_, "passes are not nested");
+    lookups.in_pass_ = true;
     lookups.on_miss_ = on_miss;
     lookups.loaded_ = loaded;
     lookups.probing_ = Work(kProbingWork);
@@ -48,6 +49,7 @@ KeyLookups::Pass::Pass(KeyLookups& lookups, OnMiss on_miss, const KeySet* loaded
 }
 
 KeyLookups::Pass::~Pass() {
+    lookups_.in_pass_ = false;
     lookups_.on_miss_ = OnMiss::block;
     lookups_.loaded_ = nullptr;
     lookups_.collected_.reset();

@@ -60,6 +60,8 @@ public:
 
     explicit KeyLookups(std::shared_ptr<KvBase> base) : base_(std::move(base)) {}
 
+    // Returns true if a pass exists. Its owner can run jobs, so scans need not wait for the disk.
+    bool in_pass() const { return in_pass_; }
     // Looks up a key that no table has. The view is valid until the next call.
     std::optional<KvFound> find(std::string_view key, Work& work);
     std::shared_ptr<LookupJob> begin_job(std::shared_ptr<KeySet> set, std::size_t keys_max) const {
@@ -84,6 +86,7 @@ private:
     std::uint64_t misses_ = 0, blocking_ = 0;
 
     // The current pass.
+    bool in_pass_ = false;
     OnMiss on_miss_ = OnMiss::block;
     const KeySet* loaded_ = nullptr;
     std::shared_ptr<KeySet> collected_;

@@ -17,6 +17,7 @@ public:
     std::size_t size() const { return all().size(); }
     Set::const_iterator begin() const { return all().begin(); }
     Set::const_iterator end() const { return all().end(); }
+    Set::const_iterator lower_bound(std::string_view key) const { return all().lower_bound(key); }
     Set::const_iterator upper_bound(std::string_view key) const { return all().upper_bound(key); }
 
     // The bytes of the key must stay in their place until the key is erased.

@@ -12,6 +12,7 @@
 #include "messages/local/local.hpp"
 #include "messages/raft/membership.hpp"
 #include "storage/kv/commands/outcome_notes.hpp"
+#include "storage/kv/deletion/limits.hpp"
 #include "storage/kv/history/history.hpp"
 #include "storage/kv/metadata/command_limits.hpp"
 #include "storage/kv/metadata/deletions.hpp"
@@ -22,6 +23,8 @@
 #include "storage/kv/past.hpp"
 
 namespace raftbus {
+
+class LongDeletion;
 
 // How far a state has come. Every flush includes it.
 struct KvProgress {
@@ -59,6 +62,8 @@ struct KvParts {
     std::vector<SettingValue> settings;  // of the cluster
     Past past;
     KvHistory history;
+    std::optional<DeletionLimits> detaches;  // It is set if a deletion may leave its batch.
+    std::shared_ptr<LongDeletion> deletion;  // The deletion that has done so; null if none is left.
     // From the configuration. One that cannot be read leaves them as they are.
     std::uint32_t version = 1;
     Incarnation incarnation;

@@ -173,6 +173,18 @@ Sessions::Ended Sessions::remember(std::uint64_t id, std::uint64_t seq,
     return forget_beyond_all(id);
 }
 
+void Sessions::amend(std::uint64_t id, std::uint64_t seq, const CommandOutcome& outcome) {
+    const auto found = by_id_.find(id);
+    if (found == by_id_.end()) return;
+    for (auto& [number, remembered] : found->second->outcomes) {
+        if (number != seq || remembered.empty()) continue;
+        changing(id);
+        std::string bytes = encode_outcome(outcome, version_);
+        CHECK(bytes.size() == remembered.size(), "the limits have counted the old size");
+        remembered = std::move(bytes);
+    }
+}
+
 // Call it when what the session holds has changed.
 void Sessions::count(Session& session) {
     CHECK(bytes_ >= session.counted, "what it held before is counted");

@@ -96,6 +96,8 @@ public:
     Verdict use(std::uint64_t id, std::uint64_t seq, std::uint64_t index, WallTime clock);
     // Returns the sessions that were dropped for it, in order.
     Ended remember(std::uint64_t id, std::uint64_t seq, const CommandOutcome& outcome);
+    // Replaces a remembered outcome by one of the same size. Does nothing if it was forgotten.
+    void amend(std::uint64_t id, std::uint64_t seq, const CommandOutcome& outcome);
 
     std::size_t size() const { return by_id_.size(); }
     // What they hold, plus a fixed cost for each session and outcome: the same on all nodes.

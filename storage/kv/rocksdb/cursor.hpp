@@ -8,14 +8,16 @@
 #include "storage/kv/rocksdb/failures.hpp"
 #include "storage/kv/rocksdb/hidden_count.hpp"
 #include "storage/kv/rocksdb/state_files.hpp"
+#include "storage/kv/rocksdb/table_file.hpp"
 
 namespace raftbus {
 
 class RocksdbCursor final : public KvCursor {
 public:
     RocksdbCursor(rocksdb::DB& db, const std::string& directory, const ScanQuery& query,
-                  std::uint64_t hidden_max)
+                  std::uint64_t hidden_max, bool waits_for_disk = true)
         : directory_(directory), reverse_(query.reverse) {
+        if (!waits_for_disk) without_waits_.emplace();
         if (query.end) {
             end_ = kv::kUserPrefix;
             end_ += query.end->view();
@@ -49,6 +51,7 @@ public:
         seek_to(key);
     }
     bool lost() const override { return lost_; }
+    bool cold() const override { return cold_; }
     std::string lost_at() const override {
         std::string name;
         require_read(directory_, iterator_->GetProperty("rocksdb.iterator.internal-key", &name));
@@ -79,7 +82,8 @@ private:
     void check() {
         valid_ = iterator_->Valid();
         if (!valid_) {
-            lost_ = iterator_->status().IsIncomplete();
+            cold_ = iterator_->status().IsBusy();
+            lost_ = cold_ || iterator_->status().IsIncomplete();
             if (!lost_) require_read(directory_, iterator_->status());
             return;
         }
@@ -93,12 +97,13 @@ private:
     const bool reverse_;
     std::string start_, end_;                 // the first only in reverse
     rocksdb::Slice start_slice_, end_slice_;  // of them
+    std::optional<WithoutDiskWaits> without_waits_;
     std::unique_ptr<rocksdb::Iterator> iterator_;
     const HiddenCount count_;
     bool valid_ = false;
     std::string_view key_;
     KvFound found_;  // at the present key
-    bool lost_ = false;
+    bool lost_ = false, cold_ = false;
     std::uint64_t hidden_ = 0;
 };
 

@@ -178,6 +178,12 @@ public:
         return std::make_unique<RocksdbCursor>(*db_, directory_, query, hidden_max);
     }
 
+    std::unique_ptr<KvCursor> cached_cursor(const ScanQuery& query,
+                                            std::uint64_t hidden_max) override {
+        return std::make_unique<RocksdbCursor>(*db_, directory_, query, hidden_max,
+                                               /*waits_for_disk=*/false);
+    }
+
     std::optional<std::string> next_key(const std::string& from,
                                         const std::optional<std::string>& end) override {
         ScanQuery query;

@@ -8,7 +8,7 @@
 #include <system_error>
 #include <utility>
 
-#include "storage/kv/rocksdb/read_ahead.hpp"
+#include "storage/kv/rocksdb/table_file.hpp"
 
 namespace raftbus {
 namespace {
@@ -93,24 +93,6 @@ private:
     const Failed& failed_;
 };
 
-// Makes the kernel load what a scan will read next.
-class ReadAheadFile final : public rocksdb::FSRandomAccessFileOwnerWrapper {
-public:
-    using FSRandomAccessFileOwnerWrapper::FSRandomAccessFileOwnerWrapper;
-
-    IOStatus Read(std::uint64_t offset, std::size_t bytes, const rocksdb::IOOptions& options,
-                  rocksdb::Slice* result, char* scratch, IODebugContext* debug) const override {
-        if (const auto next = read_ahead_.on_read({offset, offset + bytes}))
-            target()
-                ->Prefetch(next->begin, next->end - next->begin, options, debug)
-                .PermitUncheckedError();
-        return target()->Read(offset, bytes, options, result, scratch, debug);
-    }
-
-private:
-    mutable ReadAhead read_ahead_;
-};
-
 class StateFiles final : public rocksdb::FileSystemWrapper {
 public:
     explicit StateFiles(Failed failed)
@@ -118,12 +100,10 @@ public:
 
     const char* Name() const override { return "raftbus-state-files"; }
 
-    IOStatus NewRandomAccessFile(const std::string& name, const rocksdb::FileOptions& options,
+    IOStatus NewRandomAccessFile(const std::string& name, const rocksdb::FileOptions&,
                                  std::unique_ptr<rocksdb::FSRandomAccessFile>* result,
-                                 IODebugContext* debug) override {
-        IOStatus status = FileSystemWrapper::NewRandomAccessFile(name, options, result, debug);
-        if (status.ok()) *result = std::make_unique<ReadAheadFile>(std::move(*result));
-        return status;
+                                 IODebugContext*) override {
+        return open_table_file(name, *result);
     }
     IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                              std::unique_ptr<rocksdb::FSWritableFile>* result,

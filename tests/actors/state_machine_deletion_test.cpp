@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: MPL-2.0
+// A long range deletion runs beside other requests, and nobody sees it half done.
+#include <gtest/gtest.h>
+
+#include "actors/state_machine/state_machine.hpp"
+#include "tests/testing/fake_context.hpp"
+#include "tests/testing/replica.hpp"
+
+namespace raftbus {
+namespace state_machine_deletion_test {
+
+using testing::set;
+using Texts = std::vector<std::string>;
+
+constexpr std::size_t kKeys = 300;
+
+// The deletion of "k/" has left its batch, and most of its keys are still there.
+class StateMachineDeletion : public ::testing::Test {
+protected:
+    StateMachineDeletion() {
+        for (std::size_t i = 0; i < kKeys; ++i) replica.run(set("k/" + std::to_string(i), "old"));
+        replica.run(set("other", "old"));
+        last = replica->applied().index;
+        actor.start();
+        give(Watch{.watch = WatchNumber(1), .prefix = true});
+        give(Watch{.watch = WatchNumber(2), .key = SharedBytes::copy("other")});
+        std::string packed;
+        append_transaction(
+            packed,
+            {.then = {{.kind = StepKind::erase_range, .key = "k/", .end = "k0"}}, .alone = true});
+        write(testing::transaction(packed));
+        deletion = last;
+        while (!replica->parts().deletion) turn();
+    }
+    void give(const AnyMessage& message) {
+        ASSERT_TRUE(actor.receive({.from = {NodeId(1), ActorName::gateway}}, message));
+        actor.on_drained();
+    }
+    void turn() {
+        ASSERT_EQ(node.timers.erase(state_timer::kNextTurn), 1U);
+        actor.on_timer(state_timer::kNextTurn);
+        actor.on_drained();
+    }
+    void write(const Command& command) {
+        last = last.next();
+        give(Apply{{testing::batch_of(last, Term(1), {command})}});
+    }
+    void read(std::vector<Query> queries) {
+        give(ReadState{number = number.next(), last, std::move(queries)});
+    }
+    static Query get(std::string_view key) { return GetQuery{SharedBytes::copy(key)}; }
+    void finish() {
+        for (node.run(actor, {}); !node.jobs.empty(); node.run(actor, {})) node.finish_job(actor);
+    }
+
+    Texts answers() {
+        Texts texts;
+        for (const StateRead& read : node.take<StateRead>())
+            for (const Answer& answer : read.answers) {
+                const auto* got = std::get_if<GetAnswer>(&answer);
+                texts.emplace_back(!got ? "later" : got->item ? got->item->value.view() : "-");
+            }
+        return texts;
+    }
+    // Returns the revisions of the events that each watch has got since the last call.
+    std::map<std::uint64_t, std::vector<LogIndex>> events() {
+        std::map<std::uint64_t, std::vector<LogIndex>> revisions;
+        for (const WatchEvents& sent : node.take<WatchEvents>())
+            for (const WatchShare& share : sent.shares)
+                for (const std::uint32_t event : share.events)
+                    revisions[share.watch.value].emplace_back(sent.events[event].revision);
+        return revisions;
+    }
+
+    testing::Replica replica{{.history = {.revisions = 1'000}, .deletions = {1, 2'000}}};
+    testing::FakeContext node{{NodeId(1), ActorName::state_machine}};
+    StateMachine actor{node, *replica, {}, kPastPieceBytes, /*work_max=*/2'000};
+    LogIndex last, deletion;
+    ReadNumber number;
+};
+
+TEST_F(StateMachineDeletion, OtherKeysAreWrittenAndReadMeanwhile) {
+    write(set("other", "new"));
+    read({get("other"), get("k/99")});
+    EXPECT_EQ(answers(), (Texts{"new", "later"}));
+    EXPECT_TRUE(replica->parts().deletion);
+    finish();
+    EXPECT_EQ(answers(), Texts{"-"});
+}
+
+TEST_F(StateMachineDeletion, AWriteInTheRangeWaitsAndSurvives) {
+    write(set("k/99", "new"));
+    EXPECT_EQ(replica->applied().index, deletion);
+    finish();
+    read({get("k/99"), get("k/98")});
+    EXPECT_EQ(answers(), (Texts{"new", "-"}));
+}
+
+TEST_F(StateMachineDeletion, WritesWaitOnceTheyHaveUsedUpTheirMemory) {
+    for (int i = 0; i < 5; ++i) write(set("other", std::string(500, 'x')));
+    EXPECT_GT(replica->applied().index, deletion);
+    EXPECT_LT(replica->applied().index, last);
+    finish();
+    EXPECT_EQ(replica->applied().index, last);
+}
+
+TEST_F(StateMachineDeletion, TheReplyAndAFlushFollowTheLastKey) {
+    give(FlushState{1});
+    EXPECT_TRUE(node.jobs.empty());
+    const std::vector<OutcomesReady> early = node.take<OutcomesReady>();
+    EXPECT_EQ(std::get<Transacted>(early.back().batches.at(0).outcomes.at(0)).deleting,
+              deletion.value);
+    finish();
+    const Transacted reply = node.take<OutcomesReady>().at(0).deletions.at(0);
+    EXPECT_EQ(unpack(reply.reply.view()).value()["deleted"].number(), kKeys);
+    EXPECT_EQ(replica->flushed().index, deletion);
+}
+
+TEST_F(StateMachineDeletion, AWatchOfTheRangeGetsItsEventsInOrderAndOthersDoNotWait) {
+    write(set("other", "new"));
+    EXPECT_EQ(events(), (decltype(events()){{2, {last}}}));
+    finish();
+    std::vector<LogIndex> expected(kKeys, deletion);
+    expected.push_back(last);
+    EXPECT_EQ(events(), (decltype(events()){{1, expected}}));
+}
+
+}  // namespace state_machine_deletion_test
+}  // namespace raftbus
