@@ -7,7 +7,7 @@
 
 # The reads come first, so that they find the data set as it was loaded.
 readonly large_reads=(get get-zipfian scan count get-cold)
-readonly large_writes=(set-alone set-beside-cold set txn watch)
+readonly large_writes=(set-alone set-beside-cold set set-history txn watch)
 
 # choose_sizes LIST: reads the value of --large.
 choose_sizes() {
@@ -17,6 +17,7 @@ choose_sizes() {
     all_contestants=(raftbus rocksdb etcd)
     contestants=("${all_contestants[@]}")
     value_bytes=100
+    export RAFTBUS_NODE_OPTIONS=${RAFTBUS_NODE_OPTIONS:---memory 512MiB}
 }
 
 # evict_data CONTESTANT: removes the contestant's files from the page cache.

@@ -12,7 +12,7 @@ raftbus_cluster() {
 raftbus_version() { "$bin" --version; }
 
 raftbus_settings() {
-    echo "nodes     3, with their defaults (launch/cluster.sh up)"
+    echo "nodes     3, with ${RAFTBUS_NODE_OPTIONS:-their defaults} (launch/cluster.sh up)"
     echo "load      raftbus bench at the leader, linearizable reads; '-followers' at the other two,"
     echo "          '-all' at all, '-half' at half of the best throughput, '-spread' over"
     echo "          $many_spread connections"
@@ -89,6 +89,12 @@ raftbus_large() {
     get | set | scan) await "${many[@]}" --op "$1" --seconds "$seconds" ;;
     get-zipfian) await "${many[@]}" --op get --seconds "$seconds" --distribution zipfian ;;
     get-cold) evict_data raftbus && await "${many[@]}" --op get --seconds "$seconds" --warm-up 0 ;;
+    set-history)
+        need "$bin" config set history 1h -e "$(raftbus_endpoints)"
+        await "${many[@]}" --op set --seconds "$seconds" && read_json || return 1
+        need "$bin" config unset history -e "$(raftbus_endpoints)"
+        return
+        ;;
     set-alone) await "${single[@]}" ;;
     txn | watch)
         await_load "$build/bench/native_load" "$1" "$(raftbus_client_of "$(raftbus_node leader)")" \
