@@ -30,6 +30,26 @@ evict_data() {
         2>/dev/null || true
 }
 
+# cache_data CONTESTANT: reads the contestant's files into the page cache, which may have lost them.
+cache_data() {
+    local directories
+    mapfile -t directories < <(call "$1" data)
+    find "${directories[@]}" -type f '(' -name '*.sst' -o -name db ')' -exec cat {} + \
+        >/dev/null 2>&1 || true
+}
+
+# await_idle: waits, for at most five minutes, until the compactions of earlier loads have ended.
+await_idle() {
+    local tries before after
+    for ((tries = 0; tries < 600; tries++)); do
+        read -r _ _ _ _ before _ </proc/stat
+        need sleep 0.5
+        read -r _ _ _ _ after _ </proc/stat
+        # /proc/stat counts in hundredths of a second. Less than a third of one core may be busy.
+        ((after - before < 50 * $(nproc) - 16)) || return 0
+    done
+}
+
 # time_once COMMAND...: measures one operation, and reports its duration as the latency.
 time_once() {
     local began took
@@ -42,6 +62,8 @@ time_once() {
 # measure_work CONTESTANT WORK: records one load. The column `concurrency` holds the number of keys.
 measure_work() {
     local metrics=(ops p50 p90 p99 max) i
+    await_idle
+    cache_data "$1"
     measured=() errors=
     call "$1" large "$2" || fail "$1: the work '$2' on $keys keys failed" "$(answered)"
     ((${#measured[@]})) || return 0
@@ -73,6 +95,7 @@ measure_large() {
             ! knows "$contestant" settle || call "$contestant" settle
             measure_rounds "$contestant" "${large_reads[@]}"
             measure_rounds "$contestant" "${large_writes[@]}"
+            rounds=1 seconds=$((10 * seconds)) measure_rounds "$contestant" set-sustained
             ((keys < 1000000)) || rounds=1 measure_rounds "$contestant" set-beside-delete
             call "$contestant" stop
         done

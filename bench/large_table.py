@@ -21,6 +21,7 @@ ROWS = (
     ("get-cold", "ops", "GET, cold page cache"),
     ("scan", "ops", "SCAN of 100 keys"),
     ("set", "ops", "SET, uniform"),
+    ("set-sustained", "ops", "SET, ten times as long"),
     ("set-history", "ops", "SET with a history"),
     ("txn", "ops", "TXN with a condition and two SETs"),
     ("watch", "ops", "SET that reaches 100 watches"),

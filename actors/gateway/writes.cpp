@@ -190,10 +190,9 @@ void GatewayWrites::on_outcomes(const OutcomesReady& ready) {
             give(key, request->op, *outcome);
         }
     }
-    for (const Transacted& ended : ready.deletions) {
-        const auto waiting = std::ranges::find(deleting_, ended.deleting, &Deleting::revision);
-        if (waiting != deleting_.end()) give_answer(waiting->key, ended);
-    }
+    for (const Transacted& ended : ready.deletions)
+        for (const Deleting& waiting : deleting_)
+            if (waiting.revision == ended.deleting) give_answer(waiting.key, ended);
     std::erase_if(deleting_, [this](const Deleting& one) { return !in_flight_.has(one.key); });
 }
 

@@ -32,8 +32,16 @@ bool Applier::may_delete() const {
            !deletion_awaits_skip_ && !awaits_disk();
 }
 
+// A deletion that kept a core busy would delay the writes that pass it by whole time slices on a
+// small machine. So it pauses between its steps, until those writes become many.
 void Applier::resume_if_ready() {
-    if (may_apply() || may_delete()) pacer_.resume_later();
+    if (may_apply()) return pacer_.resume_later();
+    if (!may_delete()) return;
+    const LongDeletion& deletion = *state_.parts().deletion;
+    if (deletion.may_pause() && !deletion.awaited())
+        pacer_.resume_after_pause();
+    else
+        pacer_.resume_later();
 }
 
 void Applier::tombstones_skipped() {

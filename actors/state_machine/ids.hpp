@@ -47,7 +47,8 @@ enum Id : TimerId {
     kCollectPause,
     kGatherAudit,
     kGatherArchive,
-    kReleasePins
+    kReleasePins,
+    kPausedTurn
 };
 }  // namespace state_timer
 

@@ -37,7 +37,11 @@ public:
     void resume_later() {
         if (!next_turn_.running()) next_turn_.start(Duration(0));
     }
-    bool turn_due(TimerId timer) { return next_turn_.fired(timer); }
+    // Requests another turn after a pause, in which other threads can have the CPU.
+    void resume_after_pause() {
+        if (!paused_turn_.running()) paused_turn_.start(std::chrono::microseconds(500));
+    }
+    bool turn_due(TimerId timer) { return next_turn_.fired(timer) || paused_turn_.fired(timer); }
 
     // Starts the job if a batch or a scan has stopped at tombstones or at the disk. Returns true if
     // the job is running; the caller should then wait for its end instead of the next turn.
@@ -69,6 +73,7 @@ private:
     std::uint64_t last_work_ = 0;  // The work of the previous burst.
     std::uint64_t most_work_ = 0;  // The maximum over all bursts.
     Timer next_turn_{context_, state_timer::kNextTurn};
+    Timer paused_turn_{context_, state_timer::kPausedTurn};
     std::shared_ptr<std::string> skip_damage_;  // The job writes it; null if no job is running.
 };
 

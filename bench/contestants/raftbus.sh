@@ -87,6 +87,7 @@ raftbus_large() {
     local single=("${load[@]}" --prefix single --op set --seconds "$seconds" --warm-up 0)
     case $1 in
     get | set | scan) await "${many[@]}" --op "$1" --seconds "$seconds" ;;
+    set-sustained) await "${many[@]}" --op set --seconds "$seconds" ;;
     get-zipfian) await "${many[@]}" --op get --seconds "$seconds" --distribution zipfian ;;
     get-cold) evict_data raftbus && await "${many[@]}" --op get --seconds "$seconds" --warm-up 0 ;;
     set-history)
@@ -124,6 +125,7 @@ raftbus_writes_during_delete() {
     launch writes "$@" --prefix single --op set --rate 1000 --in-flight 1000 --seconds 600 --warm-up 0
     need sleep 0.2
     await "$bin" delete -e "$(raftbus_endpoints)" -t 10m --prefix key0000000 || status=$?
+    need sleep 0.2 # The writes that have waited for the deletion must be counted.
     halt writes
     ((status == 0)) && grep '^{' "$work/writes.log" >"$work/answer"
 }

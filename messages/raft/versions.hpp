@@ -48,8 +48,8 @@ inline constexpr std::uint32_t kKnowsLeases = 8;
 // From this version on, the state machine bounds what a command causes and stores refusals as
 // codes, and transactions can read and keep the TTL of a key.
 inline constexpr std::uint32_t kKnowsBounds = 9;
-// From this version on, neither the digest nor the size of a session depends on how many keys a
-// range deletion removes, so later commands can overtake it (storage/kv/deletion/).
+// From this version on, nothing needs the number of keys that a range deletion removes at once, so
+// later commands can overtake the deletion (storage/kv/deletion/).
 inline constexpr std::uint32_t kKnowsLongDeletions = 10;
 
 // "1", or "1..2".

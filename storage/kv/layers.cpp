@@ -98,7 +98,8 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
     fetched_.reset();
     replay_bytes_ += batch.bytes();
     constexpr std::uint64_t kTableBytesPerKey = 100;
-    if (parts_.deletion)
+    if (parts_.deletion && batch.header.kind == BatchKind::commands &&
+        batch.header.last().value > parts_.deletion->revision())
         parts_.deletion->overtaken_by(batch.bytes() + batch.header.count * kTableBytesPerKey);
     return true;
 }

@@ -27,6 +27,8 @@
 //                       deletion
 //   'z' + …          -> the sample that counts the keys (storage/kv/key_count/key_sample.hpp); or a
 //                       deletion
+//   '}'              -> the counts of recent range deletions
+//   (storage/kv/deletion/deleted_counts.hpp)
 //   '~'              -> which segments form the history (storage/kv/history/history.hpp); or a
 //                       deletion
 //

@@ -20,15 +20,16 @@ protected:
     StateMachineDeletion() {
         for (std::size_t i = 0; i < kKeys; ++i) replica.run(set("k/" + std::to_string(i), "old"));
         replica.run(set("other", "old"));
+        const auto session = std::get<Written>(replica.run(testing::open_session())).revision;
         last = replica->applied().index;
         actor.start();
         give(Watch{.watch = WatchNumber(1), .prefix = true});
         give(Watch{.watch = WatchNumber(2), .key = SharedBytes::copy("other")});
-        std::string packed;
         append_transaction(
             packed,
             {.then = {{.kind = StepKind::erase_range, .key = "k/", .end = "k0"}}, .alone = true});
-        write(testing::transaction(packed));
+        request = testing::in_session(session, 1, testing::transaction(packed));
+        write(request);
         deletion = last;
         while (!replica->parts().deletion) turn();
     }
@@ -50,7 +51,8 @@ protected:
     }
     static Query get(std::string_view key) { return GetQuery{SharedBytes::copy(key)}; }
     void finish() {
-        for (node.run(actor, {}); !node.jobs.empty(); node.run(actor, {})) node.finish_job(actor);
+        for (node.run(actor, 100ms); !node.jobs.empty(); node.run(actor, 100ms))
+            node.finish_job(actor);
     }
 
     Texts answers() {
@@ -75,6 +77,8 @@ protected:
     testing::Replica replica{{.history = {.revisions = 1'000}, .deletions = {1, 2'000}}};
     testing::FakeContext node{{NodeId(1), ActorName::state_machine}};
     StateMachine actor{node, *replica, {}, kPastPieceBytes, /*work_max=*/2'000};
+    std::string packed;
+    Command request;  // It refers to `packed`.
     LogIndex last, deletion;
     ReadNumber number;
 };
@@ -86,6 +90,13 @@ TEST_F(StateMachineDeletion, OtherKeysAreWrittenAndReadMeanwhile) {
     EXPECT_TRUE(replica->parts().deletion);
     finish();
     EXPECT_EQ(answers(), Texts{"-"});
+}
+
+TEST_F(StateMachineDeletion, ARetryDelaysNoOtherWrite) {
+    write(request);
+    write(set("other", "new"));
+    EXPECT_EQ(replica->applied().index, last);
+    EXPECT_TRUE(replica->parts().deletion);
 }
 
 TEST_F(StateMachineDeletion, AWriteInTheRangeWaitsAndSurvives) {

@@ -8,6 +8,7 @@
 #include "messages/random.hpp"
 #include "storage/kv/commands/change_history.hpp"
 #include "storage/kv/deletion/long_deletion.hpp"
+#include "storage/kv/deletion/range_deletion.hpp"
 #include "tests/testing/replica.hpp"
 
 namespace raftbus {
@@ -43,6 +44,7 @@ public:
             } else if (command.kind != CommandKind::renew && random_.below(2) == 0) {
                 command.session = some_id();
                 command.seq = 1 + ++writes_ / 4 + random_.below(4);
+                if (deletions_ && random_.below(4) == 0) commands.push_back(Command(command));
             }
         }
         return commands;
@@ -202,19 +204,30 @@ public:
     }
     void finish() {
         while (deletion()) delete_some();
+        for (auto& [index, outcome] : outcomes) {
+            const auto* result = std::get_if<Transacted>(&outcome);
+            if (!result || !result->deleting) continue;
+            const Transacted& reply = ended_.at(result->deleting);
+            const std::uint64_t deleted = unpack(reply.reply.view()).value()["deleted"].number();
+            retries += index != result->deleting;
+            outcome = index == result->deleting
+                          ? reply
+                          : remembered_deletion_outcome(result->deleting, deleted);
+        }
     }
 
     Replica replica;
     std::map<std::uint64_t, CommandOutcome> outcomes;
-    std::size_t overtaken = 0;
+    std::size_t overtaken = 0, retries = 0;
 
 private:
     const LongDeletion* deletion() { return replica->parts().deletion.get(); }
     void delete_some() {
         Work work(30);
         const std::uint64_t revision = deletion()->revision();
-        if (const auto outcome = replica->delete_some(work)) outcomes[revision] = *outcome;
+        if (const auto outcome = replica->delete_some(work)) ended_[revision] = *outcome;
     }
+    std::map<std::uint64_t, Transacted> ended_;
     Random& random_;
 };
 
@@ -228,7 +241,7 @@ std::vector<std::string> everything_of(Replica& replica, const std::vector<Batch
     for (const Item& item : replica->scan(KeyInterval().query()).items)
         add(item.key.view(), item.value.view(), item.revision);
     replica.flush();
-    for (const char space : std::string_view("qstuw"))
+    for (const char space : std::string_view("qstuw}"))
         replica.base().each_note(space, [&](auto name, auto content) { add(name, content, 0); });
     const HistoryView view = replica->history().view({}, replica->applied().index);
     for (HistoryPosition at; at < view.end;)
@@ -246,7 +259,7 @@ std::vector<std::string> everything_of(Replica& replica, const std::vector<Batch
 }
 
 TEST(Replicas, AgreeWhetherOrNotCommandsOvertakeADeletion) {
-    std::size_t overtaken = 0;
+    std::size_t overtaken = 0, retries = 0;
     for (std::uint64_t seed = 1; seed <= 40; ++seed) {
         Random random(seed);
         KvLayersOptions options = small_limits(random);
@@ -263,6 +276,7 @@ TEST(Replicas, AgreeWhetherOrNotCommandsOvertakeADeletion) {
         for (int step = 0; step < 120; ++step) {
             steady.time =
                 WallTime(steady.time.value + static_cast<std::int64_t>(random.below(200'000)));
+            if (random.below(40) == 0) steady.time = WallTime(steady.time.value + 100'000'000);
             const Batch batch = steady.next_batch(stream.next_batch(steady.next()));
             std::uint64_t index = batch.header.first.value;
             for (const CommandOutcome& outcome : steady.apply(batch)) outcomes[index++] = outcome;
@@ -275,8 +289,25 @@ TEST(Replicas, AgreeWhetherOrNotCommandsOvertakeADeletion) {
         ASSERT_EQ(everything_of(other.replica, steady.log), everything_of(steady, steady.log))
             << "seed " << seed;
         overtaken += other.overtaken;
+        retries += other.retries;
     }
     EXPECT_GT(overtaken, 50U);
+    EXPECT_GT(retries, 0U);
+}
+
+TEST(Replicas, ThatHaveDeletedDifferentNumbersOfKeysDifferTwoMinutesLater) {
+    Replica sound, faulty;
+    for (Replica* one : {&sound, &faulty}) one->run(testing::set("a", "v"));
+    for (Replica* one : {&sound, &faulty}) one->flush();
+    KvTable stray;
+    stray.set("b", "v", 1);
+    faulty.base().write(stray, faulty->parts().progress);
+    for (Replica* one : {&sound, &faulty}) {
+        one->run(Transaction{.then = {{.kind = StepKind::erase_range, .key = "a"}}, .alone = true});
+        one->restart();
+        one->tick(121'000);
+    }
+    EXPECT_NE(faulty->digest(), sound->digest());
 }
 
 TEST(Replicas, ThatVersion8HasOrderedDifferentlyAgreeAfterTheUpgrade) {

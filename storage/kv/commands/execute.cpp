@@ -168,6 +168,11 @@ private:
         WallTime& clock = parts_.progress.clock;
         clock = std::max(clock, header.time);
         keys_.begin(index);
+        if (waits([&](const Conflicts&) {
+                return DeletedCounts::is_due(parts_.deletion->began(), clock);
+            }))
+            return false;
+        while (const auto deleted = parts_.deleted_counts.take_due(clock)) digest(*deleted);
         const bool portions = parts_.version >= kPortionsVersion;
         const std::size_t keys = portions ? kKeysGoneAtOnce : SIZE_MAX;
         const std::size_t sessions = portions ? kSessionsGoneAtOnce : SIZE_MAX;
@@ -289,7 +294,11 @@ private:
             work.spend(sessions.take_cost());
             if (!std::holds_alternative<Sessions::Fresh>(verdict))
                 parts_.outcome_notes.add_nothing(index);
-            if (const auto* before = std::get_if<CommandOutcome>(&verdict)) return *before;
+            if (const auto* before = std::get_if<CommandOutcome>(&verdict)) {
+                const LongDeletion* const deletion = parts_.deletion.get();
+                if (!deletion || !deletion->conflicts().is_retry(command)) return *before;
+                return Transacted{.deleting = deletion->revision()};
+            }
             if (const auto* forgotten = std::get_if<OutcomeForgotten>(&verdict)) return *forgotten;
             if (std::holds_alternative<Sessions::Unknown>(verdict)) return SessionExpired{};
         }
@@ -416,8 +425,12 @@ private:
         if (info_of(command.kind).has(CommandInfo::kDigestsValue)) digest(crc32c(command.value));
         if (const auto* renewed = std::get_if<Renewed>(&outcome))
             for (const std::uint64_t ttl_ms : renewed->ttl_ms) digest(ttl_ms);
-        if (const auto* transacted = std::get_if<Transacted>(&outcome); transacted && !deleting_)
-            digest(crc32c(transacted->reply.view()));
+        if (const auto* transacted = std::get_if<Transacted>(&outcome)) {
+            // A retry has not been run.
+            const bool deletes =
+                running_ ? deleting_ != nullptr : RangeDeletion::executes(command, parts_);
+            if (!deletes) digest(crc32c(transacted->reply.view()));
+        }
         if (!command.seq) return;
         digest(command.session);
         digest(command.seq);

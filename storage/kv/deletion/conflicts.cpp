@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/kv/deletion/range_deletion.hpp"
 
 namespace raftbus {
 
@@ -12,6 +12,10 @@ Conflicts::Conflicts(const KeyInterval& range, const Command& deletion, const Kv
     for (const Quota& quota : parts.quotas.all())
         if (const auto keys = KeyInterval::of_prefix(quota.prefix.view()); keys.overlaps(range))
             affected_.push_back(keys);
+}
+
+bool Conflicts::is_retry(const Command& command) const {
+    return has_number_of_deletion(command) && RangeDeletion::executes(command, parts_);
 }
 
 bool Conflicts::with_key(std::string_view key) const {
@@ -60,7 +64,7 @@ bool Conflicts::with_transaction(std::string_view bytes) const {
 }
 
 bool Conflicts::with_command(const Command& command) const {
-    if (seq_ && command.seq == seq_ && command.session == session_) return true;
+    if (has_number_of_deletion(command)) return !is_retry(command);
     switch (command.kind) {
         case CommandKind::no_op:
         case CommandKind::session:

@@ -11,6 +11,7 @@ LongDeletion::LongDeletion(std::unique_ptr<RangeErasure> erasure, const Command&
       traceparent_(command.traceparent),
       session_(command.session),
       seq_(command.seq),
+      began_(keys.parts.progress.clock),
       keys_(keys.target, keys.parts),
       conflicts_(erasure_->range(), command, keys.parts),
       pinned_(keys.parts.past.wants_any(erasure_->range())),
@@ -23,6 +24,7 @@ std::optional<Transacted> LongDeletion::go_on(Work& work) {
     erased_ = erased_ || erasure_->go_on(keys_, work);
     if (!erased_ || !deferred_.pass_on(parts.past, parts.history, work)) return std::nullopt;
     const std::uint64_t deleted = erasure_->erased();
+    parts.deleted_counts.add(began_, deleted);
     if (seq_)
         parts.sessions.amend(session_, seq_, remembered_deletion_outcome(revision(), deleted));
     return deletion_outcome(revision(), deleted);

@@ -24,6 +24,7 @@ public:
     std::optional<Transacted> go_on(Work& work);
 
     std::uint64_t revision() const { return keys_.revision(); }
+    WallTime began() const { return began_; }
     const KeyInterval& range() const { return erasure_->range(); }
     const Conflicts& conflicts() const { return conflicts_; }
 
@@ -35,6 +36,11 @@ public:
     }
     // Counts the memory of a later command.
     void overtaken_by(std::uint64_t bytes) { overtaking_bytes_ += bytes; }
+    // Returns true if later commands have passed, and three quarters of their memory are left.
+    bool may_pause() const {
+        return overtaking_bytes_ > 0 &&
+               overtaking_bytes_ + deferred_.bytes() < overtaking_bytes_max_ / 4;
+    }
     bool full() const { return overtaking_bytes_ + deferred_.bytes() >= overtaking_bytes_max_; }
 
     // A batch calls wait() when it cannot continue before the deletion is complete.
@@ -45,6 +51,7 @@ private:
     const std::unique_ptr<RangeErasure> erasure_;
     const std::string traceparent_;
     const std::uint64_t session_, seq_;
+    const WallTime began_;
     KeyWriter keys_;
     const Conflicts conflicts_;
     const bool pinned_;

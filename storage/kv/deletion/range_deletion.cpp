@@ -42,6 +42,7 @@ std::optional<CommandOutcome> RangeDeletion::go_on(Work& work) {
         if (*keys_left) return detach();
     }
     if (!erasure_->go_on(keys_, work)) return std::nullopt;
+    keys_.parts.deleted_counts.add(parts.progress.clock, erasure_->erased());
     return deletion_outcome(keys_.revision(), erasure_->erased());
 }
 

@@ -2,8 +2,8 @@
 // range_deletion: the command that deletes a whole range and does nothing else. If it takes several
 // turns, it may leave the rest of its keys to a LongDeletion, and so let its batch continue.
 //
-// The number of deleted keys is known only at the end. It is therefore not in the digest, and the
-// session remembers an outcome whose size does not depend on it.
+// The number of deleted keys is known only at the end. It therefore enters the digest later, and
+// the session remembers an outcome whose size does not depend on it.
 #pragma once
 
 #include "storage/kv/commands/command.hpp"
@@ -20,6 +20,10 @@ class RangeDeletion final : public CommandExecution {
 public:
     // Returns true if the transaction is such a command.
     static bool executes(const Transaction& transaction, const KvParts& parts);
+    static bool executes(const Command& command, const KvParts& parts) {
+        return command.kind == CommandKind::transaction &&
+               executes(read_transaction(command.value).value(), parts);
+    }
 
     // The command's bytes and `keys` must outlive this object.
     RangeDeletion(const Command& command, const Transaction& transaction, KeyWriter& keys);

@@ -76,6 +76,8 @@ void KvParts::load(const std::function<void(char space, const UseNote& use)>& ea
     load(Quotas::kSpace, "a quota", [&](Bytes, Bytes content) { return quotas.load(content); });
     load(Deletions::kSpace, "a deletion",
          [&](Bytes, Bytes content) { return deletions.load(content); });
+    load(DeletedCounts::kSpace, "a count of deleted keys",
+         [&](Bytes, Bytes content) { return deleted_counts.load(content); });
     load(kSettingsSpace, "a setting",
          [&](Bytes, Bytes content) { return load_settings(content, settings); });
     const LogIndex applied = progress.applied.index;
@@ -93,6 +95,8 @@ void KvParts::note_whole(KvTable& table) const {
     table.note(std::string(1, kSettingsSpace), encode_settings(settings));
     table.note(std::string(1, Quotas::kSpace), quotas.encode());
     table.note(std::string(1, Deletions::kSpace), deletions.encode());
+    if (version >= kKnowsLongDeletions)
+        table.note(std::string(1, DeletedCounts::kSpace), deleted_counts.encode());
 }
 
 }  // namespace raftbus

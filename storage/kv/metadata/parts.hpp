@@ -12,6 +12,7 @@
 #include "messages/local/local.hpp"
 #include "messages/raft/membership.hpp"
 #include "storage/kv/commands/outcome_notes.hpp"
+#include "storage/kv/deletion/deleted_counts.hpp"
 #include "storage/kv/deletion/limits.hpp"
 #include "storage/kv/history/history.hpp"
 #include "storage/kv/metadata/command_limits.hpp"
@@ -59,6 +60,7 @@ struct KvParts {
     Leases leases;
     Quotas quotas;
     Deletions deletions;
+    DeletedCounts deleted_counts;
     std::vector<SettingValue> settings;  // of the cluster
     Past past;
     KvHistory history;

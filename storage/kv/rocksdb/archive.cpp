@@ -77,7 +77,7 @@ public:
                 open_posix_value_disk(std::filesystem::path(directory_).parent_path(), nullptr);
         AttachedPlaces attached(sizes);
         const std::string space(1, ValueRef::kSpace);
-        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(rocksdb::ReadOptions()));
+        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(iterator_options()));
         const std::string damage = damage_in([&] {
             for (at->Seek(space); at->Valid() && at->key().starts_with(space); at->Next()) {
                 ValueRef ref = decode_reference(view(at->value()));
@@ -130,7 +130,7 @@ public:
         const auto wrong = [&](const std::string& what) {
             return Error{kv::damaged(directory_, what)};
         };
-        rocksdb::ReadOptions options;
+        rocksdb::ReadOptions options = iterator_options();
         options.fill_cache = false;
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
         Sessions sessions;
@@ -167,7 +167,7 @@ public:
     Status load_parts(KvParts& parts, bool with_history) override {
         parts.progress = progress_;
         parts.read_configuration();
-        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(rocksdb::ReadOptions()));
+        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(iterator_options()));
         const std::string damage = damage_in([&] {
             const auto each_note = [&](char space, const KvParts::UseNote& use) {
                 if (space == Expiries::kSpace || space == OutcomeNotes::kSpace) return;
@@ -189,7 +189,7 @@ public:
     }
 
     Status each(std::string_view prefix, const Use& use) override {
-        rocksdb::ReadOptions options;
+        rocksdb::ReadOptions options = iterator_options();
         options.fill_cache = false;
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
         const std::string begin = std::string(1, kv::kUserPrefix) + std::string(prefix);

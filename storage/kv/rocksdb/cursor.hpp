@@ -25,7 +25,7 @@ public:
             end_ = kv::kUserEnd;
         }
         end_slice_ = end_;
-        rocksdb::ReadOptions options;
+        rocksdb::ReadOptions options = iterator_options();
         options.iterate_upper_bound = &end_slice_;
         options.max_skippable_internal_keys = hidden_max;
         options.fill_cache = query.limit < kBulkScanKeys;

@@ -203,7 +203,7 @@ public:
     void each_note(char space, const UseNote& use) override {
         const std::string begin(1, space), end(1, static_cast<char>(space + 1));
         const rocksdb::Slice end_slice = end;
-        rocksdb::ReadOptions options;
+        rocksdb::ReadOptions options = iterator_options();
         options.iterate_upper_bound = &end_slice;
         options.fill_cache = false;
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));

@@ -9,6 +9,7 @@
 
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
+#include <rocksdb/options.h>
 
 #include <functional>
 #include <memory>
@@ -22,6 +23,15 @@ inline rocksdb::Slice slice(std::string_view bytes) {
 }
 inline std::string_view view(const rocksdb::Slice& slice) {
     return {slice.data(), slice.size()};
+}
+
+// Every iterator must start from these options. The state has no range tombstones, and while
+// RocksDB 7.8 looks for them, it takes a failed read of a file's first block for the end of the
+// level.
+inline rocksdb::ReadOptions iterator_options() {
+    rocksdb::ReadOptions options;
+    options.ignore_range_deletions = true;
+    return options;
 }
 
 // Calls `failed`, in the thread concerned and before RocksDB learns of it, when a write, sync,

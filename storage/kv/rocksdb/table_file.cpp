@@ -79,6 +79,8 @@ private:
 
 rocksdb::IOStatus open_table_file(const std::string& path,
                                   std::unique_ptr<rocksdb::FSRandomAccessFile>& file) {
+    // RocksDB ignores some failed reads while it opens a table, and would keep the result.
+    if (disk_waits_forbidden > 0) return rocksdb::IOStatus::Busy();
     const auto fd =
         static_cast<int>(TEMP_FAILURE_RETRY(::open(path.c_str(), O_RDONLY | O_CLOEXEC)));
     if (fd < 0) return failure_of("opening", path, errno);

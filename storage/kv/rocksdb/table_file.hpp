@@ -14,7 +14,8 @@ rocksdb::IOStatus open_table_file(const std::string& path,
                                   std::unique_ptr<rocksdb::FSRandomAccessFile>& file);
 
 // While such an object exists, a read of its thread fails with the status Busy unless the page
-// cache has the bytes. On a file system without RWF_NOWAIT, such as NFS, the read waits as usual.
+// cache has the bytes, and no file is opened. On a file system without RWF_NOWAIT, such as NFS, the
+// read waits as usual.
 class WithoutDiskWaits {
 public:
     WithoutDiskWaits();
