@@ -13,7 +13,7 @@ constexpr std::uint64_t kReadAtOnce = 1'024;  // keys of the present, if not all
 // Keys of the past that one part passes whatever work is left: the present's were read already.
 constexpr std::uint64_t kPastKeysAtOnce = 4'096;
 
-// The main thread searches the history itself if only so many changes in memory are concerned.
+// The main thread searches the history itself if at most this many changes in memory are concerned.
 constexpr std::uint64_t kChangesAtOnce = 4'096;
 
 LogIndex first_pinned(KvReading& state, const KeyInterval& keys) {

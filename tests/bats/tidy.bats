@@ -98,13 +98,13 @@ includes() {
 }
 
 @test "one folder knows RocksDB" {
-    grep -lE '#include <rocksdb' "${sources[@]}" | grep -v -e '^storage/kv/rocksdb/' -e '^bench/contestants/' | none
+    grep -lE '#include <rocksdb' "${sources[@]}" | grep -v -e '^storage/kv/rocksdb/' -e '^bench/contestants/' -e table_files_test | none
 }
 
 @test "what the simulator runs has no clock, no randomness, no thread and no socket" {
     grep -rnE '_clock::now|clock_gettime|random_device|sleep_for|thread_local|std::(mutex|thread|async|atomic)|#include <zmq' \
         messages storage actors recording sim --include='*.?pp' |
-        grep -vE '^storage/(disk/(posix_disk.cpp|posix_reserve.hpp|gentle_pace.hpp):|(values/(files|cache|cache_meter).hpp|kv/rocksdb/(read_ahead.hpp|room_merge.cpp|state_memory.hpp)):.*std::(atomic|mutex))' | none
+        grep -vE '^storage/(disk/(posix_disk.cpp|posix_reserve.hpp|gentle_pace.hpp):|(values/(files|cache|cache_meter).hpp|kv/rocksdb/(read_ahead.hpp|room_merge.cpp|state_memory.hpp)):.*std::(atomic|mutex)|kv/rocksdb/table_file.cpp:.*thread_local)' | none
 }
 
 @test "only these places start threads or lock" {

@@ -109,8 +109,7 @@ private:
         WatchOnly only = WatchOnly::all;
         bool previous = false;
         std::uint64_t ordinal = 0;  // the changes of revision `next` that were gathered
-        // A read of the log can begin after this many groups of that revision, with so many
-        // changes.
+        // A read of the log can skip `groups` groups of that revision, which hold these changes.
         std::uint64_t groups = 0, changes_in_groups = 0;
         // The last event of a revision that is not fully read. It waits until the registry knows
         // whether another event follows.
