@@ -6,6 +6,15 @@
 #include "storage/kv/deletion/long_deletion.hpp"
 
 namespace raftbus {
+namespace {
+
+// Starts the job that a stopped scan needs, and returns true if the caller should wait for it. A
+// caller that has merely used up its work does not wait for a job that a read has started.
+bool awaits_scan_job(Pacer& pacer, const Work& work) {
+    return (work.left() || !pacer.skipping()) && pacer.skip_tombstones();
+}
+
+}  // namespace
 
 void Applier::enqueue(const Apply& apply) {
     for (const Batch& batch : apply.batches) {
@@ -58,7 +67,8 @@ void Applier::delete_some() {
     const bool whole_turn = deletion.awaited() && pacer_.work().left();
     Work step(pacer_.work_max() / kStepsPerTurn + 1);
     const KeyLookups::Pass pass(state_.lookups(), KeyLookups::OnMiss::block);
-    const std::optional<Transacted> outcome = state_.delete_some(whole_turn ? pacer_.work() : step);
+    Work& work = whole_turn ? pacer_.work() : step;
+    const std::optional<Transacted> outcome = state_.delete_some(work);
     pacer_.work().spend(step.spent());
     if (outcome) {
         ready_.deletions.push_back({outcome->reply, revision});
@@ -66,7 +76,7 @@ void Applier::delete_some() {
         return;
     }
     reader_.fetch();
-    deletion_awaits_skip_ = !state_.values().awaited() && pacer_.skip_tombstones();
+    deletion_awaits_skip_ = !state_.values().awaited() && awaits_scan_job(pacer_, work);
 }
 
 bool Applier::run(ChangeSink* sink, bool reads_wait) {
@@ -106,7 +116,7 @@ bool Applier::execute(const Batch& batch, ChangeSink* sink) {
     if (!complete) {
         archive_.paused(batch.header, parts.incarnation.id);
         reader_.fetch();
-        const bool skips = !state_.values().awaited() && pacer_.skip_tombstones();
+        const bool skips = !state_.values().awaited() && awaits_scan_job(pacer_, pacer_.work());
         stage_ = skips ? Stage::awaits_skip : Stage::mid_batch;
         return false;
     }

@@ -107,7 +107,8 @@ TEST_F(StateMachineLookups, WritesAndReadsFromMemoryPassAReadFromTheDisk) {
 
 TEST_F(StateMachineLookups, WritesAndReadsFromMemoryPassAScanOfTheDisk) {
     give(ReadState{number = number.next(), {}, {KeyInterval().query()}});
-    write({set("c", "3")});
+    write(std::vector(kStateWorkMax / Work::kCommand + 100, set("c", "3")));  // It takes two turns.
+    node.run(actor, {});
     read({"c"});
     EXPECT_EQ(answers(), Texts{"3"});
     finish_jobs();
