@@ -207,9 +207,9 @@ Verb delete_verb() {
             .synopsis = "[KEY]",
             .summary = "delete a key or a range of keys",
             .details =
-                "A range is deleted atomically at one revision, which blocks other requests until "
-                "the deletion is complete. With --batch, the range is deleted in several steps, "
-                "other requests run between the steps, and progress is shown.\n"
+                "A range is deleted atomically at one revision, and requests for its keys wait "
+                "until the deletion is complete. With --batch, the range is deleted in several "
+                "steps, other requests run between the steps, and progress is shown.\n"
                 "Exit code 1: the key was not found, or a condition failed.",
             .options = {kIfRevision,
                         kIfValue,

@@ -66,7 +66,8 @@ Verb watch_verb() {
             "Prints one line per change, with tab-separated fields: revision, event (set, delete "
             "or expire), key and, for a set, value. If a node fails, the watch resumes on another "
             "node without gaps or duplicates. --from starts at a past revision, which must still "
-            "be in the node's log. The command runs until Ctrl-C, or until it has printed -n "
+            "be in the node's log or history. The command runs until Ctrl-C, or until it has "
+            "printed -n "
             "changes.",
         .options = {{.name = "prefix",
                      .value = "PREFIX",

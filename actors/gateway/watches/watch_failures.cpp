@@ -29,8 +29,9 @@ Failure compacted(const WatchEnded& ended) {
         {}};
     if (ended.why == WatchEnd::forgotten)
         failure.message = "the values of these keys before revision " + first +
-                          " are unavailable: watch without 'prev', or enable history (raftbus "
-                          "config set history 1h)";
+                          " are unavailable: watch without 'prev', or from that revision. To keep "
+                          "them in future, enable or lengthen the history (raftbus config set "
+                          "history 1h)";
     failure.first = ended.first;
     failure.incarnation = ended.incarnation.id;
     return failure;
