@@ -220,7 +220,7 @@ void WitnessedBase::each_note(char space, const UseNote& use) {
         });
         return notes;
     };
-    const Notes notes = witness_.ask("base.each_note", real, space);
+    const Notes notes = witness_.ask("base.each_note", real, static_cast<std::uint8_t>(space));
     for (const auto& [name, content] : notes.all) use(name, content);
     if (!notes.damage.empty()) throw StateDamaged(notes.damage);
 }

@@ -137,7 +137,7 @@ TEST_P(WatchOfAppends, EachAppendOfATransactionHasItsValueAndItsPreviousValue) {
     Watched store(100, {.history = {.revisions = GetParam()}});
     store.replica.run(testing::set("journal", std::string(1'000, 'j')));
     const LogIndex applied = store.replica->applied().index;
-    store.replica->past().pin({}, applied, applied, Moment::max());
+    store.replica->past().pin({}, applied, applied, Moment(std::chrono::hours(1)));
     store.watch(1, "journal", {}, /*previous=*/true);
     store.run(std::vector(50, append("journal")));
     store.read_the_past();

@@ -270,7 +270,7 @@ TEST(Replicas, AgreeWhetherOrNotCommandsOvertakeADeletion) {
         Overtaking other(options, random);
         const KeyInterval pinned = KeyInterval::of_prefix(random.below(2) ? "" : "a");
         for (Replica* one : {&steady, &other.replica})
-            (*one)->past().pin(pinned, LogIndex(1), LogIndex(1), Moment::max());
+            (*one)->past().pin(pinned, LogIndex(1), LogIndex(1), Moment(std::chrono::hours(1)));
         CommandStream stream(random, /*deletions=*/true);
         std::map<std::uint64_t, CommandOutcome> outcomes;
         for (int step = 0; step < 120; ++step) {

@@ -2,7 +2,6 @@
 #include "storage/kv/history/version_search.hpp"
 
 #include <algorithm>
-#include <ranges>
 
 #include "messages/crc32c.hpp"
 
@@ -15,12 +14,13 @@ bool VersionSearch::advance(const HistoryView& view, SegmentSource& source,
     if (!examined_ || examined_->revision <= first_) {
         // The search begins, or begins again because the history has lost changes that it took.
         page_ = VersionPage(query_);
-        for (const SharedPage& page : view.pages | std::views::reverse)
-            if (!page_.complete() && page->start.revision <= as_of_ && page->last > first_)
-                search_page(*page);
+        for (auto page = view.pages.rbegin(); page != view.pages.rend(); ++page)
+            if (!page_.complete() && (*page)->start.revision <= as_of_ && (*page)->last > first_)
+                search_page(**page);
         examined_ = view.pages.empty() ? view.end : view.pages.front()->start;
     }
-    for (const SegmentInfo& segment : view.segments | std::views::reverse) {
+    for (auto at = view.segments.rbegin(); at != view.segments.rend(); ++at) {
+        const SegmentInfo& segment = *at;
         if (page_.complete() || segment.last <= first_) break;
         if (segment.start >= *examined_ || segment.start.revision > as_of_) continue;
         if (segments_left == 0) return false;
@@ -44,8 +44,8 @@ void VersionSearch::search_page(const HistoryPage& page) {
             changes.push_back(change);
         return true;
     });
-    for (const ChangeRecord& change : changes | std::views::reverse)
-        if (!page_.complete() && !page_.skip()) page_.add(change);
+    for (auto change = changes.rbegin(); change != changes.rend() && !page_.complete(); ++change)
+        if (!page_.skip()) page_.add(*change);
 }
 
 void VersionSearch::search_segment(SegmentReader& reader) {
