@@ -85,6 +85,8 @@ def main(gigabytes: float) -> None:
         cluster.wait_until_ready()
         for value_bytes in 100, FILL_VALUE_BYTES:
             set_rate(cluster, value_bytes, 5)
+        # Removing a large history keeps the disk busy, so the baseline has to come first.
+        rate_without = median_rate(cluster)
         peak_without = peak_mib(cluster)
         first = client.done("CONFIG", name="history-time", value=86_400_000)["revision"] + 1
         while (status := client.done("STATUS"))["history_bytes"] < gigabytes * 1e9:
@@ -95,8 +97,7 @@ def main(gigabytes: float) -> None:
         measure_reads(cluster, client, first)
         rate_with = median_rate(cluster)
         print(f"| peak memory | {peak_mib(cluster):.0f} MiB; {peak_without:.0f} MiB before |")
-        client.done("CONFIG", name="history-time", value=0)
-        print(f"| SET, against no history | {rate_with / median_rate(cluster):.2f} |")
+        print(f"| SET, against no history | {rate_with / rate_without:.2f} |")
 
 
 if __name__ == "__main__":
