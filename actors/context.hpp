@@ -74,8 +74,8 @@ public:
     // Runs `work` on another thread, then calls on_job_done(id). For long work on data that nobody
     // changes meanwhile. Jobs of one actor run one after the other.
     virtual void run_in_background(JobId id, std::function<void()> work) = 0;
-    // The same for short reads that clients wait for. Each id has a thread of its own, so only jobs
-    // with the same id run one after the other.
+    // Runs a short read that a client waits for, then calls on_job_done(id). Each id has a thread
+    // of its own, so only jobs with the same id run one after the other.
     virtual void read_in_background(JobId id, std::function<void()> work) = 0;
 
     // One line for the operator. `text` is "what happened: why", without values of keys.

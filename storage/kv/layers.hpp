@@ -45,8 +45,8 @@ public:
     // would have to pass over more than `hidden_max` entries; 0: any number, and then it may be
     // used like next_key().
     virtual std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) = 0;
-    // The same as cursor(), but the cursor is also lost instead of waiting for the disk. No other
-    // method may be called on this thread while it exists.
+    // Returns a cursor like cursor(), which is also lost instead of waiting for the disk. No other
+    // method may be called on this thread while that cursor exists.
     virtual std::unique_ptr<KvCursor> cached_cursor(const ScanQuery& query,
                                                     std::uint64_t hidden_max) {
         return cursor(query, hidden_max);
