@@ -93,6 +93,8 @@ measure_large() {
             call "$contestant" start
             call "$contestant" fill "$keys"
             ! knows "$contestant" settle || call "$contestant" settle
+            await_idle
+            call "$contestant" large warm-up || fail "$contestant: the warm-up failed" "$(answered)"
             measure_rounds "$contestant" "${large_reads[@]}"
             measure_rounds "$contestant" "${large_writes[@]}"
             rounds=1 seconds=$((10 * seconds)) measure_rounds "$contestant" set-sustained

@@ -61,6 +61,8 @@ void MemoryBudget::apply(NodeSettings& settings, const Options& options,
     table("value-cache-bytes", settings.state.values.cache_bytes, 2 * kGiB);
     table("value-index-bytes", settings.state.values.index_bytes_max, kGiB);
     table("recording-bytes", settings.recording_bytes, 4 * kGiB);
+    // The block cache keeps the rest for scans.
+    settings.state.record_cache_bytes = state_bytes() - std::max(state_bytes() / 8, 16 * kMiB);
     std::uint64_t& tail_bytes = settings.raft.tail_bytes_max;
     tail_bytes = between(tail_bytes / 2, tail_bytes);
     OutcomeNoteLimits& notes = settings.state.outcome_notes;

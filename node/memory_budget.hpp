@@ -24,7 +24,8 @@ public:
     // Returns the budget of a node without `--memory`.
     static std::uint64_t default_bytes(const HostMemory& host);
 
-    // Returns the memory that the block cache shares with leases, sessions, expiries and history.
+    // Returns the memory that the caches of records and blocks share with leases, sessions,
+    // expiries and history.
     std::uint64_t state_bytes() const { return bytes_ / 8 * 3; }
     // Returns the size of a buffer for clients whose size is `full` in a large budget.
     std::uint64_t buffer_bytes(std::uint64_t full) const { return between(full / 8, full); }

@@ -177,7 +177,7 @@ struct Parts {
     std::unique_ptr<recording::DataRecorder> recorder;
     std::unique_ptr<Log> log;
     std::unique_ptr<KvState> state;
-    const StateMemory* memory = nullptr;  // The state owns it.
+    const KvRocksdb* rocksdb = nullptr;  // This is `state`. Only its meters may be read.
     RaftOptions raft;
     GatewayOptions gateway;
     std::optional<KeyOptions> keys;
@@ -313,7 +313,7 @@ void open_state(Parts& parts, const NodeSettings& settings, std::shared_ptr<Valu
     state_options.wrap_base = [&](auto base) { return parts.recorder->witnessed(base); };
     parts.recorder->open_state([&] {
         auto state = or_refuse(KvRocksdb::open(settings.data + "/state", state_options));
-        parts.memory = &state->memory();
+        parts.rocksdb = state.get();
         parts.state = std::move(state);
     });
 }
@@ -439,8 +439,13 @@ void log_start(spdlog::logger& log, const Parts& parts, const std::string& data)
 // Until the node has stopped. False: it has failed.
 bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& settings,
                        const Parts& parts, spdlog::logger& log) {
-    const http::Observed observed{node,     inspector.syncs(), settings.data,
-                                  settings, *parts.memory,     parts.state->values()};
+    const http::Observed observed{node,
+                                  inspector.syncs(),
+                                  settings.data,
+                                  settings,
+                                  parts.rocksdb->memory(),
+                                  parts.rocksdb->record_cache().meter(),
+                                  parts.state->values()};
     const std::jthread inspecting = inspector.start(observed);
     page::Feed feed;
     page::Site site(feed, {.mode = parts.keys ? "locked" : "node"});

@@ -226,6 +226,11 @@ private:
 std::shared_ptr<Snapshot> SimBase::snapshot(std::shared_ptr<Attachments> attachments) {
     if (!room_()) return nullptr;
     for (const std::string& key : rotten_) read(key);  // all is verified before it is sent
+    if (attachments) {
+        const auto history = std::make_shared<SimBase>();
+        history->notes_ = notes_;
+        attachments->read_history_from(history);
+    }
     return std::make_shared<Copy>(to_bytes(), progress_.applied, std::move(attachments));
 }
 

@@ -39,7 +39,7 @@ public:
     bool write(const KvTable& table, const KvProgress& progress) override;
 
     std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override;
-    bool has_space_for_history(std::uint64_t) override { return room_to_receive_(); }
+    bool has_space_for_history(std::uint64_t, std::uint64_t) override { return room_to_receive_(); }
     bool write_segment(std::uint64_t segment, std::span<const std::string_view> blocks) override;
     bool remove_segments(std::uint64_t first, std::uint64_t last) override;
 

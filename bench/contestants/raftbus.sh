@@ -86,6 +86,7 @@ raftbus_large() {
     local many=("${load[@]}" --prefix key --keys "$keys" --clients 4 --in-flight 64)
     local single=("${load[@]}" --prefix single --op set --seconds "$seconds" --warm-up 0)
     case $1 in
+    warm-up) await "${many[@]}" --op get --count $((keys < 1000000 ? 3 * keys : 3000000)) ;;
     get | set | scan) await "${many[@]}" --op "$1" --seconds "$seconds" ;;
     set-sustained) await "${many[@]}" --op set --seconds "$seconds" ;;
     get-zipfian) await "${many[@]}" --op get --seconds "$seconds" --distribution zipfian ;;

@@ -51,6 +51,8 @@ inline constexpr std::uint32_t kKnowsBounds = 9;
 // From this version on, nothing needs the number of keys that a range deletion removes at once, so
 // later commands can overtake the deletion (storage/kv/deletion/).
 inline constexpr std::uint32_t kKnowsLongDeletions = 10;
+// From this version on, the history refers to large values, and snapshots carry those too.
+inline constexpr std::uint32_t kKnowsHistoryReferences = 10;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

@@ -89,7 +89,7 @@ constexpr StatusMetric kStatusMetrics[] = {
     {"large_value_bytes", "value_live_bytes", "Size of live large values in bytes."},
     {"value_file_bytes", "value_file_bytes", "Size of large-value files, including garbage."},
     {"value_pinned_bytes", "value_pinned_bytes",
-     "Bytes retained only for a snapshot, backup or read."},
+     "Bytes retained for the history, a snapshot, a backup or a read."},
     {"in_flight", "requests_in_flight", "Requests accepted but not yet answered."},
     {"in_flight_bytes", "requests_in_flight_bytes", "Size of the requests in flight in bytes."},
     {"unread_bytes", "replies_unread_bytes", "Bytes of large replies not yet read by clients."},
@@ -261,6 +261,7 @@ void add_memory(Exposition& out, const Observed& observed, const Value* status) 
     const StateUsage state = observed.memory.usage();
     std::vector<Consumer> consumers = {
         {"block_cache", observed.memory.cache_bytes(), observed.memory.cache_capacity()},
+        {"record_cache", state.records, state.records_capacity},
         {"leases", state.leases},
         {"sessions", state.sessions},
         {"expiries", state.expiries},
@@ -289,6 +290,7 @@ void add_caches(Exposition& out, const Observed& observed) {
         {R"(cache="data_blocks")", &blocks.data},
         {R"(cache="index_blocks")", &blocks.index},
         {R"(cache="filter_blocks")", &blocks.filter},
+        {R"(cache="records")", &observed.records},
         {R"(cache="large_values")", &observed.values.cache_meter()}};
     out.family("cache_hits_total", "Look-ups that the cache answered.");
     for (const auto& [label, meter] : caches) out.sample(meter->hits(), label);

@@ -19,6 +19,7 @@ struct Observed {
     std::string data;        // its directory
     const NodeSettings& settings;
     const StateMemory& memory;
+    const CacheMeter& records;
     const LargeValues& values;  // Only its meters may be read.
 };
 

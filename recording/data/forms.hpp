@@ -48,7 +48,8 @@ RAFTBUS_PARTS(LargeValueOptions, threshold, cache_bytes, index_bytes_max, file_b
               collect_rate);
 RAFTBUS_PARTS(DeletionLimits, detach_after_keys, overtaking_bytes_max);
 RAFTBUS_PARTS(KvLayersOptions, flush_bytes, replay_bytes, replay_entries, outcome_notes, sessions,
-              values, history, commands, sampled_keys_max, segment_bytes, deletions);
+              values, history, commands, sampled_keys_max, segment_bytes, deletions,
+              record_cache_bytes);
 RAFTBUS_PARTS(MachineOptions, state, log_end, past_piece_bytes, work_max, answer_bytes_max, audit,
               archive);
 

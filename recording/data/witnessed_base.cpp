@@ -159,10 +159,10 @@ public:
         return witness_.ask(
             "base.read_block", [&] { return real_->read_block(segment, block); }, segment, block);
     }
-    bool has_space_for_history(std::uint64_t bytes) override {
+    bool has_space_for_history(std::uint64_t bytes, std::uint64_t freed_soon) override {
         return witness_.ask(
-            "base.has_space_for_history", [&] { return real_->has_space_for_history(bytes); },
-            bytes);
+            "base.has_space_for_history",
+            [&] { return real_->has_space_for_history(bytes, freed_soon); }, bytes, freed_soon);
     }
     bool write_segment(std::uint64_t segment, std::span<const std::string_view> blocks) override {
         return witness_.ask(

@@ -7,6 +7,7 @@
 #include "messages/text.hpp"
 #include "sim/sim_base.hpp"
 #include "storage/log/format.hpp"
+#include "storage/values/transfer.hpp"
 
 namespace raftbus::sim {
 namespace {
@@ -41,11 +42,18 @@ Broken check_files(SimNode& node) {
     SimDisk& disk = node.disk();
     Broken broken;
     if (!disk.take_removals()) return broken;
-    node.base().each_note(ValueRef::kSpace, [&](std::string_view, std::string_view content) {
-        const FileNumber file = decode_reference(content).place.file;
+    const auto require = [&](FileNumber file) {
         if (!disk.has(value_file_name(file)) && !disk.has(segment_name(file)))
             broken = to_text(node.id()) + ": removes a file that its flushed state refers to";
+    };
+    node.base().each_note(ValueRef::kSpace, [&](std::string_view, std::string_view content) {
+        require(decode_reference(content).place.file);
     });
+    for (const SegmentInfo& segment : segments_with_references(node.base())) {
+        const HistorySegmentHeader header =
+            read_segment_header(node.base(), segment.end_page).value();
+        std::ranges::for_each(header.files, require);
+    }
     return broken;
 }
 

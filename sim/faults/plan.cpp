@@ -215,6 +215,7 @@ void draw_history(std::uint64_t seed, KvLayersOptions& state) {
         one_of(random, std::array<HistoryLimits, 4>{
                            {{}, {.time_ms = 5'000}, {.revisions = 1'000}, {.bytes = 8'000}}});
     state.segment_bytes = 100 << random.below(8);
+    state.record_cache_bytes = random.below(2) ? 2'000 << random.below(10) : 0;
 }
 
 // In some runs many bodies count as huge, or are throttled. Not where bits of values change: in a

@@ -8,6 +8,7 @@
 #include "messages/raft/versions.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/kv/deletion/long_deletion.hpp"
+#include "storage/kv/history/node_segments.hpp"
 #include "storage/values/transfer.hpp"
 
 namespace raftbus {
@@ -25,6 +26,8 @@ KvLayers::KvLayers(std::shared_ptr<KvBase> base, const KvLayersOptions& options,
                    std::shared_ptr<ValueFiles> files)
     : options_(options), base_(std::move(base)), values_(std::move(files), options.values) {
     CHECK(options.flush_bytes > 0 && options.replay_entries > 0 && options.values.collect_rate > 0);
+    values_.spare_files(
+        [this](FileNumber file) { return parts_.history.log().files().keeps(file); });
     take(loaded(*base_, options_, values_.files().get()));
     retired_.clear();
 }
@@ -37,8 +40,8 @@ KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options,
     loaded.parts.sessions = Sessions(options.sessions);
     loaded.parts.outcome_notes = OutcomeNotes(options.outcome_notes);
     // The history's pages in memory take about as much as the table.
-    loaded.parts.history =
-        KvHistory(std::clamp<std::uint64_t>(options.flush_bytes / 3, 1, options.segment_bytes));
+    loaded.parts.history = KvHistory(
+        std::clamp<std::uint64_t>(options.flush_bytes / 3, 1, options.segment_bytes), files);
     loaded.parts.progress = base.progress();
     loaded.damage = damage_in([&] {
         loaded.parts.load(std::bind_front(&KvBase::each_note, &base), base);
@@ -62,6 +65,19 @@ void KvLayers::take(Loaded loaded) {
     flushed_ = parts_.progress.applied;
     counter_.replace(std::move(loaded.key_sample));
     follow_settings();
+    records_.clear();
+    base_keys_ = counter_.count().value_or(0);
+    resize_record_cache();
+}
+
+// Every miss needs the base's filters and indexes, so they take precedence over records.
+void KvLayers::resize_record_cache() {
+    constexpr std::uint64_t kFilterAndIndexBytesPerKey = 3;
+    const std::uint64_t all = options_.record_cache_bytes;
+    if (all == 0) return;
+    const std::uint64_t taken = parts_.memory_bytes() + values_.index().memory_bytes() +
+                                base_keys_ * kFilterAndIndexBytesPerKey;
+    records_.resize(all - std::min(all, taken));
 }
 
 void KvLayers::follow_settings() {
@@ -93,6 +109,7 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
     if (parts_.settings != followed_) follow_settings();
     parts_.past.trim(parts_.progress.applied.index);
     parts_.history.trim(parts_.progress.applied.index, parts_.progress.clock);
+    resize_record_cache();
     values_.applying(nullptr);
     values_.table_holds(table_.bytes());
     fetched_.reset();
@@ -205,7 +222,12 @@ bool KvLayers::end_flush() {
     values_.flushed();
     scanner_.base_written();
     counter_.base_written();
+    base_keys_ = counter_.count().value_or(0);
     return true;
+}
+
+std::shared_ptr<SegmentStore> KvLayers::segments() {
+    return std::make_shared<NodeSegments>(base_, values_.files());
 }
 
 std::function<void()> KvLayers::leftovers() {
@@ -288,12 +310,16 @@ std::optional<KvFound> KvLayers::find_small(std::string_view key, Work& work) {
     if (const auto* entry = table_.find(key)) return found_at(*entry);
     if (frozen_)
         if (const auto* entry = frozen_->table.find(key)) return found_at(*entry);
-    return lookups_.find(key, work);
+    if (const std::optional<KvFound> cached = records_.find(key)) return cached;
+    const std::optional<KvFound> found = lookups_.find(key, work);
+    if (found) records_.add(key, *found);
+    return found;
 }
 
 void KvLayers::set(std::string_view key, std::string_view value, std::uint32_t crc,
                    std::uint64_t revision, WallTime expires_at) {
     if (values_.takes(key, value)) {
+        records_.erase(key);
         if (values_.set(key, value, crc, revision, expires_at)) return;
         value = {};  // the table only gives the key its place in the order
     } else {
@@ -301,6 +327,14 @@ void KvLayers::set(std::string_view key, std::string_view value, std::uint32_t c
     }
     scanner_.key_set(key);
     if (table_.set(key, value, revision, expires_at)) counter_.key_set(key);
+    records_.update(key, {value, revision, expires_at});
+}
+
+ChangePlaces KvLayers::places_of(std::string_view key, std::string_view value, std::uint32_t crc) {
+    ChangePlaces places;
+    if (const ValueRef* large = values_.index().find(key)) places.before = *large;
+    if (values_.takes(key, value)) places.value = values_.reference_to(value, crc);
+    return places;
 }
 
 void KvLayers::erase(std::string_view key) {
@@ -308,6 +342,7 @@ void KvLayers::erase(std::string_view key) {
     values_.erase(key);
     table_.erase(key);
     counter_.key_erased(key);
+    records_.erase(key);
 }
 
 }  // namespace raftbus

@@ -17,6 +17,7 @@
 #include "storage/kv/key_count/key_counter.hpp"
 #include "storage/kv/layer_scanner.hpp"
 #include "storage/kv/lookups/key_lookups.hpp"
+#include "storage/kv/lookups/record_cache.hpp"
 #include "storage/kv/state.hpp"
 #include "storage/kv/table.hpp"
 #include "storage/values/large_values.hpp"
@@ -94,6 +95,8 @@ struct KvLayersOptions {
     // The size of a segment of the history, unless a third of `flush_bytes` is less.
     std::uint64_t segment_bytes = KvHistory::kSegmentBytesMax;
     DeletionLimits deletions;
+    // The record cache gets what the parts in memory and the base's filters leave of these bytes.
+    std::uint64_t record_cache_bytes = 0;
 };
 
 class KvLayers : public KvState, private CommandTarget {
@@ -111,7 +114,7 @@ public:
     LargeValues& values() override { return values_; }
     KeyLookups& lookups() override { return lookups_; }
     KvHistory& history() override { return parts_.history; }
-    std::shared_ptr<SegmentStore> segments() override { return base_; }
+    std::shared_ptr<SegmentStore> segments() override;
 
     bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work& work) override;
     void detach_deletions() override { parts_.detaches = options_.deletions; }
@@ -152,6 +155,8 @@ public:
     void end_install(bool installed) override;
     bool installed() const override { return base_->installed(); }
 
+    const RecordCache& record_cache() const { return records_; }
+
 private:
     std::optional<KvFound> find(std::string_view key) override;
     std::optional<KvFound> find_small(std::string_view key, Work& work);
@@ -159,10 +164,13 @@ private:
     void fetch_along(std::string_view key) override { values_.read_ahead(key); }
     void set(std::string_view key, std::string_view value, std::uint32_t crc,
              std::uint64_t revision, WallTime expires_at) override;
+    ChangePlaces places_of(std::string_view key, std::string_view value,
+                           std::uint32_t crc) override;
     void erase(std::string_view key) override;
     std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) override;
     const KvTable* frozen_table() const { return frozen_ ? &frozen_->table : nullptr; }
     void follow_settings();
+    void resize_record_cache();
     void freeze();
     // What the base holds, and what is damaged in its notes; empty if they are intact.
     struct Loaded {
@@ -187,6 +195,8 @@ private:
     const KvLayersOptions options_;
     const std::shared_ptr<KvBase> base_;
     KeyLookups lookups_{base_};
+    RecordCache records_;
+    std::uint64_t base_keys_ = 0;  // The number of keys when the last flush ended.
     EntryId flushed_;
 
     std::string damage_;  // of the notes in the base

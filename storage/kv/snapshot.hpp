@@ -27,11 +27,16 @@ public:
     virtual std::string read(std::uint64_t offset, std::size_t count) = 0;
 };
 
+class SegmentSource;
+
 // What a snapshot carries besides the state's own files: its large values. Read as late as
 // possible.
 class Attachments {
 public:
     virtual ~Attachments() = default;
+    // Provides the snapshot's own history, before the first read. The node may remove a segment
+    // while the snapshot still needs it.
+    virtual void read_history_from(std::shared_ptr<SegmentSource> segments) = 0;
     // None is empty.
     virtual const std::vector<std::uint64_t>& sizes() const = 0;
     // At least one of its bytes; valid until the next call. Throws StateDamaged.

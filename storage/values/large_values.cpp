@@ -46,7 +46,8 @@ ValueUsage LargeValues::usage() const {
         named.emplace(number, file.pin);
     }
     std::uint64_t others = files_->unpinned_bytes();
-    for (const auto& [number, file] : named) others += files_->in_log(*file) ? 0 : file->bytes;
+    for (const auto& [number, file] : named)
+        others += files_->in_log(*file) || kept_(number) ? 0 : file->bytes;
     usage.pinned = usage.files - std::min(usage.files, others);
     return usage;
 }
@@ -73,18 +74,23 @@ bool LargeValues::locate(std::string_view key) {
     return true;
 }
 
-std::optional<ValueRef> LargeValues::set(std::string_view key, std::string_view value,
-                                         std::uint32_t crc, std::uint64_t revision,
-                                         WallTime expires_at) {
+ValueRef LargeValues::reference_to(std::string_view value, std::uint32_t crc) const {
     CHECK(segment_, "takes() comes first");
     const auto within = static_cast<std::uint64_t>(value.data() - batch_->body.data());
     CHECK(within <= batch_->body.size() - value.size(), "the value is a part of the body");
+    const ValuePlace place{body_.file, static_cast<std::uint32_t>(body_.offset + within)};
+    return {place, static_cast<std::uint32_t>(value.size()), crc, 0, {}};
+}
+
+std::optional<ValueRef> LargeValues::set(std::string_view key, std::string_view value,
+                                         std::uint32_t crc, std::uint64_t revision,
+                                         WallTime expires_at) {
+    ValueRef ref = reference_to(value, crc);
+    ref.revision = revision;
+    ref.expires_at = expires_at;
     unflushed_ += value.size();
     written_[0] += value.size();
-    const ValuePlace place{body_.file, static_cast<std::uint32_t>(body_.offset + within)};
-    return index_.set(key,
-                      {place, static_cast<std::uint32_t>(value.size()), crc, revision, expires_at},
-                      segment_);
+    return index_.set(key, ref, segment_);
 }
 
 // ---- reads
@@ -164,7 +170,7 @@ std::uint64_t LargeValues::garbage_level() const {
     std::uint64_t live = 0, garbage = 0;
     for (const auto& [number, file] : index_.files()) {
         live += file.live;
-        garbage += files_->in_log(*file.pin) ? 0 : file.garbage();
+        garbage += files_->in_log(*file.pin) || kept_(number) ? 0 : file.garbage();
     }
     const std::uint64_t slack = std::min(kSlackForRecent * recent(), options_.slack_bytes);
     return 100 * garbage / (1 + std::max(slack, live * kGarbagePercent / 100));
@@ -178,7 +184,10 @@ std::shared_ptr<Collection> LargeValues::begin_collection() {
         .bytes_max = 1 + (options_.file_bytes - 1) / round_part_,
         .price_max = needy_ticks_ > 0 ? kPriceMaxWithoutRoom : kPriceMax,
         .flush_bytes = table_bytes_ + index_.changes().notes.bytes() + kFlushOverhead};
-    auto collection = std::make_shared<Collection>(index_, files_, terms, spared_);
+    std::set<FileNumber> spared = spared_;
+    for (const auto& [number, file] : index_.files())
+        if (kept_(number)) spared.insert(spared.end(), number);
+    auto collection = std::make_shared<Collection>(index_, files_, terms, spared);
     return collection->bytes() > 0 ? collection : nullptr;
 }
 

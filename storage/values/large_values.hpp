@@ -8,6 +8,7 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -81,6 +82,8 @@ public:
     bool takes(std::string_view key, std::string_view value) {
         return batch_ && value.size() >= options_.threshold && in_body(value) && locate(key);
     }
+    // Returns the place, the size and the checksum of such a value.
+    ValueRef reference_to(std::string_view value, std::uint32_t crc) const;
     // Stores a reference to such a value. Returns the one that it replaces.
     std::optional<ValueRef> set(std::string_view key, std::string_view value, std::uint32_t crc,
                                 std::uint64_t revision, WallTime expires_at);
@@ -120,6 +123,8 @@ public:
 
     // ---- garbage
 
+    // Collections leave the files alone for which `kept` is true, because the history keeps them.
+    void spare_files(std::function<bool(FileNumber)> kept) { kept_ = std::move(kept); }
     // There are large values or value files: tick() is to be called once a second.
     bool in_use() const;
     void tick();
@@ -173,6 +178,7 @@ private:
     std::uint64_t round_part_ = 1;  // rounds are smaller by this factor after one found no room
     std::size_t needy_ticks_ = 0;
     std::set<FileNumber> spared_;  // a value in each of them is damaged
+    std::function<bool(FileNumber)> kept_ = [](FileNumber) { return false; };
 };
 
 }  // namespace raftbus

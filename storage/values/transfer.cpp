@@ -27,6 +27,17 @@ public:
         if (!pins_.contains(ref.place.file)) pins_[ref.place.file] = files_->pin(ref.place.file);
     }
 
+    // Call it after the last add(). A history has too many values to list them in memory.
+    void add_segment(const HistorySegmentHeader& header) {
+        sizes_.push_back(header.info.referenced);
+        segments_.push_back(header.info);
+        for (const FileNumber file : header.files)
+            if (!pins_.contains(file)) pins_[file] = pin_for_history(*files_, file);
+    }
+
+    void read_history_from(std::shared_ptr<SegmentSource> segments) override {
+        history_ = std::move(segments);
+    }
     const std::vector<std::uint64_t>& sizes() const override { return sizes_; }
 
     std::string_view read(std::size_t attachment, std::uint64_t from,
@@ -57,8 +68,18 @@ private:
     static constexpr std::size_t kSpansMax = 3;           // for peers that are at different places
     static constexpr std::uint64_t kSpanBytes = 8 << 20;  // a busy disk makes each read wait
 
+    std::vector<Value> values_of(std::size_t attachment) const {
+        if (attachment < values_.size()) return values_[attachment];
+        CHECK(history_, "the snapshot has provided its history");
+        std::vector<Value> values;
+        for (const ValueRef& ref :
+             referenced_values(*history_, segments_[attachment - values_.size()]))
+            values.push_back({values.empty() ? 0 : values.back().end(), ref});
+        return values;
+    }
+
     const Span& read_span(std::size_t attachment, std::uint64_t from, std::uint64_t to) {
-        const std::vector<Value>& values = values_[attachment];
+        const std::vector<Value> values = values_of(attachment);
         const auto first = std::ranges::upper_bound(values, from, {}, &Value::end);
         const auto last = std::ranges::lower_bound(values, to, {}, &Value::end);
         Span span{attachment, first->from, std::string(last->end() - first->from, '\0')};
@@ -73,12 +94,38 @@ private:
     const std::shared_ptr<ValueFiles> files_;
     const std::uint64_t bytes_each_;
     std::vector<std::uint64_t> sizes_;
-    std::vector<std::vector<Value>> values_;  // of each attachment
+    std::vector<std::vector<Value>> values_;  // of each attachment of the keys
+    std::vector<SegmentInfo> segments_;       // Each of the later attachments is for one of these.
+    std::shared_ptr<SegmentSource> history_;
     FilePins pins_;
     std::deque<Span> spans_;  // those read last
 };
 
+// Copies the attachments from `first` on into their segments, and returns their number. As
+// everywhere, a history that does not fit on the disk loses its oldest part.
+Result<std::size_t> adopt_history(KvBase& incoming, ReceivedAttachments& attachments,
+                                  std::size_t first) {
+    const std::vector<SegmentInfo> segments = segments_with_references(incoming);
+    const std::vector<std::uint64_t> sizes = attachments.sizes();
+    for (std::size_t i = 0; i < segments.size(); ++i) {
+        if (first + i >= sizes.size() || sizes[first + i] != segments[i].referenced)
+            return Error{"its large values are not those that its history refers to"};
+        if (!copy_values_into_segment(incoming, segments[i], attachments.take(first + i)) &&
+            !incoming.remove_segments(0, segments[i].end_page))
+            return Error{"no disk space for its history"};
+    }
+    return segments.size();
+}
+
 }  // namespace
+
+std::vector<SegmentInfo> segments_with_references(KvBase& base) {
+    std::optional<std::string> record;
+    base.each_note(KvHistory::kSpace,
+                   [&](std::string_view, std::string_view content) { record = content; });
+    if (!record) return {};
+    return KvHistory::segments_with_references(*record, base, base.progress().applied.index);
+}
 
 std::shared_ptr<Attachments> attach_values(KvBase& base, std::shared_ptr<ValueFiles> files,
                                            std::uint64_t bytes_each) {
@@ -88,6 +135,8 @@ std::shared_ptr<Attachments> attach_values(KvBase& base, std::shared_ptr<ValueFi
     base.each_note(ValueRef::kSpace, [&](std::string_view, std::string_view content) {
         values->add(decode_reference(content));
     });
+    for (const SegmentInfo& segment : segments_with_references(base))
+        values->add_segment(read_segment_header(base, segment.end_page).value());
     return values->sizes().empty() ? nullptr : values;
 }
 
@@ -108,6 +157,7 @@ Result<std::vector<FilePin>> adopt_values(KvBase& incoming, ReceivedAttachments&
     std::string bytes;          // of the last one
     bool room = true;
     NoteRun notes;
+    Result<std::size_t> of_history = std::size_t{0};
     const auto adopt = [&](std::string_view name, std::string_view content) {
         ValueRef ref = decode_reference(content);
         ref.place = places.next(ref.size);
@@ -125,10 +175,12 @@ Result<std::vector<FilePin>> adopt_values(KvBase& incoming, ReceivedAttachments&
         KvTable table;
         table.note(std::move(notes));
         if (room && !pins.empty()) room = incoming.write(table, incoming.progress());
+        if (room) of_history = adopt_history(incoming, attachments, pins.size());
     });
     if (!damage.empty()) return Error{damage};
     if (!room) return Error{"no disk space for its large values"};
-    if (pins.size() != attachments.sizes().size())
+    if (!of_history) return of_history.error();
+    if (pins.size() + *of_history != attachments.sizes().size())
         return Error{"it has values that no key refers to"};
     return pins;
 }

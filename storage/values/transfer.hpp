@@ -2,6 +2,8 @@
 // transfer: large values in snapshots and backups. They travel as attachments, one after the other
 // in the order of their keys, without garbage; an attachment ends where a value does. The places
 // that the sender's references name mean nothing to the receiver, which works out new ones.
+// One further attachment follows for each segment of the history that refers to values, the oldest
+// first. The receiver copies those values into the segment.
 //
 // Owns: that order. Must not know: how a snapshot is stored or sent.
 #pragma once
@@ -16,6 +18,10 @@
 namespace raftbus {
 
 class KvBase;
+struct SegmentInfo;
+
+// Returns the segments of the flushed history that refer to large values. Throws StateDamaged.
+std::vector<SegmentInfo> segments_with_references(KvBase& base);
 
 // The values that `base` refers to, in attachments of about `bytes_each`; null if there are none.
 // Their files stay pinned as long as the result lives. Throws StateDamaged.

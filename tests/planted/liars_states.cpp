@@ -29,7 +29,7 @@ public:
     std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
         return base_.read_block(segment, block);
     }
-    bool has_space_for_history(std::uint64_t) override { return true; }
+    bool has_space_for_history(std::uint64_t, std::uint64_t) override { return true; }
     bool write_segment(std::uint64_t segment, std::span<const std::string_view> blocks) override {
         return base_.write_segment(segment, blocks);
     }

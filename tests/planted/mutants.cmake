@@ -303,6 +303,10 @@ mutate(past_claims_too_much storage/kv/history/history.cpp
     REPLACE [[begin_at(revision);]])
 mutate(stale_segments_stay storage/kv/history/history_write.cpp
     REPLACE [[store.remove_segments(*stale_after + 1, UINT64_MAX)]] BY true)
+mutate(history_file_not_pinned storage/kv/history/referenced_files.cpp
+    REPLACE [[file->second.last_segment = info.end_page;]])
+mutate(cached_record_is_stale storage/kv/lookups/record_cache.cpp
+    REPLACE [[std::ranges::copy(encoded_, entry->record());]])
 mutate(search_misses_new_changes storage/kv/past_reads.cpp
     REPLACE [[search.needs_from(history.first(applied))]]
     BY [[std::max(search.needs_from(history.first(applied)), HistoryPosition{applied})]])

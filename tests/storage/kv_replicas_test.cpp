@@ -164,6 +164,7 @@ TEST(Replicas, AgreeWhereverOneIsFlushedRestartedOrInstalled) {
         Replica steady(options), source(options);
         // A node's own options must not matter.
         options.history.revisions = random.below(3);
+        options.record_cache_bytes = seed % 2 * (std::uint64_t{1'000} << seed % 9);
         options.outcome_notes = {1 + random.below(50), random.below(200), random.below(10),
                                  random.below(900)};
         Replica disturbed(options);

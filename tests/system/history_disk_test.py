@@ -15,7 +15,7 @@ import tempfile
 import unittest
 import urllib.request
 
-from cluster import PROGRAM, Cluster, eventually
+from cluster import NEWEST, PROGRAM, Cluster, eventually
 from full_disk_test import FullDisks, delete_values, may_mount, write_values
 from released_log_test import OLD, OPTIONS, anonymous
 from watch_test import receive_events
@@ -44,6 +44,35 @@ class OnDisk(unittest.TestCase):
                 events = receive_events(client, 299)
         self.assertEqual([(event["revision"], event["previous"]["value"], event["value"]) for event in events],
                          list(zip(revisions[1:], values[:-1], values[1:], strict=True)))
+
+    def test_large_values_stay_in_their_files_and_reach_a_follower_and_a_backup(self):
+        values = [os.urandom(20_000) for _ in range(150)]
+        options = ["--history", "1h", "--flush-bytes", "1MiB", "--segment-bytes", "1MiB", "--log-keep-bytes", "0"]
+        with Cluster(3, options) as cluster, tempfile.TemporaryDirectory() as home:
+            cluster.wait_until_ready()
+            eventually(lambda: cluster.ask(1, "STATUS")["cluster_version"] == NEWEST, "the cluster has agreed")
+            cluster.node(3).kill()
+            with cluster.client(1) as client:
+                eventually(lambda: client.ask("NO-OP")["ok"], "two nodes have a leader")
+                revisions = set_all(client, values)
+            for node in 1, 2:
+                cluster.ask(node, "SNAPSHOT")
+            tables = pathlib.Path(cluster.node(1).data, "state").glob("*.sst")
+            self.assertLess(sum(table.stat().st_size for table in tables), sum(map(len, values)) / 4)
+
+            cluster.start(3)
+            with cluster.client(3) as client:
+                eventually(lambda: client.ask("GET", key="k")["ok"], "the follower has caught up")
+                self.assertGreater(client.done("LOG", limit=1)["first"], revisions[50])
+                client.send("WATCH", key="k", **{"from": revisions[0]})
+                self.assertEqual([event["value"] for event in receive_events(client, len(values))], values)
+            subprocess.run([PROGRAM, "backup", f"{home}/backup", "-e", cluster.node(1).client],
+                           check=True, capture_output=True, timeout=120)
+            with Cluster(1) as restored:
+                restored.wait_until_ready()
+                subprocess.run([PROGRAM, "restore", f"{home}/backup", "--at", str(revisions[70]),
+                                "-e", restored.node(1).client], check=True, capture_output=True, timeout=120)
+                self.assertEqual(restored.ask(1, "GET", key="k")["value"], values[70])
 
     def test_a_small_history_is_reported_and_does_not_break_the_pages_of_a_scan(self):
         cluster = Cluster(1, ["--history", "1h,1MiB"])

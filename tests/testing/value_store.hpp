@@ -42,6 +42,7 @@ public:
         disk.reset();
         disk = std::move(open_posix_disk(path()).value());
         KvRocksdbOptions of_state;
+        of_state.layers = layers;
         of_state.layers.values = options;
         of_state.values = std::make_shared<ValueFiles>(open_posix_value_disk(path(), disk.get()),
                                                        kSegmentBytes, options.threshold);
@@ -111,6 +112,7 @@ public:
     std::string path() const { return directory.path(); }
 
     TempDirectory directory;
+    KvLayersOptions layers;  // Like `options`, this takes effect with the next open().
     LargeValueOptions options{.threshold = 100, .cache_bytes = 0, .file_bytes = 4'000};
     std::unique_ptr<Disk> disk;
     std::unique_ptr<Log> log;

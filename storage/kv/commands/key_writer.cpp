@@ -9,7 +9,7 @@ namespace raftbus {
 void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t crc,
                     Lifetime lifetime) {
     Change change{KeyEvent::set, key, value, revision_, traceparent_};
-    if (looks_up(key)) replace(change, target.find(key), value.size());
+    if (looks_up(key)) replace(change, target.find(key), value.size(), crc);
     target.set(key, value, crc, revision_, lifetime.expires_at);
     parts.expiries.set(key, lifetime.expires_at);
     parts.leases.bind(key, lifetime.lease);
@@ -30,15 +30,16 @@ void KeyWriter::erase(std::string_view key, KeyEvent event) {
 
 void KeyWriter::remove(std::string_view key, KeyEvent event) {
     Change change{event, key, {}, revision_, traceparent_};
-    if (looks_up(key)) replace(change, target.find(key), std::nullopt);
+    if (looks_up(key)) replace(change, target.find(key), std::nullopt, 0);
     target.erase(key);
     parts.expiries.set(key, WallTime());
     parts.leases.bind(key, 0);
     if (changes_) changes_->on_change(change);
 }
 
-// `size`: of what takes the place of `old`.
-void KeyWriter::replace(Change& change, std::optional<KvFound> old, Quotas::Size size) {
+// `size` and `crc` are those of the value that takes the place of `old`.
+void KeyWriter::replace(Change& change, std::optional<KvFound> old, Quotas::Size size,
+                        std::uint32_t crc) {
     parts.quotas.count(change.key, old ? Quotas::Size(old->size()) : std::nullopt, size);
     if (!parts.records(change.key)) return;
     ChangeRecord::Leased leased;
@@ -48,11 +49,11 @@ void KeyWriter::replace(Change& change, std::optional<KvFound> old, Quotas::Size
         if (parts.version >= kKnowsBounds)  // older releases cannot read such a record
             leased = {id, lease.ttl_ms, lease.owner, parts.sessions.owner(id).has_value()};
     }
-    record({change.key, revision_, change.event, clock_, old, leased}, change);
+    record({change.key, revision_, change.event, clock_, old, leased}, change, crc);
     change.before = &before_;
 }
 
-void KeyWriter::record(ChangeRecord change, const Change& made) {
+void KeyWriter::record(ChangeRecord change, const Change& made, std::uint32_t crc) {
     LongDeletion* const deletion = parts.deletion.get();
     const bool overtakes = deletion && deletion->revision() < revision_;
     // A pin that was made during a long deletion does not need the deletion's records.
@@ -63,7 +64,13 @@ void KeyWriter::record(ChangeRecord change, const Change& made) {
     if (!parts.history.enabled() && !pin_waits) return;
     change.value = made.value;
     change.traceparent = made.traceparent;
-    before_ = (overtakes ? deletion->defer(change, pin_waits) : parts.history.add(change)).before;
+    ChangePlaces places;
+    if (parts.version >= kKnowsHistoryReferences) {
+        places = target.places_of(change.key, made.value, crc);
+        places.value.revision = revision_;
+    }
+    before_ =
+        (overtakes ? deletion->defer(change, pin_waits) : parts.history.add(change, places)).before;
     recorded_bytes_ += made.value.size() + (before_ ? before_->size() : 0);
 }
 

@@ -24,6 +24,9 @@ public:
     // Stores the value, whatever was there before. `crc` is the value's CRC32C.
     virtual void set(std::string_view key, std::string_view value, std::uint32_t crc,
                      std::uint64_t revision, WallTime expires_at) = 0;
+    // Returns the places of the key's value and of `value`, which may be about to replace it.
+    virtual ChangePlaces places_of(std::string_view key, std::string_view value,
+                                   std::uint32_t crc) = 0;
     // Removes the key, which must be there.
     virtual void erase(std::string_view key) = 0;
     // Reads as far as the query allows, or the work reaches. In the latter case the answer says
@@ -89,12 +92,12 @@ public:
 
 private:
     bool waits_for_deletion() const;
-    void record(ChangeRecord change, const Change& made);
+    void record(ChangeRecord change, const Change& made, std::uint32_t crc);
     bool looks_up(std::string_view key) const {
         return parts.records(key) || parts.quotas.cover(key);
     }
     void remove(std::string_view key, KeyEvent event);
-    void replace(Change& change, std::optional<KvFound> old, Quotas::Size size);
+    void replace(Change& change, std::optional<KvFound> old, Quotas::Size size, std::uint32_t crc);
 
     ChangeSink* changes_ = nullptr;
     std::uint64_t revision_ = 0;

@@ -10,8 +10,6 @@ namespace raftbus {
 namespace {
 
 constexpr std::uint64_t kHistoryFormat = 1;
-// A limit of bytes is divided into this many segments, so dropping one keeps most of the history.
-constexpr std::uint64_t kSegmentsPerLimit = 8;
 
 }  // namespace
 
@@ -19,7 +17,7 @@ constexpr std::uint64_t kSegmentsPerLimit = 8;
 
 void KvHistory::limit(const HistoryLimits& limits, LogIndex applied) {
     limits_ = limits;
-    log_.limit_segments_to(limits.bytes ? limits.bytes / kSegmentsPerLimit : UINT64_MAX);
+    log_.fit(limits.bytes);
     if (!enabled_ || !limits.on()) {
         begin_at(applied);
         cut_ = {};
@@ -28,10 +26,10 @@ void KvHistory::limit(const HistoryLimits& limits, LogIndex applied) {
     enforce_size();
 }
 
-ChangeRecord KvHistory::add(const ChangeRecord& record) {
+ChangeRecord KvHistory::add(const ChangeRecord& record, const ChangePlaces& places) {
     enforce_size();
     marks_.add(LogIndex(record.revision), record.clock);
-    return log_.append(record);
+    return log_.append(record, places);
 }
 
 void KvHistory::trim(LogIndex applied, WallTime clock) {
@@ -126,6 +124,17 @@ bool KvHistory::load(std::string_view content, SegmentSource& source, LogIndex a
     enabled_ = true;
     begin_at(log_.open(source, end_page, LogIndex(last), first_));
     return true;
+}
+
+std::vector<SegmentInfo> KvHistory::segments_with_references(std::string_view content,
+                                                             SegmentSource& source,
+                                                             LogIndex applied) {
+    KvHistory history;
+    if (!history.load(content, source, applied))
+        throw StateDamaged("the state is damaged: its history cannot be read");
+    std::vector<SegmentInfo> segments = history.log_.view({}).segments;
+    std::erase_if(segments, [](const SegmentInfo& segment) { return segment.referenced == 0; });
+    return segments;
 }
 
 // The old records are a header with the first and the last revision, and then the pages. Their

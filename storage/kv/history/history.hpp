@@ -25,8 +25,10 @@ public:
     // The names of the record that a flush writes, and of the pages of cluster version 8.
     static constexpr char kSpace = '~', kOldSpace = 'p';
 
-    // The history keeps about three segments in memory.
-    explicit KvHistory(std::uint64_t segment_bytes = kSegmentBytesMax) : log_(segment_bytes) {}
+    // The history keeps about three segments in memory. Without `files` it copies every value.
+    explicit KvHistory(std::uint64_t segment_bytes = kSegmentBytesMax,
+                       const ValueFiles* files = nullptr)
+        : log_(segment_bytes, files) {}
 
     // ---- recording
 
@@ -34,7 +36,7 @@ public:
     void limit(const HistoryLimits& limits, LogIndex applied);
     bool enabled() const { return enabled_; }
     // Returns a copy whose views are valid until the history changes.
-    ChangeRecord add(const ChangeRecord& record);
+    ChangeRecord add(const ChangeRecord& record, const ChangePlaces& places = {});
     // Drops what is beyond the limits and not held.
     void trim(LogIndex applied, WallTime clock);
     // Drops the changes up to `first`.
@@ -77,6 +79,11 @@ public:
     // `applied`; limit() follows. False means that a record cannot be read.
     bool load(std::string_view content, SegmentSource& source, LogIndex applied);
     bool load_old(std::string_view name, std::string_view content, LogIndex applied);
+    // Returns the segments of such a record of kSpace that refer to large values, the oldest first.
+    // Throws StateDamaged.
+    static std::vector<SegmentInfo> segments_with_references(std::string_view content,
+                                                             SegmentSource& source,
+                                                             LogIndex applied);
 
 private:
     // The newest change that was dropped although the limits of time and revisions covered it.

@@ -13,12 +13,23 @@ namespace {
 constexpr std::uint64_t kPageBytes = 16 << 10, kPagesMin = 4;
 // Upper estimates of the numbers in an index entry and in a record.
 constexpr std::uint64_t kIndexEntryBytes = 16, kRecordNumberBytes = 128;
+// Pages are dropped a segment at a time, so a limit of bytes is divided into this many segments.
+constexpr std::uint64_t kSegmentsPerLimit = 8;
+// The first segments that refer to a file need only a part of it. The files may therefore be too
+// large by the size of this many segments, or by a quarter of the limit if that is less.
+constexpr std::uint64_t kSlackSegments = 8, kSlacksPerLimit = 4;
 
 }  // namespace
 
 // ---- appending and dropping
 
-ChangeRecord HistoryLog::append(const ChangeRecord& record) {
+void HistoryLog::fit(std::uint64_t bytes_max) {
+    if (bytes_max == 0) bytes_max = UINT64_MAX;
+    segment_bytes_ = std::min(bytes_max / kSegmentsPerLimit, write_bytes_);
+    files_.allow_slack(std::min(bytes_max / kSlacksPerLimit, kSlackSegments * write_bytes_));
+}
+
+ChangeRecord HistoryLog::append(const ChangeRecord& record, const ChangePlaces& places) {
     CHECK(record.revision >= next_.revision.value, "revisions never fall");
     const std::uint64_t page_bytes = std::min(kPageBytes, segment_bytes_ / kPagesMin);
     next_.enter(record.revision);
@@ -40,7 +51,15 @@ ChangeRecord HistoryLog::append(const ChangeRecord& record) {
     for (std::uint64_t* sum : {&page.bytes, &bytes_, &memory_bytes_, &unassigned_bytes_})
         *sum += added;
     open_ = page.bytes < page_bytes;
-    return change_in(std::string_view(page.records).substr(offset));
+    const ChangeRecord copy = change_in(std::string_view(page.records).substr(offset));
+    const auto note_place = [&](std::string_view value, const ValueRef& ref, bool replaced) {
+        CHECK(value.size() == ref.size, "the place is that of this value");
+        const auto begin = static_cast<std::uint64_t>(value.data() - page.records.data());
+        page.values.push_back({begin, ref, replaced});
+    };
+    if (places.before.size > 0) note_place(copy.before.value().value, places.before, true);
+    if (places.value.size > 0) note_place(copy.value.value(), places.value, false);
+    return copy;
 }
 
 LogIndex HistoryLog::oldest_ends_at() const {
@@ -59,6 +78,7 @@ LogIndex HistoryLog::drop_oldest() {
         open_ = open_ && !pages_.empty();
     } else {
         bytes_ -= segments_.front().bytes;
+        files_.drop(segments_.front());
         release_pages_before(segments_.front().end_page);
         segments_.pop_front();
         removal_due_ = true;
@@ -135,12 +155,14 @@ std::shared_ptr<HistoryWrite> HistoryLog::begin_write(bool sealed_only) {
     if (!sealed_only && unassigned_bytes_ >= write_bytes_)
         while (first_unassigned_ < complete && unassigned_bytes_ >= segment_bytes_)
             write->added.push_back(next_segment(complete));
+    write->file_bytes = files_.bytes_by_last_segment();
+    if (files_.bytes() > 0) write->freed_soon = files_.unneeded_bytes();
     return write;
 }
 
 // Assigns pages before `end` to a new segment, until that has its size.
-HistoryWrite::NewSegment HistoryLog::next_segment(std::uint64_t end) {
-    HistoryWrite::NewSegment segment;
+NewSegment HistoryLog::next_segment(std::uint64_t end) {
+    NewSegment segment;
     SegmentInfo& info = segment.info;
     info.begin_page = first_unassigned_;
     do {
@@ -152,6 +174,9 @@ HistoryWrite::NewSegment HistoryLog::next_segment(std::uint64_t end) {
     info.last = segment.pages.back()->last;
     info.previous = std::exchange(before_unassigned_, info.last);
     unassigned_bytes_ -= info.bytes;
+    files_.add(segment, segments_.empty() ? info.begin_page : segments_.front().begin_page);
+    info.bytes -= info.referenced;
+    bytes_ -= info.referenced;
     segments_.push_back(info);
     return segment;
 }
@@ -161,6 +186,8 @@ LogIndex HistoryLog::end_write(const HistoryWrite& write) {
     const bool was_due = removal_due_;
     const LogIndex lost = drop_before(write.given_up);
     removal_due_ = was_due;
+    if (write.removed)
+        files_.removed_through(std::max(write.obsolete_through.value_or(0), write.given_up));
     // A removal that failed is repeated by the next flush. Repeating it at once would fail again.
     cleaned_ = write.removed && (cleaned_ || write.stale_after);
     return lost;
@@ -174,12 +201,13 @@ LogIndex HistoryLog::open(SegmentSource& source, std::uint64_t end_page, LogInde
     before_unassigned_ = last;
     LogIndex missing = last;
     while (missing > first) {
-        const std::optional<SegmentInfo> info = read_segment_info(source, end_page);
-        if (!info || info->last != missing) break;
-        segments_.push_front(*info);
-        bytes_ += info->bytes;
-        end_page = info->begin_page;
-        missing = info->previous;
+        const std::optional<HistorySegmentHeader> header = read_segment_header(source, end_page);
+        if (!header || header->info.last != missing) break;
+        files_.load(*header);
+        const SegmentInfo& info = segments_.emplace_front(header->info);
+        bytes_ += info.bytes;
+        end_page = info.begin_page;
+        missing = info.previous;
     }
     return std::max(first, missing);
 }

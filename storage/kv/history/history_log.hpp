@@ -10,18 +10,20 @@
 
 #include "storage/kv/history/history_view.hpp"
 #include "storage/kv/history/history_write.hpp"
+#include "storage/kv/history/referenced_files.hpp"
 
 namespace raftbus {
 
 class HistoryLog {
 public:
-    // Pages are written once they have `write_bytes` together.
-    explicit HistoryLog(std::uint64_t write_bytes) : write_bytes_(write_bytes) {}
-    // Pages are dropped a segment at a time, so a short history needs small segments.
-    void limit_segments_to(std::uint64_t bytes) { segment_bytes_ = std::min(bytes, write_bytes_); }
+    // Pages are written once they have `write_bytes` together. `files` may be null.
+    HistoryLog(std::uint64_t write_bytes, const ValueFiles* files)
+        : write_bytes_(write_bytes), files_(files) {}
+    // Adapts the size of segments to a limit of the history's size; 0 means no limit.
+    void fit(std::uint64_t bytes_max);
 
     // Revisions never fall. Returns a copy whose views are valid until the next change of the log.
-    ChangeRecord append(const ChangeRecord& record);
+    ChangeRecord append(const ChangeRecord& record, const ChangePlaces& places);
     // Returns the revision of the newest change, which may have been dropped.
     LogIndex last() const { return next_.revision; }
 
@@ -34,7 +36,9 @@ public:
 
     bool empty() const { return segments_.empty() && pages_.empty(); }
     std::size_t segments() const { return segments_.size(); }
-    std::uint64_t bytes() const { return bytes_; }
+    // Returns the size of the history, including the value files that it keeps.
+    std::uint64_t bytes() const { return bytes_ + files_.bytes(); }
+    const ReferencedFiles& files() const { return files_; }
     std::uint64_t memory_bytes() const { return memory_bytes_; }
     // Returns true if the disk is so far behind that nothing should be appended.
     bool backlogged() const { return memory_bytes_ / kWritesInMemory >= write_bytes_; }
@@ -66,7 +70,7 @@ private:
 
     std::uint64_t end_page() const { return first_in_memory_ + pages_.size(); }
     void release_pages_before(std::uint64_t page);
-    HistoryWrite::NewSegment next_segment(std::uint64_t end);
+    NewSegment next_segment(std::uint64_t end);
 
     std::uint64_t write_bytes_, segment_bytes_ = write_bytes_;
 
@@ -80,6 +84,7 @@ private:
     bool open_ = false;                               // The last page takes further records.
     HistoryPosition next_;                            // The position after the newest change.
     std::uint64_t bytes_ = 0, memory_bytes_ = 0, unassigned_bytes_ = 0;
+    ReferencedFiles files_;
 
     bool removal_due_ = false;      // Segments were dropped, and are still on disk.
     bool space_check_due_ = false;  // See check_space().

@@ -8,6 +8,7 @@
 
 #include "storage/disk/disk.hpp"
 #include "storage/kv/history/change_record.hpp"
+#include "storage/kv/history/value_references.hpp"
 
 namespace raftbus {
 
@@ -30,6 +31,7 @@ struct HistoryPage {
     // The remaining fields are not stored, and only the pages in memory have them.
     LogIndex last = {};                          // The revision of the last record.
     std::vector<std::uint32_t> key_hashes = {};  // The CRC32C of each record's key.
+    std::vector<PageValue> values = {};          // These may be stored by reference.
     std::uint64_t bytes = 0;                     // The records and their entries in an index.
 
     // Calls use(record, offset) for each record, until it returns false. Throws StateDamaged.

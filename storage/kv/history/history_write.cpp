@@ -7,9 +7,10 @@ void HistoryWrite::run(SegmentStore& store) {
     if (obsolete_through) removed = store.remove_segments(0, *obsolete_through);
     if (stale_after) removed = store.remove_segments(*stale_after + 1, UINT64_MAX) && removed;
     if (added.empty() && !kept.empty()) make_space(store, 0);
-    for (const auto& [info, pages] : added) {
+    for (const NewSegment& segment : added) {
+        const SegmentInfo& info = segment.info;
         // A stale segment that is still there may have the number of the new one.
-        if (removed && make_space(store, info.bytes) && write_segment(store, info, pages))
+        if (removed && make_space(store, info.bytes) && write_segment(store, segment))
             kept.push_back(info.end_page);
         else
             give_up_through(store, info.end_page);
@@ -17,7 +18,7 @@ void HistoryWrite::run(SegmentStore& store) {
 }
 
 bool HistoryWrite::make_space(SegmentStore& store, std::uint64_t bytes) {
-    while (!store.has_space_for_history(bytes)) {
+    while (!store.has_space_for_history(bytes, freed_soon)) {
         if (kept.empty()) return false;
         give_up_through(store, kept.front());
     }
@@ -27,6 +28,8 @@ bool HistoryWrite::make_space(SegmentStore& store, std::uint64_t bytes) {
 void HistoryWrite::give_up_through(SegmentStore& store, std::uint64_t segment) {
     given_up = segment;
     while (!kept.empty() && kept.front() <= segment) kept.pop_front();
+    while (!file_bytes.empty() && file_bytes.begin()->first <= segment)
+        freed_soon += file_bytes.extract(file_bytes.begin()).mapped();
     removed = store.remove_segments(0, segment) && removed;
 }
 

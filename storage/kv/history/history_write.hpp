@@ -5,21 +5,23 @@
 // enough, the new ones too. Must not know: the limits, and the thread on which it runs.
 #pragma once
 
+#include <map>
+
 #include "storage/kv/history/segment.hpp"
 
 namespace raftbus {
 
 struct HistoryWrite {
-    struct NewSegment {
-        SegmentInfo info;
-        std::vector<SharedPage> pages;
-    };
     // If set, the segments up to this number are removed.
     std::optional<std::uint64_t> obsolete_through;
     // If set, the segments above this number are removed, because a crash may have left them.
     std::optional<std::uint64_t> stale_after;
     std::deque<std::uint64_t> kept;  // The numbers of the other segments, the oldest first.
     std::vector<NewSegment> added;
+    // The size of the value files that become free with each segment, and of those that already
+    // are. They leave the disk only after the job.
+    std::map<std::uint64_t, std::uint64_t> file_bytes;
+    std::uint64_t freed_soon = 0;
 
     // The results. The pages before `given_up` are lost, and the other added pages are durable.
     std::uint64_t given_up = 0;

@@ -2,13 +2,14 @@
 #include "storage/kv/history/segment.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "storage/kv/table_key.hpp"
 
 namespace raftbus {
 namespace {
 
-constexpr std::uint64_t kSegmentFormat = 1;
+constexpr std::uint64_t kSegmentFormat = 1, kSegmentFormatWithReferences = 2;
 // The blocks of a segment. The other nodes of the index follow the pages.
 constexpr std::uint64_t kHeaderBlock = 0, kStartsBlock = 1, kRootBlock = 2, kFirstPageBlock = 3;
 // A node ends once it has this size and two entries.
@@ -18,13 +19,21 @@ void require_intact(bool intact) {
     if (!intact) throw StateDamaged("the state is damaged: its history cannot be read");
 }
 
-std::string encode_header(const SegmentInfo& info) {
+std::string encode_header(const HistorySegmentHeader& header) {
+    const auto& [info, files] = header;
     std::string bytes;
     for (const std::uint64_t number :
-         {kSegmentFormat, info.begin_page, info.previous.value, info.start.revision.value,
-          info.start.ordinal, info.last.value, info.bytes})
+         {files.empty() ? kSegmentFormat : kSegmentFormatWithReferences, info.begin_page,
+          info.previous.value, info.start.revision.value, info.start.ordinal, info.last.value,
+          info.bytes})
         append_varint(bytes, number);
+    if (!files.empty()) append_varint(bytes, info.referenced);
+    for (const FileNumber file : files) append_varint(bytes, file);
     return bytes;
+}
+
+std::uint64_t end_of_page_blocks(const SegmentInfo& info) {
+    return kFirstPageBlock + info.end_page - info.begin_page;
 }
 
 std::string encode_starts(std::span<const SharedPage> pages) {
@@ -92,28 +101,86 @@ std::vector<std::string> build_index(std::vector<IndexEntry> entries, std::uint6
 
 }  // namespace
 
-bool write_segment(SegmentStore& store, const SegmentInfo& info,
-                   std::span<const SharedPage> pages) {
+bool write_segment(SegmentStore& store, const NewSegment& segment) {
+    const auto& [info, pages, values] = segment;
     CHECK(!pages.empty() && pages.size() == info.end_page - info.begin_page);
-    const std::string header = encode_header(info), starts = encode_starts(pages);
+    const std::string starts = encode_starts(pages);
     const std::vector<std::string> nodes =
-        build_index(sorted_entries(pages), kFirstPageBlock + pages.size());
-    std::vector<std::string_view> blocks{header, starts, nodes.back()};
-    for (const SharedPage& page : pages) blocks.emplace_back(page->records);
+        build_index(sorted_entries(pages), end_of_page_blocks(info));
+    std::vector<std::string_view> blocks{{}, starts, nodes.back()};
+    HistorySegmentHeader header{info};
+    std::deque<std::string> shortened;
+    std::uint64_t omitted = 0;
+    for (std::size_t page = 0; page < pages.size(); ++page) {
+        std::string_view& block = blocks.emplace_back(pages[page]->records);
+        if (values.at(page).empty()) continue;
+        block = shortened.emplace_back(omit_values(block, values[page], omitted));
+        for (const PageValue& value : values[page]) {
+            omitted += value.ref.size;
+            header.files.insert(value.ref.place.file);
+        }
+    }
+    CHECK(omitted == info.referenced);
+    const std::string header_block = encode_header(header);
+    blocks[kHeaderBlock] = header_block;
     blocks.insert(blocks.end(), nodes.begin(), std::prev(nodes.end()));
     return store.write_segment(info.end_page, blocks);
 }
 
-std::optional<SegmentInfo> read_segment_info(SegmentSource& source, std::uint64_t segment) {
+std::optional<HistorySegmentHeader> read_segment_header(SegmentSource& source,
+                                                        std::uint64_t segment) {
     const std::optional<std::string> bytes = source.read_block(segment, kHeaderBlock);
     if (!bytes) return std::nullopt;
     VarintReader in(*bytes);
-    require_intact(in.number() == kSegmentFormat);
-    const SegmentInfo info{in.number(),           segment,
-                           LogIndex(in.number()), {LogIndex(in.number()), in.number()},
-                           LogIndex(in.number()), in.number()};
-    require_intact(in.ok() && info.begin_page < info.end_page);
-    return info;
+    const std::uint64_t format = in.number();
+    require_intact(format == kSegmentFormat || format == kSegmentFormatWithReferences);
+    HistorySegmentHeader header{{in.number(),
+                                 segment,
+                                 LogIndex(in.number()),
+                                 {LogIndex(in.number()), in.number()},
+                                 LogIndex(in.number()),
+                                 in.number()}};
+    if (format == kSegmentFormatWithReferences) {
+        header.info.referenced = in.number();
+        while (!in.done()) header.files.insert(in.number());
+    }
+    require_intact(in.ok() && header.info.begin_page < segment &&
+                   header.files.empty() == (header.info.referenced == 0));
+    return header;
+}
+
+std::vector<ValueRef> referenced_values(SegmentSource& source, const SegmentInfo& info) {
+    std::vector<ValueRef> refs;
+    std::uint64_t bytes = 0;
+    for (std::uint64_t number = kFirstPageBlock; number < end_of_page_blocks(info); ++number) {
+        const std::optional<std::string> block = source.read_block(info.end_page, number);
+        require_intact(block.has_value());
+        const StoredPage page(*block);
+        for (const PageValue& value : page.values()) bytes += refs.emplace_back(value.ref).size;
+    }
+    require_intact(bytes == info.referenced);
+    return refs;
+}
+
+bool copy_values_into_segment(SegmentStore& store, SegmentInfo info, std::string_view values) {
+    const auto copy = [&](const std::vector<ValueRead>& reads) {
+        for (const ValueRead& read : reads) {
+            verify_value(read.ref, values.substr(0, read.ref.size));
+            values.remove_prefix(values.copy(read.into, read.ref.size));
+        }
+    };
+    info.bytes += std::exchange(info.referenced, 0);
+    std::vector<std::string> blocks{encode_header({info})};
+    while (std::optional<std::string> block = store.read_block(info.end_page, blocks.size())) {
+        const bool page =
+            blocks.size() >= kFirstPageBlock && blocks.size() < end_of_page_blocks(info);
+        blocks.push_back(page ? StoredPage(*block).records(copy) : *std::move(block));
+    }
+    require_intact(values.empty() && blocks.size() >= end_of_page_blocks(info));
+    const std::vector<std::string_view> views(blocks.begin(), blocks.end());
+    return store.has_space_for_history(info.bytes, 0) &&
+           store.remove_segments(info.end_page, info.end_page) &&
+           store.write_segment(info.end_page, views);
 }
 
 std::string SegmentReader::block(std::uint64_t number) {
@@ -181,7 +248,13 @@ std::vector<HistoryPosition> SegmentReader::page_starts() {
 }
 
 std::string SegmentReader::page(std::uint64_t number) {
-    return block(kFirstPageBlock + number);
+    std::string stored = block(kFirstPageBlock + number);
+    if (!StoredPage::omits_values(stored)) return stored;
+    const StoredPage page(stored);
+    return page.records([&](std::vector<ValueRead> reads) {
+        if (!source_.read_values(segment_, page.earlier_bytes(), std::move(reads)))
+            throw SegmentMissing{segment_};
+    });
 }
 
 }  // namespace raftbus

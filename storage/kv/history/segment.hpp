@@ -9,6 +9,7 @@
 #pragma once
 
 #include <deque>
+#include <set>
 #include <tuple>
 
 #include "storage/kv/history/history_page.hpp"
@@ -21,10 +22,22 @@ struct SegmentInfo {
     // Pages are numbered through the whole history. `end_page` is exclusive, and is also the
     // segment's number, so each segment names its predecessor.
     std::uint64_t begin_page = 0, end_page = 0;
-    LogIndex previous;      // The revision of the last change before this segment.
-    HistoryPosition start;  // The position of the first record.
-    LogIndex last;          // The revision of the last record.
-    std::uint64_t bytes = 0;
+    LogIndex previous;             // The revision of the last change before this segment.
+    HistoryPosition start;         // The position of the first record.
+    LogIndex last;                 // The revision of the last record.
+    std::uint64_t bytes = 0;       // The size of the segment without the referenced values.
+    std::uint64_t referenced = 0;  // The size of the values that stay in value files.
+};
+struct HistorySegmentHeader {
+    SegmentInfo info;
+    std::set<FileNumber> files = {};  // The files of the referenced values.
+};
+
+// A segment that is not written yet.
+struct NewSegment {
+    SegmentInfo info;
+    std::vector<SharedPage> pages;
+    std::vector<std::vector<PageValue>> values;  // For each page, the values that it omits.
 };
 
 // Thrown if a segment was removed while a reader still needed it.
@@ -33,9 +46,17 @@ struct SegmentMissing {
 };
 
 // Returns false if the disk is full.
-bool write_segment(SegmentStore& store, const SegmentInfo& info, std::span<const SharedPage> pages);
-// Returns nullopt if the segment does not exist. Throws StateDamaged.
-std::optional<SegmentInfo> read_segment_info(SegmentSource& source, std::uint64_t segment);
+bool write_segment(SegmentStore& store, const NewSegment& segment);
+
+// The next three functions throw StateDamaged.
+// Returns nullopt if the segment does not exist.
+std::optional<HistorySegmentHeader> read_segment_header(SegmentSource& source,
+                                                        std::uint64_t segment);
+// Returns the values that the pages of an existing segment omit, in order.
+std::vector<ValueRef> referenced_values(SegmentSource& source, const SegmentInfo& info);
+// Replaces a segment with one that contains those values, which `values` holds in that order.
+// Returns false if the disk is full; the segment may then be gone.
+bool copy_values_into_segment(SegmentStore& store, SegmentInfo info, std::string_view values);
 
 struct IndexEntry {
     std::string_view key;

@@ -76,6 +76,11 @@ struct KvParts {
     void read_configuration();
     // Roughly the memory that the next flush needs for the changes of these parts.
     std::uint64_t unflushed_bytes() const;
+    // Roughly the memory of the parts that grow with the use of the store.
+    std::uint64_t memory_bytes() const {
+        return leases.memory_bytes() + sessions.memory_bytes() + expiries.memory_bytes() +
+               past.bytes() + history.log().memory_bytes() + outcome_notes.bytes();
+    }
     // When the next key or lease may expire.
     std::optional<WallTime> due() const;
 

@@ -75,6 +75,7 @@ public:
         if (sizes.empty())
             values_ =
                 open_posix_value_disk(std::filesystem::path(directory_).parent_path(), nullptr);
+        load_history_references(sizes.size());
         AttachedPlaces attached(sizes);
         const std::string space(1, ValueRef::kSpace);
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(iterator_options()));
@@ -96,6 +97,7 @@ public:
         std::uint64_t bytes = 0;
         for (const auto& file : files_) bytes += file.size;
         for (const auto& [key, ref] : references_) bytes += ref.size;
+        for (const SegmentInfo& segment : segments_) bytes += segment.referenced;
         return bytes;
     }
 
@@ -115,12 +117,23 @@ public:
         std::vector<ValueRef> refs;
         for (const auto& [key, ref] : references_) refs.push_back(ref);
         std::ranges::sort(refs, {}, &ValueRef::place);
-        constexpr std::size_t kDamagesMax = 100;
-        for (auto ref = refs.begin(); ref != refs.end() && damages.size() < kDamagesMax; ++ref) {
-            if (const auto value = value_of(*ref); !value)
-                damages.push_back(
-                    {value_file_name(ref->place.file), ref->place.offset, value.error().message});
-            done(read += ref->size);
+        const auto verify_values = [&] {
+            constexpr std::size_t kDamagesMax = 100;
+            for (auto ref = refs.begin(); ref != refs.end() && damages.size() < kDamagesMax;
+                 ++ref) {
+                if (const auto value = value_of(*ref); !value)
+                    damages.push_back({value_file_name(ref->place.file), ref->place.offset,
+                                       value.error().message});
+                done(read += ref->size);
+            }
+        };
+        verify_values();
+        for (const SegmentInfo& segment : segments_) {
+            // A segment that cannot be read is among the damaged tables.
+            if (!damage_in([&] { refs = referenced_values(*this, segment); }).empty()) continue;
+            std::uint64_t earlier_bytes = 0;
+            for (ValueRef& ref : refs) ref.place = place_of(ref, segment.end_page, earlier_bytes);
+            verify_values();
         }
         return damages;
     }
@@ -188,6 +201,16 @@ public:
         return segment_files::read_block(*db_, directory_, segment, block);
     }
 
+    bool read_values(std::uint64_t segment, std::uint64_t earlier_bytes,
+                     std::vector<ValueRead> reads) override {
+        for (ValueRead& read : reads) {
+            read.ref.place = place_of(read.ref, segment, earlier_bytes);
+            values_->read({&read, 1});
+            verify_value(read.ref, {read.into, read.got});
+        }
+        return true;
+    }
+
     Status each(std::string_view prefix, const Use& use) override {
         rocksdb::ReadOptions options = iterator_options();
         options.fill_cache = false;
@@ -209,6 +232,29 @@ public:
     }
 
 private:
+    // A damaged history does not keep the keys from being read. A read of the history reports it.
+    void load_history_references(std::size_t attachments) {
+        std::string record;
+        if (!db_->Get(rocksdb::ReadOptions(), std::string(1, KvHistory::kSpace), &record).ok())
+            return;
+        damage_in([&] {
+            segments_ = KvHistory::segments_with_references(record, *this, progress_.applied.index);
+        });
+        if (attachments < segments_.size()) return;
+        FileNumber attachment = attachments - segments_.size();
+        for (const SegmentInfo& segment : segments_) attachments_[segment.end_page] = attachment++;
+    }
+
+    // Returns the place of a segment's next value, and adds its size to `earlier_bytes`.
+    ValuePlace place_of(const ValueRef& ref, std::uint64_t segment,
+                        std::uint64_t& earlier_bytes) const {
+        const auto offset = static_cast<std::uint32_t>(earlier_bytes);
+        earlier_bytes += ref.size;
+        const auto attachment = attachments_.find(segment);
+        return attachment == attachments_.end() ? ref.place
+                                                : ValuePlace{attachment->second, offset};
+    }
+
     // Valid until the next call.
     Result<std::string_view> value_of(const ValueRef& ref) {
         value_.resize(ref.size);
@@ -224,7 +270,9 @@ private:
     std::vector<rocksdb::LiveFileMetaData> files_;
     KvProgress progress_;
     std::map<std::string, ValueRef, std::less<>> references_;  // by key
-    std::unique_ptr<ValueDisk> values_;                        // null without any
+    std::vector<SegmentInfo> segments_;                // The segments that refer to large values.
+    std::map<std::uint64_t, FileNumber> attachments_;  // In a backup, the attachment of each.
+    std::unique_ptr<ValueDisk> values_;
     std::string value_;
 };
 
@@ -237,8 +285,7 @@ Result<std::unique_ptr<KvArchive>> KvArchive::open(const std::string& directory)
     if (!status.ok()) return Error{kv::damaged(directory, status.ToString())};
     auto archive = std::make_unique<RocksdbArchive>(directory, std::move(db));
     if (const Status loaded = archive->load(); !loaded) return loaded.error();
-    if (archive->progress().references)
-        if (const Status loaded = archive->load_references(); !loaded) return loaded.error();
+    if (const Status loaded = archive->load_references(); !loaded) return loaded.error();
     return std::unique_ptr<KvArchive>(std::move(archive));
 }
 

@@ -232,8 +232,8 @@ public:
     std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
         return segment_files::read_block(*db_, directory_, segment, block);
     }
-    bool has_space_for_history(std::uint64_t bytes) override {
-        return segment_files::has_space(directory_, bytes + kRoomBesides);
+    bool has_space_for_history(std::uint64_t bytes, std::uint64_t freed_soon) override {
+        return segment_files::has_space(directory_, bytes + kRoomBesides, freed_soon);
     }
     bool write_segment(std::uint64_t segment, std::span<const std::string_view> blocks) override {
         return add_file([&](auto& writer) { return segment_files::put(writer, segment, blocks); });
@@ -266,6 +266,8 @@ public:
             throw_damaged(directory_,
                           progress ? "its copy is of another entry" : progress.error().message);
         }
+        if (attachments)
+            attachments->read_history_from(segment_files::open_copy(env_, options_, copy));
         return std::make_shared<DirectorySnapshot>(
             copy, progress_.applied,
             [env = env_, options = options_, directory = directory_](const std::string& file) {
@@ -553,6 +555,8 @@ void KvRocksdb::resize_cache() {
                      .history = held.past.bytes() + held.history.log().memory_bytes(),
                      .outcome_notes = held.outcome_notes.bytes(),
                      .value_index = values().index().memory_bytes(),
+                     .records = record_cache().bytes(),
+                     .records_capacity = record_cache().capacity(),
                      .changes = unflushed_bytes()});
 }
 

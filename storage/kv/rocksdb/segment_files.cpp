@@ -11,6 +11,35 @@
 #include "storage/kv/rocksdb/state_files.hpp"
 
 namespace raftbus::segment_files {
+namespace {
+
+class CopiedSegments final : public SegmentSource {
+public:
+    CopiedSegments(std::shared_ptr<rocksdb::Env> env, rocksdb::Options options,
+                   std::string directory)
+        : env_(std::move(env)), options_(std::move(options)), directory_(std::move(directory)) {
+        options_.max_open_files = kOpenFilesMin;
+    }
+
+    std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
+        if (!db_) {
+            rocksdb::DB* opened = nullptr;
+            require_read(directory_, rocksdb::DB::OpenForReadOnly(options_, directory_, &opened));
+            db_.reset(opened);
+        }
+        return segment_files::read_block(*db_, directory_, segment, block);
+    }
+
+private:
+    static constexpr int kOpenFilesMin = 20;  // RocksDB accepts no lower limit.
+
+    const std::shared_ptr<rocksdb::Env> env_;  // The options point to it.
+    rocksdb::Options options_;
+    const std::string directory_;
+    std::unique_ptr<rocksdb::DB> db_;
+};
+
+}  // namespace
 
 std::optional<std::string> read_block(rocksdb::DB& db, const std::string& directory,
                                       std::uint64_t segment, std::uint64_t block) {
@@ -23,11 +52,18 @@ std::optional<std::string> read_block(rocksdb::DB& db, const std::string& direct
     return bytes;
 }
 
-bool has_space(const std::string& directory, std::uint64_t bytes) {
+bool has_space(const std::string& directory, std::uint64_t bytes, std::uint64_t freed_soon) {
     constexpr std::uint64_t kFreeOneIn = 10, kFreeBytesMax = 1 << 30;
     std::error_code error;
     const std::filesystem::space_info space = std::filesystem::space(directory, error);
-    return error || space.available >= bytes + std::min(space.capacity / kFreeOneIn, kFreeBytesMax);
+    const std::uint64_t margin = std::min(space.capacity / kFreeOneIn, kFreeBytesMax);
+    return error || space.available >= bytes + margin - std::min(margin, freed_soon);
+}
+
+std::unique_ptr<SegmentSource> open_copy(std::shared_ptr<rocksdb::Env> env,
+                                         rocksdb::Options options, std::string directory) {
+    return std::make_unique<CopiedSegments>(std::move(env), std::move(options),
+                                            std::move(directory));
 }
 
 rocksdb::Status put(rocksdb::SstFileWriter& writer, std::uint64_t segment,

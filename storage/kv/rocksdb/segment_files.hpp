@@ -11,10 +11,13 @@
 #include <rocksdb/sst_file_writer.h>
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+
+#include "storage/kv/history/segment_store.hpp"
 
 namespace raftbus::segment_files {
 
@@ -22,7 +25,11 @@ namespace raftbus::segment_files {
 std::optional<std::string> read_block(rocksdb::DB& db, const std::string& directory,
                                       std::uint64_t segment, std::uint64_t block);
 // Returns true if writing `bytes` leaves a tenth of the file system free, or at least 1 GiB.
-bool has_space(const std::string& directory, std::uint64_t bytes);
+// `freed_soon` counts towards that margin.
+bool has_space(const std::string& directory, std::uint64_t bytes, std::uint64_t freed_soon);
+// Returns the segments of a checkpoint, for one thread at a time. The first read opens it.
+std::unique_ptr<SegmentSource> open_copy(std::shared_ptr<rocksdb::Env> env,
+                                         rocksdb::Options options, std::string directory);
 rocksdb::Status put(rocksdb::SstFileWriter& writer, std::uint64_t segment,
                     std::span<const std::string_view> blocks);
 

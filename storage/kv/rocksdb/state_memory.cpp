@@ -23,7 +23,7 @@ std::shared_ptr<rocksdb::Cache> make_block_cache(std::uint64_t capacity) {
     // Several shards let threads read in parallel. Each must still hold a block with a large value.
     options.num_shard_bits = 2;
     // Indexes and filters may fill this part of the cache before data blocks can evict them.
-    options.high_pri_pool_ratio = 0.5;
+    options.high_pri_pool_ratio = 0.8;
     return rocksdb::NewLRUCache(options);
 }
 
@@ -35,6 +35,8 @@ void copy_usage(const From& from, To& to, Copy copy) {
     copy(from.history, to.history);
     copy(from.outcome_notes, to.outcome_notes);
     copy(from.value_index, to.value_index);
+    copy(from.records, to.records);
+    copy(from.records_capacity, to.records_capacity);
     copy(from.changes, to.changes);
 }
 
@@ -75,7 +77,7 @@ void StateMemory::resize(const StateUsage& usage) {
     copy_usage(usage, usage_,
                [](std::uint64_t from, auto& to) { to.store(from, std::memory_order_relaxed); });
     const std::uint64_t taken = usage.leases + usage.sessions + usage.expiries + usage.history +
-                                usage.outcome_notes + usage.value_index;
+                                usage.outcome_notes + usage.value_index + usage.records_capacity;
     const std::uint64_t capacity = capacity_beside(taken, bytes_);
     if (capacity == cache_capacity()) return;
     capacity_.store(capacity, std::memory_order_relaxed);

@@ -26,6 +26,8 @@ template <class Bytes>
 struct StateUsageOf {
     // These parts take their memory from the block cache.
     Bytes leases{}, sessions{}, expiries{}, history{}, outcome_notes{}, value_index{};
+    // The block cache also leaves room for the capacity of the record cache.
+    Bytes records{}, records_capacity{};
     // The changes since the last flush began have a limit of their own, and are only reported.
     Bytes changes{};
 };

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: MPL-2.0
+// referenced_files: the value files to which the segments of the history refer.
+//
+// One reference keeps a whole file. A segment therefore copies a value instead if the files would
+// be much larger than the values, or if the reference would keep a file long after its writes have
+// left the history.
+//
+// Owns: that choice, and the pins. Must not know: how a reference is stored.
+#pragma once
+
+#include <deque>
+#include <map>
+
+#include "storage/kv/history/segment.hpp"
+#include "storage/values/files.hpp"
+
+namespace raftbus {
+
+class ReferencedFiles {
+public:
+    // Without `files` nothing is pinned, and every value is copied.
+    explicit ReferencedFiles(const ValueFiles* files = nullptr) : source_(files) {}
+    // The files may exceed twice the size of the referenced values by this many bytes.
+    void allow_slack(std::uint64_t bytes) { slack_bytes_ = bytes; }
+
+    // Chooses the values of a new segment that stay in their files, and sets `segment.values` and
+    // `referenced` of its header. `first_page` is the oldest page of the history.
+    void add(NewSegment& segment, std::uint64_t first_page);
+    // Pins the files of a stored segment. Throws StateDamaged if a file is missing.
+    void load(const HistorySegmentHeader& header);
+    // The oldest segment has left the history. Its files stay pinned until it has left the disk.
+    void drop(const SegmentInfo& segment);
+    void removed_through(std::uint64_t segment);
+
+    // Returns the size of the files that the history keeps.
+    std::uint64_t bytes() const { return bytes_; }
+    bool keeps(FileNumber file) const { return files_.contains(file); }
+    // Returns, by the number of a segment, the size of the files that no later segment needs.
+    std::map<std::uint64_t, std::uint64_t> bytes_by_last_segment() const;
+    // Returns the size of the value files that nothing needs, and that are still on disk.
+    std::uint64_t unneeded_bytes() const { return source_ ? source_->unpinned_bytes() : 0; }
+
+private:
+    struct File {
+        FilePin pin;
+        std::uint64_t last_segment = 0;  // The newest segment that refers to the file.
+        std::uint64_t written_in = 0;    // The newest one with a new value in it; 0 if unknown.
+    };
+    void admit_files_of_new_values(const NewSegment& segment);
+
+    const ValueFiles* source_;
+    std::uint64_t slack_bytes_ = 0;
+    std::map<FileNumber, File> files_;
+    std::uint64_t bytes_ = 0, referenced_bytes_ = 0;
+    std::deque<File> dropped_;  // These are in the order of `last_segment`.
+};
+
+}  // namespace raftbus

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: MPL-2.0
+// Large values in the history: they stay in their files, which live as long as the history needs
+// them, and they travel with snapshots.
+#include <gtest/gtest.h>
+
+#include <filesystem>
+
+#include "storage/kv/rocksdb/archive.hpp"
+#include "tests/testing/past_reads.hpp"
+#include "tests/testing/value_store.hpp"
+
+namespace raftbus {
+namespace history_references_test {
+
+using testing::large;
+using Values = std::vector<std::string>;
+
+class Store : public testing::ValueStore {
+public:
+    explicit Store(const HistoryLimits& limits = {.revisions = 1'000},
+                   std::uint32_t version = kVersions.newest)
+        : ValueStore(version) {
+        layers = {.history = limits, .segment_bytes = 8'000};
+        open();
+    }
+
+    // Sets the key to `count` different values, and returns them.
+    Values overwrite(std::string_view key, int count) {
+        Values values;
+        for (int i = 0; i < count; ++i) {
+            values.push_back(large('v') + std::to_string(log->last().index.value));
+            write(testing::set(key, values.back()));
+            testing::write_history(*state);
+        }
+        return values;
+    }
+    // Returns the new values of all changes, and checks each old value against its predecessor.
+    Values changes() { return changes_in(history().view({}, applied()), *state->segments()); }
+    static Values changes_in(const HistoryView& view, SegmentSource& source) {
+        Values values;
+        std::map<std::string, std::string> held;
+        for (HistoryPosition at{view.first.next()}; at < view.end;)
+            at = read_piece(view, source, at, 1).each(at, [&](const ChangeRecord& change, auto) {
+                const auto [before, fresh] = held.try_emplace(std::string(change.key));
+                EXPECT_TRUE(fresh || change.before.value().value == before->second);
+                before->second = values.emplace_back(change.value.value());
+                return true;
+            });
+        return values;
+    }
+    std::uint64_t referenced_bytes() {
+        std::uint64_t bytes = 0;
+        for (const SegmentInfo& segment : history().view({}, applied()).segments)
+            bytes += segment.referenced;
+        return bytes;
+    }
+    KvHistory& history() { return state->history(); }
+    LogIndex applied() const { return state->applied().index; }
+};
+
+Status install(Store& to, const std::string& snapshot, EntryId last) {
+    auto incoming = to.state->receive_snapshot();
+    EXPECT_TRUE(incoming->append(snapshot));
+    Status done = to.state->begin_install(std::move(incoming), last)();
+    to.state->end_install(done.ok());
+    return done;
+}
+
+TEST(HistoryReferences, NeitherTheNewNorTheOldValueIsCopied) {
+    Store store;
+    const Values values = store.overwrite("key", 100);
+    store.flush();
+    EXPECT_GT(store.referenced_bytes(), 195'000U);
+    EXPECT_LT(store.history().log().bytes(), 140'000U) << "the files, and the keys";
+    EXPECT_EQ(store.changes(), values);
+    store.open();
+    store.collect();
+    EXPECT_EQ(store.changes(), values);
+    GetQuery query{SharedBytes::copy("key"), LogIndex(11)};
+    const Answer answer = testing::finish_read(get_as_of, *store.state, query);
+    EXPECT_EQ(std::get<GetAnswer>(answer).item.value().value.view(), values[9]);
+}
+
+TEST(HistoryReferences, AnOlderClusterVersionCopiesTheValues) {
+    Store store({.revisions = 1'000}, kKnowsHistoryReferences - 1);
+    const Values values = store.overwrite("key", 20);
+    store.flush();
+    EXPECT_EQ(store.referenced_bytes(), 0U);
+    EXPECT_EQ(store.changes(), values);
+}
+
+TEST(HistoryReferences, TheFilesLeaveWithTheirSegments) {
+    Store store({.revisions = 200});
+    store.overwrite("key", 100);
+    store.write(testing::erase("key"));
+    store.flush();
+    EXPECT_GT(store.file_bytes(), 100'000U);
+    store.state->apply(store.logged(std::vector<Command>(200)), nullptr);
+    store.values().files()->sweep();
+    EXPECT_GT(store.file_bytes(), 100'000U) << "a restart would still find the segments";
+    store.flush();
+    EXPECT_EQ(store.file_bytes(), 0U);
+}
+
+TEST(HistoryReferences, ALimitOfBytesCountsTheFiles) {
+    Store store({.bytes = 200'000});
+    for (int round = 0; round < 40; ++round) {
+        for (int key = 0; key < 20; ++key) store.overwrite(std::to_string(key), 1);
+        store.flush();
+        EXPECT_LE(store.file_bytes(), 200'000U + 2 * Store::kSegmentBytes);
+        EXPECT_GE(store.changes().size(), std::min(60U, 20U * (round + 1U))) << round;
+    }
+}
+
+TEST(HistoryReferences, RareLargeValuesDoNotKeepManyFiles) {
+    Store store;
+    for (int i = 0; i < 30; ++i) {
+        store.overwrite("key", 1);
+        store.flush();  // Each value is alone in its segment of the log.
+    }
+    EXPECT_LE(store.file_bytes(), 6 * Store::kSegmentBytes);
+    EXPECT_EQ(store.changes().size(), 30U);
+}
+
+TEST(HistoryReferences, GarbageCollectionWaitsForTheHistory) {
+    Store store({.revisions = 100});
+    store.overwrite("key", 10);
+    store.flush();
+    EXPECT_FALSE(store.begin_collection());
+    store.state->apply(store.logged(std::vector<Command>(100)), nullptr);
+    store.collect();
+    EXPECT_LT(store.file_bytes(), 1'100U);
+}
+
+TEST(HistoryReferences, ASnapshotCarriesValuesThatTheNodeHasDroppedSince) {
+    Store from({.revisions = 100}), to;
+    const Values values = from.overwrite("key", 50);
+    from.flush();
+    const auto snapshot = from.state->begin_snapshot()();
+    from.write(testing::erase("key"));
+    from.state->apply(from.logged(std::vector<Command>(100)), nullptr);
+    from.collect();
+
+    std::string bytes;
+    while (bytes.size() < snapshot->size()) bytes += snapshot->read(bytes.size(), 7'000);
+    std::string damaged = bytes;
+    damaged.back() = '?';
+    EXPECT_FALSE(install(to, damaged, snapshot->last()));
+    ASSERT_TRUE(install(to, bytes, snapshot->last()));
+    EXPECT_EQ(to.changes(), values);
+    to.open();
+    EXPECT_EQ(to.changes(), values);
+}
+
+TEST(HistoryReferences, AStoppedNodeIsReadAndVerified) {
+    Store store;
+    const Values values = store.overwrite("key", 30);
+    const std::string path = store.path() + "/state";
+    store.flush();
+    KvParts parts;
+    const auto archive = std::move(KvArchive::open(path).value());
+    ASSERT_TRUE(archive->load_parts(parts, /*with_history=*/true));
+    EXPECT_EQ(Store::changes_in(parts.history.view({}, store.applied()), *archive), values);
+    EXPECT_TRUE(archive->verify([](std::uint64_t) {}).empty());
+
+    const std::string first = value_file_name(1);
+    std::filesystem::resize_file(store.path() + "/" + first, 8'000);
+    EXPECT_EQ(archive->verify([](std::uint64_t) {}).at(0).file, first);
+    EXPECT_THROW(store.changes(), StateDamaged);
+    std::filesystem::remove(store.path() + "/" + first);
+    store.state.reset();
+    KvRocksdbOptions options;
+    options.values =
+        std::make_shared<ValueFiles>(open_posix_value_disk(store.path(), nullptr), 0, 0);
+    EXPECT_EQ(KvRocksdb::open(path, options).value()->damage(),
+              "the state is damaged: its history needs " + first + ", which is missing");
+}
+
+}  // namespace history_references_test
+}  // namespace raftbus
