@@ -37,7 +37,8 @@ results.tsv (every figure of every round), settings.txt (versions, settings, mac
 throughput.svg and latency.svg. Exit code 0: done; 1: it failed, the last lines say why; 2: wrong
 usage.
 
-  RAFTBUS_BIN       measures this program instead of building build/bench/raftbus
+  RAFTBUS_BIN           measures this program instead of building build/bench/raftbus
+  RAFTBUS_NODE_OPTIONS  options of the raftbus nodes (with --large: --memory 512MiB)
 END
 }
 
@@ -62,6 +63,7 @@ value_bytes=64       # The size of the values that fill a store.
 with_loads=true
 secure=false
 sizes=()             # With --large, the number of keys in each data set.
+node_options=${RAFTBUS_NODE_OPTIONS:-} # isolate() removes the variable from the environment.
 export RAFTBUS_KEY=none
 with_figures=true
 idle_seconds=20

@@ -17,7 +17,7 @@ choose_sizes() {
     all_contestants=(raftbus rocksdb etcd)
     contestants=("${all_contestants[@]}")
     value_bytes=100
-    export RAFTBUS_NODE_OPTIONS=${RAFTBUS_NODE_OPTIONS:---memory 512MiB}
+    node_options=${node_options:---memory 512MiB}
 }
 
 # evict_data CONTESTANT: removes the contestant's files from the page cache.

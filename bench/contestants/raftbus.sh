@@ -6,13 +6,13 @@
 
 raftbus_cluster() {
     RAFTBUS_HOME=$work/raftbus RAFTBUS_PORT=$port RAFTBUS_BIN=${raftbus_program:-$bin} \
-        "$top/launch/cluster.sh" "$@" >>"$work/raftbus.log" 2>&1
+        RAFTBUS_NODE_OPTIONS=$node_options "$top/launch/cluster.sh" "$@" >>"$work/raftbus.log" 2>&1
 }
 
 raftbus_version() { "$bin" --version; }
 
 raftbus_settings() {
-    echo "nodes     3, with ${RAFTBUS_NODE_OPTIONS:-their defaults} (launch/cluster.sh up)"
+    echo "nodes     3, with ${node_options:-their defaults} (launch/cluster.sh up)"
     echo "load      raftbus bench at the leader, linearizable reads; '-followers' at the other two,"
     echo "          '-all' at all, '-half' at half of the best throughput, '-spread' over"
     echo "          $many_spread connections"
