@@ -18,6 +18,7 @@ import tempfile
 import unittest
 
 from cluster import ROOT, Cluster
+from long_count_proxy import long_count_proxy
 from lossy_proxy import lossy_proxy
 from recipes_test import LIMIT, NO_REGISTRY
 from secure import SecureCluster
@@ -121,6 +122,15 @@ class ScriptPackage(Package):
             cluster.done(1, "KEYS")
             self.call(*self.command(f"usage_test.{self.SUFFIX}"), RAFTBUS_KEY=cluster.key_file,
                       RAFTBUS_ENDPOINTS=cluster.node(1).client, PLAIN_ENDPOINT=plain)
+
+    def test_a_long_count_is_restarted_only_once(self):
+        (self.app / f"count.{self.SUFFIX}").write_text({
+            "py": "import raftbus\nwith raftbus.SyncClient(timeout=100) as client:\n    client.count('')\n",
+            "mjs": "import { Client } from 'raftbus';\nconst client = new Client({ timeoutMs: 100_000 });\n"
+                   "await client.count({ prefix: '' });\nawait client.close();\n"}[self.SUFFIX])
+        with long_count_proxy() as (proxy, timed_out):
+            self.call(*self.command(f"count.{self.SUFFIX}"), RAFTBUS_ENDPOINTS=proxy, RAFTBUS_KEY="none")
+            self.assertEqual(len(timed_out), 1)
 
     def repository(self, *paths):
         """The URL of a new git repository with these files and folders of the tree."""

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: MPL-2.0
 """`keys` in the status of real nodes, after overwrites, snapshots, restarts and mass deletions."""
 
+import subprocess
 import unittest
 
-from cluster import PATIENCE, Cluster, eventually
+from cluster import PATIENCE, PROGRAM, Cluster, eventually
+from long_count_proxy import long_count_proxy
 
 SHORT_LOGS = ["--segment-bytes", "64KiB", "--log-keep-bytes", "64KiB", "--log-keep-entries", "10"]
 PATIENT = {"seconds": 60, "timeout_ms": 60_000}
@@ -56,6 +58,13 @@ class KeyCount(unittest.TestCase):
             client.done("DELETE", prefix=b"a/", **PATIENT)
             client.done("DELETE", key=b"b/000000")
             eventually(lambda: keys_at(cluster, 1) == 1_499, "the node has recounted its keys")
+
+
+class LongCount(unittest.TestCase):
+    def test_the_command_restarts_it_only_once(self):
+        with long_count_proxy() as (proxy, timed_out):
+            subprocess.run([PROGRAM, "-e", proxy, "-t", "100s", "count", ""], check=True, capture_output=True)
+            self.assertEqual(len(timed_out), 1)
 
 
 if __name__ == "__main__":

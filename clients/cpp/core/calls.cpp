@@ -188,6 +188,9 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
         nodes_.put_last(link);
         call.patience += (steady_now() - call.sent) / 2;  // all nodes may be slow
     }
+    // Each attempt counts from the first key again.
+    if (failure.code == Code::timeout && Reply(call.request.body.bytes())["op"].bytes == "COUNT")
+        call.patience = kLongestPatience;
     if (failure.executed == Executed::unknown && !opening)
         call.doubtful = call.request.kind != Request::Kind::read;
     on_failure(call, failure);

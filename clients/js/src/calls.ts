@@ -150,6 +150,8 @@ export class Calls {
     if (call.signal?.aborted) return { ...ABORTED, executed: reply.executed };
     this.nodes.putLast(link);
     call.patience += (now() - began) / 2; // all nodes may be slow
+    // Each attempt counts from the first key again.
+    if (reply.error === "TIMEOUT" && request.op === "COUNT") call.patience = 600_000;
     return reply;
   }
 }

@@ -151,4 +151,6 @@ class Calls:
         if reply.get("error") in PASSING:
             self._nodes.put_last(link)
             call.patience += (monotonic() - began) / 2  # all nodes may be slow
+        if reply.get("error") == "TIMEOUT" and request["op"] == "COUNT":
+            call.patience = 600  # Each attempt counts from the first key again.
         return reply
