@@ -40,9 +40,8 @@ client::Failure out_of_reach(const OutOfReach& reach) {
             .message = "revision " + text(reach.asked) +
                        " has been compacted; the oldest available revision is " +
                        text(reach.first) +
-                       (reach.history ? ": read a later revision, or configure a longer history"
-                                      : ": enable history to read earlier revisions") +
-                       " (raftbus config set history 1h)",
+                       (reach.history ? ": read a later revision, or raise the time or the size of the setting history"
+                                      : ": enable history to read earlier revisions (raftbus config set history 1h)"),
             .first = reach.first};
 }
 

@@ -9,23 +9,38 @@
 namespace raftbus::cli {
 namespace {
 
+// Adds the key's newest changes to `records`, and returns the last reply. A reply can end early
+// because of its size.
+Value read_changes(Session& session, const std::string& key, Records& records) {
+    const std::uint64_t limit = session.options.number("limit").value_or(100);
+    for (;;) {
+        Value::Map request{
+            {"op", "HISTORY"}, {"key", Blob{key}}, {"limit", limit - records.rows.size()}};
+        add_view(request, session.options);
+        if (!records.rows.empty()) {
+            std::erase_if(request, [](const auto& field) { return field.first == "at"; });
+            request.emplace_back("at", records.rows.back()[0].number() - 1);
+        }
+        Value reply = session.client->ask(std::move(request));
+        records.add_rows(reply["events"]);
+        if (!reply["more"].is_true() || reply["events"].list().empty() ||
+            records.rows.size() >= limit)
+            return reply;
+    }
+}
+
 Exit run_history(Session& session) {
     const std::string& key = session.options.words[0];
-    Value::Map request{{"op", "HISTORY"},
-                       {"key", Blob{key}},
-                       {"limit", session.options.number("limit").value_or(100)}};
-    add_view(request, session.options);
-    const Value reply = session.client->ask(std::move(request));
     Records records{{"revision", "event", "value"}, {}};
-    records.add_rows(reply["events"]);
+    const Value reply = read_changes(session, key, records);
     if (!records.rows.empty() || session.output.format == Format::json)
         print_list(session.output, records);
     if (reply["more"].is_true())
         session.output.note("there are older changes: raise --limit, or continue with --at");
     else if (reply["first"].number() > 1)
         session.output.note(
-            fmt::format("changes up to revision {} are not retained; to enable history, run: "
-                        "raftbus config set history 1h",
+            fmt::format("changes up to revision {} are not retained; the setting history "
+                        "determines how much is kept (raftbus config --help)",
                         reply["first"].number()));
     if (!records.rows.empty()) return Exit::done;
     session.output.note(fmt::format("no change of key {} is known", in_quotes(key)));

@@ -317,6 +317,14 @@ TEST(HistoryLimit, OfBytesAloneIsNoCut) {
     EXPECT_EQ(store.history().cut(), HistoryCut::none);
 }
 
+TEST(HistoryLimit, OfBytesIsNoCutOnceTheOtherLimitsAreRemoved) {
+    Store store({.revisions = 200, .bytes = 4'000});
+    store.fill(200);
+    ASSERT_EQ(store.history().cut(), HistoryCut::bytes);
+    store.run({CommandKind::setting, "history-revisions", pack_numbers({{0}})});
+    EXPECT_EQ(store.history().cut(), HistoryCut::none);
+}
+
 TEST(HistoryLimit, WaitsForAReaderThatHoldsARevision) {
     Store store({.revisions = 10, .bytes = 1'000});
     const LogIndex held = store.set("k");

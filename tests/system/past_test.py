@@ -71,6 +71,13 @@ class History(WithCommands):
             self.cli(cluster, "config", "unset", "history")
             self.assertEqual(client.ask("GET", key="other", at=revisions[-1])["error"], "COMPACTED")
 
+    def test_the_history_command_reads_on_after_a_reply_that_is_full(self):
+        with Cluster(1, ["--history", "1h"]) as cluster, cluster.client(1) as client:
+            cluster.wait_until_ready()
+            revisions = [client.done("SET", key="k", value="x" * 1_000_000)["revision"] for _ in range(10)]
+            changes = self.json(cluster, "history", "k", "--at", revisions[-2], "--limit", 7)
+            self.assertEqual([change["revision"] for change in changes], revisions[-2:1:-1])
+
     def test_history_diff_and_undo(self):
         with Cluster(1, ["--history", "1h"]) as cluster, cluster.client(1) as client:
             cluster.wait_until_ready()

@@ -39,13 +39,11 @@ core::Body request_for(const WatchTarget& target) {
     const std::string_view error = reply["error"].text();
     const std::string message = fmt::format("{}: {}", error, escaped(reply["message"].text()));
     if (error != "COMPACTED" && error != "BAD_REVISION") throw Failure(exit_of(reply), message);
-    const std::uint64_t first =
-        error == "COMPACTED" ? reply["first"].number() : reply["revision"].number() + 1;
-    throw ChangesGone(
-        Exit::refused, message,
-        fmt::format("read the current data with `raftbus {}{}{}`, then continue with --from {}",
-                    target.prefix ? "scan" : "get", target.key.empty() ? "" : " ",
-                    escaped(target.key), first));
+    throw ChangesGone(Exit::refused, message,
+                      fmt::format("read the current data with `raftbus {}{}{}`, then continue with "
+                                  "--from one above the revision that was read",
+                                  target.prefix ? "scan" : "get", target.key.empty() ? "" : " ",
+                                  escaped(target.key)));
 }
 
 }  // namespace

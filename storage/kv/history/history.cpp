@@ -22,6 +22,7 @@ void KvHistory::limit(const HistoryLimits& limits, LogIndex applied) {
         begin_at(applied);
         cut_ = {};
     }
+    if (cut_.reason == HistoryCut::bytes && !limits.time_ms && !limits.revisions) cut_ = {};
     enabled_ = limits.on();
     enforce_size();
 }
