@@ -13,16 +13,19 @@
 #include <vector>
 
 #include "messages/fields.hpp"
+#include "messages/raft/versions.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
 
-enum class SettingUnit : std::uint8_t { count, bytes, milliseconds };
+enum class SettingUnit : std::uint8_t { count, bytes, milliseconds, on_off };
 
 struct Tunable {
     std::string_view name;
     SettingUnit unit;
     std::uint64_t least, most;
+    std::uint32_t since = 0;  // An older cluster version does not know the setting.
+    bool has_option = true;   // False if it changes the replicated state, so no node may differ.
     constexpr bool admits(std::uint64_t value) const { return least <= value && value <= most; }
 };
 inline constexpr Tunable kTunables[] = {
@@ -39,6 +42,7 @@ inline constexpr Tunable kTunables[] = {
     {"watches-max", SettingUnit::count, 1, 1'000'000},
     {"watches-per-client-max", SettingUnit::count, 1, 1'000'000},
     {"collect-rate", SettingUnit::bytes, 1, 1ULL << 40},
+    {"key-versions", SettingUnit::on_off, 0, 1, kKnowsKeyVersions, false},
 };
 static_assert(std::ranges::all_of(kTunables,
                                   [](const Tunable& one) { return one.most < kIndexEnd; }),

@@ -170,7 +170,7 @@ std::vector<ClientFrame> Reader::frames() {
 
 template <class Variant>
 void Writer::mostly_first(const std::vector<Variant>& all) {
-    constexpr std::size_t kItemBytesMax = UINT8_MAX + 32;
+    constexpr std::size_t kItemBytesMax = UINT8_MAX + 64;
     const bool quick = keeps_all_;
     array(all.size());
     for (auto item = all.begin(), end = all.end(); item != end;) {
@@ -197,19 +197,20 @@ inline char* Writer::quickly(char* at, const Written& written) {
 }
 
 inline char* Writer::quickly(char* at, const GetQuery& query) {
-    const auto& [key, as_of] = query;
+    const auto& [key, as_of, with_version] = query;
     if (key.size() > UINT8_MAX) return nullptr;
-    at = with(at, kHead<kFixArray | 2, 0, kFixArray | 2, kBin8>);
-    return flat(with_short(at, key.view()), as_of);
+    at = with(at, kHead<kFixArray | 2, 0, kFixArray | 3, kBin8>);
+    return flat(flat(with_short(at, key.view()), as_of), with_version);
 }
 
 inline char* Writer::quickly(char* at, const GetAnswer& answer) {
-    const auto& [item, as_of] = answer;
+    const auto& [item, as_of, with_version] = answer;
     if (!item) return nullptr;
-    const auto& [key, value, revision] = *item;
+    const auto& [key, value, revision, origin, lease] = *item;
     if (!key.empty() || value.size() > UINT8_MAX) return nullptr;
-    at = with(at, kHead<kFixArray | 2, 0, kFixArray | 2, kFixArray | 3, kBin8, 0, kBin8>);
-    return flat(typed(with_short(at, value.view()), kUint64, htobe64(revision)), as_of);
+    at = with(at, kHead<kFixArray | 2, 0, kFixArray | 3, kFixArray | 5, kBin8, 0, kBin8>);
+    at = typed(with_short(at, value.view()), kUint64, htobe64(revision));
+    return flat(flat(flat(flat(at, origin), lease), as_of), with_version);
 }
 
 }  // namespace raftbus::recording

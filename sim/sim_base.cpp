@@ -8,6 +8,9 @@
 
 namespace raftbus::sim {
 
+// In a snapshot, this bit of a revision says that the key's origin follows.
+constexpr std::uint64_t kSimWithOrigin = std::uint64_t{1} << 62;
+
 class SimBase::Cursor final : public KvCursor {
 public:
     Cursor(const SimBase& base, const ScanQuery& query, bool may_miss)
@@ -33,6 +36,7 @@ public:
     bool erased() const override { return false; }
     std::string_view value() const override { return at()->second.value; }
     std::uint64_t revision() const override { return at()->second.revision; }
+    KeyOrigin origin() const override { return at()->second.origin; }
 
 private:
     Records::const_iterator at() const { return reverse_ ? std::prev(high_) : low_; }
@@ -52,7 +56,8 @@ std::optional<KvFound> SimBase::find(std::string_view key) {
     const auto found = records_.find(key);
     if (found == records_.end()) return std::nullopt;
     read(key);
-    return KvFound{found->second.value, found->second.revision, found->second.expires_at};
+    return KvFound{found->second.value, found->second.revision, found->second.expires_at, 0,
+                   found->second.origin};
 }
 
 std::unique_ptr<KvCursor> SimBase::cursor(const ScanQuery& query, std::uint64_t) {
@@ -116,7 +121,7 @@ bool SimBase::write(const KvTable& table, const KvProgress& progress) {
     for (const auto& [key, entry] : table.entries()) {
         if (const KvTable::Record* record = entry->record)
             records_[std::string(key.view())] = {std::string(record->value()), record->revision,
-                                                 record->expires_at()};
+                                                 record->expires_at(), record->origin()};
         else if (const auto found = records_.find(key.view()); found != records_.end())
             records_.erase(found);
     }
@@ -274,7 +279,8 @@ std::string SimBase::to_bytes() const {
     for (const auto& [key, record] : records_) {
         text(key);
         text(record.value);
-        number(record.revision);
+        number(record.revision | (record.origin ? kSimWithOrigin : 0));
+        if (record.origin) number(record.origin.created), number(record.origin.version);
         number(static_cast<std::uint64_t>(record.expires_at.value));
     }
     for (const auto& [name, content] : notes_) {
@@ -314,6 +320,8 @@ Status SimBase::from_bytes(std::string_view bytes, EntryId last) {
         Record& record = records_[std::move(key)];
         record.value = text();
         record.revision = number();
+        if (record.revision & kSimWithOrigin) record.origin = {number(), number()};
+        record.revision &= ~kSimWithOrigin;
         record.expires_at = time();
     }
     while (whole && !bytes.empty()) {

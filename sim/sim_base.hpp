@@ -68,6 +68,7 @@ private:
         std::string value;
         std::uint64_t revision = 0;
         WallTime expires_at;
+        KeyOrigin origin;
     };
     using Records = std::map<std::string, Record, std::less<>>;
     class Cursor;

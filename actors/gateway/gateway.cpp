@@ -275,7 +275,7 @@ void Gateway::begin_other(RequestKey key, const client::Operation& operation, au
             },
             [&](const client::Watch& watch) { watches_.add(key, watch); },
             [&](const client::Cancel&) { watches_.cancel(key); },
-            [&](const client::KeepAlive&) { watches_.keep_alive(key); },
+            [&](const client::KeepAlive& sign) { watches_.keep_alive(key, sign.with_progress); },
             [&](const client::Incarnate& incarnate) {
                 change(change_of(incarnate, context_.random(kIndexEnd)));
             },
@@ -317,7 +317,8 @@ void Gateway::set_limits() {
         return catch_up_.done() ? in_force : std::max(in_force, find_tunable(name)->most);
     };
     limits_ = {limit("key-bytes-max", options_.key_bytes_max),
-               limit("value-bytes-max", options_.value_bytes_max), options_.leases};
+               limit("value-bytes-max", options_.value_bytes_max), options_.leases,
+               limit("key-versions", options_.key_versions) != 0};
 }
 
 void Gateway::caught_up() {

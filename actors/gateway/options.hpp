@@ -19,6 +19,7 @@ struct GatewayOptions {
     Versions versions = kVersions;  // that this node speaks
     std::string client;             // the endpoint for clients, as other nodes are told it
     std::string trace;              // the endpoint for traces; empty: none
+    std::string etcd;               // The URL of the etcd port; empty if the port is off.
     // This node's new address, which the cluster may not know yet; nullopt if it has not moved.
     std::optional<Member> moved;
     // Drawn when the process started, below 2^16: the upper bits of request ids.
@@ -57,6 +58,7 @@ struct GatewayOptions {
     // The state's options, for STATUS.
     HistoryLimits history;
     std::uint64_t collect_rate = 0;
+    std::uint64_t key_versions = 0;  // Only the cluster's setting changes this value.
     // After a start, requests wait until the node knows the cluster's version and settings. False
     // only for a gateway whose replicator is played by hand.
     bool catches_up = true;

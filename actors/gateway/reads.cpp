@@ -36,13 +36,15 @@ client::Failure out_of_reach(const OutOfReach& reach) {
                            " is ahead of the newest revision of this cluster, " +
                            text(reach.newest),
                 .told = reach.newest};
-    return {.code = ErrorCode::compacted,
-            .message = "revision " + text(reach.asked) +
-                       " has been compacted; the oldest available revision is " +
-                       text(reach.first) +
-                       (reach.history ? ": read a later revision, or raise the time or the size of the setting history"
-                                      : ": enable history to read earlier revisions (raftbus config set history 1h)"),
-            .first = reach.first};
+    return {
+        .code = ErrorCode::compacted,
+        .message =
+            "revision " + text(reach.asked) +
+            " has been compacted; the oldest available revision is " + text(reach.first) +
+            (reach.history
+                 ? ": read a later revision, or raise the time or the size of the setting history"
+                 : ": enable history to read earlier revisions (raftbus config set history 1h)"),
+        .first = reach.first};
 }
 
 client::Failure revision_too_large(const RevisionTooLarge& large) {
@@ -380,14 +382,17 @@ void GatewayReads::give(RequestKey key, const StateRead& state, const Answer& an
                         ReadKind kind) {
     const auto applied = kind == ReadKind::local ? std::optional(state.applied) : std::nullopt;
     const auto at = [&](LogIndex as_of) { return as_of ? as_of : state.applied; };
+    const auto applied_for = [&](const auto& read) {
+        return read.with_version ? std::optional(state.applied) : applied;
+    };
     if (const auto* get = std::get_if<GetAnswer>(&answer))
-        replies_.give(key, client::GetReply{*get, applied, at(get->as_of)});
+        replies_.give(key, client::GetReply{*get, applied_for(*get), at(get->as_of)});
     else if (const auto* scan = std::get_if<ScanAnswer>(&answer))
-        replies_.give(key, client::ScanReply{*scan, applied, at(scan->as_of)});
+        replies_.give(key, client::ScanReply{*scan, applied_for(*scan), at(scan->as_of)});
     else if (const auto* timed = std::get_if<TtlAnswer>(&answer))
         replies_.give(key, client::TtlReply{{timed->get, applied, state.applied}, timed->ttl});
     else if (const auto* count = std::get_if<CountAnswer>(&answer))
-        replies_.give(key, client::CountReply{*count, applied});
+        replies_.give(key, client::CountReply{*count, applied_for(*count)});
     else if (const auto* history = std::get_if<HistoryAnswer>(&answer))
         replies_.give(key, client::HistoryReply{*history});
     else if (const auto* leases = std::get_if<LeaseAnswer>(&answer))

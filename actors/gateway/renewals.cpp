@@ -20,9 +20,7 @@ void GatewayRenewals::add(RequestKey key, LeaseQuery query) {
         gathering_.try_emplace({caller.holder, caller.rotations}, Entry{caller}).first->second;
     if (!entry.leases.empty() && entry.leases.size() + query.leases.size() > kRenewedTogether)
         send(std::exchange(entry, {caller}));
-    // No lease has an id that the log cannot hold.
-    for (const std::uint64_t lease : query.leases)
-        entry.leases.push_back(lease < kIndexEnd ? lease : 0);
+    entry.leases.insert(entry.leases.end(), query.leases.begin(), query.leases.end());
     entry.deadline = std::max(entry.deadline, deadline);
     entry.requests.push_back({key, std::move(query)});
 }

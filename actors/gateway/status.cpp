@@ -165,10 +165,12 @@ std::vector<client::MemberInfo> GatewayStatus::described(const std::vector<Membe
         if (member.node == context_.self().node) {
             info.member.client = options_.client;
             info.trace = options_.trace;
+            info.etcd = options_.etcd;
         } else if (const auto peer = introductions_.find(member.node);
                    peer != introductions_.end()) {
             if (!peer->second.client.empty()) info.member.client = peer->second.client;
             info.trace = peer->second.trace;
+            info.etcd = peer->second.etcd;
         }
     }
     return described;
@@ -208,7 +210,8 @@ void GatewayStatus::on_leader_changed(const LeaderChanged& changed) {
 // A peer answers with its own introduction, unless it has sent one lately.
 void GatewayStatus::introduce(NodeId peer) {
     introduced_[peer] = context_.now();
-    context_.send({peer, ActorName::gateway}, Introduction{options_.client, options_.trace});
+    context_.send({peer, ActorName::gateway},
+                  Introduction{options_.client, options_.trace, options_.etcd});
 }
 
 bool GatewayStatus::introduced_lately(NodeId peer) const {

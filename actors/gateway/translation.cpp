@@ -58,10 +58,14 @@ public:
     }
     Command operator()(const client::GrantLease& lease) {
         const Command command{.kind = CommandKind::lease, .ttl_ms = lease.ttl_ms};
+        if (lease.chosen) return numbered(command, {lease.chosen, 0});
         return lease.lease ? numbered(command, {lease.lease, lease.left_ms, lease.owner}) : command;
     }
     Command operator()(const client::Revoke& revoke) {
         return numbered({CommandKind::revoke}, {revoke.lease});
+    }
+    Command operator()(const client::Compact& compact) {
+        return numbered({CommandKind::compact}, {compact.revision});
     }
     Command operator()(const client::SetQuota& quota) {
         return numbered({CommandKind::quota, quota.prefix}, {quota.keys_max, quota.bytes_max});
@@ -106,20 +110,31 @@ private:
         return all;
     }
     TransactionStep step_of(const client::Set& set) {
-        return {.kind = StepKind::set,
+        return {.kind = set.keep_value ? StepKind::touch : StepKind::set,
                 .key = set.key,
                 .value = set.value,
                 .ttl_ms = set.ttl_ms.value_or(0),
                 .lease = set.lease,
                 .previous = set.previous,
                 .sequence = set.sequence,
-                .keep_ttl = set.keep_ttl};
+                .keep_ttl = set.keep_ttl,
+                .with_version = set.previous && set.with_version,
+                .existing = set.existing || set.keep_value};
+    }
+    TransactionStep step_of(const client::Nested& nested) {
+        return {.kind = StepKind::nested, .nested = nested};
     }
     TransactionStep step_of(const client::Delete& erase) {
-        return {.kind = StepKind::erase, .key = erase.key, .previous = erase.previous};
+        return {.kind = StepKind::erase,
+                .key = erase.key,
+                .previous = erase.previous,
+                .with_version = erase.previous && erase.with_version};
     }
     TransactionStep step_of(const client::Get& get) {
-        return {.kind = StepKind::get, .key = get.key, .with_ttl = get.with_ttl};
+        return {.kind = StepKind::get,
+                .key = get.key,
+                .with_ttl = get.with_ttl,
+                .with_version = get.with_version};
     }
     TransactionStep step_of(const client::Increment& add) {
         return {.kind = StepKind::increment, .key = add.key, .by = add.by};
@@ -134,7 +149,9 @@ private:
         return on(scan.keys, {.kind = StepKind::scan,
                               .limit = scan.limit,
                               .keys_only = scan.keys_only,
-                              .reverse = scan.reverse});
+                              .reverse = scan.reverse,
+                              .with_version = scan.with_version,
+                              .whole = scan.whole});
     }
     TransactionStep step_of(const client::Count& count) {
         return on(count.scan.keys, {StepKind::count});
@@ -162,6 +179,7 @@ RangeQuery range_query_of(const client::Scan& scan, const GatewayOptions& option
     query.scan.bytes_max = options.scan_bytes_max;
     query.scan.keys_only = scan.keys_only;
     query.scan.reverse = scan.reverse;
+    query.scan.with_version = scan.with_version;
     return query;
 }
 
@@ -172,7 +190,7 @@ struct QueryMaker {
 
     Query operator()(const client::Get& get) {
         if (get.with_ttl) return TtlQuery{SharedBytes::copy(get.key)};
-        return GetQuery{keys.copy(get.key), get.as_of};
+        return GetQuery{keys.copy(get.key), get.as_of, get.with_version};
     }
     Query operator()(const client::Scan& scan) {
         RangeQuery query = range_query_of(scan, options);
@@ -191,8 +209,10 @@ struct QueryMaker {
                             history.get.as_of, history.offset};
     }
     Query operator()(const client::ListLeases& list) {
-        LeaseQuery query{LeaseForm::list, {}, lease_user, list.after, list.limit};
+        LeaseQuery query{LeaseForm::list, {}, lease_user, list.after, list.limit, list.all_ids};
         if (list.lease) query.leases = {list.lease};
+        if (list.span)
+            query.keys = range_query_of({.keys = *list.span, .limit = list.limit}, options).scan;
         return query;
     }
     Query operator()(const client::ListQuotas&) { return QuotaQuery{}; }
@@ -224,6 +244,7 @@ std::uint64_t expensive_steps(const Command& command) {
     };
     return static_cast<std::uint64_t>(
         std::ranges::count_if(transaction.conditions, &TransactionCondition::on_prefix) +
+        std::ranges::count_if(transaction.conditions, &TransactionCondition::on_range) +
         std::max(in(transaction.then), in(transaction.otherwise)));
 }
 

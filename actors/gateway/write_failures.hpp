@@ -146,6 +146,25 @@ inline Failure describe(const Obstructed& refusal) {
                                     limit +
                                     " keys besides its largest range: use fewer "
                                     "or narrower ranges");
+        case Obstacle::key_not_found:
+            return not_executed(ErrorCode::condition_failed,
+                                "the key " + subject +
+                                    " does not exist, but the SET has 'existing' or 'keep_value': "
+                                    "create the key first");
+        case Obstacle::lease_exists:
+            return not_executed(
+                ErrorCode::condition_failed,
+                "the id " + wanted + " belongs to a lease or a session: choose another id");
+        case Obstacle::compacted:
+            return {.code = ErrorCode::compacted,
+                    .message = "the history is already compacted up to revision " + limit +
+                               ": only a later revision can be compacted",
+                    .first = LogIndex(refusal.limit)};
+        case Obstacle::future_revision:
+            return {.code = ErrorCode::bad_revision,
+                    .message = "revision " + wanted +
+                               " is ahead of the newest revision of this cluster, " + limit,
+                    .told = LogIndex(refusal.limit)};
     }
     return not_executed(ErrorCode::bad_request, "the write cannot be executed");
 }

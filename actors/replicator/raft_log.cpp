@@ -219,6 +219,7 @@ void RaftLog::on(const Applied& applied) {
         newest_since_ = context_.now();
     }
     due_ = applied.due;
+    needs_ticks_ = applied.needs_ticks;
     overloaded_ = applied.overloaded;
     state_ = {applied.index, applied.digest};
 }

@@ -66,7 +66,11 @@ public:
     bool something_expires() const { return due_.has_value(); }
     // Something in the state expires at `time`, and no batch carries that time yet.
     bool awaits(WallTime time) const {
-        return due_ && *due_ <= time && (newest_time_ < *due_ || overdue());
+        return due_ && *due_ <= time && (newest_time_ < *due_ || needs_ticks_ || overdue());
+    }
+    // True if only ticks expire keys, and the applied tick at `index` has left some that were due.
+    bool tick_fell_short(LogIndex index, WallTime time) const {
+        return needs_ticks_ && due_ && *due_ <= time && state_ && state_->index >= index;
     }
     // Everything in the log is applied, and something is still to expire: each batch makes only a
     // limited number of keys expire.
@@ -159,6 +163,7 @@ private:
     // As the state machine reported them last: its time, when something expires next, its digest.
     WallTime clock_;
     std::optional<WallTime> due_;
+    bool needs_ticks_ = false;
     std::optional<StateDigest> state_;
     bool overloaded_ = false;
     WallTime newest_time_;
@@ -171,8 +176,8 @@ private:
     std::optional<SnapshotName> installing_;
     std::optional<StorageNumber> reading_;  // the read of batches for the state machine
     RAFTBUS_STATE(last_request_, tail_, requests_, configurations_, on_disk_, unsent_from_,
-                  out_of_space_, asked_for_room_, commit_, uncommitted_, clock_, due_, state_,
-                  overloaded_, newest_time_, state_wanted_, handed_, applying_, installing_,
+                  out_of_space_, asked_for_room_, commit_, uncommitted_, clock_, due_, needs_ticks_,
+                  state_, overloaded_, newest_time_, state_wanted_, handed_, applying_, installing_,
                   reading_, retry_bytes_, room_, room_wanted_until_, newest_since_,
                   time_ran_until_);
 };

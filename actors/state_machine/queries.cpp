@@ -17,6 +17,21 @@ std::string name_of_owner(std::uint32_t owner, const auth::Keyring& keyring) {
     return owner > 0 && owner <= keyring.holders().size() ? keyring.holder({owner}).name : "";
 }
 
+// Adds one page of the lease's keys to the answer.
+void list_keys(const Leases::Lease& lease, const ScanQuery& query, LeaseAnswer& answer,
+               Work& work) {
+    const KeyInterval range = KeyInterval::of(query);
+    std::vector<SharedBytes>& keys = answer.keys.emplace();
+    std::uint64_t bytes = 0;
+    for (auto key = lease.keys.lower_bound(range.start);
+         key != lease.keys.end() && range.contains(*key); ++key) {
+        answer.more = keys.size() >= query.limit || bytes >= query.bytes_max;
+        if (answer.more) return;
+        bytes += keys.emplace_back(SharedBytes::copy(*key)).size();
+        work.spend(Work::kItem);
+    }
+}
+
 }  // namespace
 
 // The history lacks the deletion's revision and all later ones, and so may the pinned past.
@@ -44,7 +59,7 @@ std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& 
                                       SharedSearch& search, Work& work) {
     if (const auto* get = std::get_if<GetQuery>(&query)) {
         if (get->as_of) return get_as_of(state_, *get, search, work);
-        GetAnswer answer{state_.get_some(get->key.view(), work)};
+        GetAnswer answer{state_.get_some(get->key.view(), work), {}, get->with_version};
         work.spend_find(answer.item ? answer.item->value.size() : 0);
         return answer;
     }
@@ -116,11 +131,15 @@ LeaseAnswer Queries::leases(const LeaseQuery& query, Work& work) const {
         }
     };
     for (const std::uint64_t id : query.leases) add(id, leases.find(id));
+    if (query.keys && !answer.leases.empty())
+        list_keys(*leases.find(answer.leases[0].lease), *query.keys, answer, work);
     if (!query.leases.empty()) return answer;
     auto next = leases.ids().upper_bound(query.after);
-    for (; next != leases.ids().end() && answer.leases.size() < query.limit; ++next)
-        add(*next, leases.find(*next));
-    answer.more = next != leases.ids().end();
+    const auto listed = [&] {
+        return next != leases.ids().end() && (query.all_ids || *next < kIndexEnd);
+    };
+    for (; listed() && answer.leases.size() < query.limit; ++next) add(*next, leases.find(*next));
+    answer.more = listed();
     return answer;
 }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <numeric>
 #include <utility>
 
 namespace raftbus {
@@ -16,6 +17,9 @@ constexpr std::size_t kAnswersExpected = 512;
 constexpr std::size_t kReadAhead = 16;
 static_assert(kReadAhead > 0, "every kReadAhead-th query announces the next ones");
 
+std::span<const SharedBytes> keys_of(const LeaseAnswer& answer) {
+    return answer.keys ? std::span(*answer.keys) : std::span<const SharedBytes>();
+}
 std::uint64_t bytes_of(const Item& item) {
     return item.key.size() + item.value.size();
 }
@@ -26,7 +30,9 @@ std::uint64_t bytes_of(const Answer& answer) {
         return timed->get.item ? bytes_of(*timed->get.item) : 0;
     constexpr std::uint64_t kLeaseBytes = 48;
     if (const auto* leases = std::get_if<LeaseAnswer>(&answer))
-        return leases->leases.size() * kLeaseBytes;
+        return std::transform_reduce(keys_of(*leases).begin(), keys_of(*leases).end(),
+                                     leases->leases.size() * kLeaseBytes, std::plus<>(),
+                                     [](const SharedBytes& key) { return key.size(); });
     std::uint64_t bytes = 0;
     if (const auto* scan = std::get_if<ScanAnswer>(&answer))
         for (const Item& item : scan->items) bytes += bytes_of(item);

@@ -150,7 +150,7 @@ void StateMachine::report_applied() {
     OutcomesReady ready = applier_.take_outcomes();
     context_.tell(ActorName::replicator,
                   Applied{ready.index, state_.clock(), state_.due(), state_.digest(),
-                          state_.values().overloaded()},
+                          state_.values().overloaded(), state_.parts().key_versions},
                   apply_cause_);
     send_keyring_if_changed();
     send_settings_if_changed();
@@ -421,7 +421,8 @@ void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
     if (was_wrong) report_health();
     // The cluster's time continues from the snapshot's.
     context_.tell(ActorName::replicator,
-                  Applied{applied.index, state_.clock(), state_.due(), state_.digest()});
+                  Applied{applied.index, state_.clock(), state_.due(), state_.digest(), false,
+                          state_.parts().key_versions});
     const StoredConfiguration& configuration = state_.configuration();
     context_.tell(ActorName::replicator,
                   StateInstalled{snapshot, true, configuration.index, configuration.body});

@@ -57,8 +57,8 @@ Exit list_leases(Session& session) {
     Records records{{"lease", "ttl_ms", "left_ms", "keys"}, {}};
     for (bool more = true; more;) {
         const std::uint64_t after = records.rows.empty() ? 0 : records.rows.back()[0].number();
-        const Value reply =
-            session.client->ask({{"op", "LEASES"}, {"after", after}, {"limit", 10'000}});
+        const Value reply = session.client->ask(
+            {{"op", "LEASES"}, {"after", after}, {"limit", 10'000}, {"all_ids", true}});
         records.add_rows(reply["leases"]);
         more = reply["more"].is_true();
     }

@@ -44,7 +44,8 @@ constexpr TxnShape kTxnSteps[] = {
     {"INCREMENT", "key", "", "", "op by"},
     {"APPEND", "key value", "", "", "op"},
 };
-static_assert(std::size(kTxnSteps) + 1 == std::variant_size_v<client::TxnStep>,
+// DELETE is two steps of the protocol, and the command line has no nested transactions.
+static_assert(std::size(kTxnSteps) + 2 == std::variant_size_v<client::TxnStep>,
               "each step needs a shape; DELETE has two");
 
 [[noreturn]] void refuse_txn(const std::string& why, std::string_view advice) {

@@ -68,6 +68,7 @@ Value tuned_value(const Output& output, const Value& setting) {
     const std::uint64_t value = setting["value"].number();
     if (output.format == Format::json || !tunable) return value;
     if (value == 0) return "off";
+    if (tunable->unit == SettingUnit::on_off) return "on";
     if (tunable->unit == SettingUnit::bytes) return bytes_text(value);
     if (tunable->unit == SettingUnit::count) return value;
     return value % 1000 ? fmt::format("{}ms", value) : fmt::format("{}s", value / 1000);
@@ -146,6 +147,12 @@ Value::Map settings_from(Session& session, const std::string& name,
     if (!text) return {{name, Value()}};
     const Setting given{*text, name};
     if (tunable->least == 0 && switch_from(*text) == false) return {{name, std::uint64_t(0)}};
+    if (tunable->unit == SettingUnit::on_off) {
+        if (!switch_from(*text))
+            throw Failure(Exit::refused, in_quotes(*text) + " is not a value of " + name,
+                          "use on or off");
+        return {{name, std::uint64_t(1)}};
+    }
     if (tunable->unit == SettingUnit::count) return {{name, count_of(given)}};
     if (tunable->unit == SettingUnit::bytes) return {{name, bytes_of(given)}};
     const auto time =

@@ -46,6 +46,8 @@ std::string text_of(const Command& command) {
         case CommandKind::quota:
         case CommandKind::setting:
             return fmt::format("limit {}", escaped(command.key));
+        case CommandKind::compact:
+            return "compact";
         case CommandKind::no_op:
             break;
     }

@@ -21,7 +21,11 @@ struct KeyNeeds {
     void operator()(const client::Count& count) { (*this)(count.scan); }
     void operator()(const client::History& history) { (*this)(history.get); }
     void operator()(const client::Watch& watch) {
+        if (watch.range) return void(needs.read_range(watch.key, watch.end));
         watch.prefix ? needs.read_prefix(watch.key) : needs.read(watch.key);
+    }
+    void operator()(const client::ListLeases& list) {
+        if (list.span) (*this)(client::Scan{.keys = *list.span});
     }
     void operator()(const client::DeleteRange& erase) {
         if (const auto* range = std::get_if<client::Range>(&erase.keys)) {
@@ -55,6 +59,7 @@ struct KeyNeeds {
 void add_needs(const client::TxnCondition& condition, Needs& needs) {
     if (condition.on_key()) needs.read(condition.key);
     if (condition.on_prefix()) needs.read_prefix(condition.key);
+    if (condition.on_range()) needs.read_range(condition.key, condition.comparison->end);
 }
 
 Certainty gate(const client::Operation& operation, const client::Limits& limits, Needs& needs) {

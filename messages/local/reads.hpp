@@ -14,10 +14,30 @@
 
 namespace raftbus {
 
+// When a key was created, and how often it has been set since. Both numbers are 0 if the key's last
+// write created it, or if that write was not counted because the setting key-versions was off.
+struct KeyOrigin {
+    std::uint64_t created = 0, version = 0;
+    explicit operator bool() const { return version != 0; }
+    // Returns the numbers that clients see, for a key whose last write has that revision.
+    KeyOrigin resolved(std::uint64_t revision) const {
+        return *this ? *this : KeyOrigin{revision, 1};
+    }
+    // Returns the origin of the key after one more write.
+    KeyOrigin next(std::uint64_t revision) const {
+        const KeyOrigin now = resolved(revision);
+        return {now.created, now.version + 1};
+    }
+    RAFTBUS_FIELDS(KeyOrigin, created, version);
+};
+
+// A query with `with_version` also reads the origins and leases of its keys. Its answer repeats the
+// flag.
 struct GetQuery {
     SharedBytes key;
     LogIndex as_of = {};  // 0: what is applied
-    RAFTBUS_FIELDS(GetQuery, key, as_of);
+    bool with_version = false;
+    RAFTBUS_FIELDS(GetQuery, key, as_of, with_version);
 };
 struct ScanQuery {
     SharedBytes start;               // inclusive
@@ -27,7 +47,9 @@ struct ScanQuery {
     bool keys_only = false;
     bool count_values = false;  // with keys_only: values count against bytes_max all the same
     bool reverse = false;       // from the end of the range
-    RAFTBUS_FIELDS(ScanQuery, start, end, limit, bytes_max, keys_only, count_values, reverse);
+    bool with_version = false;
+    RAFTBUS_FIELDS(ScanQuery, start, end, limit, bytes_max, keys_only, count_values, reverse,
+                   with_version);
 };
 // A scan that may pass many keys which it does not return. It reads one revision, however many
 // turns it takes.
@@ -56,7 +78,10 @@ struct LeaseQuery {
     std::vector<std::uint64_t> leases;  // empty: `limit` of all, with ids above `after`
     std::uint32_t owner = 0;            // those of other names count as gone; 0: none does
     std::uint64_t after = 0, limit = 0;
-    RAFTBUS_FIELDS(LeaseQuery, form, leases, owner, after, limit);
+    bool all_ids = false;  // The list includes the ids from 2^53 on.
+    // If it is set, the answer lists the keys of the one lease that are in this range.
+    std::optional<ScanQuery> keys = {};
+    RAFTBUS_FIELDS(LeaseQuery, form, leases, owner, after, limit, all_ids, keys);
 };
 struct QuotaQuery {
     RAFTBUS_FIELDS(QuotaQuery);
@@ -73,12 +98,15 @@ struct Item {
     SharedBytes key;
     SharedBytes value;
     std::uint64_t revision = 0;
-    RAFTBUS_FIELDS(Item, key, value, revision);
+    KeyOrigin origin = {};
+    std::uint64_t lease = 0;  // 0: none
+    RAFTBUS_FIELDS(Item, key, value, revision, origin, lease);
 };
 struct GetAnswer {
     std::optional<Item> item;  // its key is left empty; nullopt: not found
     LogIndex as_of = {};       // 0: what is applied
-    RAFTBUS_FIELDS(GetAnswer, item, as_of);
+    bool with_version = false;
+    RAFTBUS_FIELDS(GetAnswer, item, as_of, with_version);
 };
 struct KeyTtl {
     std::uint64_t ttl_ms = 0;  // until the key or its lease expires; 0: the key does not expire
@@ -96,12 +124,14 @@ struct ScanAnswer {
     // Of keys and values, as the query counts them.
     std::uint64_t bytes_read = 0;
     LogIndex as_of = {};  // 0: what is applied
-    RAFTBUS_FIELDS(ScanAnswer, items, more, bytes_read, as_of);
+    bool with_version = false;
+    RAFTBUS_FIELDS(ScanAnswer, items, more, bytes_read, as_of, with_version);
 };
 struct CountAnswer {
     std::uint64_t count = 0;
     LogIndex as_of;
-    RAFTBUS_FIELDS(CountAnswer, count, as_of);
+    bool with_version = false;
+    RAFTBUS_FIELDS(CountAnswer, count, as_of, with_version);
 };
 
 // What happened to a key.
@@ -144,7 +174,8 @@ struct LeaseAnswer {
     LeaseForm form = LeaseForm::list;
     std::vector<LeaseInfo> leases;
     bool more = false;
-    RAFTBUS_FIELDS(LeaseAnswer, form, leases, more);
+    std::optional<std::vector<SharedBytes>> keys = {};  // If it is set, `more` is about these keys.
+    RAFTBUS_FIELDS(LeaseAnswer, form, leases, more, keys);
 };
 // How much there may be under a prefix, and how much is. Bytes are those of keys and values.
 struct Quota {

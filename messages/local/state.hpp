@@ -29,7 +29,8 @@ struct Applied {
     std::optional<WallTime> due;  // the clock at which something expires next
     std::uint64_t digest = 0;     // of the state at `index`
     bool overloaded = false;      // garbage grows faster than it is collected
-    RAFTBUS_FIELDS(Applied, index, clock, due, digest, overloaded);
+    bool needs_ticks = false;     // Nothing expires before a batch of commands.
+    RAFTBUS_FIELDS(Applied, index, clock, due, digest, overloaded, needs_ticks);
 };
 
 // What a command did. Revisions are log indexes.
@@ -91,6 +92,10 @@ enum class Obstacle : std::uint8_t {
     lease_share,       // the user holds `wanted` of the `limit` leases, which is their share
     too_much_written,  // the steps would write more bytes than one command may
     too_much_walked,   // the conditions and COUNTs would visit more keys than one command may
+    key_not_found,     // `subject` is the key, which the step needs
+    lease_exists,      // `wanted` is the id that the client chose
+    compacted,         // `wanted` is not above the compaction floor, which is `limit`
+    future_revision,   // `wanted` is above the newest revision, which is `limit`
 };
 // The write is valid, but not for the state as it is. Nothing was done. The gateway writes the
 // message, so that no wording is part of the replicated state.

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "messages/bytes.hpp"
@@ -27,7 +28,12 @@ struct Watch {
     LogIndex at;                    // judge the request once this is applied, not before
     WatchOnly only = WatchOnly::all;
     bool previous = false;  // events tell what the key held before
-    RAFTBUS_FIELDS(Watch, watch, key, prefix, from, incarnation, checked, at, only, previous);
+    // If `range` is set, the watch is on the keys from `key` to before `end`, or to the last key.
+    bool range = false;
+    std::optional<SharedBytes> end = {};
+    bool with_version = false;  // Events have the origins and leases of their keys.
+    RAFTBUS_FIELDS(Watch, watch, key, prefix, from, incarnation, checked, at, only, previous, range,
+                   end, with_version);
 };
 // gateway -> state machine: end the watch. Ignored if it has ended already.
 struct Unwatch {
@@ -52,7 +58,8 @@ struct WatchEvent {
     std::uint64_t revision = 0;
     SharedBytes pairs;      // what clients are told of it: pairs of a msgpack map, without its head
     bool previous = false;  // is among them
-    RAFTBUS_FIELDS(WatchEvent, revision, pairs, previous);
+    bool with_version = false;  // The pairs include `created`, `version` and `lease`.
+    RAFTBUS_FIELDS(WatchEvent, revision, pairs, previous, with_version);
 };
 // Which of the events one watch gets. A large revision comes in several shares.
 struct WatchShare {

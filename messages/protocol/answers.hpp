@@ -73,6 +73,7 @@ struct MemberInfo {
     Member member;
     std::string trace;                     // ZeroMQ endpoint; empty: none, or not known
     std::uint32_t oldest = 0, newest = 0;  // wire versions that it speaks; 0: not known here
+    std::string etcd = {};                 // The URL of the etcd port; empty if off or not known.
 };
 struct MembersReply {
     const std::vector<MemberInfo>& members;
@@ -137,6 +138,8 @@ struct ProgressReply {
 struct CancelledReply {};
 struct KeepAliveReply {
     std::uint64_t watches = 0;  // of this route
+    // All these watches have been sent every change up to this revision, and none beyond it.
+    std::optional<LogIndex> revision = {};
 };
 struct IncarnateReply {
     std::uint64_t incarnation = 0;

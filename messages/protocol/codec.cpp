@@ -25,6 +25,10 @@ std::uint32_t min_version(const T& operation) {
 // Inside a transaction, a read is part of the log, so every node must understand its fields.
 template <class T>
 std::uint32_t min_step_version(const T& step) {
+    if constexpr (std::is_same_v<T, Get>)
+        if (step.with_version) return kKnowsKeyVersions;
+    if constexpr (std::is_same_v<T, Scan>)
+        if (step.with_version || step.whole) return kKnowsKeyVersions;
     if constexpr (std::is_same_v<T, Get>) return step.with_ttl ? kKnowsBounds : 0;
     if constexpr (std::is_same_v<T, Scan>) return step.reverse ? kKnowsLeases : 0;
     return std::is_same_v<T, Count> ? kKnowsLeases : min_version(step);
@@ -69,6 +73,8 @@ public:
                     "'min_revision' or 'max_revision' on its own");
             if (step && std::holds_alternative<DeleteRange>(*step) && fields.has(Field::limit))
                 inner.bad("in a transaction a range is deleted whole, without 'limit'");
+            if (fields.has(Field::whole) && fields.has(Field::limit))
+                inner.bad("a SCAN takes either 'whole' or 'limit', not both");
             return step;
         });
     }
@@ -76,7 +82,7 @@ public:
     std::vector<std::uint64_t> renewed() {
         if (fields_.has(Field::leases)) return fields_.numbers(Field::leases, kRenewedMax);
         if (!fields_.has(Field::lease)) missing("'lease' (uint) or 'leases' (array of uint)");
-        return {positive(Field::lease).value_or(0)};
+        return {lease_id(Field::lease)};
     }
 
     auth::KeyChange key_change() {
@@ -135,7 +141,10 @@ private:
 
     Set read(As<Set>) {
         Set set{key(), {}, condition(), positive(Field::ttl_ms)};
-        set.value = value();
+        set.keep_value = flag(Field::keep_value);
+        set.existing = flag(Field::existing);
+        set.with_version = with_version();
+        if (!set.keep_value) set.value = value();
         set.lease = lease_of_set();
         set.previous = previous();
         set.sequence = flag(Field::sequence);
@@ -143,6 +152,10 @@ private:
         if (set.keep_ttl && (set.ttl_ms || set.lease || set.sequence))
             bad("'keep_ttl' keeps the TTL or lease of an existing key, and cannot be combined with "
                 "'ttl_ms', 'lease', 'ephemeral' or 'sequence'");
+        if (set.keep_value && fields_.has(Field::value))
+            bad("SET takes either 'value' or 'keep_value', not both");
+        if (set.sequence && (set.keep_value || set.existing))
+            bad("a key with 'sequence' is new, so the SET cannot have 'keep_value' or 'existing'");
         if (set.lease && set.ttl_ms)
             bad("SET takes either 'ttl_ms' or a lease, not both: a key with a lease is deleted "
                 "when the lease ends");
@@ -157,21 +170,26 @@ private:
     }
 
     std::uint64_t lease_of_set() {
-        const auto lease = positive(Field::lease);
-        if (!flag(Field::ephemeral)) return lease.value_or(0);
+        const std::uint64_t lease = lease_id(Field::lease);
+        if (!flag(Field::ephemeral)) return lease;
         const std::uint64_t session = request_.number(Field::session).value_or(0);
         if (lease) bad("SET takes either 'lease' or 'ephemeral', not both");
         if (!session) bad("'ephemeral' needs the field 'session', of a SESSION with 'ttl_ms'");
         return session;
     }
 
-    // A transaction may ask for it on behalf of all its steps.
-    bool previous() {
-        return flag(Field::prev) ||
-               (request_.has(Field::prev) && request_.boolean(Field::prev).value_or(false));
+    // A transaction may set such a flag on behalf of all its steps.
+    bool inherited(Field field) {
+        return flag(field) || (request_.has(field) && request_.boolean(field).value_or(false));
+    }
+    bool previous() { return inherited(Field::prev); }
+    bool with_version() {
+        if (!inherited(Field::with_version)) return false;
+        require_key_versions(fields_, limits_);
+        return true;
     }
 
-    Delete read(As<Delete>) { return {key(), condition(), previous()}; }
+    Delete read(As<Delete>) { return {key(), condition(), previous(), with_version()}; }
     DeleteRange read(As<DeleteRange>) {
         if (fields_.has(Field::key)) bad("DELETE takes either 'key' or a range of keys, not both");
         if (condition() != Condition() || flag(Field::prev))
@@ -186,7 +204,9 @@ private:
 
     Get read(As<Get>) {
         const bool with_ttl = flag(Field::with_ttl);
-        const Get get{key(), consistency(), as_of(), with_ttl};
+        const Get get{key(), consistency(), as_of(), with_ttl, with_version()};
+        if (with_ttl && get.with_version)
+            bad("GET takes either 'with_ttl' or 'with_version', not both");
         if (with_ttl && get.as_of)
             bad("'with_ttl' reports the current TTL, and cannot be combined with 'at': HISTORY "
                 "reports the TTL that an earlier value had");
@@ -205,10 +225,16 @@ private:
         scan.as_of = as_of();
         scan.min_revision = fields_.number(Field::min_revision).value_or(scan.min_revision);
         scan.max_revision = fields_.number(Field::max_revision).value_or(scan.max_revision);
+        scan.with_version = with_version();
+        scan.whole = flag(Field::whole);
+        if (scan.whole && &request_ == &fields_)
+            bad("'whole' is for a SCAN in a transaction: read a range in pages otherwise");
         return scan;
     }
     Count read(As<Count>) { return {read(As<Scan>())}; }
 
+    // decode_txn() takes a nested transaction apart.
+    static Nested read(As<Nested>) { return {}; }
     Txn read(As<Txn>) {
         const TxnParts parts = txn_parts();
         const std::size_t size =
@@ -217,6 +243,8 @@ private:
         if (size > kPlainTxnPartsMax ||
             !std::ranges::all_of(parts.conditions, &TxnCondition::on_key))
             version = kKnowsLeases;
+        if (std::ranges::any_of(parts.conditions, &TxnCondition::extended))
+            version = kKnowsKeyVersions;
         for (const auto* steps : {&parts.then, &parts.otherwise})
             for (const TxnStep& step : *steps)
                 std::visit(
@@ -232,21 +260,27 @@ private:
     OpenSession read(As<OpenSession>) { return {positive(Field::ttl_ms).value_or(0)}; }
     GrantLease read(As<GrantLease>) {
         const std::uint64_t ttl_ms = needed(Field::ttl_ms);
-        if (!fields_.has(Field::left_ms)) return {ttl_ms};
+        if (!fields_.has(Field::left_ms))
+            return {.ttl_ms = ttl_ms, .chosen = lease_id(Field::lease_id)};
         op_ = "LEASE with 'left_ms'";
-        return {ttl_ms, needed(Field::lease), needed(Field::left_ms),
-                positive(Field::owner).value_or(0)};
+        return {ttl_ms, needed_lease(), needed(Field::left_ms), positive(Field::owner).value_or(0)};
     }
     Renew read(As<Renew>) {
         if (fields_.has(Field::lease) && fields_.has(Field::leases))
             bad("RENEW takes either 'lease' or 'leases', not both");
-        return {body_, fields_.has(Field::leases), static_cast<std::uint32_t>(renewed().size())};
+        const std::vector<std::uint64_t> leases = renewed();
+        return {body_, fields_.has(Field::leases), static_cast<std::uint32_t>(leases.size()),
+                leases.empty() ? 0 : version_for_lease(std::ranges::max(leases))};
     }
-    Revoke read(As<Revoke>) { return {needed(Field::lease)}; }
+    Revoke read(As<Revoke>) { return {needed_lease()}; }
     ListLeases read(As<ListLeases>) {
-        return {positive(Field::lease).value_or(0), number(Field::after),
-                std::min<std::uint64_t>(limit(kRenewedMax), kRenewedMax)};
+        ListLeases list{lease_id(Field::lease), number(Field::after),
+                        std::min<std::uint64_t>(limit(kRenewedMax), kRenewedMax),
+                        flag(Field::all_ids)};
+        if (list.lease && has_span()) list.span = span();
+        return list;
     }
+    Compact read(As<Compact>) { return {needed(Field::revision)}; }
 
     SetQuota read(As<SetQuota>) {
         const auto prefix = fields_.bytes(Field::prefix, limits_.key_bytes_max);
@@ -283,14 +317,23 @@ private:
         if (!fields_.has(Field::id)) missing("'id', which all its replies carry");
         const auto key = fields_.bytes(Field::key, limits_.key_bytes_max);
         const auto prefix = fields_.bytes(Field::prefix, limits_.key_bytes_max);
+        watch.range = !key && !prefix && has_span();
         if (key && prefix)
             bad("WATCH takes either 'key' or 'prefix', not both");
-        else if (!key && !prefix)
+        else if (!key && !prefix && !watch.range)
             missing("'key' or 'prefix' (bin or str)");
         else if (key && key->empty())
             bad("field 'key' must not be empty; an empty 'prefix' watches every key");
         watch.key = key ? *key : prefix.value_or(std::string_view());
         watch.prefix = prefix.has_value();
+        if (watch.range) {
+            const Range range = std::get<Range>(span());
+            watch.key = range.start;
+            watch.end = range.end;
+            if (range.end && *range.end <= range.start)
+                bad("the range has no keys: 'end' must be above 'start'");
+        }
+        watch.with_version = with_version();
         watch.from = fields_.number(Field::from);
         if (watch.from && *watch.from >= kIndexEnd) bad("field 'from' must be below 2^53");
         watch.progress_ms = fields_.number(Field::progress_ms);
@@ -315,6 +358,7 @@ private:
         if (*name != "set" && *name != "delete") bad("field 'only' must be 'set' or 'delete'");
         return *name == "set" ? WatchOnly::sets : WatchOnly::deletes;
     }
+    KeepAlive read(As<KeepAlive>) { return {flag(Field::with_progress)}; }
     Cancel read(As<Cancel>) {
         if (!fields_.has(Field::id)) missing("'id', that of the watch");
         return {};
@@ -416,10 +460,6 @@ private:
     }
     KeySpan span() {
         const auto prefix = fields_.bytes(Field::prefix, limits_.key_bytes_max);
-        // The last key and a zero byte make the start of the next page. That key may have been
-        // written under a higher limit, so the bounds of a range do not depend on the limit in
-        // force.
-        constexpr std::uint64_t kBoundBytesMax = find_tunable("key-bytes-max")->most + 1;
         const auto start = fields_.bytes(Field::start, kBoundBytesMax);
         const auto end = fields_.bytes(Field::end, kBoundBytesMax);
         const bool no_end = flag(Field::no_end);
@@ -457,6 +497,17 @@ private:
         if (number && (*number == 0 || *number >= kIndexEnd))
             bad("field '" + std::string(to_string(field)) + "' must be from 1 and below 2^53");
         return number;
+    }
+
+    // Returns 0 if the field is missing. A client may have chosen any other number of 64 bits.
+    std::uint64_t lease_id(Field field) {
+        const auto id = fields_.number(field);
+        if (id && *id == 0) bad("field '" + std::string(to_string(field)) + "' must be from 1");
+        return id.value_or(0);
+    }
+    std::uint64_t needed_lease() {
+        if (!fields_.has(Field::lease)) missing("'lease' (uint)");
+        return lease_id(Field::lease);
     }
 
     std::uint64_t needed(Field field) {

@@ -17,7 +17,8 @@ namespace raftbus::client {
 struct Limits {
     std::uint64_t key_bytes_max = 4 << 10;
     std::uint64_t value_bytes_max = 1 << 20;
-    bool leases = false;  // the cluster runs with leader leases
+    bool leases = false;        // the cluster runs with leader leases
+    bool key_versions = false;  // The cluster's setting key-versions is on.
 };
 
 struct Decoded {

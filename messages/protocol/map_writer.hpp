@@ -20,6 +20,9 @@ struct Milliseconds {  // since 1970
 struct Prefixes {
     const std::vector<std::string>& all;
 };
+struct Items {
+    const ScanAnswer& of;
+};
 struct Versions {  // [oldest, newest]; an empty array if they are not known
     std::uint64_t oldest, newest;
 };
@@ -113,15 +116,29 @@ public:
     void write(const std::optional<std::string_view>& bytes) {
         bytes ? write(Binary{*bytes}) : write(Nil{});
     }
-    void write(const Item& item) {
-        packer_.pack_array(3);
-        write(Binary{item.key.view()});
-        write(Binary{item.value.view()});
-        write(item.revision);
+    void write(const SharedBytes& bytes) { write(Binary{bytes.view()}); }
+    void write(Items items) {
+        packer_.pack_array(static_cast<std::uint32_t>(items.of.items.size()));
+        for (const Item& item : items.of.items) {
+            packer_.pack_array(3 + (items.of.with_version ? VersionFields::kCount : 0));
+            write(item.key);
+            write(item.value);
+            write(item.revision);
+            if (!items.of.with_version) continue;
+            const KeyOrigin origin = item.origin.resolved(item.revision);
+            for (const std::uint64_t number : {origin.created, origin.version, item.lease})
+                write(number);
+        }
+    }
+    MapWriter& fields_of(const std::optional<VersionFields>& key) {
+        if (!key) return *this;
+        return field("created", key->origin.created)
+            .field("version", key->origin.version)
+            .field("lease", key->lease);
     }
     void write(const MemberInfo& info) {
-        MapWriter(sink_.flushed())
-            .field("node", info.member.node)
+        MapWriter map(sink_.flushed());
+        map.field("node", info.member.node)
             .field("kind", std::string_view(info.member.voter ? "voter" : "learner"))
             .field("peer", std::string_view(info.member.peer))
             .field("client", std::string_view(info.member.client))
@@ -129,6 +146,7 @@ public:
             .field("promote", info.member.promote)
             .field("speaks", Versions{info.oldest, info.newest})
             .field("bound", info.member.disk != 0);
+        if (!info.etcd.empty()) map.field("etcd", std::string_view(info.etcd));
     }
     void write(const LogEntry& entry) {
         MapWriter(sink_.flushed())
@@ -161,7 +179,8 @@ public:
         write_name("previous");
         MapWriter(sink_.flushed())
             .field("value", Binary{previous.value})
-            .field("revision", previous.revision);
+            .field("revision", previous.revision)
+            .fields_of(previous.version);
         return *this;
     }
     void write(Milliseconds time) { packer_.pack_int64(time.of.value / 1000); }

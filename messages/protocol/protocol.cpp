@@ -89,6 +89,7 @@ struct Line {
     }
     std::string operator()(const Watch& watch) const {
         return "Watch " + printable(watch.key) + (watch.prefix ? "*" : "") +
+               (watch.range ? ".." + printable(watch.end.value_or("")) : "") +
                (watch.from ? " from " + std::to_string(*watch.from) : "");
     }
     std::string operator()(const Audit&) const { return "Audit"; }

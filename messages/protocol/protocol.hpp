@@ -37,7 +37,8 @@ RAFTBUS_REQUEST_FIELDS(op, id, timeout_ms, trace, session, seq, key, value, if_r
                        write, expires_ms, grace_ms, rate, bytes_per_second, by, traceparent, at,
                        prev, lease, leases, sequence, ephemeral, reverse, min_revision,
                        max_revision, only, after, keys_max, bytes_max, no_end, left_ms, owner,
-                       skip_only, with_ttl, keep_ttl);
+                       skip_only, with_ttl, keep_ttl, with_version, keep_value, existing, whole,
+                       lease_id, all_ids, with_progress, revision, compare, is, to);
 #undef RAFTBUS_REQUEST_FIELDS
 
 enum class Consistency : std::uint8_t { linearizable, lease, local };
@@ -52,6 +53,12 @@ struct Condition {
 // ---- operations
 //
 // An operation has min_version() if some of its fields need a newer cluster than its row states.
+// With `with_version`, every key in a reply also has its create revision, version and lease.
+
+// Returns the cluster version that a lease's id needs. Only a client's choice can be 2^53 or more.
+constexpr std::uint32_t version_for_lease(std::uint64_t id) {
+    return id >= kIndexEnd ? kKnowsKeyVersions : 0;
+}
 
 struct Prefix {
     std::string_view prefix;  // empty: every key
@@ -71,8 +78,15 @@ struct Set {
     bool previous = false;                // the reply tells what the key held
     bool sequence = false;                // the revision is appended to the key
     bool keep_ttl = false;                // the key keeps its expiry time or its lease
-    bool plain() const { return !lease && !previous && !sequence && !keep_ttl; }
+    bool keep_value = false;              // The key must exist, and keeps its value.
+    bool existing = false;                // The key must exist.
+    bool with_version = false;
+    bool plain() const {
+        return !lease && !previous && !sequence && !keep_ttl && !keep_value && !existing;
+    }
     std::uint32_t min_version() const {
+        if (keep_value || existing || with_version || version_for_lease(lease))
+            return kKnowsKeyVersions;
         return plain() ? 0 : keep_ttl ? kKnowsBounds : kKnowsLeases;
     }
 };
@@ -82,12 +96,16 @@ struct Get {
     Consistency consistency = Consistency::linearizable;
     LogIndex as_of = {};    // 0: the newest revision
     bool with_ttl = false;  // the reply also has the key's remaining time and its lease
+    bool with_version = false;
 };
 struct Delete {
     std::string_view key;
     Condition condition;
     bool previous = false;
-    std::uint32_t min_version() const { return previous ? kKnowsLeases : 0; }
+    bool with_version = false;
+    std::uint32_t min_version() const {
+        return with_version ? kKnowsKeyVersions : previous ? kKnowsLeases : 0;
+    }
 };
 struct DeleteRange {
     KeySpan keys;
@@ -113,6 +131,8 @@ struct Scan {
     bool reverse = false;
     LogIndex as_of = {};
     std::uint64_t min_revision = 0, max_revision = UINT64_MAX;  // of the keys, inclusive
+    bool with_version = false;
+    bool whole = false;  // In a transaction: all keys are returned, or the transaction is refused.
     bool filters() const { return min_revision > 0 || max_revision < UINT64_MAX; }
 };
 struct Count {
@@ -128,22 +148,35 @@ struct GrantLease {
     std::uint64_t ttl_ms = 0;
     // A restore chooses the id, the remaining time and the owner's place in the keyring.
     std::uint64_t lease = 0, left_ms = 0, owner = 0;
-    std::uint32_t min_version() const { return lease ? kKnowsBounds : 0; }
+    std::uint64_t chosen = 0;  // The id that the client has chosen for a new lease; 0: none.
+    std::uint32_t min_version() const {
+        if (chosen || version_for_lease(lease)) return kKnowsKeyVersions;
+        return lease ? kKnowsBounds : 0;
+    }
 };
 // A valid renewal, whose leases read_renewal() lists.
 struct Renew {
     std::string_view map;     // the request
     bool many = false;        // it has a list
     std::uint32_t count = 0;  // of its leases
+    std::uint32_t version = 0;
+    std::uint32_t min_version() const { return version; }
 };
 inline constexpr std::size_t kRenewedMax = 100'000;  // leases in that list
 struct Revoke {
     std::uint64_t lease = 0;
+    std::uint32_t min_version() const { return version_for_lease(lease); }
 };
 struct ListLeases {
     std::uint64_t lease = 0;  // only this one; 0: all
     std::uint64_t after = 0;
     std::uint64_t limit = kRenewedMax;
+    bool all_ids = false;              // The list includes the ids from 2^53 on.
+    std::optional<KeySpan> span = {};  // The reply lists the lease's keys in this span.
+};
+// Raises the compaction floor, below which revisions can be neither read nor watched.
+struct Compact {
+    std::uint64_t revision = 0;
 };
 
 struct SetQuota {
@@ -154,6 +187,7 @@ struct ListQuotas {};
 struct Configure {
     std::string_view name;               // of a Tunable
     std::optional<std::uint64_t> value;  // within its range; nullopt: the nodes' options count
+    std::uint32_t min_version() const { return find_tunable(name) ? find_tunable(name)->since : 0; }
 };
 
 struct Status {};
@@ -194,7 +228,21 @@ struct Backup {
     bool local = false;  // see ReadBackup
 };
 
-// A condition on a key, on all keys with a prefix, or on a lease; exactly one test is set.
+// Compares a property of one key, or of every key in a range, with an operand. If there is no key,
+// the numbers are 0 and a comparison of the value fails. The log stores the enumerators' numbers.
+struct Comparison {
+    enum class Target : std::uint8_t { version, created, revision, value, lease };
+    enum class Relation : std::uint8_t { equal, greater, less, not_equal };
+    Target target = Target::version;
+    Relation relation = Relation::equal;
+    std::int64_t number = 0;                   // The operand, unless the target is the value.
+    std::string_view bytes = {};               // The operand for the value.
+    bool range = false;                        // The condition's key is the start of a range,
+    std::optional<std::string_view> end = {};  // and this is its end; nullopt: the last key.
+    bool operator==(const Comparison&) const = default;
+};
+// A condition on a key, on a range, on all keys with a prefix, or on a lease; exactly one test is
+// set.
 struct TxnCondition {
     std::string_view key;  // or the prefix
     std::optional<std::string_view> value;
@@ -203,12 +251,27 @@ struct TxnCondition {
     std::optional<std::uint64_t> unchanged_since = {};  // prefix: no key was set or deleted later
     std::optional<std::uint64_t> count = {};            // prefix: there are this many keys
     std::optional<std::uint64_t> lease = {};            // is alive
+    std::optional<Comparison> comparison = {};
+    std::uint32_t group = 0;  // The Nested::group of the condition's transaction; 0: the outermost.
     bool on_prefix() const { return unchanged_since || count; }
-    bool on_key() const { return !on_prefix() && !lease; }
+    bool on_range() const { return comparison && comparison->range; }
+    bool on_key() const { return !on_prefix() && !on_range() && !lease; }
+    bool extended() const { return comparison || group != 0; }
     bool operator==(const TxnCondition&) const = default;
 };
+// A transaction inside another one. The steps of both its branches follow it in the same list, and
+// its conditions are among those of the outermost transaction.
+struct Nested {
+    std::uint32_t group = 0;  // Nested transactions are numbered from 1.
+    std::uint32_t then = 0,
+                  otherwise = 0;  // These numbers include the steps that are nested deeper.
+    static std::uint32_t min_version() { return kKnowsKeyVersions; }
+    bool operator==(const Nested&) const = default;
+};
+// Clients decode replies to a limited depth, and each level adds two to the depth of the reply.
+inline constexpr std::size_t kTxnNestingMax = 5;
 // The operations that a transaction may contain. Their conditions and consistency are ignored.
-using TxnStep = std::variant<Set, Delete, Get, Scan, DeleteRange, Count, Increment, Append>;
+using TxnStep = std::variant<Set, Delete, Get, Scan, DeleteRange, Count, Increment, Append, Nested>;
 // If all conditions hold the steps of `then` are carried out, or else those of `otherwise`.
 struct TxnParts {
     std::vector<TxnCondition> conditions;
@@ -239,10 +302,16 @@ struct Watch {
     std::optional<std::uint64_t> keepalive_ms;
     WatchOnly only = WatchOnly::all;
     bool previous = false;  // events tell what the key held before
+    // If `range` is set, the watch is on the keys from `key` to before `end`, or to the last key.
+    bool range = false;
+    std::optional<std::string_view> end = {};
+    bool with_version = false;
 };
 struct Cancel {};
 // A sign of life for all watches of the client's route.
-struct KeepAlive {};
+struct KeepAlive {
+    bool with_progress = false;  // The reply follows the events, and has the revision they reach.
+};
 // The node has another address from now on. Empty: that one is unchanged; not both are empty.
 struct Update {
     NodeId node;
@@ -374,6 +443,7 @@ inline constexpr OpTable kOperations = [] {
         Row<SetQuota>{{"QUOTA", write, operator_, at_apply, in_session, kKnowsLeases, kAllKeys}},
         Row<ListQuotas>{{"QUOTAS", query, operator_, at_apply, read, 0, kAllKeys}},
         Row<Configure>{{"CONFIG", write, operator_, at_apply, in_session, kKnowsLeases}},
+        Row<Compact>{{"COMPACT", write, operator_, at_apply, in_session, kKnowsKeyVersions}},
     };
 }();
 using Operation = decltype(kOperations)::Variant;
@@ -390,6 +460,8 @@ constexpr const OpInfo& info_of(Op op) {
 }
 template <class T>
 inline constexpr OpInfo kInfo = info_of(kOp<T>);
+template <>
+inline constexpr OpInfo kInfo<Nested> = kInfo<Txn>;
 
 // A write's place in its session: sent again under the same number it is not executed again.
 struct SessionUse {

@@ -120,7 +120,9 @@ void append_reply(std::string& out, const ReplyHead& head, const CancelledReply&
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const KeepAliveReply& reply) {
-    MapWriter(out, head).field("watches", reply.watches);
+    MapWriter map(out, head);
+    map.field("watches", reply.watches);
+    if (reply.revision) map.field("revision", *reply.revision);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const IncarnateReply& reply) {

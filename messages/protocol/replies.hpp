@@ -19,11 +19,22 @@ struct ReplyHead {
     std::string_view request;  // the request's name in traces; empty: it did not ask for it
 };
 
+// What a request with `with_version` additionally learns about a key.
+struct VersionFields {
+    static constexpr std::uint32_t kCount = 3;
+    KeyOrigin origin;  // It is resolved.
+    std::uint64_t lease = 0;
+};
+inline VersionFields version_fields(KeyOrigin origin, std::uint64_t revision, std::uint64_t lease) {
+    return {origin.resolved(revision), lease};
+}
+
 // What a key held before a write, for a client that asks.
 struct Previous {
     bool asked = false;
     std::string_view value = {};
     std::uint64_t revision = 0;  // 0: it was absent
+    std::optional<VersionFields> version = {};
 };
 
 // Writes a transaction's reply (Transacted::reply) while its steps are carried out. Each step's
@@ -42,7 +53,10 @@ public:
     void erased_many(std::uint64_t revision, std::uint64_t keys, std::optional<bool> more = {});
     // `value` is nullopt if the key was not found, and `ttl` if the client did not ask for it.
     void got(std::optional<std::string_view> value, std::uint64_t revision,
-             const std::optional<KeyTtl>& ttl = {});
+             const std::optional<KeyTtl>& ttl = {},
+             const std::optional<VersionFields>& version = {});
+    // Begins the result of a nested transaction. Exactly `steps` results must follow.
+    void nested(bool succeeded, std::uint64_t revision, std::size_t steps);
     void scanned(const ScanAnswer& answer);
     void counted(std::uint64_t keys);
     // The results of a step that computes a value: the new value, or only its size.
@@ -60,7 +74,7 @@ using raftbus::KeyEvent;
 // Appends what a watch is told of a change (WatchEvent::pairs); `value` is used for a set only.
 void append_event(std::string& out, KeyEvent event, std::string_view key, std::string_view value,
                   std::uint64_t revision, std::string_view traceparent = {},
-                  const Previous& previous = {});
+                  const Previous& previous = {}, const std::optional<VersionFields>& version = {});
 
 // Each appends one map to `out`.
 void append_reply(std::string& out, const ReplyHead& head, const Failure& failure);

@@ -4,7 +4,7 @@
 
 namespace raftbus::client {
 
-using maps::Binary, maps::MapWriter, maps::Nil, maps::PairsOnly;
+using maps::Binary, maps::Items, maps::MapWriter, maps::Nil, maps::PairsOnly;
 
 namespace {
 
@@ -20,6 +20,8 @@ void add_item(MapWriter& map, const GetReply& reply) {
         map.field("value", Binary{item->value.view()}).field("revision", item->revision);
     else
         map.field("value", Nil{}).field("revision", std::uint64_t{0});
+    if (reply.answer.with_version && item)
+        map.fields_of(version_fields(item->origin, item->revision, item->lease));
     map.field("at", reply.at);
     if (reply.applied) map.field("applied", *reply.applied);
 }
@@ -71,14 +73,21 @@ void TxnReplyWriter::erased_many(std::uint64_t revision, std::uint64_t keys,
 }
 
 void TxnReplyWriter::got(std::optional<std::string_view> value, std::uint64_t revision,
-                         const std::optional<KeyTtl>& ttl) {
+                         const std::optional<KeyTtl>& ttl,
+                         const std::optional<VersionFields>& version) {
     MapWriter map(bytes_);
     map.field("found", value.has_value()).field("value", value).field("revision", revision);
     if (ttl) add_ttl(map, *ttl);
+    map.fields_of(version);
+}
+
+void TxnReplyWriter::nested(bool succeeded, std::uint64_t revision, std::size_t steps) {
+    MapWriter map(bytes_);
+    map.field("succeeded", succeeded).field("revision", revision).array("results", steps);
 }
 
 void TxnReplyWriter::scanned(const ScanAnswer& answer) {
-    MapWriter(bytes_).field("items", answer.items).field("more", answer.more);
+    MapWriter(bytes_).field("items", Items{answer}).field("more", answer.more);
 }
 
 void TxnReplyWriter::counted(std::uint64_t keys) {
@@ -122,7 +131,7 @@ void append_reply(std::string& out, const ReplyHead& head, const TtlReply& reply
 
 void append_reply(std::string& out, const ReplyHead& head, const ScanReply& reply) {
     MapWriter map(out, head);
-    map.field("items", reply.answer.items).field("more", reply.answer.more).field("at", reply.at);
+    map.field("items", Items{reply.answer}).field("more", reply.answer.more).field("at", reply.at);
     if (reply.applied) map.field("applied", *reply.applied);
 }
 
@@ -147,6 +156,7 @@ void append_reply(std::string& out, const ReplyHead& head, const LeasesReply& re
         if (listed) one.field("left_ms", lease.left_ms).field("keys", lease.keys);
         if (listed && !lease.owner.empty()) one.field("owner", std::string_view(lease.owner));
     }
+    if (answer.keys) map.field("keys", *answer.keys);
     if (listed) map.field("more", answer.more);
 }
 
@@ -157,11 +167,12 @@ void append_reply(std::string& out, const ReplyHead& head, const QuotasReply& re
 // ---- changes
 
 void append_event(std::string& out, KeyEvent event, std::string_view key, std::string_view value,
-                  std::uint64_t revision, std::string_view traceparent, const Previous& previous) {
+                  std::uint64_t revision, std::string_view traceparent, const Previous& previous,
+                  const std::optional<VersionFields>& version) {
     MapWriter map(out, PairsOnly());
     if (!traceparent.empty()) map.field("traceparent", traceparent);  // first: see below
     add_event(map, event, key, value, revision);
-    map.field(previous);
+    map.field(previous).fields_of(version);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const HistoryReply& reply) {
@@ -188,7 +199,8 @@ void append_reply(std::string& out, const ReplyHead& head, const WatchEventReply
     constexpr std::uint32_t kEventFields = 4;  // event, key, value, revision
     const bool traced = reply.event.pairs.view().starts_with("\xabtraceparent");
     MapWriter map(out, head);
-    map.pairs(reply.event.pairs.view(), kEventFields + traced + reply.event.previous);
+    map.pairs(reply.event.pairs.view(), kEventFields + traced + reply.event.previous +
+                                            (reply.event.with_version ? VersionFields::kCount : 0));
     map.field("part", reply.part).field("seq", reply.seq);
     if (reply.more) map.field("more", true);
 }

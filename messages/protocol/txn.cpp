@@ -29,29 +29,63 @@ bool names_a_key_twice(const std::vector<TxnStep>& earlier, const TxnStep& next)
 
 class TxnDecoder {
 public:
-    TxnDecoder(std::string_view body, Fields& fields, const Limits& limits,
-               const ReadTxnStep& read_step)
-        : body_(body), fields_(fields), limits_(limits), read_step_(read_step) {}
+    TxnDecoder(Fields& fields, const Limits& limits, const ReadTxnStep& read_step)
+        : fields_(fields), limits_(limits), read_step_(read_step) {}
 
-    TxnParts decode() {
-        TxnParts txn;
-        each("if", [&](const MsgpackValue& map) { txn.conditions.push_back(condition(map)); });
-        each("then", [&](const MsgpackValue& map) { add_step(txn.then, map); });
-        each("else", [&](const MsgpackValue& map) { add_step(txn.otherwise, map); });
+    TxnParts decode(std::string_view body) {
+        const Level top{body};
+        add_conditions(top);
+        add_steps(top, "then", txn_.then);
+        add_steps(top, "else", txn_.otherwise);
         if (count_ > kTxnPartsMax)
             bad("a TXN takes at most " + std::to_string(kTxnPartsMax) +
                 " conditions and ops in 'if', 'then' and 'else' together, not " +
                 std::to_string(count_));
         if (!given_)
             bad("TXN needs at least one of the fields 'if', 'then' and 'else' (array of maps)");
-        return txn;
+        return std::move(txn_);
     }
 
 private:
+    // The outermost transaction, or a nested one.
+    struct Level {
+        std::string_view map;
+        std::string place = {};  // This prefix locates the level's lists in error messages.
+        std::uint32_t group = 0;
+        std::size_t depth = 0;
+    };
+
+    void add_conditions(const Level& level) {
+        each(level, "if", [&](const MsgpackValue& map) {
+            txn_.conditions.push_back(condition(map));
+            txn_.conditions.back().group = level.group;
+        });
+    }
+    // Returns the number of steps that were added.
+    std::uint32_t add_steps(const Level& level, std::string_view list,
+                            std::vector<TxnStep>& steps) {
+        const std::size_t before = steps.size();
+        each(level, list, [&](const MsgpackValue& map) {
+            if (add_step(steps, map) && std::holds_alternative<Nested>(steps.back()))
+                add_nested({map.raw, place_ + ".", ++groups_, level.depth + 1}, steps);
+        });
+        return static_cast<std::uint32_t>(steps.size() - before);
+    }
+    void add_nested(const Level& level, std::vector<TxnStep>& steps) {
+        if (level.depth > kTxnNestingMax)
+            return bad(place_ + ": transactions may be nested at most " +
+                       std::to_string(kTxnNestingMax) + " levels deep");
+        const std::size_t position = steps.size() - 1;
+        add_conditions(level);
+        const Nested nested{level.group, add_steps(level, "then", steps),
+                            add_steps(level, "else", steps)};
+        steps[position] = nested;
+    }
+
     // Calls `use` for each map of the list, as long as nothing is wrong and there are not too many.
     template <class Use>
-    void each(std::string_view list, Use use) {
-        const MsgpackValue found = find(body_, list);
+    void each(const Level& level, std::string_view list, Use use) {
+        const MsgpackValue found = find(level.map, list);
         if (found.raw.empty()) return;
         given_ = true;
         MsgpackReader reader(found.raw);
@@ -61,7 +95,7 @@ private:
                        std::string(to_string(found.kind)));
         count_ += array.number;
         for (std::uint64_t i = 0; i < array.number && count_ <= kTxnPartsMax; ++i) {
-            place_ = std::string(list) + "[" + std::to_string(i) + "]";
+            place_ = level.place + std::string(list) + "[" + std::to_string(i) + "]";
             if (fields_.failure() || !reader.read(map)) return;
             if (map.kind == MsgpackKind::map)
                 use(map);
@@ -70,7 +104,8 @@ private:
         }
     }
 
-    void add_step(std::vector<TxnStep>& steps, const MsgpackValue& map) {
+    // Returns false if the step is not valid.
+    bool add_step(std::vector<TxnStep>& steps, const MsgpackValue& map) {
         Fields fields(map.raw);
         std::optional<TxnStep> step;
         if (!fields.failure()) step = read_step_(map.raw, fields);
@@ -78,11 +113,47 @@ private:
             fields.fail(ErrorCode::bad_request,
                         "an earlier SET with 'sequence' has the same 'key', and both would get "
                         "this revision: let their keys differ");
-        if (!pass_on(fields) && step) steps.push_back(*step);
+        if (pass_on(fields) || !step) return false;
+        steps.push_back(*step);
+        return true;
+    }
+
+    TxnCondition comparison(Fields& fields) {
+        using Target = Comparison::Target;
+        constexpr std::string_view kTargets[] = {"version", "created", "revision", "value",
+                                                 "lease"};
+        constexpr std::string_view kRelations[] = {"=", ">", "<", "!="};
+        const auto fail = [&](const char* why) { fields.fail(ErrorCode::bad_request, why); };
+        const auto* target = std::ranges::find(kTargets, fields.text(Field::compare).value_or(""));
+        const auto* relation = std::ranges::find(kRelations, fields.text(Field::is).value_or("="));
+        if (target == std::end(kTargets))
+            fail("field 'compare' must be 'version', 'created', 'revision', 'value' or 'lease'");
+        if (relation == std::end(kRelations)) fail("field 'is' must be '=', '!=', '<' or '>'");
+        if (!fields.has(Field::to)) fail("a condition with 'compare' needs the field 'to'");
+        Comparison test{static_cast<Target>(target - kTargets),
+                        static_cast<Comparison::Relation>(relation - kRelations)};
+        if (test.target == Target::value)
+            test.bytes = fields.bytes(Field::to, limits_.value_bytes_max).value_or("");
+        else if (test.target == Target::lease)
+            test.number = static_cast<std::int64_t>(fields.number(Field::to).value_or(0));
+        else
+            test.number = fields.integer(Field::to).value_or(0);
+        if (test.target == Target::version || test.target == Target::created)
+            require_key_versions(fields, limits_);
+        const auto key = fields.bytes(Field::key, limits_.key_bytes_max);
+        const auto start = fields.bytes(Field::start, kBoundBytesMax);
+        test.end = fields.bytes(Field::end, kBoundBytesMax);
+        test.range = start.has_value();
+        const int ends = test.end.has_value() + fields.boolean(Field::no_end).value_or(false);
+        if (key ? key->empty() || start || ends > 0 : !start || ends != 1)
+            fail("a condition with 'compare' needs either 'key', or 'start' and 'end' or 'no_end'");
+        pass_on(fields);
+        return {.key = key.value_or(start.value_or("")), .comparison = test};
     }
 
     TxnCondition condition(const MsgpackValue& map) {
         Fields fields(map.raw);
+        if (fields.has(Field::compare)) return comparison(fields);
         const auto test = [&](std::string_view name, MsgpackKind kind) {
             const MsgpackValue found = find(map.raw, name);
             if (found.raw.empty()) return std::optional<std::uint64_t>();
@@ -133,20 +204,28 @@ private:
     }
     void bad(std::string message) { fields_.fail(ErrorCode::bad_request, std::move(message)); }
 
-    std::string_view body_;
     Fields& fields_;
     const Limits& limits_;
     const ReadTxnStep& read_step_;
-    std::string place_;        // of the map that is looked at
-    bool given_ = false;       // there is a list at all
-    std::uint64_t count_ = 0;  // of maps in all lists so far
+    TxnParts txn_;
+    std::uint32_t groups_ = 0;  // The number of nested transactions so far.
+    std::string place_;         // of the map that is looked at
+    bool given_ = false;        // there is a list at all
+    std::uint64_t count_ = 0;   // of maps in all lists so far
 };
 
 }  // namespace
 
 TxnParts decode_txn(std::string_view body, Fields& fields, const Limits& limits,
                     const ReadTxnStep& read_step) {
-    return TxnDecoder(body, fields, limits, read_step).decode();
+    return TxnDecoder(fields, limits, read_step).decode(body);
+}
+
+void require_key_versions(Fields& fields, const Limits& limits) {
+    if (!limits.key_versions)
+        fields.fail(ErrorCode::unsupported,
+                    "this cluster does not count the create revisions and versions of keys: run "
+                    "raftbus config set key-versions on");
 }
 
 }  // namespace raftbus::client

@@ -13,6 +13,13 @@
 
 namespace raftbus::client {
 
+// The last key and a zero byte make the start of the next page. That key may have been written
+// under a higher limit, so the bounds of a range do not depend on the limit in force.
+inline constexpr std::uint64_t kBoundBytesMax = find_tunable("key-bytes-max")->most + 1;
+
+// Fails the request unless the cluster counts the versions of keys.
+void require_key_versions(Fields& fields, const Limits& limits);
+
 // Reads one step from its map and the fields found in it; their failure() says what is wrong.
 using ReadTxnStep = std::function<std::optional<TxnStep>(std::string_view map, Fields& fields)>;
 

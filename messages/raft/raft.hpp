@@ -201,9 +201,10 @@ struct TransferLeadership {
 // gateway -> peer's gateway: where this node's clients and tracers connect. Sent to every peer when
 // its connection comes up.
 struct Introduction {
-    std::string client;  // ZeroMQ endpoint
-    std::string trace;   // ZeroMQ endpoint; empty: none
-    RAFTBUS_FIELDS(Introduction, client, trace);
+    std::string client;     // ZeroMQ endpoint
+    std::string trace;      // ZeroMQ endpoint; empty: none
+    std::string etcd = {};  // The URL of the etcd port; empty if the port is off.
+    RAFTBUS_FIELDS(Introduction, client, trace, etcd);
 };
 
 // ---- gateway to the leader's replicator, and back

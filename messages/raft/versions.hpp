@@ -26,7 +26,7 @@ struct Versions {
 };
 
 // Known by this release.
-inline constexpr Versions kVersions{1, 10};
+inline constexpr Versions kVersions{1, 11};
 // From this version on, the addresses of a member can change.
 inline constexpr std::uint32_t kKnowsUpdate = 2;
 // From this version on, nodes know each other by their data directories
@@ -53,6 +53,9 @@ inline constexpr std::uint32_t kKnowsBounds = 9;
 inline constexpr std::uint32_t kKnowsLongDeletions = 10;
 // From this version on, the history refers to large values, and snapshots carry those too.
 inline constexpr std::uint32_t kKnowsHistoryReferences = 10;
+// From this version on, keys may have create revisions and versions, transactions compare and nest,
+// clients choose the ids of leases, and the history has a compaction floor.
+inline constexpr std::uint32_t kKnowsKeyVersions = 11;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

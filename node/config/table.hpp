@@ -345,7 +345,8 @@ constexpr bool is_tunable(const Row& row) {
 }
 
 constexpr bool has_row(const Tunable& tunable) {
-    return std::ranges::any_of(kRows, [&](const Row& row) { return is_setting_of(row, tunable); });
+    return !tunable.has_option ||
+           std::ranges::any_of(kRows, [&](const Row& row) { return is_setting_of(row, tunable); });
 }
 static_assert(std::ranges::all_of(kTunables, has_row),
               "each of kTunables in messages/settings.hpp needs a row with its name and unit");

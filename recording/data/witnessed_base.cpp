@@ -28,6 +28,7 @@ public:
     bool erased() const override { return get("cursor.erased", &KvCursor::erased); }
     std::uint64_t hidden() const override { return get("cursor.hidden", &KvCursor::hidden); }
     std::uint64_t revision() const override { return get("cursor.revision", &KvCursor::revision); }
+    KeyOrigin origin() const override { return get("cursor.origin", &KvCursor::origin); }
     std::string_view key() const override { return show("cursor.key", &KvCursor::key); }
     std::string_view value() const override { return show("cursor.value", &KvCursor::value); }
 

@@ -40,6 +40,7 @@ public:
     bool erased() const override { return !at()->second->record; }
     std::string_view value() const override { return record().value(); }
     std::uint64_t revision() const override { return record().revision; }
+    KeyOrigin origin() const override { return record().origin(); }
 
 private:
     KvTable::Map::const_iterator at() const { return reverse_ ? std::prev(high_) : low_; }
@@ -79,6 +80,7 @@ public:
     bool erased() const override { return base_->erased(); }
     std::string_view value() const override { return base_->value(); }
     std::uint64_t revision() const override { return base_->revision(); }
+    KeyOrigin origin() const override { return base_->origin(); }
 
 private:
     const std::unique_ptr<KvCursor> base_;
@@ -124,7 +126,7 @@ void read_ahead(KvBase& base, KeyInterval& range, bool reverse, std::uint64_t ke
 std::optional<ScanAnswer> LayerScanner::scan(const KvTable& newest, const KvTable* frozen,
                                              const ScanQuery& asked, bool in_parts, Work& work) {
     const ScanQuery query = behind(gaps_, asked);
-    if (empty_range(query)) return ScanAnswer();
+    if (empty_range(query)) return ScanAnswer{.with_version = query.with_version};
     const ScanBounds bounds{kPassedAtOnce, in_parts, &values_.index()};
     const Work before = work;
     auto [result, cold] = step(newest, frozen, query, bounds, !lookups_.in_pass(), work);

@@ -17,7 +17,7 @@ namespace {
 std::optional<KvFound> found_at(const KvTable::Entry& entry) {
     const KvTable::Record* record = entry.record;
     if (!record) return std::nullopt;
-    return KvFound{record->value(), record->revision, record->expires_at()};
+    return KvFound{record->value(), record->revision, record->expires_at(), 0, record->origin()};
 }
 
 }  // namespace
@@ -65,6 +65,7 @@ void KvLayers::take(Loaded loaded) {
     flushed_ = parts_.progress.applied;
     counter_.replace(std::move(loaded.key_sample));
     follow_settings();
+    parts_.history.follow(parts_.floor, parts_.key_versions);
     records_.clear();
     base_keys_ = counter_.count().value_or(0);
     resize_record_cache();
@@ -108,6 +109,7 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
     execution_.reset();
     if (parts_.settings != followed_) follow_settings();
     parts_.past.trim(parts_.progress.applied.index);
+    parts_.history.follow(parts_.floor, parts_.key_versions);
     parts_.history.trim(parts_.progress.applied.index, parts_.progress.clock);
     resize_record_cache();
     values_.applying(nullptr);
@@ -143,10 +145,12 @@ std::uint64_t KvLayers::keys() const {
 
 std::optional<Item> KvLayers::get_some(std::string_view key, Work& work) {
     if (const ValueRef* large = values_.index().find(key))
-        return Item{{}, values_.read(*large), large->revision};
+        return Item{
+            {}, values_.read(*large), large->revision, large->origin, parts_.leases.of(key)};
     const std::optional<KvFound> found = find_small(key, work);
     if (!found) return std::nullopt;
-    return Item{{}, answers_.copy(found->value), found->revision};
+    return Item{
+        {}, answers_.copy(found->value), found->revision, found->origin, parts_.leases.of(key)};
 }
 
 WallTime KvLayers::expiry_of(std::string_view key, Work& work) {
@@ -284,8 +288,9 @@ std::optional<KvFound> KvLayers::find(std::string_view key) {
     const ValueRef* large = values_.index().find(key);
     if (!large) return find_small(key, *work_);
     if (fetched_ && fetched_->first == *large)
-        return KvFound{fetched_->second.view(), large->revision, large->expires_at};
-    return KvFound{{}, large->revision, large->expires_at, large->size};
+        return KvFound{fetched_->second.view(), large->revision, large->expires_at, 0,
+                       large->origin};
+    return KvFound{{}, large->revision, large->expires_at, large->size, large->origin};
 }
 
 bool KvLayers::fetch(std::string_view key) {
@@ -296,12 +301,18 @@ bool KvLayers::fetch(std::string_view key) {
     return !values_.awaited();
 }
 
+std::optional<ScanAnswer> KvLayers::scan_in_layers(const ScanQuery& query, bool in_parts,
+                                                   Work& work) {
+    std::optional<ScanAnswer> answer = scanner_.scan(table_, frozen_table(), query, in_parts, work);
+    if (answer && query.with_version)
+        for (Item& item : answer->items) item.lease = parts_.leases.of(item.key.view());
+    return answer;
+}
+
 // A transaction repeats the query once the large values have been fetched.
 std::optional<ScanAnswer> KvLayers::read(const ScanQuery& query, Work& work) {
-    if (query.keys_only)
-        return scanner_.scan(table_, frozen_table(), query, /*in_parts=*/true, work);
-    if (!fetched_scan_)
-        fetched_scan_ = scanner_.scan(table_, frozen_table(), query, /*in_parts=*/true, work);
+    if (query.keys_only) return scan_in_layers(query, /*in_parts=*/true, work);
+    if (!fetched_scan_) fetched_scan_ = scan_in_layers(query, /*in_parts=*/true, work);
     values_.await();
     return values_.awaited() ? std::nullopt : std::exchange(fetched_scan_, std::nullopt);
 }
@@ -317,17 +328,17 @@ std::optional<KvFound> KvLayers::find_small(std::string_view key, Work& work) {
 }
 
 void KvLayers::set(std::string_view key, std::string_view value, std::uint32_t crc,
-                   std::uint64_t revision, WallTime expires_at) {
+                   std::uint64_t revision, WallTime expires_at, KeyOrigin origin) {
     if (values_.takes(key, value)) {
         records_.erase(key);
-        if (values_.set(key, value, crc, revision, expires_at)) return;
+        if (values_.set(key, value, crc, revision, expires_at, origin)) return;
         value = {};  // the table only gives the key its place in the order
     } else {
         values_.erase(key);
     }
     scanner_.key_set(key);
-    if (table_.set(key, value, revision, expires_at)) counter_.key_set(key);
-    records_.update(key, {value, revision, expires_at});
+    if (table_.set(key, value, revision, expires_at, origin)) counter_.key_set(key);
+    records_.update(key, {value, revision, expires_at, 0, origin});
 }
 
 ChangePlaces KvLayers::places_of(std::string_view key, std::string_view value, std::uint32_t crc) {

@@ -127,7 +127,7 @@ public:
     WallTime expiry_of(std::string_view key, Work& work) override;
     std::uint64_t revision_of(std::string_view key, Work& work) override;
     std::optional<ScanAnswer> scan_some(const ScanQuery& query, Work& work) override {
-        return scanner_.scan(table_, frozen_table(), query, /*in_parts=*/false, work);
+        return scan_in_layers(query, /*in_parts=*/false, work);
     }
     std::function<void()> begin_skip_tombstones() override {
         return scanner_.begin_skip_tombstones();
@@ -163,11 +163,12 @@ private:
     bool fetch(std::string_view key) override;
     void fetch_along(std::string_view key) override { values_.read_ahead(key); }
     void set(std::string_view key, std::string_view value, std::uint32_t crc,
-             std::uint64_t revision, WallTime expires_at) override;
+             std::uint64_t revision, WallTime expires_at, KeyOrigin origin) override;
     ChangePlaces places_of(std::string_view key, std::string_view value,
                            std::uint32_t crc) override;
     void erase(std::string_view key) override;
     std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) override;
+    std::optional<ScanAnswer> scan_in_layers(const ScanQuery& query, bool in_parts, Work& work);
     const KvTable* frozen_table() const { return frozen_ ? &frozen_->table : nullptr; }
     void follow_settings();
     void resize_record_cache();

@@ -22,7 +22,8 @@ LogIndex first_pinned(KvReading& state, const KeyInterval& keys) {
 
 std::optional<OutOfReach> out_of_reach(KvReading& state, const KeyInterval& keys, LogIndex as_of) {
     const LogIndex applied = state.applied().index;
-    const LogIndex first = std::min(first_pinned(state, keys), state.history().first(applied));
+    const LogIndex first = std::max(
+        state.parts().floor, std::min(first_pinned(state, keys), state.history().first(applied)));
     if (first <= as_of && as_of <= applied) return std::nullopt;
     return OutOfReach{as_of, first, applied, state.history().enabled()};
 }
@@ -49,7 +50,8 @@ Held pinned_value(KvReading& state, std::string_view key, LogIndex as_of, Work& 
     const auto undo = state.past().after(key, as_of);
     if (!undo) return state.get_some(key, work);
     if (!undo->before) return std::nullopt;
-    return Item{{}, SharedBytes::copy(undo->before->value), undo->before->revision};
+    const KvFound& before = *undo->before;
+    return Item{{}, SharedBytes::copy(before.value), before.revision, before.origin, before.lease};
 }
 
 // Returns nullopt if the search is pending.
@@ -59,7 +61,8 @@ std::optional<Held> searched_value(KvReading& state, std::string_view key, Histo
     if (!search.images->settled() && !catch_up(state, search, work)) return std::nullopt;
     if (!search.images->settled()) return state.get_some(key, work);
     const ImageSearch::Image& image = search.images->images().begin()->second;
-    return image.revision ? Held(Item{{}, image.value, image.revision}) : Held();
+    return image.revision ? Held(Item{{}, image.value, image.revision, image.origin, image.lease})
+                          : Held();
 }
 
 Answer pinned_versions(KvReading& state, const HistoryQuery& query, LogIndex as_of, Work& work) {
@@ -124,7 +127,7 @@ struct SearchedImages {
     const auto& keys() const { return images; }
     std::optional<KvFound> image(std::string_view key) const {
         const ImageSearch::Image& found = images.find(key)->second;
-        return KvFound{found.value.view(), found.revision, {}};
+        return KvFound{found.value.view(), found.revision, {}, 0, found.origin, found.lease};
     }
 };
 
@@ -206,7 +209,8 @@ private:
     Item item_of(std::string_view key, const KvFound& image) {
         const std::string_view value = query_.scan.keys_only ? "" : image.value;
         work_.spend(Work::kItem + value.size() / Work::kBytes);
-        return {SharedBytes::copy(key), SharedBytes::copy(value), image.revision};
+        return {SharedBytes::copy(key), SharedBytes::copy(value), image.revision, image.origin,
+                image.lease};
     }
 
     bool add(Item item) {
@@ -220,7 +224,9 @@ private:
     }
 
     Answer finish() {
-        if (query_.counted) return CountAnswer{*query_.counted, query_.as_of};
+        if (query_.counted)
+            return CountAnswer{*query_.counted, query_.as_of, query_.scan.with_version};
+        answer_.with_version = query_.scan.with_version;
         answer_.as_of = query_.as_of;
         return std::move(answer_);
     }
@@ -279,7 +285,7 @@ std::optional<Answer> get_as_of(KvReading& state, const GetQuery& query, SharedS
     }
     if (!held) return std::nullopt;
     work.spend_find(*held ? (*held)->value.size() : 0);
-    return GetAnswer{*std::move(held), query.as_of};
+    return GetAnswer{*std::move(held), query.as_of, query.with_version};
 }
 
 std::optional<Answer> history_of(KvReading& state, const HistoryQuery& query, SharedSearch& search,

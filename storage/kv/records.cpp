@@ -10,7 +10,8 @@ namespace {
 constexpr char kProgressVersionWithoutClock = 1;
 constexpr char kProgressVersionWithoutReferences = 2;
 constexpr std::uint64_t kTimed = std::uint64_t{1} << 63;
-static_assert(kIndexEnd <= kTimed, "revisions are indexes, and leave that bit free");
+constexpr std::uint64_t kWithOrigin = std::uint64_t{1} << 62;
+static_assert(kIndexEnd <= kWithOrigin, "revisions are indexes, and leave these bits free");
 static_assert(kProgressVersion != kProgressVersionWithoutClock, "their lengths differ");
 
 }  // namespace
@@ -44,20 +45,31 @@ std::optional<KvFound> decode_record(std::string_view bytes) {
     if (bytes.size() < kLittleEndianBytes) return std::nullopt;
     KvFound found;
     const std::uint64_t revision = take_little_endian(bytes);
-    found.revision = revision & ~kTimed;
+    found.revision = revision & ~(kTimed | kWithOrigin);
     if (revision & kTimed) {
         if (bytes.size() < kLittleEndianBytes) return std::nullopt;
         found.expires_at = WallTime(static_cast<std::int64_t>(take_little_endian(bytes)));
+    }
+    if (revision & kWithOrigin) {
+        VarintReader in(bytes);
+        found.origin = {in.number(), in.number()};
+        if (!in.ok()) return std::nullopt;
+        bytes.remove_prefix(bytes.size() - in.left());
     }
     found.value = bytes;
     return found;
 }
 
 void append_record(std::string& out, const KvFound& record) {
-    CHECK(record.revision < kTimed, "the highest bit says whether a time follows");
-    append_little_endian(out, record.revision | (record.expires_at ? kTimed : 0));
+    CHECK(record.revision < kWithOrigin, "the two highest bits say what follows");
+    append_little_endian(out, record.revision | (record.expires_at ? kTimed : 0) |
+                                  (record.origin ? kWithOrigin : 0));
     if (record.expires_at)
         append_little_endian(out, static_cast<std::uint64_t>(record.expires_at.value));
+    if (record.origin) {
+        append_varint(out, record.origin.created);
+        append_varint(out, record.origin.version);
+    }
     out.append(record.value);
 }
 

@@ -3,7 +3,8 @@
 //   'H' + segment + block (8 bytes each, big-endian) -> a block of the history
 //                       (storage/kv/history/segment.hpp). Each segment has a file of its own
 //   'k' + key        -> revision (8 bytes, little-endian) + value; or a deletion. If the revision's
-//                       highest bit is set, the key's expiry time (8 bytes) precedes the value
+//                       highest bit is set, the key's expiry time (8 bytes) precedes the value. If
+//                       the next bit is set, so do its create revision and its version (varints)
 //   'm' + "progress" -> version (1 byte), applied index, its term, digest, clock (8 bytes each,
 //                       little-endian; version 1 has no clock; version 3 says that there are 'v'
 //                       records, so that older releases refuse the state)
@@ -27,6 +28,7 @@
 //                       deletion
 //   'z' + …          -> the sample that counts the keys (storage/kv/key_count/key_sample.hpp); or a
 //                       deletion
+//   '{'              -> the compaction floor (varint); absent before the first COMPACT
 //   '}'              -> the counts of recent range deletions
 //   (storage/kv/deletion/deleted_counts.hpp)
 //   '~'              -> which segments form the history (storage/kv/history/history.hpp); or a

@@ -10,7 +10,7 @@ constexpr std::size_t kLarge = 16 << 10;
 }  // namespace
 
 bool ScanCollector::add(std::string_view key, std::string_view value, std::uint64_t revision,
-                        std::uint64_t unread) {
+                        std::uint64_t unread, KeyOrigin origin) {
     const bool counts = !query_.keys_only || query_.count_values;
     const std::uint64_t bytes = key.size() + (counts ? value.size() + unread : 0);
     if (query_.keys_only) value = {};
@@ -20,6 +20,7 @@ bool ScanCollector::add(std::string_view key, std::string_view value, std::uint6
         return false;
     }
     counted_ += bytes;
+    if (query_.with_version) origins_.push_back(origin);
     Place& place = places_.emplace_back(Place{bytes_.size(), key.size(), 0, revision, {}});
     bytes_.append(key);
     if (value.size() >= kLarge) {
@@ -45,6 +46,8 @@ ScanAnswer ScanCollector::finish() {
                                                     : std::move(place.large),
                                 place.revision});
     }
+    answer.with_version = query_.with_version;
+    for (std::size_t i = 0; i < origins_.size(); ++i) answer.items[i].origin = origins_[i];
     return answer;
 }
 
@@ -128,8 +131,9 @@ private:
         end_run_at(key_);
         const ValueRef* large =
             bounds_.large && newest.value().empty() ? bounds_.large->find(key_) : nullptr;
-        full_ = large ? !collector_.add(key_, {}, large->revision, large->size)
-                      : !collector_.add(key_, newest.value(), newest.revision());
+        full_ = large ? !collector_.add(key_, {}, large->revision, large->size, large->origin)
+                      : !collector_.add(key_, newest.value(), newest.revision(), 0,
+                                        query_.with_version ? newest.origin() : KeyOrigin());
         if (full_) return false;
         work_.spend(Work::kItem + (key_.size() + newest.value().size()) / Work::kBytes);
         if (large && !query_.keys_only) work_.spend(large->size / Work::kBytes);

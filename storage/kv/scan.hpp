@@ -50,6 +50,7 @@ public:
     virtual bool erased() const = 0;
     virtual std::string_view value() const = 0;
     virtual std::uint64_t revision() const = 0;
+    virtual KeyOrigin origin() const = 0;
 };
 
 // Assembles the answer to one query. Its items share one piece of memory, except for large values.
@@ -61,7 +62,7 @@ public:
     // Takes the next item in order. False: the answer is full; the item was not taken, and there is
     // more. `unread`: bytes of a large value that the caller puts in later.
     bool add(std::string_view key, std::string_view value, std::uint64_t revision,
-             std::uint64_t unread = 0);
+             std::uint64_t unread = 0, KeyOrigin origin = {});
     bool empty() const { return places_.empty(); }
     // The answer ends here although there is more.
     void end_early() {
@@ -79,7 +80,8 @@ private:
     const ScanQuery& query_;
     std::string bytes_;  // keys and values, one after the other
     std::vector<Place> places_;
-    std::uint64_t counted_ = 0;  // bytes, as the query counts them
+    std::vector<KeyOrigin> origins_;  // There is one for each place if the query asks for versions.
+    std::uint64_t counted_ = 0;       // bytes, as the query counts them
     bool more_ = false;
 };
 

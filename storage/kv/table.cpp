@@ -11,7 +11,7 @@
 namespace raftbus {
 namespace {
 
-constexpr std::size_t kRecordBytesMax = (std::size_t{1} << 31) - 1;  // what `room` can hold
+constexpr std::size_t kRecordBytesMax = (std::size_t{1} << 30) - 1;  // what `room` can hold
 constexpr std::size_t kIndexBytes = 32;  // for a key, in a hash table that is half full
 
 }  // namespace
@@ -43,11 +43,17 @@ WallTime KvTable::Record::expires_at() const {
     return at;
 }
 
+KeyOrigin KvTable::Record::origin() const {
+    KeyOrigin stored;
+    if (with_origin) std::memcpy(&stored, bytes() + timed * sizeof(WallTime), sizeof stored);
+    return stored;
+}
+
 bool KvTable::set(std::string_view key, std::string_view value, std::uint64_t revision,
-                  WallTime expires_at) {
-    const std::size_t before = expires_at ? sizeof expires_at : 0;
+                  WallTime expires_at, KeyOrigin origin) {
+    const std::size_t before = (expires_at ? sizeof expires_at : 0) + (origin ? sizeof origin : 0);
     const std::size_t bytes = before + value.size();
-    CHECK(bytes <= kRecordBytesMax, "`room` has 31 bits");
+    CHECK(bytes <= kRecordBytesMax, "`room` has 30 bits");
     CHECK(revision != 0, "revision 0 means that a key is absent");
     Record*& at = record(key);
     const bool added = !at;
@@ -59,9 +65,11 @@ bool KvTable::set(std::string_view key, std::string_view value, std::uint64_t re
         at = make_record(std::clamp(room + room / 2, bytes, kRecordBytesMax));
     CHECK(at->room >= bytes, "the value fits into the record");
     if (expires_at) std::memcpy(at->bytes(), &expires_at, sizeof expires_at);
+    if (origin) std::memcpy(at->bytes() + before - sizeof origin, &origin, sizeof origin);
     value.copy(at->bytes() + before, value.size());
     at->size = static_cast<std::uint32_t>(value.size());
     at->timed = bool(expires_at);
+    at->with_origin = bool(origin);
     at->revision = revision;
     return added;
 }
@@ -129,7 +137,7 @@ KvTable::Record* KvTable::make_record(std::size_t bytes) {
     static_assert(sizeof(Record) == 16);
     static_assert(std::is_trivially_destructible_v<Record>, "an arena destroys nothing");
     const auto room = static_cast<std::uint32_t>(bytes);
-    return new (allocate(sizeof(Record) + room)) Record{0, 0, room, 0};
+    return new (allocate(sizeof(Record) + room)) Record{0, 0, room, 0, 0};
 }
 
 char* KvTable::allocate(std::size_t bytes) {

@@ -19,7 +19,7 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/types.hpp"
+#include "messages/local/reads.hpp"
 #include "storage/kv/key_hash.hpp"
 #include "storage/kv/note_run.hpp"
 #include "storage/kv/table_key.hpp"
@@ -54,11 +54,15 @@ public:
     // The last write of a key. Its bytes follow it in memory.
     struct Record {
         std::uint64_t revision;
-        std::uint32_t size;       // of the value
-        std::uint32_t room : 31;  // for the value and its expiry time
-        std::uint32_t timed : 1;  // an expiry time precedes the value
-        std::string_view value() const { return {bytes() + (timed ? sizeof(WallTime) : 0), size}; }
+        std::uint32_t size;             // of the value
+        std::uint32_t room : 30;        // for the value and what precedes it
+        std::uint32_t timed : 1;        // an expiry time precedes the value
+        std::uint32_t with_origin : 1;  // The key's origin follows that time.
+        std::string_view value() const {
+            return {bytes() + timed * sizeof(WallTime) + with_origin * sizeof(KeyOrigin), size};
+        }
         WallTime expires_at() const;  // 0: never
+        KeyOrigin origin() const;
 
     private:
         friend class KvTable;
@@ -77,7 +81,7 @@ public:
 
     // Returns false if the table already held a value for the key.
     bool set(std::string_view key, std::string_view value, std::uint64_t revision,
-             WallTime expires_at = {});
+             WallTime expires_at = {}, KeyOrigin origin = {});
     void erase(std::string_view key);
     // A named record to be written along with the keys; nullopt: its deletion. The first byte of
     // the name says which part of the state it belongs to.

@@ -84,10 +84,11 @@ ValueRef LargeValues::reference_to(std::string_view value, std::uint32_t crc) co
 
 std::optional<ValueRef> LargeValues::set(std::string_view key, std::string_view value,
                                          std::uint32_t crc, std::uint64_t revision,
-                                         WallTime expires_at) {
+                                         WallTime expires_at, KeyOrigin origin) {
     ValueRef ref = reference_to(value, crc);
     ref.revision = revision;
     ref.expires_at = expires_at;
+    ref.origin = origin;
     unflushed_ += value.size();
     written_[0] += value.size();
     return index_.set(key, ref, segment_);

@@ -86,7 +86,7 @@ public:
     ValueRef reference_to(std::string_view value, std::uint32_t crc) const;
     // Stores a reference to such a value. Returns the one that it replaces.
     std::optional<ValueRef> set(std::string_view key, std::string_view value, std::uint32_t crc,
-                                std::uint64_t revision, WallTime expires_at);
+                                std::uint64_t revision, WallTime expires_at, KeyOrigin origin = {});
     void erase(std::string_view key) { index_.erase(key); }
 
     // ---- reads

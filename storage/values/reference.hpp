@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/types.hpp"
+#include "messages/local/reads.hpp"
 
 namespace raftbus {
 
@@ -40,6 +40,7 @@ struct ValueRef {
     std::uint32_t crc = 0;       // CRC32C of the value
     std::uint64_t revision = 0;  // of the write
     WallTime expires_at;         // 0: never
+    KeyOrigin origin = {};
     bool operator==(const ValueRef&) const = default;
 };
 

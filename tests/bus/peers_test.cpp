@@ -218,7 +218,7 @@ TEST_F(TwoNodes, AnOlderReleaseIsToldSo) {
     EXPECT_EQ(refusal->cause, RefusalCause::wrong_version);
     EXPECT_EQ(refusal->version, kVersions.newest);
     two.logged(
-        "refused node 1, which supports cluster version 11: this node supports 1..10; upgrade this "
+        "refused node 1, which supports cluster version 12: this node supports 1..11; upgrade this "
         "node");
 }
 

@@ -328,4 +328,4 @@ mutate(renewed_in_request_order storage/kv/commands/store_commands.cpp
 mutate(append_keeps_copies storage/kv/commands/outcome_notes.cpp
     REPLACE [[value.size() > limits_.inline_bytes_max]] BY false)
 mutate(step_pays_first storage/kv/commands/transaction_execution.cpp
-    REPLACE [[!step.on_range()]] BY [[work.spend(Work::kCommand), !step.on_range()]])
+    REPLACE [[step.on_key()]] BY [[work.spend(Work::kCommand), step.on_key()]])

@@ -90,6 +90,7 @@ public:
     bool erased() const override { return false; }
     std::string_view value() const override { return "v"; }
     std::uint64_t revision() const override { return 1; }
+    KeyOrigin origin() const override { return {}; }
 
 private:
     bool there_;
@@ -138,6 +139,7 @@ public:
     bool erased() const override { return rest_.back().second; }
     std::string_view value() const override { return "v"; }
     std::uint64_t revision() const override { return 1; }
+    KeyOrigin origin() const override { return {}; }
 
 private:
     void hide() {

@@ -53,6 +53,7 @@ public:
 private:
     Command next_command() {
         if (deletions_ && random_.below(4) == 0) return fill_or_delete();
+        if (random_.below(16) == 0) return about_versions();
         switch (random_.below(14)) {
             case 0:
                 return testing::open_session(some_ttl());
@@ -79,6 +80,19 @@ private:
         }
     }
 
+    Command about_versions() {
+        switch (random_.below(4)) {
+            case 0:
+                return {CommandKind::compact, {}, numbers({some_id() % kIndexEnd})};
+            case 1:
+                return {.kind = CommandKind::lease,
+                        .value = numbers({random_.below(2) ? some_id() : UINT64_MAX, 0}),
+                        .ttl_ms = some_ttl()};
+            default:
+                return {CommandKind::setting, "key-versions", numbers({random_.below(4) > 0})};
+        }
+    }
+
     Command fill_or_delete() {
         Transaction transaction{.alone = random_.below(2) == 0};
         const std::string_view prefix = random_.below(2) ? "a" : "b";
@@ -100,14 +114,43 @@ private:
         for (std::uint64_t left = random_.below(4); left > 1; --left)
             transaction.conditions.push_back(some_condition());
         for (auto* branch : {&transaction.then, &transaction.otherwise})
-            for (std::uint64_t left = random_.below(6); left > 0; --left)
-                branch->push_back(some_step());
+            add_steps(transaction, *branch, 0);
         std::string packed;
         append_transaction(packed, transaction);
         return packed;
     }
 
+    // Returns the number of steps that were added.
+    std::uint32_t add_steps(Transaction& transaction, std::vector<TransactionStep>& branch,
+                            std::size_t depth) {
+        const std::size_t before = branch.size();
+        for (std::uint64_t left = random_.below(6 - 2 * depth); left > 0; --left) {
+            if (depth == 2 || random_.below(12) > 0) {
+                branch.push_back(some_step());
+                continue;
+            }
+            const std::size_t position = branch.size();
+            branch.push_back({StepKind::nested});
+            const std::uint32_t group = transaction.groups();
+            transaction.conditions.emplace_back(some_condition()).group = group;
+            const client::Nested nested{group, add_steps(transaction, branch, depth + 1),
+                                        add_steps(transaction, branch, depth + 1)};
+            branch[position].nested = nested;
+        }
+        return static_cast<std::uint32_t>(branch.size() - before);
+    }
+
+    TransactionCondition some_comparison() {
+        client::Comparison test{static_cast<client::Comparison::Target>(random_.below(5)),
+                                static_cast<client::Comparison::Relation>(random_.below(4)),
+                                static_cast<std::int64_t>(random_.below(2) ? some_id() : 1),
+                                some_value(), random_.below(2) == 0};
+        if (test.range && random_.below(2) == 0) test.end = some_key();
+        return {.key = some_key(), .comparison = test};
+    }
+
     TransactionCondition some_condition() {
+        if (random_.below(3) == 0) return some_comparison();
         switch (random_.below(4)) {
             case 0:
                 return {.key = some_key(), .present = random_.below(2) == 0};
@@ -132,6 +175,16 @@ private:
             step.limit = 1 + random_.below(100);
         if (step.kind == StepKind::scan) step.reverse = random_.below(2) == 0;
         if (step.kind == StepKind::increment) step.by = random_.below(8) ? 1 : INT64_MAX;
+        if (step.kind == StepKind::scan) step.whole = random_.below(3) == 0;
+        if (step.kind == StepKind::scan || step.kind == StepKind::get)
+            step.with_version = !step.with_ttl && random_.below(2) == 0;
+        if (step.kind == StepKind::set && random_.below(10) == 0)
+            return {.kind = StepKind::touch,
+                    .key = step.key,
+                    .lease = step.lease,
+                    .previous = true,
+                    .with_version = true,
+                    .existing = true};
         return step;
     }
 
@@ -261,7 +314,7 @@ std::vector<std::string> everything_of(Replica& replica, const std::vector<Batch
 
 TEST(Replicas, AgreeWhetherOrNotCommandsOvertakeADeletion) {
     std::size_t overtaken = 0, retries = 0;
-    for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    for (std::uint64_t seed = 1; seed <= 60; ++seed) {
         Random random(seed);
         KvLayersOptions options = small_limits(random);
         options.history.revisions = random.below(2) * 1'000'000;

@@ -22,7 +22,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.environ.get("RAFTBUS_BIN") or str(ROOT / "build" / "raftbus")
 # The same with hooks for tests (docs/internals/development.md, "Faults to inject").
 TEST_PROGRAM = os.path.join(os.path.dirname(PROGRAM), "raftbus-test")
-NEWEST = 10  # version of the messages between nodes
+NEWEST = 11  # version of the messages between nodes
 PATIENCE = 30  # seconds until "eventually" has failed
 _STEP = 0.01  # seconds between two looks
 _PR_SET_PDEATHSIG = 1
@@ -95,6 +95,7 @@ class Node:
         self.peer = f"tcp://127.0.0.1:{port + 1}"
         self.http = f"127.0.0.1:{port + 2}"  # for --http, which a test has to give
         self.trace = f"tcp://127.0.0.1:{port + 3}"
+        self.etcd = f"127.0.0.1:{port + 4}"  # A test must pass this address to --etcd.
         self.process = None
         self.paused = False
         self.environment = {}  # in addition to the test's own

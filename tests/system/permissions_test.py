@@ -42,6 +42,7 @@ OTHERS = {
     **dict.fromkeys(["LEASE", "RENEW", "REVOKE", "LEASES"], (1, False, {"ttl_ms": 1, "lease": 1})),
     **dict.fromkeys(["QUOTA", "QUOTAS"], (2, True, {"prefix": "a", "keys_max": 0})),
     "CONFIG": (2, False, {"name": "watches-max"}),
+    "COMPACT": (2, False, {"revision": 2**52}),
     "SNAPSHOT": (2, False, {}),
 }
 # Asked alone, with a condition that fails.

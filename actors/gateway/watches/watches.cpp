@@ -63,6 +63,9 @@ void GatewayWatches::add(RequestKey key, const client::Watch& watch) {
     watched.prefix = watch.prefix;
     watched.only = watch.only;
     watched.previous = watch.previous;
+    watched.with_version = watch.with_version;
+    watched.range = watch.range;
+    if (watch.end) watched.end = SharedBytes::copy(*watch.end);
     watched.request = key;
     watched.caller = request->caller;
     ++by_name_[watched.caller.holder];
@@ -115,8 +118,8 @@ std::optional<Failure> GatewayWatches::refusal(const InFlightRequest& request,
         return busy(
             "this user has reached the per-user limit of watches on this node (node option "
             "watches-max): watch a prefix instead of its keys");
-    const std::uint64_t bytes =
-        bytes_ + watch.key.size() + request.id.size() + 2 * route.size() + kWatchOverhead;
+    const std::uint64_t bytes = bytes_ + watch.key.size() + watch.end.value_or("").size() +
+                                request.id.size() + 2 * route.size() + kWatchOverhead;
     if (bytes > options_.watch_bytes_max)
         return busy("the watches of this node hold " + std::to_string(bytes_) +
                     " bytes of keys, ids and routes; the limit is " +
@@ -147,10 +150,11 @@ bool GatewayWatches::make_room() {
 
 void GatewayWatches::ask(WatchNumber number, const Watched& watched, LogIndex from, LogIndex at) {
     const InFlightRequest* request = watched.request ? in_flight_.find(*watched.request) : nullptr;
-    context_.tell(ActorName::state_machine,
-                  Watch{number, watched.key, watched.prefix, from, watched.incarnation,
-                        watched.checked, at, watched.only, watched.previous},
-                  context_.cause_for(request ? request->request : RequestId()));
+    context_.tell(
+        ActorName::state_machine,
+        Watch{number, watched.key, watched.prefix, from, watched.incarnation, watched.checked, at,
+              watched.only, watched.previous, watched.range, watched.end, watched.with_version},
+        context_.cause_for(request ? request->request : RequestId()));
 }
 
 // The reply is queued behind the changes that were told before.
@@ -171,12 +175,31 @@ void GatewayWatches::cancel(RequestKey key) {
     say(watched, client::CancelledReply{});
 }
 
-void GatewayWatches::keep_alive(RequestKey key) {
+// A reply with a revision is queued behind the events, so that it cannot pass one of them.
+void GatewayWatches::keep_alive(RequestKey key, bool with_progress) {
     const InFlightRequest* request = in_flight_.find(key);
     CHECK(request != nullptr);
     const auto client = clients_.find(request->route.view());
-    replies_.give(key,
-                  client::KeepAliveReply{client == clients_.end() ? 0 : client->second.ids.size()});
+    client::KeepAliveReply reply{client == clients_.end() ? 0 : client->second.ids.size()};
+    if (with_progress && reply.watches > 0 && !streams_.full(request->route))
+        reply.revision = common_progress(client->second);
+    if (!reply.revision) return replies_.give(key, reply);
+    std::string bytes;
+    client::append_reply(bytes, {request->id, {}}, reply);
+    streams_.add(request->route, SharedBytes::own(std::move(bytes)));
+    (void)in_flight_.take(key);
+}
+
+// Returns nullopt unless all of the client's watches have reached the same revision of the present.
+std::optional<LogIndex> GatewayWatches::common_progress(const Client& client) const {
+    std::optional<LogIndex> revision;
+    for (const auto& [id, number] : client.ids) {
+        const Watched& watched = watches_.at(number);
+        if (!watched.present || revision.value_or(told(watched)) != told(watched))
+            return std::nullopt;
+        revision = told(watched);
+    }
+    return revision;
 }
 
 void GatewayWatches::heard(std::string_view route) {
@@ -387,7 +410,8 @@ void GatewayWatches::interrupt(ByNumber::iterator at, std::string_view why) {
 }
 
 std::uint64_t GatewayWatches::bytes_of(const Watched& watched) {
-    return watched.key.size() + watched.id.size() + 2 * watched.route.size() + kWatchOverhead;
+    return watched.key.size() + (watched.end ? watched.end->size() : 0) + watched.id.size() +
+           2 * watched.route.size() + kWatchOverhead;
 }
 
 void GatewayWatches::end_all(const client::Failure& failure) {
@@ -398,8 +422,10 @@ void GatewayWatches::end_if(const std::function<std::optional<Failure>(const Nam
     std::vector<std::pair<WatchNumber, Failure>> ending;
     for (const auto& [number, watched] : watches_) {
         if (!watched.caller) continue;
-        if (auto failure =
-                judge({watched.caller, {watched.key.view(), watched.prefix}, told(watched)}))
+        client::Watch asked{
+            .key = watched.key.view(), .prefix = watched.prefix, .range = watched.range};
+        if (watched.end) asked.end = watched.end->view();
+        if (auto failure = judge({watched.caller, asked, told(watched)}))
             ending.emplace_back(number, *std::move(failure));
     }
     for (const auto& [number, failure] : ending) end(watches_.find(number), failure);

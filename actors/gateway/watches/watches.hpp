@@ -52,7 +52,7 @@ public:
     // ask_newest_by(); on_newest() takes the answer.
     void add(RequestKey key, const client::Watch& watch);
     void cancel(RequestKey key);
-    void keep_alive(RequestKey key);
+    void keep_alive(RequestKey key, bool with_progress);
     void ask_newest_by(std::function<void(RequestKey)> ask) { ask_newest_ = std::move(ask); }
     void on_newest(RequestKey key, LogIndex newest);
     // A request with that route arrived.
@@ -105,7 +105,9 @@ private:
         SharedBytes key;
         bool prefix = false;
         WatchOnly only = WatchOnly::all;
-        bool previous = false;
+        bool previous = false, with_version = false;
+        bool range = false;  // `key` is the start of a range, and `end` is its end.
+        std::optional<SharedBytes> end;
         auth::Caller caller;
         std::optional<RequestKey> request;  // until the watch has begun
         std::optional<Duration> progress;   // how often the client wants to be told it
@@ -122,9 +124,9 @@ private:
         bool present = false;           // all changes up to applied_ are
         Moment spoke;                   // when the last message was queued
         Moment due;                     // its place in due_
-        RAFTBUS_STATE(route, id, key, prefix, only, previous, caller, request, progress, keepalive,
-                      from, from_part, incarnation, checked, newest, revision, parts, seq, told,
-                      present, spoke, due);
+        RAFTBUS_STATE(route, id, key, prefix, only, previous, with_version, range, end, caller,
+                      request, progress, keepalive, from, from_part, incarnation, checked, newest,
+                      revision, parts, seq, told, present, spoke, due);
     };
     using ByNumber = absl::btree_map<WatchNumber, Watched>;
     struct Client {
@@ -166,6 +168,7 @@ private:
     Moment last_heard(const Watched& watched) const;
     Watched remove(ByNumber::iterator at, EndedBy by = EndedBy::gateway);
     LogIndex told(const Watched& watched) const;
+    std::optional<LogIndex> common_progress(const Client& client) const;
     void schedule(WatchNumber number, Watched& watched);
     void maybe_speak(WatchNumber number, std::optional<Duration> leader_age);
     void restart_timer();

@@ -263,7 +263,7 @@ void Leader::append_tick_if_due() {
                      (TickSchedule::clock_needs_one(log_, time, options_.heartbeat) &&
                       room_for(outstanding_bytes() + Batch().bytes(), true) == Room::enough);
     if (!due || transfer_.under_way() || log_.out_of_space()) return;
-    ticks_.appended(now);
+    ticks_.appended(now, log_.last().index.next(), time);
     append({.kind = BatchKind::tick, .count = 1, .origin = self_});
 }
 

@@ -15,7 +15,8 @@ public:
     // Expiry must not wait until somebody writes: an entry that carries the time is enough, applied
     // or not. `time` is the cluster's.
     bool expiry_needs_one(const RaftLog& log, WallTime time, Moment now) const {
-        const bool soon = appended_at_ && now - *appended_at_ < kTickEvery && !log.overdue();
+        const bool soon = appended_at_ && now - *appended_at_ < kTickEvery && !log.overdue() &&
+                          !log.tick_fell_short(index_, time_);
         return log.awaits(time) && !soon;
     }
     // True if the log's time would be too old at the next heartbeat.
@@ -23,7 +24,11 @@ public:
         const Duration age(time.value - log.newest_time().value);
         return log.something_expires() && age + heartbeat >= kLoggedTimeAgeMax;
     }
-    void appended(Moment now) { appended_at_ = now; }
+    void appended(Moment now, LogIndex index, WallTime time) {
+        appended_at_ = now;
+        index_ = index;
+        time_ = time;
+    }
 
 private:
     // Ticks are at least this far apart, however many keys expire one after the other.
@@ -33,7 +38,9 @@ private:
     static constexpr Duration kLoggedTimeAgeMax = 900ms;
 
     std::optional<Moment> appended_at_;
-    RAFTBUS_STATE(appended_at_);
+    LogIndex index_;  // The index and the time of the last tick.
+    WallTime time_;
+    RAFTBUS_STATE(appended_at_, index_, time_);
 };
 
 }  // namespace raftbus

@@ -13,12 +13,15 @@
 #include <string_view>
 
 #include "messages/types.hpp"
+#include "storage/kv/key_interval.hpp"
 
 namespace raftbus {
 
 struct WatchedKey {
     std::string key;
     bool prefix = false;  // every key that begins with it
+    // A range is indexed by the prefix that all its keys share, and narrows that prefix.
+    std::optional<KeyInterval> range = {};
 };
 
 class WatchIndex {

@@ -61,19 +61,35 @@ private:
     std::optional<KvFound> before_;
 };
 
-WatchEvent event_of(const Change& change, bool with_previous) {
+WatchEvent event_of(const Change& change, bool with_previous, bool with_version) {
     const KvFound before = with_previous ? change.before->value_or(KvFound()) : KvFound();
+    client::Previous previous{with_previous, before.value, before.revision};
+    std::optional<client::VersionFields> version;
+    if (with_version)
+        previous.version = client::version_fields(before.origin, before.revision, before.lease);
+    if (with_version && change.event == KeyEvent::set)
+        version = client::version_fields(change.origin.value(), change.revision, change.lease);
     std::string pairs;
     client::append_event(pairs, change.event, change.key, change.value, change.revision,
-                         change.traceparent, {with_previous, before.value, before.revision});
-    return {change.revision, SharedBytes::own(std::move(pairs)), with_previous};
+                         change.traceparent, previous, version);
+    return {change.revision, SharedBytes::own(std::move(pairs)), with_previous,
+            version.has_value()};
 }
 
 }  // namespace
 
+WatchedKey watched_key(const Watch& watch) {
+    const std::string_view key = watch.key.view();
+    if (!watch.range) return {std::string(key), watch.prefix};
+    if (!watch.end) return {"", true, KeyInterval::of(key, std::nullopt)};
+    return {std::string(key.begin(), std::ranges::mismatch(key, watch.end->view()).in1), true,
+            KeyInterval::of(key, watch.end->view())};
+}
+
 // ---- beginning and end
 
-WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, LogIndex known_from) {
+WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, LogIndex known_from,
+                                       LogIndex floor) {
     CHECK(!watches_.contains(watch.watch), "a number is used once");
     News news;
     const LogIndex from = watch.from ? watch.from : applied.next();
@@ -85,10 +101,11 @@ WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, Log
     if (tells && watch.incarnation != incarnation_.id)
         return refuse(applied.next(), WatchEnd::other);
     if (from > applied.next() && !watch.checked) return refuse(applied.next(), WatchEnd::ahead);
-    known_from = std::min(known_from, history_from(applied));
+    known_from = std::max(floor, std::min(known_from, history_from(applied)));
     if (from <= applied && from < known_from) return refuse(known_from, WatchEnd::compacted);
     State& state = watches_[watch.watch];
-    state.key = {std::string(watch.key.view()), watch.prefix};
+    state.key = watched_key(watch);
+    state.with_version = watch.with_version;
     state.next = from;
     state.only = watch.only;
     state.previous = watch.previous;
@@ -145,26 +162,29 @@ void WatchRegistry::on_detached(const KeyInterval& keys, std::uint64_t revision)
     }
 }
 
-// A change is encoded once or twice, however many watches are on its key.
+// A change is encoded once for each form of event, however many watches are on its key.
 void WatchRegistry::gather(const Change& change, const WatchIndex& index, const HistoryPosition& at,
                            std::uint64_t bytes_max) {
     const WatchOnly unwanted = change.event == KeyEvent::set ? WatchOnly::deletes : WatchOnly::sets;
     const bool full = gathered_bytes_ >= bytes_max;
-    std::optional<std::uint32_t> plain, with_previous;
+    std::optional<std::uint32_t> places[2][2];  // The indexes are `previous` and `with_version`.
     std::uint64_t watches = 0;
     index.each(change.key, [&](WatchNumber number) {
         State& state = watches_.at(number);
         ++watches;
         if (at < state.position() || state.only == unwanted || state.overflow) return;
-        if (change.value_lost) return void(forgotten_[number] = at.revision);
+        if (state.key.range && !state.key.range->contains(change.key)) return;
+        if (change.value_lost ||
+            (state.with_version && change.event == KeyEvent::set && !change.origin))
+            return void(forgotten_[number] = at.revision);
         if (state.previous && !change.before) return void(forgotten_.try_emplace(number));
         if (full) {
             if (state.events.empty()) sharers_.push_back(number);
             state.overflow = at.revision;
             return;
         }
-        std::optional<std::uint32_t>& place = state.previous ? with_previous : plain;
-        if (!place) place = add_event(event_of(change, state.previous));
+        std::optional<std::uint32_t>& place = places[state.previous][state.with_version];
+        if (!place) place = add_event(event_of(change, state.previous, state.with_version));
         share(number, state, *place);
     });
     if (work_) work_->spend(watches * Work::kCommand / kWatchesPerCommand);
@@ -280,6 +300,8 @@ WatchRegistry::News WatchRegistry::read(const HistoryPiece& piece, LogIndex appl
             Change change{record.event, record.key, record.value.value(), record.revision,
                           record.traceparent};
             change.before = &record.before;
+            change.origin = record.origin;
+            change.lease = record.lease;
             gather(change, index, at, UINT64_MAX);
             return true;
         });
@@ -377,8 +399,10 @@ WatchRegistry::Reached WatchRegistry::gather_past(const LogRead& read, const Pie
             at = {state.next, state.changes_in_groups};
         }
         previous = previous || state.previous;
-        // Only the history has the previous values for this watch, so the reading stops there.
-        if (state.previous && past_ && past_->first(interval_of(state.key), applied) >= state.next)
+        // Only the history has the versions or the previous values for this watch, so the reading
+        // stops there.
+        if (state.with_version || (state.previous && past_ &&
+                                   past_->first(interval_of(state.key), applied) >= state.next))
             end = std::min(end, history_from(applied));
     }
     auto batch = std::ranges::find_if(

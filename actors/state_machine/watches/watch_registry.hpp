@@ -29,7 +29,9 @@
 
 namespace raftbus {
 
+WatchedKey watched_key(const Watch& watch);
 inline KeyInterval interval_of(const WatchedKey& key) {
+    if (key.range) return *key.range;
     return key.prefix ? KeyInterval::of_prefix(key.key) : KeyInterval::of_key(key.key);
 }
 
@@ -48,8 +50,9 @@ public:
         : past_bytes_max_(8 * piece_bytes), present_bytes_max_(64 * piece_bytes) {}
 
     // Begins a watch, whose number no other watch has. `known_from`: the oldest revision that the
-    // log can tell. If the watch begins in the past, there may be no news of it yet.
-    News add(const Watch& watch, LogIndex applied, LogIndex known_from);
+    // log can tell. If the watch begins in the past, there may be no news of it yet. No watch
+    // may begin below `floor`.
+    News add(const Watch& watch, LogIndex applied, LogIndex known_from, LogIndex floor = {});
     // Ends the watch without news. Does nothing if it has ended.
     void remove(WatchNumber watch);
     // The client has taken the last piece of the past: the watch may read the next one.
@@ -107,7 +110,7 @@ private:
         bool begun = false;
         std::vector<std::uint32_t> events = {};  // its share of gathered_
         WatchOnly only = WatchOnly::all;
-        bool previous = false;
+        bool previous = false, with_version = false;
         std::uint64_t ordinal = 0;  // the changes of revision `next` that were gathered
         // A read of the log can skip `groups` groups of that revision, which hold these changes.
         std::uint64_t groups = 0, changes_in_groups = 0;

@@ -11,9 +11,9 @@ void WatchServer::add(const Watch& watch, bool at_one_index) {
 }
 
 void WatchServer::begin(const Watch& watch) {
-    if (watch.previous)
-        queries_.pin_from(interval_of({std::string(watch.key.view()), watch.prefix}), watch.from);
-    send(registry_.add(watch, state_.applied().index, state_.outcome_notes().first()));
+    if (watch.previous) queries_.pin_from(interval_of(watched_key(watch)), watch.from);
+    send(registry_.add(watch, state_.applied().index, state_.outcome_notes().first(),
+                       state_.parts().floor));
 }
 
 void WatchServer::remove(WatchNumber watch) {

@@ -23,7 +23,7 @@ Request::Kind kind_of(const Value* op) {
         return op != nullptr && std::ranges::find(names, op->text()) != names.end();
     };
     if (among({"SET", "DELETE", "TXN", "NO-OP", "NOOP", "INCREMENT", "APPEND", "LEASE", "REVOKE",
-               "QUOTA", "CONFIG"}))
+               "QUOTA", "CONFIG", "COMPACT"}))
         return Request::Kind::write;
     // A renewal is repeated like a read; one that has failed may have lengthened its lease.
     if (among({"GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS",

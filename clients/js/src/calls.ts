@@ -9,7 +9,7 @@ import { now, sleep } from "./waiter.js";
 import { Window } from "./window.js";
 
 export const WRITES = new Set(["SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND",
-  "LEASE", "REVOKE", "QUOTA", "CONFIG"]);
+  "LEASE", "REVOKE", "QUOTA", "CONFIG", "COMPACT"]);
 // A renewal is repeated like a read; one that has failed may have lengthened its lease all the same.
 export const READS = new Set(["GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS",
   "STATUS", "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT"]);

@@ -15,7 +15,7 @@ from ._values import Error, Fields, failure
 from ._window import Window
 
 WRITES = {"SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND", "LEASE", "REVOKE",
-          "QUOTA", "CONFIG"}
+          "QUOTA", "CONFIG", "COMPACT"}
 # A renewal is repeated like a read; one that has failed may have lengthened its lease all the same.
 READS = {"GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS", "HEARTBEAT",
          "LOG", "MEMBERS", "KEYS", "AUDIT"}

@@ -68,20 +68,22 @@ public:
             case CommandKind::renew:
             case CommandKind::quota:
             case CommandKind::setting:
+            case CommandKind::compact:
                 return;
         }
     }
 
 private:
     void tell_transaction() {
-        const Result<Transaction> transaction = read_transaction(command_.value);
+        Result<Transaction> transaction = read_transaction(command_.value);
         CHECK(transaction.ok(), "a body hands out what can be read");
         const bool noted = !notes_.empty() && notes_.back().kind == Kind::transaction;
         const OutcomeNote note = noted ? notes_.back() : OutcomeNote();
         std::uint32_t position = 0;
-        for (const TransactionStep& step :
-             note.otherwise ? transaction->otherwise : transaction->then)
-            tell_step(step, position++, note);
+        auto& steps = note.otherwise ? transaction->otherwise : transaction->then;
+        if (const OutcomeNote* verdicts = take_detail(OutcomeNote::kVerdictsStep))
+            steps = path_through(steps, verdicts->key);
+        for (const TransactionStep& step : steps) tell_step(step, position++, note);
     }
 
     void tell_step(const TransactionStep& step, std::uint32_t position, const OutcomeNote& note) {
@@ -102,6 +104,7 @@ private:
             case StepAction::get:
             case StepAction::scan:
             case StepAction::count:
+            case StepAction::nest:
                 return;
         }
     }

@@ -23,6 +23,8 @@ struct KvFound {
     std::uint64_t revision = 0;  // the index of the command that wrote it
     WallTime expires_at;         // 0: never
     std::uint64_t unread = 0;  // bytes of a large value that was not fetched; `value` is empty then
+    KeyOrigin origin = {};
+    std::uint64_t lease = 0;  // Only the record of a change knows the lease that the key had.
     std::uint64_t size() const { return value.size() + unread; }
 };
 
@@ -46,7 +48,11 @@ struct Change {
     const std::optional<KvFound>* before = nullptr;
     // Only from the log: an APPEND made the value, which is no longer kept. `value` is empty.
     bool value_lost = false;
-    std::uint64_t lease = 0;  // only as it happens: the lease of a set; 0: none
+    // The lease of a set; 0: none. It is known as the change happens, and if `origin` is set.
+    std::uint64_t lease = 0;
+    // The key's origin after a set. The log does not have it, nor does a store without key
+    // versions.
+    std::optional<KeyOrigin> origin = {};
 };
 
 // A change of a lease, a quota or a setting. It is reported only as it happens.

@@ -38,6 +38,17 @@ bool has_value(CommandKind kind) {
     return info_of(kind).has(CommandInfo::kHasValue);
 }
 
+// Returns how many of the command's first numbers are ids of leases, which may have 64 bits.
+std::size_t lease_ids_in(const Command& command, std::size_t numbers) {
+    if (command.kind == CommandKind::lease) return numbers > 1 ? 1 : 0;
+    return command.kind == CommandKind::renew || command.kind == CommandKind::revoke ? numbers : 0;
+}
+
+bool fit_their_places(const Command& command, std::span<const std::uint64_t> numbers) {
+    return std::ranges::all_of(numbers.subspan(lease_ids_in(command, numbers.size())),
+                               [](std::uint64_t number) { return number < kIndexEnd; });
+}
+
 // Returns null if a command whose value is numbers has the fields that its kind takes, and numbers
 // that `accepts` approves.
 template <class Accepts>
@@ -47,7 +58,7 @@ template <class Accepts>
     const bool valid = value && key == has_key(command.kind) && !command.if_revision &&
                        !command.if_value &&
                        (command.ttl_ms != 0) == (command.kind == CommandKind::lease) && numbers &&
-                       accepts(*numbers);
+                       fit_their_places(command, *numbers) && accepts(*numbers);
     return valid ? nullptr : "a lease, quota or setting without its numbers";
 }
 
@@ -104,6 +115,7 @@ const char* complaint(const Command& command, bool key, bool value) {
         case CommandKind::lease:
             return check_numbers(command, key, value, [&](const auto& numbers) {
                 if (numbers.size() == 3) return numbers[0] > 0 && numbers[1] > 0;
+                if (numbers.size() == 2) return numbers[0] > 0 && numbers[1] == 0;
                 return numbers.empty() || (numbers.size() == 1 && numbers[0] > 0 && !command.seq);
             });
         case CommandKind::renew:
@@ -111,6 +123,7 @@ const char* complaint(const Command& command, bool key, bool value) {
                 return leases.size() <= client::kRenewedMax && !command.seq;
             });
         case CommandKind::revoke:
+        case CommandKind::compact:
             return check_numbers(command, key, value, [](auto& all) { return all.size() == 1; });
         case CommandKind::quota:
             return check_numbers(command, key, value, [](auto& all) { return all.size() == 2; });
@@ -212,9 +225,21 @@ std::string pack_numbers(std::span<const std::uint64_t> numbers) {
 std::optional<std::vector<std::uint64_t>> unpack_numbers(std::string_view bytes) {
     std::vector<std::uint64_t> numbers;
     VarintReader in(bytes);
-    while (!in.done())
-        if (numbers.emplace_back(in.number()) >= kIndexEnd) in.fail();
+    while (!in.done()) numbers.push_back(in.number());
     return in.ok() ? std::optional(std::move(numbers)) : std::nullopt;
+}
+
+std::uint32_t version_for_numbers(const Command& command) {
+    std::uint32_t version = info_of(command.kind).since;
+    if (restores_lease(command)) version = kKnowsBounds;
+    if (chooses_lease(command)) version = kKnowsKeyVersions;
+    if (const Tunable* tunable = find_tunable(command.key);
+        tunable && command.kind == CommandKind::setting)
+        version = std::max(version, tunable->since);
+    const std::vector<std::uint64_t> numbers = unpack_numbers(command.value).value();
+    for (const std::uint64_t number : numbers)
+        version = std::max(version, client::version_for_lease(number));
+    return version;
 }
 
 const char* validate(const Command& command) {

@@ -31,6 +31,8 @@ enum class CommandKind : std::uint8_t {
     revoke = 9,    // the lease
     quota = 10,    // on the prefix `key`: its keys and bytes
     setting = 11,  // of the name `key`: its value, or none
+    // Since kKnowsKeyVersions.
+    compact = 12,  // raises the compaction floor to its one number
 };
 
 // The properties of one kind of command.
@@ -59,13 +61,15 @@ struct CommandInfo {
             return {"quota", kHasKey | kHasValue | kDigestsValue, kKnowsLeases};
         case CommandKind::setting:
             return {"setting", kHasKey | kHasValue | kDigestsValue, kKnowsLeases};
+        case CommandKind::compact:
+            return {"compact", kHasValue | kDigestsValue, kKnowsKeyVersions};
             // clang-format on
     }
     return {};
 }
 
 std::string pack_numbers(std::span<const std::uint64_t> numbers);
-// Nullopt unless the bytes are such numbers, each below 2^53.
+// Nullopt unless the bytes are such numbers. In a valid command, only a lease's id reaches 2^53.
 std::optional<std::vector<std::uint64_t>> unpack_numbers(std::string_view bytes);
 
 inline constexpr std::size_t kSummedOnceFrom = 4 << 10;
@@ -103,6 +107,13 @@ struct Command {
 inline bool restores_lease(const Command& command) {
     return command.kind == CommandKind::lease && unpack_numbers(command.value).value().size() == 3;
 }
+
+// True for a lease with two numbers: the id that its client chose, and 0. Since kKnowsKeyVersions.
+inline bool chooses_lease(const Command& command) {
+    return command.kind == CommandKind::lease && unpack_numbers(command.value).value().size() == 2;
+}
+// Returns the oldest cluster version that executes a valid command of numbers.
+std::uint32_t version_for_numbers(const Command& command);
 
 // Returns why the log cannot hold the command, or null if the command is valid.
 const char* validate(const Command& command);

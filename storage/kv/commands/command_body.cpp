@@ -58,6 +58,7 @@ bool may_use_last_room(const Command& command) {
         case CommandKind::keys:
         case CommandKind::quota:
         case CommandKind::setting:
+        case CommandKind::compact:
             return true;
         case CommandKind::transaction: {
             const Result<Transaction> transaction = read_transaction(command.value);

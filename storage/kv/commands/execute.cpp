@@ -63,7 +63,7 @@ bool holds(const Command& command, const std::optional<KvFound>& found) {
 std::uint32_t version_for(const Command& command) {
     if (command.kind == CommandKind::transaction)
         return read_transaction(command.value).value().min_version();
-    return restores_lease(command) ? kKnowsBounds : info_of(command.kind).since;
+    return info_of(command.kind).since ? version_for_numbers(command) : 0;
 }
 
 // This many commands are read before the first of them is carried out: their keys are anywhere in
@@ -174,8 +174,20 @@ private:
             return false;
         while (const auto deleted = parts_.deleted_counts.take_due(clock)) digest(*deleted);
         const bool portions = parts_.version >= kPortionsVersion;
-        const std::size_t keys = portions ? kKeysGoneAtOnce : SIZE_MAX;
+        // With key versions, an expiry never shares its revision with a command.
+        const bool expires = !parts_.key_versions || header.kind != BatchKind::commands;
+        if (expires && !expire_due(index, portions ? kKeysGoneAtOnce : SIZE_MAX, work))
+            return false;
         const std::size_t sessions = portions ? kSessionsGoneAtOnce : SIZE_MAX;
+        if (!parts_.sessions.expire(clock, sessions, work, ended_)) return false;
+        std::sort(ended_.begin(), ended_.end());
+        sessions_ended(Gone::unused_session, index, ended_);
+        return true;
+    }
+
+    // Expires up to `keys` keys with a TTL, and then leases. False: not done yet.
+    bool expire_due(std::uint64_t index, std::size_t keys, Work& work) {
+        const WallTime clock = parts_.progress.clock;
         while (const Expiries::Entry* due = gone_ < keys ? parts_.expiries.due(clock) : nullptr) {
             if (waits([&](const Conflicts& conflicts) { return conflicts.with_key(due->key); }))
                 return false;
@@ -186,11 +198,7 @@ private:
         const auto with_leases = [&](const Conflicts& conflicts) {
             return !std::exchange(leases_checked_, true) && conflicts.with_due_leases(work);
         };
-        if (waits(with_leases) || !expire_leases(index, work)) return false;
-        if (!parts_.sessions.expire(clock, sessions, work, ended_)) return false;
-        std::sort(ended_.begin(), ended_.end());
-        sessions_ended(Gone::unused_session, index, ended_);
-        return true;
+        return !waits(with_leases) && expire_leases(index, work);
     }
 
     void expire(const Expiries::Entry& due, std::uint64_t index) {
@@ -332,6 +340,7 @@ private:
             case CommandKind::revoke:
             case CommandKind::quota:
             case CommandKind::setting:
+            case CommandKind::compact:
                 if (!running_) running_ = execute_on_store(command, caller_, keys_);
                 return running_->go_on(work);
             case CommandKind::keys:
@@ -393,7 +402,11 @@ private:
 
     CommandOutcome open_session(const Command& command, std::uint64_t index) {
         const Duration life = std::chrono::milliseconds(command.ttl_ms);
-        const std::uint64_t id = parts_.sessions.fresh_id(parts_.incarnation.id, index);
+        std::uint64_t id = parts_.sessions.fresh_id(parts_.incarnation.id, index);
+        // A client may have chosen this id for a lease.
+        while (parts_.version >= kKnowsKeyVersions && parts_.leases.find(id)) do
+                id = id % (kIndexEnd - 1) + 1;
+            while (parts_.sessions.owner(id));
         sessions_ended(
             Gone::crowded_out_session, index,
             parts_.sessions.open(id, index, life, parts_.progress.clock, caller_.holder));

@@ -9,12 +9,17 @@ namespace raftbus {
 void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t crc,
                     Lifetime lifetime) {
     Change change{KeyEvent::set, key, value, revision_, traceparent_};
-    if (looks_up(key)) replace(change, target.find(key), value.size(), crc);
-    target.set(key, value, crc, revision_, lifetime.expires_at);
+    change.lease = lifetime.lease;
+    if (looks_up(key)) {
+        const std::optional<KvFound> old = target.find(key);
+        if (parts.key_versions) change.origin = old ? old->origin.next(old->revision) : KeyOrigin();
+        replace(change, old, value.size(), crc);
+    }
+    target.set(key, value, crc, revision_, lifetime.expires_at,
+               change.origin.value_or(KeyOrigin()));
     parts.expiries.set(key, lifetime.expires_at);
     parts.leases.bind(key, lifetime.lease);
     if (!changes_) return;
-    change.lease = lifetime.lease;
     if (lifetime.lease) change.ttl_ms = parts.leases.find(lifetime.lease)->ttl_ms;
     if (const std::int64_t left_us = lifetime.expires_at.value - parts.progress.clock.value;
         lifetime.expires_at)
@@ -64,6 +69,8 @@ void KeyWriter::record(ChangeRecord change, const Change& made, std::uint32_t cr
     if (!parts.history.enabled() && !pin_waits) return;
     change.value = made.value;
     change.traceparent = made.traceparent;
+    change.origin = made.origin;
+    change.lease = made.lease;
     ChangePlaces places;
     if (parts.version >= kKnowsHistoryReferences) {
         places = target.places_of(change.key, made.value, crc);

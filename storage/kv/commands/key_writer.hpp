@@ -23,7 +23,7 @@ public:
     virtual void fetch_along(std::string_view key) = 0;
     // Stores the value, whatever was there before. `crc` is the value's CRC32C.
     virtual void set(std::string_view key, std::string_view value, std::uint32_t crc,
-                     std::uint64_t revision, WallTime expires_at) = 0;
+                     std::uint64_t revision, WallTime expires_at, KeyOrigin origin) = 0;
     // Returns the places of the key's value and of `value`, which may be about to replace it.
     virtual ChangePlaces places_of(std::string_view key, std::string_view value,
                                    std::uint32_t crc) = 0;
@@ -93,9 +93,7 @@ public:
 private:
     bool waits_for_deletion() const;
     void record(ChangeRecord change, const Change& made, std::uint32_t crc);
-    bool looks_up(std::string_view key) const {
-        return parts.records(key) || parts.quotas.cover(key);
-    }
+    bool looks_up(std::string_view key) const { return parts.looks_up(key); }
     void remove(std::string_view key, KeyEvent event);
     void replace(Change& change, std::optional<KvFound> old, Quotas::Size size, std::uint32_t crc);
 
@@ -115,13 +113,19 @@ public:
     virtual std::optional<CommandOutcome> go_on(Work& work) = 0;
 };
 
-// Walks over the keys of a range, part by part, without their values.
+// Walks over the keys of a range, part by part, by default without their values.
 class RangeWalk {
 public:
-    static constexpr std::uint64_t kPartKeys = 256;
+    static constexpr std::uint64_t kPartKeys = 256, kPartValueBytes = 1 << 20;
 
     explicit RangeWalk(const KeyInterval& keys) : rest_(keys.query()) {
         rest_.keys_only = rest_.count_values = true;
+    }
+    // The items will have their origins and leases, and with `values` also their values.
+    void read_details(bool values) {
+        rest_.with_version = true;
+        rest_.keys_only = !values;
+        if (values) rest_.bytes_max = kPartValueBytes;
     }
     bool done() const { return done_; }
     // The next keys, at most `most` of them. Nullopt: ask again in a later turn.

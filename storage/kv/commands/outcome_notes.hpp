@@ -28,6 +28,10 @@ class KvTable;
 
 // Its view is valid until the notes change.
 struct OutcomeNote {
+    // A detail with this step has the Verdicts of a transaction that contains nested ones. It
+    // precedes the other details, whose steps then count along the path.
+    static constexpr std::uint32_t kVerdictsStep = 1U << 30;
+
     enum class Kind : std::uint8_t {
         nothing,      // the command changed nothing
         expired,      // a key expired before the batch that begins here

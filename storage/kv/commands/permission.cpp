@@ -9,6 +9,7 @@ namespace raftbus {
 namespace {
 
 auth::Needs& add_needs(const TransactionStep& step, auth::Needs& needs) {
+    if (step.kind == StepKind::nested) return needs;
     if (!step.on_range()) return step.reads() ? needs.read(step.key) : needs.write(step.key);
     return step.reads() ? needs.read_range(step.key, step.end)
                         : needs.write_range(step.key, step.end);
@@ -36,6 +37,7 @@ auth::Needs& add_needs(const Command& command, auth::Needs& needs) {
         case CommandKind::quota:
             return needs.inspect();
         case CommandKind::setting:
+        case CommandKind::compact:
             return needs.role(auth::Role::operator_);
         case CommandKind::transaction:
             return add_needs(read_transaction(command.value).value(), needs.role(auth::Role::app));

@@ -28,6 +28,7 @@ public:
     std::optional<CommandOutcome> go_on(Work& work) override {
         switch (command_.kind) {
             case CommandKind::lease:
+                if (chooses_lease(command_)) return grant_chosen(numbers_[0]);
                 return restores_lease(command_) ? restore(numbers_[0], numbers_[1], numbers_[2])
                                                 : grant();
             case CommandKind::renew:
@@ -38,6 +39,8 @@ public:
                 return limit(work);
             case CommandKind::setting:
                 return configure();
+            case CommandKind::compact:
+                return compact(numbers_[0]);
             case CommandKind::set:
             case CommandKind::erase:
             case CommandKind::no_op:
@@ -81,6 +84,30 @@ private:
                 parts_);
         tell_lease(id, with_session);
         reply_.granted(id, command_.ttl_ms, with_session);
+        return reply_.finish();
+    }
+
+    // A gateway may still count a renewal of an earlier lease with this id as recent, and answer
+    // the next one without the log. The new lease is therefore longer by the time for which it may.
+    CommandOutcome grant_chosen(std::uint64_t id) {
+        if (parts_.leases.find(id) || parts_.sessions.owner(id))
+            return refuse(Obstructed{.by = Obstacle::lease_exists, .wanted = id});
+        if (const auto obstacle = lease_limit()) return refuse(*obstacle);
+        const Duration covered = renewal_slack(UINT64_MAX) / 2;
+        parts_.leases.grant(id, command_.ttl_ms, WallTime(clock_.value + covered.count()),
+                            caller_.holder);
+        tell_lease(id, false);
+        reply_.granted(id, command_.ttl_ms, false);
+        return reply_.finish();
+    }
+
+    CommandOutcome compact(std::uint64_t revision) {
+        if (revision <= parts_.floor.value)
+            return refuse(Obstructed{Obstacle::compacted, parts_.floor.value, revision});
+        if (revision > revision_)
+            return refuse(Obstructed{Obstacle::future_revision, revision_, revision});
+        parts_.floor = LogIndex(revision);
+        reply_.set(revision_);
         return reply_.finish();
     }
 
@@ -211,6 +238,7 @@ private:
         if (!numbers_.empty())
             parts_.settings.push_back(
                 {std::string(command_.key), numbers_[0], LogIndex(revision_)});
+        parts_.read_settings();
         keys_.tell(PartChange::Kind::setting, numbers_, command_.key);
         reply_.set(revision_);
         return reply_.finish();

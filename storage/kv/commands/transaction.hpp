@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,12 +30,15 @@ enum class StepKind : std::uint8_t {
     erase_range,
     count,
     increment,
-    append
+    append,
+    // Since kKnowsKeyVersions:
+    touch,  // sets an existing key to the value that it has
+    nested
 };
 
 // How a step affects the store. An update computes a key's new value from its old one, and keeps
-// the key's TTL or lease.
-enum class StepAction : std::uint8_t { set, update, erase, erase_range, get, scan, count };
+// the key's TTL or lease unless it is a touch.
+enum class StepAction : std::uint8_t { set, update, erase, erase_range, get, scan, count, nest };
 
 // The properties of one kind of step.
 struct StepInfo {
@@ -64,6 +68,8 @@ struct StepInfo {
         case StepKind::count: return {"count", count, kExpensive};
         case StepKind::increment: return {"increment", update};
         case StepKind::append: return {"append", update, kHasValue | kExpensive | kReturnsSize};
+        case StepKind::touch: return {"touch", update, kExpensive, kKnowsKeyVersions};
+        case StepKind::nested: return {"txn", nest, 0, kKnowsKeyVersions};
             // clang-format on
     }
     return {};
@@ -87,8 +93,15 @@ struct TransactionStep {
     // Since kKnowsBounds:
     bool keep_ttl = false;  // set: the key keeps its expiry time or its lease
     bool with_ttl = false;  // get: the result has the key's remaining time and its lease
+    // Since kKnowsKeyVersions:
+    bool with_version = false;  // The keys in the result have their origins and leases.
+    bool existing = false;      // set, touch: the transaction is refused if the key is absent.
+    bool whole = false;         // scan: it returns all keys, or the transaction is refused.
+    client::Nested nested = {};
     bool operator==(const TransactionStep&) const = default;
 
+    bool extended() const { return with_version || existing || whole || kind == StepKind::nested; }
+    bool on_key() const { return !on_range() && kind != StepKind::nested; }
     bool uses_ttl_field() const { return keep_ttl || with_ttl; }
     StepAction action() const { return info_of(kind).action; }
     bool on_range() const {
@@ -97,7 +110,7 @@ struct TransactionStep {
     }
     bool reads() const {
         using enum StepAction;
-        return action() == scan || action() == count || action() == get;
+        return action() == scan || action() == count || action() == get || action() == nest;
     }
 };
 // The key that a step with `sequence` sets at that revision.
@@ -119,7 +132,17 @@ struct Transaction {
 
     // The oldest cluster version that executes the steps of both branches.
     std::uint32_t min_version() const;
+    // The number of nested transactions in both branches.
+    std::uint32_t groups() const;
 };
+
+// For each Nested::group, and at 0 for the outermost transaction: '1' if its conditions hold, and
+// otherwise '0'. Outcome notes store these bytes.
+using Verdicts = std::string;
+// Returns the steps of a branch that the verdicts select. A nested transaction stays in front of
+// its steps, and its `nested.then` becomes the number of its results.
+std::vector<TransactionStep> path_through(std::span<const TransactionStep> branch,
+                                          std::string_view verdicts);
 
 void append_transaction(std::string& out, const Transaction& transaction);
 Result<Transaction> read_transaction(std::string_view bytes);

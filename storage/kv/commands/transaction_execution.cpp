@@ -24,6 +24,30 @@ bool holds_for(const TransactionCondition& condition, const std::optional<KvFoun
     return condition.present.value_or(true) == found.has_value();
 }
 
+// `key` is nullopt if there is no key.
+bool holds_for(const client::Comparison& test, const std::optional<KvFound>& key) {
+    using Target = client::Comparison::Target;
+    using Relation = client::Comparison::Relation;
+    if (!key && test.target == Target::value) return false;
+    const KvFound found = key.value_or(KvFound());
+    const KeyOrigin origin = key ? found.origin.resolved(found.revision) : KeyOrigin();
+    const std::uint64_t number = test.target == Target::version    ? origin.version
+                                 : test.target == Target::created  ? origin.created
+                                 : test.target == Target::revision ? found.revision
+                                                                   : found.lease;
+    const std::strong_ordering order = test.target == Target::value
+                                           ? found.value <=> test.bytes
+                                           : static_cast<std::int64_t>(number) <=> test.number;
+    if (test.relation == Relation::greater) return std::is_gt(order);
+    if (test.relation == Relation::less) return std::is_lt(order);
+    return std::is_eq(order) == (test.relation == Relation::equal);
+}
+
+bool tests_value(const TransactionCondition& condition) {
+    return condition.value || (condition.comparison &&
+                               condition.comparison->target == client::Comparison::Target::value);
+}
+
 // Every member that returns a bool returns false if it is not done yet.
 class TransactionExecution final : public CommandExecution {
 public:
@@ -33,6 +57,7 @@ public:
           target_(keys.target),
           revision_(keys.revision()),
           counts_all_(keys.parts.version >= kCountsVersion),
+          verdicts_(transaction_.groups() + 1, '1'),
           note_{revision_, OutcomeNote::Kind::transaction},
           budget_(keys.parts) {}
 
@@ -40,7 +65,7 @@ public:
         if (!plan_) {
             if (!test_conditions(work)) return std::nullopt;
             if (const auto obstacle = budget_.obstacle()) return nothing_done(*obstacle);
-            if (!succeeded_ && transaction_.alone) return nothing_done(condition_failed());
+            if (!succeeded() && transaction_.alone) return nothing_done(condition_failed());
             choose_branch();
         }
         if (!reply_) {
@@ -72,29 +97,61 @@ private:
 
     // ---- conditions
 
+    bool succeeded(std::uint32_t group = 0) const { return verdicts_[group] == '1'; }
+
+    // All conditions see the state before the transaction, also those of nested transactions.
     bool test_conditions(Work& work) {
         const KvParts& parts = keys_.parts;
-        for (; at_ < transaction_.conditions.size() && succeeded_ && !budget_.obstacle(); ++at_) {
+        for (; at_ < transaction_.conditions.size() && !budget_.obstacle(); ++at_) {
             const TransactionCondition& condition = transaction_.conditions[at_];
+            if (!succeeded(condition.group)) continue;
             if (!work.left()) return false;
             if (condition.lease)
-                succeeded_ = parts.leases.alive(*condition.lease, parts.progress.clock) != nullptr;
-            else if (!(condition.on_key() ? test_key(condition, work)
-                                          : test_prefix(condition, work)))
+                holds_ = parts.leases.alive(*condition.lease, parts.progress.clock) != nullptr;
+            else if (!(condition.on_key()     ? test_key(condition, work)
+                       : condition.on_range() ? test_range(condition, work)
+                                              : test_prefix(condition, work)))
                 return false;
+            if (!holds_) verdicts_[condition.group] = '0';
         }
         return true;
     }
 
     bool test_key(const TransactionCondition& condition, Work& work) {
-        if (condition.value && !target_.fetch(condition.key)) {
+        if (tests_value(condition) && !target_.fetch(condition.key)) {
             for (const auto& later : std::span(transaction_.conditions).subspan(at_ + 1))
-                if (later.value) target_.fetch_along(later.key);
+                if (tests_value(later) && later.on_key()) target_.fetch_along(later.key);
             return false;
         }
-        const std::optional<KvFound> found = target_.find(condition.key);
+        std::optional<KvFound> found = target_.find(condition.key);
         work.spend_find(found ? found->value.size() : 0);
-        succeeded_ = holds_for(condition, found);
+        if (found && condition.comparison) found->lease = keys_.parts.leases.of(condition.key);
+        holds_ = condition.comparison ? holds_for(*condition.comparison, found)
+                                      : holds_for(condition, found);
+        return true;
+    }
+
+    // The keys up to the first one that fails count against the budget, whatever the turns are.
+    bool test_range(const TransactionCondition& condition, Work& work) {
+        const client::Comparison& test = *condition.comparison;
+        if (!walk_) {
+            begin_walk(KeyInterval::of(condition.key, test.end));
+            walk_->read_details(tests_value(condition));
+            holds_ = true;
+        }
+        while (holds_ && !walk_->done()) {
+            const std::optional<ScanAnswer> part = walk_->next(target_, work);
+            if (!part) return false;
+            for (auto item = part->items.begin(); holds_ && item != part->items.end(); ++item) {
+                ++walked_;
+                holds_ = holds_for(
+                    test,
+                    KvFound{item->value.view(), item->revision, {}, 0, item->origin, item->lease});
+            }
+        }
+        if (walked_ == 0) holds_ = holds_for(test, std::nullopt);
+        budget_.add(walked_);
+        walk_.reset();
         return true;
     }
 
@@ -103,21 +160,20 @@ private:
         if (!walk_) {
             begin_walk(KeyInterval::of_prefix(condition.key));
             // A revision that is still to come was read in another cluster.
-            succeeded_ =
-                condition.count ||
-                (since < revision_ && !keys_.parts.deletions.maybe_after(condition.key, since));
+            holds_ = condition.count || (since < revision_ &&
+                                         !keys_.parts.deletions.maybe_after(condition.key, since));
         }
-        while (succeeded_ && !walk_->done()) {
+        while (holds_ && !walk_->done()) {
             const std::optional<ScanAnswer> part = walk_->next(target_, work);
             if (!part) return false;
             walked_ += part->items.size();
-            succeeded_ = walked_ <= condition.count.value_or(UINT64_MAX) &&
-                         std::ranges::all_of(
-                             part->items, [&](const Item& item) { return item.revision <= since; });
+            holds_ = walked_ <= condition.count.value_or(UINT64_MAX) &&
+                     std::ranges::all_of(part->items,
+                                         [&](const Item& item) { return item.revision <= since; });
         }
-        succeeded_ = succeeded_ && walked_ == condition.count.value_or(walked_);
-        // How far a failed walk got depends on the turns, but no condition follows it.
-        if (succeeded_) budget_.add(walked_);
+        holds_ = holds_ && walked_ == condition.count.value_or(walked_);
+        // How far a failed walk got depends on the turns, so such a walk is not counted.
+        if (holds_) budget_.add(walked_);
         walk_.reset();
         return true;
     }
@@ -130,8 +186,9 @@ private:
     // ---- steps
 
     void choose_branch() {
-        steps_ = succeeded_ ? &transaction_.then : &transaction_.otherwise;
-        note_.otherwise = !succeeded_;
+        steps_ = succeeded() ? &transaction_.then : &transaction_.otherwise;
+        note_.otherwise = !succeeded();
+        if (verdicts_.size() > 1) *steps_ = path_through(*steps_, verdicts_);
         for (TransactionStep& step : *steps_)
             if (step.sequence) step.key = named_.emplace_back(sequence_key(step.key, revision_));
         plan_.emplace(*steps_, keys_, counts_all_ ? transaction_.bytes_max : UINT64_MAX, budget_);
@@ -140,20 +197,34 @@ private:
     void begin_steps() {
         bytes_left_ = transaction_.bytes_max - plan_->bytes();
         items_left_ = transaction_.items_max;
+        std::size_t results = steps_->size();
+        for (const TransactionStep& step : *steps_)
+            if (step.kind == StepKind::nested) results -= step.nested.then;
         if (transaction_.alone)
             reply_.emplace();
         else
-            reply_.emplace(succeeded_, revision_, steps_->size());
+            reply_.emplace(succeeded(), revision_, results);
+        if (verdicts_.size() > 1)
+            keys_.parts.outcome_notes.add({.index = revision_,
+                                           .kind = OutcomeNote::Kind::detail,
+                                           .key = verdicts_,
+                                           .step = OutcomeNote::kVerdictsStep});
         at_ = 0;
     }
 
     bool carry_out(const TransactionStep& step, Work& work) {
         std::optional<KvFound> found;
-        if (!step.on_range() && !look_up(step, found, work)) return false;
+        if (step.on_key() && !look_up(step, found, work)) return false;
         // The reply comes first, because a change invalidates the view of what was found.
-        const client::Previous previous{step.previous, found ? found->value : "",
-                                        found ? found->revision : 0};
+        client::Previous previous{step.previous, found ? found->value : "",
+                                  found ? found->revision : 0};
+        if (step.with_version && found)
+            previous.version = client::version_fields(found->origin, found->revision,
+                                                      keys_.parts.leases.of(step.key));
         switch (step.action()) {
+            case StepAction::nest:
+                reply_->nested(succeeded(step.nested.group), revision_, step.nested.then);
+                break;
             case StepAction::scan:
                 return scan(step, work);
             case StepAction::count:
@@ -162,20 +233,19 @@ private:
                 return erase_range(step, work);
             case StepAction::get:
                 reply_->got(found ? std::optional(found->value) : std::nullopt, previous.revision,
-                            step.with_ttl ? std::optional(ttl_of(step.key, found)) : std::nullopt);
+                            step.with_ttl ? std::optional(ttl_of(step.key, found)) : std::nullopt,
+                            previous.version);
                 break;
             case StepAction::set:
                 reply_->set(revision_, previous, step.sequence ? step.key : "");
-                keys_.set(step.key, step.value, crc32c(step.value),
-                          step.keep_ttl ? lifetime_of(step.key, found)
-                                        : Lifetime{keys_.expiry_after(step.ttl_ms), step.lease});
+                keys_.set(step.key, step.value, crc32c(step.value), lifetime_after(step, found));
                 break;
             case StepAction::erase:
                 reply_->erased(revision_, found.has_value(), previous);
                 erase(step, found);
                 break;
             case StepAction::update:
-                update(step, found);
+                update(step, found, previous);
                 break;
         }
         return true;
@@ -194,8 +264,11 @@ private:
         return true;
     }
 
-    Lifetime lifetime_of(std::string_view key, const std::optional<KvFound>& found) const {
-        return {found ? found->expires_at : WallTime(), keys_.parts.leases.of(key)};
+    Lifetime lifetime_after(const TransactionStep& step,
+                            const std::optional<KvFound>& found) const {
+        if (!step.keep_ttl && (step.kind == StepKind::set || step.kind == StepKind::touch))
+            return {keys_.expiry_after(step.ttl_ms), step.lease};
+        return {found ? found->expires_at : WallTime(), keys_.parts.leases.of(step.key)};
     }
     KeyTtl ttl_of(std::string_view key, const std::optional<KvFound>& found) const {
         return key_ttl(key, found ? found->expires_at : WallTime(), keys_.parts.leases,
@@ -217,14 +290,17 @@ private:
         ++erases_;
     }
 
-    void update(const TransactionStep& step, const std::optional<KvFound>& found) {
+    void update(const TransactionStep& step, const std::optional<KvFound>& found,
+                const client::Previous& previous) {
         const std::string value =
             updated_value(step, found ? std::optional(found->value) : std::nullopt);
-        if (info_of(step.kind).has(StepInfo::kReturnsSize))
+        if (step.kind == StepKind::touch)
+            reply_->set(revision_, previous);
+        else if (info_of(step.kind).has(StepInfo::kReturnsSize))
             reply_->resized(revision_, value.size());
         else
             reply_->updated(revision_, value);
-        keys_.set(step.key, value, crc32c(value), lifetime_of(step.key, found));
+        keys_.set(step.key, value, crc32c(value), lifetime_after(step, found));
         note_computed(step.key, value);
     }
 
@@ -275,8 +351,10 @@ private:
             if (!work.left()) return false;
         }
         const ScanAnswer answer = *std::exchange(scanned_, std::nullopt);
-        bytes_left_ -= std::min(bytes_left_, answer.bytes_read);
-        items_left_ -= std::min<std::uint64_t>(items_left_, answer.items.size());
+        if (!step.whole) {  // The plan has counted a whole scan.
+            bytes_left_ -= std::min(bytes_left_, answer.bytes_read);
+            items_left_ -= std::min<std::uint64_t>(items_left_, answer.items.size());
+        }
         reply_->scanned(answer);
         return true;
     }
@@ -290,6 +368,8 @@ private:
         query.keys_only = step.keys_only;
         query.count_values = counts_all_;
         query.reverse = step.reverse;
+        query.with_version = step.with_version;
+        if (step.whole) query.limit = query.bytes_max = UINT64_MAX;
         if (!scanned_) return query;
         CHECK(!scanned_->items.empty(), "a part that is not the last one has an item");
         CHECK(scanned_->items.size() < query.limit, "a scan that has all its items is done");
@@ -322,7 +402,8 @@ private:
     const std::uint64_t revision_;
     const bool counts_all_;
     std::size_t at_ = 0;  // the condition under way; then the step
-    bool succeeded_ = true;
+    Verdicts verdicts_;
+    bool holds_ = true;                              // The condition under way holds so far.
     std::vector<TransactionStep>* steps_ = nullptr;  // of the branch
     std::deque<std::string> named_;                  // the keys of those with `sequence`
     std::optional<TransactionPlan> plan_;            // once the branch is chosen

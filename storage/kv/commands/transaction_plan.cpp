@@ -68,13 +68,17 @@ bool TransactionPlan::go_on(Work& work) {
 bool TransactionPlan::plan(const TransactionStep& step, Work& work) {
     const KvParts& parts = keys_.parts;
     if (step.kind == StepKind::count && measures_ && !measure(step, work)) return false;
+    if (step.whole && !measure_whole(step, work)) return false;
     if (step.lease && !parts.leases.alive(step.lease, parts.progress.clock))
         obstacle_ = lease_is_gone(step.lease);
     const bool returns = step.kind == StepKind::get || step.previous;
     const bool counts = !step.reads() && !step.on_range() && quotas_.cover(step.key);
     std::optional<Held> held = Held();
-    if (returns || counts || step.action() == StepAction::update) held = before(step, work);
+    if (returns || counts || step.existing || step.action() == StepAction::update)
+        held = before(step, work);
     if (!held) return false;
+    if (step.existing && !held->size)
+        obstacle_ = {.by = Obstacle::key_not_found, .subject = Obstructed::subject_of(step.key)};
     if (returns) bytes_ += held->size.value_or(0);
     written_.push_back(after(step, *held));
     if (counts) quotas_.count(step.key, held->size, written_.back().size);
@@ -93,6 +97,28 @@ bool TransactionPlan::measure(const TransactionStep& step, Work& work) {
     walk_.reset();
     walked_.add(std::exchange(walk_keys_, 0));
     obstacle_ = walked_.obstacle();
+    return true;
+}
+
+// Adds an upper bound of what the scan returns: the range before the transaction, and what earlier
+// steps write into it. False: not done yet.
+bool TransactionPlan::measure_whole(const TransactionStep& step, Work& work) {
+    constexpr std::uint64_t kItemBytes = 32;
+    const KeyInterval range = KeyInterval::of(step.key, step.end);
+    if (!walk_) walk_.emplace(range);
+    while (!walk_->done() && bytes_ <= bytes_max_) {
+        const std::optional<ScanAnswer> part = walk_->next(keys_.target, work);
+        if (!part) return false;
+        if (!step.keys_only) bytes_ += part->bytes_read;
+        for (const Item& item : part->items)
+            bytes_ += kItemBytes + (step.keys_only ? item.key.size() : 0);
+    }
+    walk_.reset();
+    for (std::size_t i = 0; i < written_.size(); ++i)
+        if (written_[i].size && range.contains(steps_[i].key))
+            bytes_ += kItemBytes + steps_[i].key.size() + (step.keys_only ? 0 : *written_[i].size);
+    // How far the walk has gone beyond the limit depends on the turns.
+    if (bytes_ > bytes_max_) bytes_ = bytes_max_ + 1;
     return true;
 }
 
@@ -131,6 +157,8 @@ TransactionPlan::Held TransactionPlan::after(const TransactionStep& step, const 
     switch (step.kind) {
         case StepKind::set:
             return {step.value.size(), digits_of(step.value)};
+        case StepKind::touch:
+            return before;
         case StepKind::increment: {
             const std::string_view number = before.size ? std::string_view(before.digits) : "0";
             if (const auto sum = incremented(number, step.by)) return {sum->size(), *sum};
@@ -148,6 +176,7 @@ TransactionPlan::Held TransactionPlan::after(const TransactionStep& step, const 
         case StepKind::get:
         case StepKind::scan:
         case StepKind::count:
+        case StepKind::nested:
             break;
     }
     return {};
@@ -159,12 +188,15 @@ std::string updated_value(const TransactionStep& step, std::optional<std::string
             return incremented(old, step.by).value();
         case StepKind::append:
             return concatenated(old.value_or(""), step.value);
+        case StepKind::touch:
+            return std::string(old.value());
         case StepKind::set:
         case StepKind::erase:
         case StepKind::erase_range:
         case StepKind::get:
         case StepKind::scan:
         case StepKind::count:
+        case StepKind::nested:
             break;
     }
     CHECK(false, "the step is not an update");

@@ -49,7 +49,7 @@ public:
 
     // False: not done yet.
     bool go_on(Work& work);
-    // Of the values that the steps return, apart from those of scans.
+    // Of the values that the steps return, apart from those of scans that may end early.
     std::uint64_t bytes() const { return bytes_; }
     const std::optional<Obstructed>& obstacle() const { return obstacle_; }
 
@@ -61,6 +61,7 @@ private:
     };
     bool plan(const TransactionStep& step, Work& work);
     bool measure(const TransactionStep& step, Work& work);
+    bool measure_whole(const TransactionStep& step, Work& work);
     void count_written(std::uint64_t bytes);
     std::optional<Held> before(const TransactionStep& step, Work& work);
     Held after(const TransactionStep& step, const Held& before);

@@ -51,10 +51,13 @@ bool Conflicts::with_transaction(std::string_view bytes) const {
     const Transaction transaction = read_transaction(bytes).value();
     const auto on_condition = [&](const TransactionCondition& condition) {
         if (condition.lease) return false;
+        if (condition.on_range())
+            return with_keys(KeyInterval::of(condition.key, condition.comparison->end));
         return condition.on_key() ? with_key(condition.key)
                                   : with_keys(KeyInterval::of_prefix(condition.key));
     };
     const auto on_step = [&](const TransactionStep& step) {
+        if (step.kind == StepKind::nested) return false;
         if (step.on_range()) return with_keys(KeyInterval::of(step.key, step.end));
         return step.sequence ? with_keys(KeyInterval::of_prefix(step.key)) : with_key(step.key);
     };
@@ -81,6 +84,7 @@ bool Conflicts::with_command(const Command& command) const {
             return with_lease(unpack_numbers(command.value).value().at(0));
         case CommandKind::quota:
         case CommandKind::setting:
+        case CommandKind::compact:
             break;
     }
     return true;

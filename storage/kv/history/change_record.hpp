@@ -30,6 +30,9 @@ struct ChangeRecord {
     // version 8 have neither this field nor the next one.
     std::optional<std::string_view> value = {};
     std::string_view traceparent = {};
+    // The key's origin and lease after a set. They are recorded only with key versions.
+    std::optional<KeyOrigin> origin = {};
+    std::uint64_t lease = 0;
 };
 
 void append_change(std::string& out, const ChangeRecord& record);

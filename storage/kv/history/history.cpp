@@ -40,6 +40,8 @@ void KvHistory::trim(LogIndex applied, WallTime clock) {
         obsolete = LogIndex(applied.value - limits_.revisions);
     const WallTime oldest(clock.value - static_cast<std::int64_t>(limits_.time_ms * 1'000));
     if (limits_.time_ms) obsolete = std::max(obsolete, marks_.older_than(oldest));
+    if (keeps_newest_ && log_.last()) obsolete = std::min(obsolete, log_.last().previous());
+    if (floor_) obsolete = std::max(obsolete, floor_.previous());
     if (cut_.revision <= obsolete || (limits_.time_ms && cut_.clock < oldest)) cut_ = {};
     begin_at(std::min(obsolete, holds_.oldest_or(applied)));
     enforce_size();

@@ -37,6 +37,12 @@ public:
     bool enabled() const { return enabled_; }
     // Returns a copy whose views are valid until the history changes.
     ChangeRecord add(const ChangeRecord& record, const ChangePlaces& places = {});
+    // The changes before `floor` become obsolete. With `keeps_newest`, the limits of time and
+    // revisions spare the newest change, so that an idle watch can resume at its revision.
+    void follow(LogIndex floor, bool keeps_newest) {
+        floor_ = floor;
+        keeps_newest_ = keeps_newest;
+    }
     // Drops what is beyond the limits and not held.
     void trim(LogIndex applied, WallTime clock);
     // Drops the changes up to `first`.
@@ -96,7 +102,8 @@ private:
     void cut_at(LogIndex revision, HistoryCut reason);
 
     HistoryLimits limits_;
-    bool enabled_ = false;
+    bool enabled_ = false, keeps_newest_ = false;
+    LogIndex floor_;
     LogIndex first_;         // All changes after this revision are kept.
     LogIndex values_after_;  // The changes up to this revision may lack their new values.
     Cut cut_;

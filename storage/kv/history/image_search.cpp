@@ -40,10 +40,8 @@ void ImageSearch::search_page(const HistoryPage& page) {
         return;
     page.each([&](const ChangeRecord& change, std::size_t) {
         if (change.revision > as_of_.value && range_.contains(change.key) &&
-            !images_.contains(change.key)) {
-            const KvFound before = change.before.value_or(KvFound());
-            add(change.key, before.value, before.revision);
-        }
+            !images_.contains(change.key))
+            add(change.key, change.before.value_or(KvFound()));
         return true;
     });
 }
@@ -75,15 +73,16 @@ void ImageSearch::search_backward(SegmentReader& reader) {
 // `entry` is the segment's first change of its key after the revision.
 void ImageSearch::take(SegmentReader& reader, const IndexEntry& entry) {
     if (images_.contains(entry.key)) return;
-    const bool needs_value = entry.replaced != 0 && !query_.keys_only;
-    add(entry.key, needs_value ? reader.record_of(entry).before.value_or(KvFound()).value : "",
-        entry.replaced);
+    const bool needs_record = entry.replaced != 0 && (!query_.keys_only || query_.with_version);
+    add(entry.key, needs_record ? reader.record_of(entry).before.value_or(KvFound())
+                                : KvFound{.revision = entry.replaced});
 }
 
-void ImageSearch::add(std::string_view key, std::string_view value, std::uint64_t revision) {
-    if (query_.keys_only) value = {};
-    images_.emplace(key, Image{SharedBytes::copy(value), revision});
-    existing_ += revision != 0;
+void ImageSearch::add(std::string_view key, const KvFound& before) {
+    const std::string_view value = query_.keys_only ? "" : before.value;
+    images_.emplace(key,
+                    Image{SharedBytes::copy(value), before.revision, before.origin, before.lease});
+    existing_ += before.revision != 0;
     bytes_ += key.size() + value.size();
     while (images_.size() > 1 && (images_.size() > kImagesMax || bytes_ > query_.bytes_max ||
                                   (existing_ > 0 && existing_ - 1 > query_.limit))) {
@@ -103,7 +102,8 @@ void ImageSearch::remove(Images::iterator image) {
 }
 
 bool ImageSearch::continue_with(const ScanQuery& rest, LogIndex as_of) {
-    if (as_of != as_of_ || rest.reverse != query_.reverse || rest.keys_only != query_.keys_only)
+    if (as_of != as_of_ || rest.reverse != query_.reverse || rest.keys_only != query_.keys_only ||
+        rest.with_version != query_.with_version)
         return false;
     const KeyInterval wanted = KeyInterval::of(rest);
     const bool same_end = rest.reverse ? wanted.start == whole_.start : wanted.end == whole_.end;

@@ -21,6 +21,8 @@ public:
     struct Image {
         SharedBytes value;           // It is empty if the query is for keys only.
         std::uint64_t revision = 0;  // 0 means that the key was absent.
+        KeyOrigin origin = {};       // A query for keys only has these two if it asks for versions.
+        std::uint64_t lease = 0;
     };
     using Images = std::map<std::string, Image, std::less<>>;
     static constexpr std::uint64_t kImagesMax = 4'096;
@@ -52,7 +54,7 @@ private:
     void search_forward(SegmentReader& reader);
     void search_backward(SegmentReader& reader);
     void take(SegmentReader& reader, const IndexEntry& entry);
-    void add(std::string_view key, std::string_view value, std::uint64_t revision);
+    void add(std::string_view key, const KvFound& before);
     void remove(Images::iterator image);
 
     ScanQuery query_;

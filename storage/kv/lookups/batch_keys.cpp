@@ -10,15 +10,16 @@ namespace raftbus {
 namespace {
 
 bool old_value_is_tracked(std::string_view key, const KvParts& parts) {
-    return parts.records(key) || parts.quotas.cover(key);
+    return parts.looks_up(key);
 }
 
 void each_key_of_step(const TransactionStep& step, std::uint64_t revision, const KvParts& parts,
                       UseKey use) {
-    if (step.on_range()) return;
+    if (!step.on_key()) return;
     const std::string numbered = step.sequence ? sequence_key(step.key, revision) : std::string();
     const std::string_view key = step.sequence ? numbered : step.key;
-    const bool blind = step.action() == StepAction::set && !step.previous && !step.keep_ttl;
+    const bool blind =
+        step.action() == StepAction::set && !step.previous && !step.keep_ttl && !step.existing;
     if (!blind || old_value_is_tracked(key, parts)) use(key);
 }
 
@@ -37,8 +38,8 @@ void each_key_of_transaction(std::string_view bytes, std::uint64_t revision, con
 void each_key_looked_up(const Batch& batch, const KvParts& parts, UseKey use) {
     if (batch.header.kind != BatchKind::commands) return;
     CommandReader reader(batch.body.view());
-    const bool tracks_keys =
-        parts.history.enabled() || parts.past.wants_any() || !parts.quotas.all().empty();
+    const bool tracks_keys = parts.key_versions || parts.history.enabled() ||
+                             parts.past.wants_any() || !parts.quotas.all().empty();
     for (std::uint64_t i = 0;; ++i) {
         if (!tracks_keys) i += reader.skip_plain_sets();
         if (i >= batch.header.count || reader.done()) return;

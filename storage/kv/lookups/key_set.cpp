@@ -75,8 +75,8 @@ void KeySet::supersede(const KvTable& flushed) {
         if (!record)
             store(slot, std::nullopt);
         else if (record->size <= kCopiedBytesMax)
-            store(slot,
-                  KvRecord{std::string(record->value()), record->revision, record->expires_at()});
+            store(slot, KvRecord{std::string(record->value()), record->revision,
+                                 record->expires_at(), record->origin()});
         else
             slot.stage = Stage::unknown;
     }

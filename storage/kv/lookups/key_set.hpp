@@ -26,16 +26,17 @@ struct KvRecord {
     std::string value;
     std::uint64_t revision = 0;
     WallTime expires_at;
-    RAFTBUS_STATE(value, revision, expires_at);
+    KeyOrigin origin = {};
+    RAFTBUS_STATE(value, revision, expires_at, origin);
 
-    KvFound view() const { return {value, revision, expires_at}; }
+    KvFound view() const { return {value, revision, expires_at, 0, origin}; }
 };
 // Nullopt means that the key is absent.
 using MaybeRecord = std::optional<KvRecord>;
 
 inline MaybeRecord record_of(const std::optional<KvFound>& found) {
     if (!found) return std::nullopt;
-    return KvRecord{std::string(found->value), found->revision, found->expires_at};
+    return KvRecord{std::string(found->value), found->revision, found->expires_at, found->origin};
 }
 
 class KeySet {

@@ -81,6 +81,10 @@ Version8Refusal in_version_8(const Obstructed& refusal) {
         case Obstacle::lease_share:
         case Obstacle::too_much_written:
         case Obstacle::too_much_walked:
+        case Obstacle::key_not_found:
+        case Obstacle::lease_exists:
+        case Obstacle::compacted:
+        case Obstacle::future_revision:
             break;
     }
     CHECK(false, "version 8 has no such obstacle");

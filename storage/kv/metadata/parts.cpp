@@ -80,6 +80,12 @@ void KvParts::load(const std::function<void(char space, const UseNote& use)>& ea
          [&](Bytes, Bytes content) { return deleted_counts.load(content); });
     load(kSettingsSpace, "a setting",
          [&](Bytes, Bytes content) { return load_settings(content, settings); });
+    read_settings();
+    load(kFloorSpace, "its compaction floor", [&](Bytes, Bytes content) {
+        VarintReader in(content);
+        floor = LogIndex(in.number());
+        return in.ok();
+    });
     const LogIndex applied = progress.applied.index;
     load(KvHistory::kSpace, "its history",
          [&](Bytes, Bytes content) { return history.load(content, segments, applied); });
@@ -97,6 +103,10 @@ void KvParts::note_whole(KvTable& table) const {
     table.note(std::string(1, Deletions::kSpace), deletions.encode());
     if (version >= kKnowsLongDeletions)
         table.note(std::string(1, DeletedCounts::kSpace), deleted_counts.encode());
+    if (!floor) return;
+    std::string content;
+    append_varint(content, floor.value);
+    table.note(std::string(1, kFloorSpace), std::move(content));
 }
 
 }  // namespace raftbus

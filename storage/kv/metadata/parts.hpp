@@ -62,6 +62,8 @@ struct KvParts {
     Deletions deletions;
     DeletedCounts deleted_counts;
     std::vector<SettingValue> settings;  // of the cluster
+    bool key_versions = false;           // The setting of that name is on.
+    LogIndex floor;                      // No revision below this one can be read or watched.
     Past past;
     KvHistory history;
     std::optional<DeletionLimits> detaches;  // It is set if a deletion may leave its batch.
@@ -72,6 +74,12 @@ struct KvParts {
 
     // Returns true if a change of the key must be recorded with the value that it replaces.
     bool records(std::string_view key) const { return history.enabled() || past.wants(key); }
+    // Returns true if a write must know what the key held.
+    bool looks_up(std::string_view key) const {
+        return key_versions || records(key) || quotas.cover(key);
+    }
+    // Call it when `settings` has changed.
+    void read_settings() { key_versions = setting_in(settings, "key-versions", 0).value != 0; }
     // Call it when progress.configuration has changed.
     void read_configuration();
     // Roughly the memory that the next flush needs for the changes of these parts.
@@ -90,7 +98,7 @@ struct KvParts {
               SegmentSource& segments);
     // Notes the parts that are small enough to be written whole by every flush.
     void note_whole(KvTable& table) const;
-    static constexpr char kSettingsSpace = 'o';
+    static constexpr char kSettingsSpace = 'o', kFloorSpace = '{';
 };
 
 }  // namespace raftbus

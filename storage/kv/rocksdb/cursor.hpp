@@ -62,6 +62,7 @@ public:
     bool erased() const override { return false; }
     std::string_view value() const override { return found_.value; }
     std::uint64_t revision() const override { return found_.revision; }
+    KeyOrigin origin() const override { return found_.origin; }
 
 private:
     void seek_to(std::string_view key) {

@@ -476,7 +476,8 @@ private:
             key.assign(1, kUserPrefix).append(user_key.view());
             value.clear();
             if (record)
-                kv::append_record(value, {record->value(), record->revision, record->expires_at()});
+                kv::append_record(value, {record->value(), record->revision, record->expires_at(),
+                                          0, record->origin()});
             status = record ? writer.Put(key, value) : writer.Delete(key);
         }
         if (const StoredConfiguration& stored = progress.configuration; status.ok() && stored.index)
