@@ -42,7 +42,7 @@ endif()
 include_directories(${CMAKE_SOURCE_DIR})
 
 # Each layer is a static library, and links only the layers that are listed before it.
-foreach(layer messages os storage actors bus recording clients/cpp/core toolkit observe node)
+foreach(layer messages os storage actors bus etcd recording clients/cpp/core toolkit observe node)
     add_subdirectory(${layer})
 endforeach()
 if(RAFTBUS_SIM)

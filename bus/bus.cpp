@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "actors/dispatch.hpp"
+#include "bus/client_port/local_clients.hpp"
 #include "bus/peers/endpoint.hpp"
 #include "bus/peers/refusal_text.hpp"
 #include "messages/text.hpp"
@@ -96,6 +97,14 @@ Status Bus::open() {
     for (EventSource* source : zap_.sources()) worker_.add(*source, Rank::clients);
     worker_.add(client_port_.gate().source(), Rank::clients);
     worker_.add(peer_inbox_, Rank::rest);
+    if (LocalClients* local = shared_.config.local_clients) {
+        local->attach({std::bind_front(&KnownKeys::key_of_user, &keys_),
+                       [this](ClientRequests requests) {
+                           context_.send(shared_.address(ActorName::gateway), std::move(requests));
+                       },
+                       [this](const RepliesTaken& taken) { tell({ActorName::gateway}, taken); }});
+        worker_.add(*local, Rank::clients);
+    }
     return Done{};
 }
 
@@ -224,7 +233,10 @@ void Bus::on_timer(TimerId id) {
 }
 
 void Bus::on(const ClientReplies& replies, const Envelope&) {
-    client_port_.reply(replies);
+    if (LocalClients* local = shared_.config.local_clients)
+        client_port_.reply(local->divert(replies));
+    else
+        client_port_.reply(replies);
     if (client_port_.waits_for_readers() && !telling_taken_) {
         telling_taken_ = true;
         context_.set_timer(kTellTaken, kTellTakenEvery);
@@ -282,7 +294,12 @@ void Bus::tell_unreachable() {
 }
 
 void Bus::on(const StreamReplies& replies, const Envelope& envelope) {
-    context_.send(envelope.from, client_port_.send_streams(replies));
+    LocalClients* const local = shared_.config.local_clients;
+    std::vector<StreamStop> stopped;
+    StreamsTaken taken = local ? client_port_.send_streams(local->divert(replies, stopped))
+                               : client_port_.send_streams(replies);
+    taken.stopped.insert(taken.stopped.end(), stopped.begin(), stopped.end());
+    context_.send(envelope.from, std::move(taken));
 }
 
 // A message is handled while the worker visits its sources, and links are sources: so they change

@@ -20,6 +20,8 @@ namespace raftbus {
 
 using namespace std::chrono_literals;
 
+class LocalClients;
+
 // A thread and the actors that it serves, the most urgent first by ActorName's order.
 struct WorkerSpec {
     std::string name;
@@ -102,6 +104,9 @@ struct NodeConfig {
     bool insecure_bind = false;      // may listen beyond loopback, though without keys
     std::string plain_client_bind;   // a second port for clients, without keys; empty: none
     std::optional<KeyOptions> keys;  // nullopt: all ports are plain
+    // The queues of a translator in this process, which must outlive the node; null: there is no
+    // translator.
+    LocalClients* local_clients = nullptr;
 
     std::uint64_t disk = 0;         // the id of the data directory; 0: it has none
     Versions versions = kVersions;  // that this node speaks

@@ -12,6 +12,7 @@ usage: launch/cluster.sh COMMAND
 
   up [N]      install and build what is missing, start N nodes (default 3), wait for a leader
               with --secure: enable encryption and authentication; raftbus finds the key file
+              with --etcd: also serve etcd's v3 API, for etcdctl, Kubernetes and other programs
   down        stop all nodes; their data is kept
   status      show each node's process and status; exit with 0 if there is a leader, otherwise 1
   kill I      kill -9 node I, as in a crash
@@ -27,8 +28,8 @@ usage: launch/cluster.sh COMMAND
 Every command can safely be repeated. Exit codes: 0 success, 1 failure (the last lines give the
 cause and the next step), 2 usage error.
 
-Node I listens on 127.0.0.1. Its client port is 7238+10(I-1), and the next three ports are for
-peers, HTTP and traces.
+Node I listens on 127.0.0.1. Its client port is 7238+10(I-1), and the next four ports are for
+peers, HTTP, traces and etcd's API.
   RAFTBUS_HOME          directory for data, logs and pids (default: .cluster in the checkout)
   RAFTBUS_PORT          the first port (default: 7238)
   RAFTBUS_BIN           program to run, instead of installing packages and building build/raftbus
@@ -43,6 +44,8 @@ bin=${RAFTBUS_BIN:-$top/build/raftbus}
 self=${BASH_SOURCE[0]}
 # shellcheck source=launch/keys.sh
 source "$top/launch/keys.sh"
+# shellcheck source=launch/etcd.sh
+source "$top/launch/etcd.sh"
 # shellcheck source=launch/processes.sh
 source "$top/launch/processes.sh"
 readonly nodes_max=9       # each has ten ports; more are of no use on one machine
@@ -122,6 +125,7 @@ spawn() {
     read -r -a options <<<"${RAFTBUS_NODE_OPTIONS:-}"
     [[ -e $home/n$i.ran ]] && options+=(--expect-existing)
     is_secure && link_key "$i" && options+=(--keys "$home/keys/n$i.key")
+    add_etcd_options "$i"
     mkdir -p "$home/n$i"
     setsid "$bin" node --id "$i" --data "$home/n$i" --peers "$(peers)" \
         --client "tcp://127.0.0.1:$(client_port "$i")" --http "127.0.0.1:$(http_port "$i")" \
@@ -221,9 +225,13 @@ build() {
 }
 
 cmd_up() {
-    local word words=() secure=false i lead
+    local word words=() secure=false etcd=false i lead
     for word; do
-        if [[ $word == --secure ]]; then secure=true; else words+=("$word"); fi
+        case $word in
+        --secure) secure=true ;;
+        --etcd) etcd=true ;;
+        *) words+=("$word") ;;
+        esac
     done
     no_more up 1 "${words[@]}"
     local wanted=${words[0]:-$((size ? size : 3))}
@@ -238,6 +246,7 @@ cmd_up() {
     build
     size=$wanted
     if $secure; then make_keys && use_keys; fi
+    if $etcd; then enable_etcd; fi
     save_cluster
     for ((i = 1; i <= size; i++)); do
         spawn "$i"
@@ -255,6 +264,7 @@ cmd_up() {
     for ((i = 1; i <= size; i++)); do
         is_paused "$i" || wait_answering "$i"
     done
+    configure_for_etcd
     greet "$lead"
 }
 
@@ -283,6 +293,7 @@ greet() {
         "$shown shell" \
         "$self kill $1     # the leader; then try set and get again, and $self start $1" \
         "$self down"
+    greet_etcd
 }
 
 cmd_down() {
@@ -404,6 +415,7 @@ cmd_wipe() {
         rm -f "$home/n$i.log" "$home/n$i.pid" "$home/n$i.ran"
     done
     wipe_keys
+    wipe_etcd
     rm -f "$home/cluster" "$home/build.log" "$home/lock"
     rmdir "$home" 2>/dev/null || true
     echo "wiped: there is no cluster in $home now"

@@ -9,6 +9,7 @@
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/fnv.hpp"
 #include "node/config/table.hpp"
+#include "node/etcd_port.hpp"
 #include "node/memory_budget.hpp"
 #include "toolkit/failure.hpp"
 
@@ -244,7 +245,9 @@ std::string memory_warning(const NodeSettings& settings, const HostMemory& host)
 }
 
 NodeSettings node_settings(const Options& options, const HostMemory& host) {
-    return apply_rules(options, read_rows(options), host);
+    NodeSettings settings = apply_rules(options, read_rows(options), host);
+    check_etcd_settings(settings);
+    return settings;
 }
 
 NodeSettings partial_node_settings(const Options& options) {

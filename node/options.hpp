@@ -23,6 +23,12 @@
 
 namespace raftbus::cli {
 
+struct EtcdSettings {
+    std::optional<Endpoint> address;  // Nullopt means that the port is off.
+    // The paths of the PEM files; all are empty without TLS.
+    std::string certificate, key, authority;
+};
+
 struct NodeSettings {
     NodeId id;
     std::string data;                    // directory
@@ -61,6 +67,7 @@ struct NodeSettings {
     std::string log_format = "auto";
     std::string log_file;  // empty: stderr
     std::optional<Endpoint> http;
+    EtcdSettings etcd;
     Duration slow_request{};                   // 0: none are logged
     std::uint64_t recording_bytes = 48 << 20;  // of all rings; 0: there are none
     std::uint64_t record_values = 0;           // bytes of values.rbt; 0: there is no such file

@@ -13,6 +13,7 @@
 #include "bus/node.hpp"
 #include "bus/open_files.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "node/etcd_port.hpp"
 #include "node/http/paths.hpp"
 #include "node/join.hpp"
 #include "node/logger.hpp"
@@ -77,6 +78,7 @@ ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
     const std::uint64_t limit = open_files_limit();
     const std::uint64_t used =
         open_files() + kSockets + kOfMember * members + 2 * other_connections_max() +
+        EtcdPort::connections_max(settings) +
         (settings.http ? http::Server::kFilesMax + page::Gatherer::files_max(members) : 0);
     const ClientFiles files =
         share_files(limit, used, tables_open_max(limit) + kReserve, settings.connections_max);
@@ -350,6 +352,7 @@ Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::log
     parts.gateway.versions = parts.raft.versions;
     parts.gateway.client = reachable(settings.client, parts.address.at);
     parts.gateway.trace = reachable(settings.trace, parts.address.at);
+    parts.gateway.etcd = EtcdPort::url(settings, parts.address.at);
     parts.gateway.life = 1 + draw_id() % UINT16_MAX;  // distinguishes processes in request ids
     if (parts.address.news)
         parts.gateway.moved =
@@ -486,6 +489,8 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
             "this process is not allowed to use SCHED_BATCH; using the default scheduling policy");
     Parts parts = open_parts(settings, inspector, *log);
     NodeConfig config = config_for(settings, parts, log);
+    EtcdPort etcd_port(settings, *log);
+    config.local_clients = etcd_port.clients();
     config.on_fatal = [&](const std::string&) {
         inspector.dump_crash();
         std::_Exit(static_cast<int>(Exit::fatal));
@@ -495,6 +500,7 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
     auto node = or_refuse(Node::open(config, [&](ActorName name, Context& context) {
         return make_actor(name, context, parts, settings, inspector, recorder);
     }));
+    etcd_port.start();
     const bool clean = run_until_stopped(*node, inspector, settings, parts, *log);
     const bool caught_up = clean && parts.log->last() == parts.state->applied();
     if (clean)

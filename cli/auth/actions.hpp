@@ -13,6 +13,9 @@ void init(Session& session);
 void recover(Session& session);
 void refresh_from_file(Session& session);
 
+// certificate.cpp
+void certificate(Session& session);
+
 // listing.cpp
 void list(Session& session);
 void show(Session& session);

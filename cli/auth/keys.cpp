@@ -28,6 +28,7 @@ constexpr KeysAction kKeysActions[] = {
     {"resume", "NAME…", "", keys::resume},
     {"refresh", "", "node-file from", keys::refresh},
     {"recover", "", "node-file public out", keys::recover},
+    {"certificate", "NAME", "host expires out", keys::certificate},
 };
 
 const KeysAction& action_named(const std::vector<std::string>& words) {
@@ -68,7 +69,8 @@ Exit run_keys(Session& session) {
 
 bool keys_offline(const Options& options) {
     const auto run = action_named(options.words).run;
-    return run == keys::init || run == keys::recover || options.given("from");
+    return run == keys::init || run == keys::recover || run == keys::certificate ||
+           options.given("from");
 }
 
 }  // namespace
@@ -94,7 +96,11 @@ Verb keys_verb() {
             "that was offline.\n"
             "recover: create a new admin after the last admin credential is lost. Run this "
             "subcommand on a majority of the nodes.\n"
-            "All subcommands except init and recover require an admin credential. See "
+            "certificate NAME: create or renew a TLS certificate for the etcd port, for the user "
+            "NAME or, "
+            "with --host, for a node. The first certificate in a directory also creates its "
+            "authority.\n"
+            "All subcommands except init, recover and certificate require an admin credential. See "
             "docs/operations/credentials.md for procedures.",
         .options =
             {{.name = "read",
@@ -111,12 +117,18 @@ Verb keys_verb() {
               .choices = "watcher|app|operator|admin"},
              {"expires", "TIME",
               "validity of the credential from now, for example 90d, or never (default: never; "
-              "rotate and grant keep the current expiry)"},
+              "rotate and grant keep the current expiry; certificate: 365d, at most 3650d)"},
              {"rate", "N", "maximum requests per second on each node (default 0: unlimited)"},
              {"bytes-per-second", "SIZE",
               "maximum request and reply bytes per second on each node (default 0: unlimited)"},
              {"grace", "TIME", "rotate: how long the old credential remains valid (default 24h)"},
-             {"out", "FILE", "write the new key file to FILE instead of stdout"},
+             {"out", "FILE",
+              "write the new key file to FILE instead of stdout; certificate: the directory of the "
+              "authority and its certificates (default tls)"},
+             {.name = "host",
+              .value = "HOST…",
+              .help = "certificate: a name or IP address at which clients reach the node",
+              .repeats = true},
              {"public", "KEY", "register this public key instead of generating a key pair"},
              {"node-file", "FILE", "path of a node's key file"},
              {"from", "FILE",

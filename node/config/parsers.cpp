@@ -85,6 +85,12 @@ void read_http(const Setting& setting, NodeSettings& settings) {
     settings.http = http_address_of(setting);
 }
 
+void read_etcd(const Setting& setting, NodeSettings& settings) {
+    const auto endpoint = parse_endpoint("tcp://" + setting.value);
+    if (!endpoint) refuse(setting, "is not HOST:PORT", "use an address such as 127.0.0.1:2379");
+    settings.etcd.address = *endpoint;
+}
+
 void read_peer_encryption(const Setting& setting, NodeSettings& settings) {
     if (setting.value == "allow") settings.peer_encryption = PeerEncryption::allow;
     if (setting.value == "prefer") settings.peer_encryption = PeerEncryption::prefer;

@@ -13,6 +13,7 @@ void read_id(const Setting& setting, NodeSettings& settings);
 void read_peers(const Setting& setting, NodeSettings& settings);
 void read_cluster(const Setting& setting, NodeSettings& settings);
 void read_http(const Setting& setting, NodeSettings& settings);
+void read_etcd(const Setting& setting, NodeSettings& settings);
 void read_peer_encryption(const Setting& setting, NodeSettings& settings);
 void read_plain_client(const Setting& setting, NodeSettings& settings);
 void read_history(const Setting& setting, NodeSettings& settings);

@@ -312,3 +312,18 @@ s.bind(("127.0.0.1", int(sys.argv[1]))); s.listen(); time.sleep(60)' "$((RAFTBUS
     cluster wipe
     [ ! -e "$RAFTBUS_HOME/keys" ]
 }
+
+@test "up --etcd prints an etcdctl command that works, with and without --secure" {
+    local options
+    for options in "--etcd" "--etcd --secure"; do
+        cluster down
+        cluster wipe
+        # shellcheck disable=SC2086 # one or two words
+        run -0 cluster up $options
+        run -0 bash -c "$(grep '^  etcdctl ' <<<"$output")"
+        says OK
+    done
+    cluster down
+    cluster wipe
+    [[ ! -e $RAFTBUS_HOME ]]
+}

@@ -32,7 +32,7 @@ only() { diff <(printf '%s\n' "$@" | LC_ALL=C sort) <(LC_ALL=C sort); }
 
 # ---- layers
 
-layers=(messages os storage actors bus recording sim clients toolkit observe node cli)
+layers=(messages os storage actors bus etcd recording sim clients toolkit observe node cli)
 
 # includes FOLDER...: prints each file of the project that the folders' sources include, also indirectly.
 includes() {
@@ -48,13 +48,14 @@ includes() {
         [storage]=messages
         [actors]='messages|storage'
         [bus]='messages|os|actors'
+        [etcd]='messages|os|bus/client_port'
         [recording]='messages|storage|actors'
         [sim]='messages|storage|actors|recording'
         [clients]='messages|os|raftbus'
         [toolkit]='messages|os|storage/disk|clients/cpp/core'
         [observe]='messages|os|storage|actors|bus|recording|clients/cpp/core|toolkit'
-        [node]='messages|os|storage|actors|bus|recording|clients/cpp/core|toolkit|observe'
-        [cli]='messages|os|storage|actors|bus|recording|sim|clients/cpp/core|toolkit|observe|node'
+        [node]='messages|os|storage|actors|bus|etcd|recording|clients/cpp/core|toolkit|observe'
+        [cli]='messages|os|storage|actors|bus|etcd/tls|recording|sim|clients/cpp/core|toolkit|observe|node'
     )
     for layer in "${layers[@]}"; do
         files "$layer/*.?pp" | xargs grep -nE '^ *#include "[^"]*/' |
@@ -107,9 +108,15 @@ includes() {
         grep -vE '^storage/(disk/(posix_disk.cpp|posix_reserve.hpp|gentle_pace.hpp):|(values/(files|cache|cache_meter).hpp|kv/rocksdb/(read_ahead.hpp|room_merge.cpp|state_memory.hpp)):.*std::(atomic|mutex)|kv/rocksdb/table_file.cpp:.*thread_local)' | none
 }
 
+@test "the translation of etcd's API has no clock, no thread and no socket" {
+    grep -rnE '#include ("os/|"bus/client_port/local_clients|<(sys|openssl)/|<(thread|mutex|unistd.h)>)' \
+        etcd/{api,services,translator} etcd/transport/*session* | none
+}
+
 @test "only these places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" --exclude-dir=cpp |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} os/resolver.cpp bus/client_port/receive_hook.cpp \
+            bus/client_port/local_clients.hpp etcd/server.?pp \
             storage/values/files.hpp bus/metrics/{journal,vitals}.hpp node/http/metrics.cpp observe/page/server.cpp \
             storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,inspector.?pp,process.cpp,value_recording.?pp} \
             observe/page/{client_page,faults,feed,gatherer,site}.hpp cli/running/demo.cpp

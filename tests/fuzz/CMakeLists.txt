@@ -3,7 +3,7 @@
 # instead; `tests/soak.sh fuzz` builds and runs those.
 option(RAFTBUS_FUZZ "build the fuzz targets as libFuzzer programs; takes clang" OFF)
 set(CMAKE_UNITY_BUILD OFF)  # each target is a program's only source, too
-set(targets batch_body client_request log_recovery peer_message snapshot)
+set(targets batch_body client_request etcd_call log_recovery peer_message snapshot)
 
 # With the parts of the simulator that are needed here, and no more: clang would have to compile all
 # of it.
@@ -13,7 +13,7 @@ add_library(raftbus_fuzz STATIC
     ${CMAKE_SOURCE_DIR}/sim/sim_disk.cpp
     ${CMAKE_SOURCE_DIR}/sim/sim_file.cpp
 )
-target_link_libraries(raftbus_fuzz PUBLIC raftbus_storage)
+target_link_libraries(raftbus_fuzz PUBLIC raftbus_storage raftbus_etcd)
 
 if(RAFTBUS_FUZZ)
     if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")

@@ -4,6 +4,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include "etcd/api/json.hpp"
+#include "etcd/api/protobuf.hpp"
+#include "etcd/translator/methods.hpp"
 #include "messages/codec.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "storage/kv/commands/transaction.hpp"
@@ -73,6 +76,9 @@ Inputs client_requests() {
         {{"op", "SCAN"}, {"start", "a"}, {"end", "b"}, {"limit", 10}, {"consistency", "local"}},
         {{"op", "TXN"}, {"if", conditions}, {"then", steps}, {"else", steps}, {"id", 7}},
         {{"op", "WATCH"}, {"id", 1}, {"prefix", "k"}, {"from", 7}, {"progress_ms", 100}},
+        {{"op", "TXN"},
+         {"if", List{Map{{"start", "a"}, {"end", "b"}, {"compare", "revision"}, {"to", 5}}}},
+         {"then", List{Map{{"op", "TXN"}, {"if", conditions}, {"else", steps}}}}},
         {{"op", "CANCEL"}, {"id", 1}},
         {{"op", "ADD"}, {"node", 4}, {"peer", "tcp://h:1"}, {"client", "tcp://h:2"}},
         {{"op", "DEMOTE"}, {"node", 4}, {"learner", true}, {"disk", 99}},
@@ -85,6 +91,66 @@ Inputs client_requests() {
     };
     Inputs inputs;
     for (const Map& request : requests) inputs.push_back(pack(request));
+    return inputs;
+}
+
+// ---- etcd_call
+
+// Returns an HTTP/2 frame whose payload is shorter than 256 bytes.
+std::string http2_frame(char type, char flags, char stream, const std::string& payload) {
+    CHECK(payload.size() < 256);
+    return std::string{0, 0, static_cast<char>(payload.size()), type, flags, 0, 0, 0, stream} +
+           payload;
+}
+
+std::string grpc_call(std::string_view method, const std::string& message) {
+    constexpr char kData = 0, kHeaders = 1, kSettings = 4, kEndStream = 1, kEndHeaders = 4;
+    std::string headers;
+    for (const auto& [name, value] :
+         {std::pair<std::string_view, std::string_view>{":method", "POST"},
+          {":scheme", "http"},
+          {":authority", "node"},
+          {":path", method},
+          {"content-type", "application/grpc"},
+          {"grpc-timeout", "5S"}}) {
+        headers += '\0';
+        for (const std::string_view text : {name, value})
+            headers.append(1, static_cast<char>(text.size())).append(text);
+    }
+    return "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + http2_frame(kSettings, 0, 0, "") +
+           http2_frame(kHeaders, kEndHeaders, 1, headers) +
+           http2_frame(kData, kEndStream, 1,
+                       std::string{0, 0, 0, 0, static_cast<char>(message.size())} + message);
+}
+
+Inputs etcd_calls() {
+    Inputs inputs;
+    const auto add = [&](std::string_view path, const auto& request) {
+        const etcd::Method* method = etcd::find_json_method(path);
+        const std::string text = etcd::json::encode(request);
+        const std::string bytes = etcd::protobuf::encode(request);
+        inputs.push_back("POST " + std::string(path) + " HTTP/1.1\r\nContent-Length: " +
+                         std::to_string(text.size()) + "\r\n\r\n" + text);
+        inputs.push_back(grpc_call(method->grpc_name, bytes));
+        const auto position = static_cast<char>(method - etcd::all_methods().data());
+        inputs.push_back(std::string{0, position} + bytes);
+        inputs.push_back(std::string{1, position} + text);
+    };
+    add("/v3/kv/range", etcd::RangeRequest{"a", "b", 2, 7, etcd::SortOrder::descend});
+    add("/v3/kv/put", etcd::PutRequest{"k", "v", -5, true});
+    add("/v3/kv/deleterange", etcd::DeleteRangeRequest{"a", "b", true});
+    add("/v3/kv/compaction", etcd::CompactionRequest{9});
+    add("/v3/lease/grant", etcd::LeaseGrantRequest{5, 6});
+    add("/v3/lease/keepalive", etcd::LeaseId{6});
+    add("/v3/election/campaign", etcd::CampaignRequest{"job", 6, "v"});
+    add("/v3/watch", etcd::WatchRequest{etcd::WatchCreateRequest{
+                         "a", "b", 3, true, {etcd::FilterType::no_delete}, true, 4, true}});
+    etcd::TxnRequest txn;
+    txn.compare.push_back({.target = etcd::CompareTarget::mod, .key = "a", .mod_revision = 7});
+    etcd::content_of(txn.success.emplace_back().request_put).key = "a";
+    etcd::TxnRequest& nested = etcd::content_of(txn.failure.emplace_back().request_txn);
+    etcd::content_of(nested.success.emplace_back().request_range) = {"a", "c"};
+    add("/v3/kv/txn", txn);
     return inputs;
 }
 
@@ -192,11 +258,9 @@ Inputs snapshots() {
 }  // namespace
 
 std::map<std::string, std::vector<std::string>> corpora() {
-    return {{"batch_body", batch_bodies()},
-            {"client_request", client_requests()},
-            {"log_recovery", logs()},
-            {"peer_message", peer_messages()},
-            {"snapshot", snapshots()}};
+    return {{"batch_body", batch_bodies()},    {"client_request", client_requests()},
+            {"etcd_call", etcd_calls()},       {"log_recovery", logs()},
+            {"peer_message", peer_messages()}, {"snapshot", snapshots()}};
 }
 
 }  // namespace raftbus::fuzz

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: MPL-2.0
+// local_clients: the queues between the bus and a translator that runs on another thread of the
+// same process. They carry the native protocol, as the client port does.
+//
+// Owns: the queues, and the routes that mark their messages. Must not know: what the messages say.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <mutex>
+#include <unordered_map>
+
+#include "bus/client_port/local_route.hpp"
+#include "messages/local/connections.hpp"
+#include "messages/local/watches.hpp"
+#include "os/wakeup.hpp"
+
+namespace raftbus {
+
+class LocalClients final : public LocalSender, public EventSource {
+public:
+    LocalClients();
+
+    // ---- for the translator's thread
+
+    // Requests reach the bus with the next flush().
+    void send(const LocalRoute& route, std::string request) override;
+    void flush();
+    void set_flow(std::uint64_t route, LocalFlow flow) override;
+    // The descriptor becomes readable when there are replies, and after wake_receiver().
+    int reply_descriptor() const { return replies_ready_.fd(); }
+    void wake_receiver() { replies_ready_.wake(); }
+    // Returns the replies and events in the order in which the gateway sent them.
+    std::vector<SharedBytes> take_replies();
+
+    // ---- for the bus's thread
+
+    struct Handlers {
+        // Returns the public key that stands for a user; it is empty on a node without keys.
+        std::function<std::string(std::string_view user)> key_of;
+        std::function<void(ClientRequests)> on_requests;
+        std::function<void(const RepliesTaken&)> on_taken;
+    };
+    void attach(Handlers handlers) { handlers_ = std::move(handlers); }
+    // These two methods keep the messages of local routes, and return the others. The second one
+    // adds the local streams that it has cut short to `stopped`.
+    ClientReplies divert(const ClientReplies& replies);
+    StreamReplies divert(const StreamReplies& replies, std::vector<StreamStop>& stopped);
+
+    int fd() const override { return requests_ready_.fd(); }
+    bool take(std::size_t bound) override;
+
+private:
+    struct Request {
+        LocalRoute route;
+        std::string body;
+    };
+
+    SharedBytes packed(std::uint64_t route) const;
+    std::optional<std::uint64_t> number_of(const SharedBytes& route) const;
+    void enqueue(const SharedBytes& body);
+
+    // Every local route begins with these random bytes, so no remote client can choose one.
+    const std::string mark_;
+    Wakeup requests_ready_{[] {}}, replies_ready_{[] {}};
+    std::vector<Request> unflushed_;  // Only the translator's thread uses these requests.
+    Handlers handlers_;
+
+    std::mutex mutex_;  // It guards the remaining members.
+    std::deque<Request> requests_;
+    std::vector<SharedBytes> replies_;
+    std::uint64_t reply_bytes_ = 0;
+    RepliesTaken queued_, taken_;  // The long replies in replies_, and those that have left it.
+    std::unordered_map<std::uint64_t, bool>
+        paused_;  // Every route that is not closed has an entry.
+};
+
+}  // namespace raftbus

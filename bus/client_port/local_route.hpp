@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: MPL-2.0
+// local_route: how a translator inside the node's process sends requests to the gateway.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace raftbus {
+
+// The gateway treats each route as a connection of its own, so its limits apply to each.
+struct LocalRoute {
+    std::uint64_t number = 0;
+    // The translator has authenticated this user of the keyring. It is empty without TLS, and for
+    // the translator's own requests.
+    std::string user = {};
+};
+
+// Whether a route takes the events of watches. A route is closed at first.
+enum class LocalFlow : std::uint8_t { open, paused, closed };
+
+class LocalSender {
+public:
+    virtual void send(const LocalRoute& route, std::string request) = 0;
+    virtual void set_flow(std::uint64_t route, LocalFlow flow) = 0;
+
+protected:
+    ~LocalSender() = default;
+};
+
+}  // namespace raftbus

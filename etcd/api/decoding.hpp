@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: MPL-2.0
+// decoding: the limits and the error that the protobuf and JSON decoders share.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+namespace raftbus::etcd {
+
+enum class Format : std::uint8_t { protobuf, json };
+
+// The bytes are not the expected message. what() gives the reason.
+struct Malformed : std::runtime_error {
+    using std::runtime_error::runtime_error;
+};
+
+// Bounds the memory and the stack that decoding one request takes.
+class DecodingLimits {
+public:
+    static constexpr std::size_t kDepthMax = 32, kElementsMax = 8'192;
+
+    void enter() {
+        if (++depth_ > kDepthMax)
+            throw Malformed("messages are nested more than " + std::to_string(kDepthMax) + " deep");
+    }
+    void leave() { --depth_; }
+    void add_element() {
+        if (++elements_ > kElementsMax)
+            throw Malformed("its lists have more than " + std::to_string(kElementsMax) +
+                            " elements");
+    }
+
+private:
+    std::size_t depth_ = 0, elements_ = 0;
+};
+
+template <class T>
+inline constexpr bool kIsList = false;
+template <class T>
+inline constexpr bool kIsList<std::vector<T>> = true;
+
+template <class T>
+inline constexpr bool kIsOptional = false;
+template <class T>
+inline constexpr bool kIsOptional<std::optional<T>> = true;
+template <class T>
+inline constexpr bool kIsOptional<std::unique_ptr<T>> = true;
+
+// These functions return the content of an optional field, which they create if it is missing.
+template <class T>
+T& content_of(std::optional<T>& field) {
+    return field ? *field : field.emplace();
+}
+template <class T>
+T& content_of(std::unique_ptr<T>& field) {
+    if (!field) field = std::make_unique<T>();
+    return *field;
+}
+
+template <class Enum>
+Enum checked_enum(std::int64_t number) {
+    if (number < 0 || number >= std::ssize(names_of(Enum())))
+        throw Malformed(std::to_string(number) + " is not a value of its enumeration");
+    return static_cast<Enum>(number);
+}
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: MPL-2.0
+// protobuf: encodes and decodes the structs of messages.hpp as protocol buffers, with protozero.
+#pragma once
+
+#include <protozero/pbf_reader.hpp>
+#include <protozero/pbf_writer.hpp>
+
+#include "etcd/api/decoding.hpp"
+#include "etcd/api/messages.hpp"
+
+namespace raftbus::etcd::protobuf {
+
+template <class Message>
+void write_fields(protozero::pbf_writer& out, const Message& message);
+
+// A field with its default value is left out, unless it is an `element` of a list.
+template <class T>
+void write_field(protozero::pbf_writer& out, std::uint32_t number, const T& value,
+                 bool element = false) {
+    if constexpr (kIsList<T>) {
+        for (const auto& one : value) write_field(out, number, one, true);
+    } else if constexpr (kIsOptional<T>) {
+        if (value) write_field(out, number, *value);
+    } else if constexpr (std::is_same_v<T, Text>) {
+        write_field(out, number, value.value, element);
+    } else if constexpr (std::is_same_v<T, Bytes>) {
+        if (element || !value.empty()) out.add_bytes(number, value);
+    } else if constexpr (std::is_scalar_v<T>) {
+        if (element || value != T()) out.add_uint64(number, static_cast<std::uint64_t>(value));
+    } else {
+        protozero::pbf_writer inner(out, number);
+        write_fields(inner, value);
+    }
+}
+
+template <class Message>
+void write_fields(protozero::pbf_writer& out, const Message& message) {
+    Message::fields(message, [&](std::uint32_t number, std::string_view, const auto& value) {
+        write_field(out, number, value);
+    });
+}
+
+template <class Message>
+std::string encode(const Message& message) {
+    std::string bytes;
+    protozero::pbf_writer out(bytes);
+    write_fields(out, message);
+    return bytes;
+}
+
+template <class Message>
+void read_fields(protozero::pbf_reader in, Message& message, DecodingLimits& limits);
+
+template <class T>
+void read_field(protozero::pbf_reader& in, T& value, DecodingLimits& limits) {
+    using protozero::pbf_wire_type;
+    const auto expect = [&](pbf_wire_type type) {
+        if (!in.has_wire_type(type))
+            throw Malformed("field " + std::to_string(in.tag()) + " has the wrong wire type");
+    };
+    if constexpr (kIsList<T>) {
+        using Element = typename T::value_type;
+        if constexpr (std::is_enum_v<Element>) {
+            if (in.has_wire_type(pbf_wire_type::length_delimited)) {
+                for (const std::int64_t number : in.get_packed_int64()) {
+                    limits.add_element();
+                    value.push_back(checked_enum<Element>(number));
+                }
+                return;
+            }
+        }
+        limits.add_element();
+        read_field(in, value.emplace_back(), limits);
+    } else if constexpr (kIsOptional<T>) {
+        read_field(in, content_of(value), limits);
+    } else if constexpr (std::is_same_v<T, Text>) {
+        read_field(in, value.value, limits);
+    } else if constexpr (std::is_same_v<T, Bytes>) {
+        expect(pbf_wire_type::length_delimited);
+        value = in.get_bytes();
+    } else if constexpr (std::is_enum_v<T>) {
+        expect(pbf_wire_type::varint);
+        value = checked_enum<T>(in.get_int64());
+    } else if constexpr (std::is_integral_v<T>) {
+        expect(pbf_wire_type::varint);
+        value = static_cast<T>(in.get_uint64());
+    } else {
+        expect(pbf_wire_type::length_delimited);
+        read_fields(in.get_message(), value, limits);
+    }
+}
+
+template <class Message>
+void read_fields(protozero::pbf_reader in, Message& message, DecodingLimits& limits) {
+    limits.enter();
+    while (in.next()) {
+        bool known = false;
+        Message::fields(message, [&](std::uint32_t number, std::string_view, auto& value) {
+            if (known || number != in.tag()) return;
+            known = true;
+            read_field(in, value, limits);
+        });
+        if (!known) in.skip();
+    }
+    limits.leave();
+}
+
+// Accepts any bytes, and ignores unknown fields. Throws Malformed.
+template <class Message>
+Message decode(std::string_view bytes) {
+    Message message;
+    DecodingLimits limits;
+    try {
+        read_fields(protozero::pbf_reader(bytes.data(), bytes.size()), message, limits);
+    } catch (const protozero::exception& error) {
+        throw Malformed(std::string("it is not a protocol buffer: ") + error.what());
+    }
+    return message;
+}
+
+}  // namespace raftbus::etcd::protobuf

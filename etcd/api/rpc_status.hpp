@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: MPL-2.0
+// rpc_status: how a call ends: a gRPC code and a message.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace raftbus::etcd {
+
+// The numbers are those of gRPC.
+enum class Code : std::uint8_t {
+    ok = 0,
+    unknown = 2,
+    invalid_argument = 3,
+    not_found = 5,
+    permission_denied = 7,
+    resource_exhausted = 8,
+    failed_precondition = 9,
+    out_of_range = 11,
+    unimplemented = 12,
+    internal = 13,
+    unavailable = 14,
+};
+
+struct RpcStatus {
+    Code code = Code::ok;
+    std::string message = {};
+};
+
+// Clients recognize such an error by its exact text.
+inline RpcStatus etcd_error(Code code, std::string_view text) {
+    return {code, "etcdserver: " + std::string(text)};
+}
+// An error for which etcd has no equivalent.
+inline RpcStatus own_error(Code code, std::string_view text) {
+    return {code, "raftbus: " + std::string(text)};
+}
+inline RpcStatus too_many_requests() {
+    return etcd_error(Code::resource_exhausted, "too many requests");
+}
+
+}  // namespace raftbus::etcd

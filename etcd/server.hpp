@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: MPL-2.0
+// server: the etcd port. One thread handles its sockets, TLS, HTTP and translation, so no client
+// can delay the node's main thread (docs/reference/etcd.md).
+//
+// Owns: that thread, the listening socket and the connections. Must not know: etcd's methods.
+#pragma once
+
+#include <spdlog/logger.h>
+
+#include <map>
+#include <set>
+#include <thread>
+
+#include "bus/client_port/local_clients.hpp"
+#include "etcd/tls/server_context.hpp"
+#include "etcd/transport/connection.hpp"
+#include "messages/endpoint.hpp"
+
+namespace raftbus::etcd {
+
+struct ServerOptions {
+    Endpoint address;
+    std::optional<TlsFiles> tls;
+    std::size_t connections_max = 0;  // Further connections are closed at once.
+    TranslatorOptions translator;
+};
+
+class Server {
+public:
+    // Binds the port and loads the certificates. `gateway` and `log` must outlive the server.
+    static Result<std::unique_ptr<Server>> open(const ServerOptions& options, LocalClients& gateway,
+                                                spdlog::logger& log);
+    Server(Server&&) = delete;
+    // Sends the replies that have arrived, and closes all connections.
+    ~Server();
+
+    // Starts the thread. Call it once.
+    void start();
+
+private:
+    struct Client {
+        std::unique_ptr<Connection> connection;
+        bool polls_write = false;  // epoll reports when the socket is writable.
+    };
+    using Clients = std::map<std::uint64_t, Client>;  // The key is the number of the route.
+
+    Server(const ServerOptions& options, LocalClients& gateway, spdlog::logger& log);
+    Status listen(const Endpoint& address);
+    void poll(int operation, int descriptor, std::uint64_t tag, std::uint32_t events) const;
+    void run(const std::stop_token& stop);
+    void serve_once(Duration patience);
+    void accept_all();
+    void admit(int socket);
+    void flush();
+    void check_all();
+    void complain(const std::string& text);
+
+    LocalClients& gateway_;
+    spdlog::logger& log_;
+    const std::size_t connections_max_;
+    std::optional<ServerContext> tls_;
+    Translator translator_;
+    int epoll_ = -1, listener_ = -1;
+    std::set<std::uint64_t> with_output_;  // These clients are flushed at the end of the turn.
+    Clients clients_;
+    Moment check_at_, complain_at_;
+    std::jthread thread_;
+};
+
+}  // namespace raftbus::etcd

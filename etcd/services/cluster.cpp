@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/services/cluster.hpp"
+
+#include "etcd/translator/failures.hpp"
+
+namespace raftbus::etcd {
+namespace {
+
+// Kubernetes sends progress requests only to a server of at least version 3.5.13.
+constexpr const char* kEtcdVersion = "3.6.0";
+
+void with_status(Exchange& exchange, OnReply then) {
+    exchange.ask({{"op", "STATUS"}}, [&exchange, then = std::move(then)](const Value& status) {
+        exchange.translator().on_status(status);
+        then(status);
+    });
+}
+
+std::vector<AlarmMember> alarms_in(const Value& status) {
+    std::vector<AlarmMember> alarms;
+    const std::uint64_t node = status["node"].number();
+    if (status["storage_full"].is_true()) alarms.push_back({node, AlarmType::no_space});
+    if (!status["diverged"].empty() || !status["damaged"].empty())
+        alarms.push_back({node, AlarmType::corrupt});
+    return alarms;
+}
+
+bool counts_versions(const Value& status) {
+    return std::ranges::any_of(status["settings"].list(), [](const Value& setting) {
+        return setting["name"].text() == "key-versions" && setting["value"].number() != 0;
+    });
+}
+
+// etcd's clients do not connect to a member without a name.
+Member member_of(const Value& native) {
+    Member member{.id = native["node"].number(),
+                  .peer_urls = {{std::string(native["peer"].text())}},
+                  .is_learner = native["kind"].text() == "learner"};
+    if (native["etcd"].empty()) return member;
+    member.name = {"n" + std::to_string(member.id)};
+    member.client_urls = {{std::string(native["etcd"].text())}};
+    return member;
+}
+
+}  // namespace
+
+void serve_member_list(Exchange& exchange, const Empty&) {
+    with_status(exchange, [&exchange](const Value& status) {
+        MemberListResponse response{exchange.header()};
+        for (const Value& member : status["members"].list())
+            response.members.push_back(member_of(member));
+        exchange.reply(response);
+    });
+}
+
+void serve_status(Exchange& exchange, const Empty&) {
+    with_status(exchange, [&exchange](const Value& status) {
+        const auto bytes = static_cast<std::int64_t>(exchange.translator().options().data_bytes());
+        StatusResponse response{.header = exchange.header(),
+                                .version = {kEtcdVersion},
+                                .db_size = bytes,
+                                .leader = status["leader"].number(),
+                                .raft_index = status["commit"].number(),
+                                .raft_term = status["term"].number(),
+                                .raft_applied_index = status["applied"].number(),
+                                .db_size_in_use = bytes,
+                                .is_learner = status["role"].text() == "learner"};
+        if (response.leader == 0) response.errors.push_back({no_leader().message});
+        for (const AlarmMember& alarm : alarms_in(status))
+            response.errors.push_back(
+                {"memberID:" + std::to_string(alarm.member_id) +
+                 " alarm:" + std::string(names_of(alarm.alarm).at(std::size_t(alarm.alarm)))});
+        exchange.reply(response);
+    });
+}
+
+void serve_alarm(Exchange& exchange, const AlarmRequest& request) {
+    if (request.action == AlarmAction::activate)
+        return exchange.finish(
+            own_error(Code::unimplemented,
+                      "an alarm cannot be raised by hand: to limit writes, use raftbus quota"));
+    if (request.action == AlarmAction::deactivate)
+        return exchange.reply(AlarmResponse{exchange.header()});
+    with_status(exchange, [&exchange](const Value& status) {
+        exchange.reply(AlarmResponse{exchange.header(), alarms_in(status)});
+    });
+}
+
+void serve_defragment(Exchange& exchange, const Empty&) {
+    exchange.reply(HeaderResponse{exchange.header()});
+}
+
+void serve_move_leader(Exchange& exchange, const MoveLeaderRequest& request) {
+    exchange.try_to({{"op", "ELECT"}, {"node", request.target_id}}, [&exchange,
+                                                                     request](const Value& reply) {
+        if (failed_with(reply, "BAD_REQUEST"))
+            return exchange.finish(etcd_error(Code::failed_precondition, "bad leader transferee"));
+        if (!succeeded(reply)) return exchange.finish(status_of(reply));
+        if (reply["leader"].number() != request.target_id)
+            return exchange.finish(etcd_error(Code::unavailable, "leader changed"));
+        exchange.reply(HeaderResponse{exchange.header()});
+    });
+}
+
+void serve_authenticate(Exchange& exchange, const Empty&) {
+    exchange.finish(etcd_error(Code::failed_precondition, "authentication is not enabled"));
+}
+
+void serve_version(Exchange& exchange, const Empty&) {
+    exchange.reply(VersionPage{{kEtcdVersion}, {kEtcdVersion}});
+}
+
+// A node is healthy if it has key versions and no alarm, and a quorum confirms its leader.
+void serve_health(Exchange& exchange, const Empty&) {
+    const auto report = [&exchange](bool healthy) {
+        exchange.send(HealthPage{{healthy ? "true" : "false"}});
+        exchange.finish({healthy ? Code::ok : Code::unavailable});
+    };
+    with_status(exchange, [&exchange, report](const Value& status) {
+        if (status["leader"].number() == 0 || !alarms_in(status).empty() ||
+            !counts_versions(status))
+            return report(false);
+        exchange.try_to({{"op", "HEARTBEAT"}},
+                        [report](const Value& reply) { report(succeeded(reply)); });
+    });
+}
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: MPL-2.0
+// cluster: the methods that describe or maintain the cluster, and the pages /version and /health.
+#pragma once
+
+#include "etcd/translator/exchange.hpp"
+
+namespace raftbus::etcd {
+
+void serve_member_list(Exchange& exchange, const Empty& request);
+void serve_status(Exchange& exchange, const Empty& request);
+// Alarms describe the node that is asked, and end with their causes.
+void serve_alarm(Exchange& exchange, const AlarmRequest& request);
+// Succeeds at once, because the store returns its space without being asked.
+void serve_defragment(Exchange& exchange, const Empty& request);
+void serve_move_leader(Exchange& exchange, const MoveLeaderRequest& request);
+// Reports that passwords are not enabled, so that a client with a password continues without it.
+void serve_authenticate(Exchange& exchange, const Empty& request);
+void serve_version(Exchange& exchange, const Empty& request);
+void serve_health(Exchange& exchange, const Empty& request);
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: MPL-2.0
+// event_batch: collects the events of one watch into responses. A response ends at the end of a
+// revision, unless the client has asked for fragments.
+#pragma once
+
+#include "etcd/services/keys.hpp"
+#include "etcd/translator/exchange.hpp"
+
+namespace raftbus::etcd {
+
+class EventBatch {
+public:
+    EventBatch(Exchange& exchange, std::int64_t watch_id, bool fragments)
+        : exchange_(exchange),
+          watch_id_(watch_id),
+          fragments_(fragments),
+          memory_(exchange.translator().budget()) {}
+
+    // Takes a native event.
+    void add(const Value& native) {
+        const std::string_view key = native["key"].text();
+        const bool put = native["event"].text() == "set";
+        events_.push_back({put ? EventType::put : EventType::erase, key_value_of(key, native),
+                           previous_in(key, native)});
+        memory_.add(size_of(events_.back()));
+        if (!native["more"].is_true()) complete_ = events_.size();
+    }
+    std::uint64_t bytes() const { return memory_.bytes(); }
+    bool has_complete_revision() const { return complete_ > 0; }
+
+    // Sends the events of all complete revisions.
+    void flush() {
+        WatchResponse response{.watch_id = watch_id_};
+        std::uint64_t bytes = 0;
+        for (; complete_ > 0; --complete_, events_.pop_front()) {
+            const std::uint64_t size = size_of(events_.front());
+            if (fragments_ && bytes > 0 && bytes + size > Exchange::kRequestBytesMax) {
+                send(response, /*fragment=*/true);
+                bytes = 0;
+            }
+            bytes += size;
+            memory_.set(memory_.bytes() - size);
+            response.events.push_back(std::move(events_.front()));
+        }
+        if (!response.events.empty()) send(response, /*fragment=*/false);
+    }
+
+private:
+    static std::uint64_t size_of(const Event& event) {
+        return bytes_of(event.kv) + (event.prev_kv ? bytes_of(*event.prev_kv) : 0);
+    }
+    // Some clients resume after the header's revision, so it must not be beyond the events.
+    void send(WatchResponse& response, bool fragment) {
+        response.fragment = fragment;
+        response.header =
+            exchange_.header(static_cast<std::uint64_t>(response.events.back().kv.mod_revision));
+        exchange_.send(response);
+        response.events.clear();
+    }
+
+    Exchange& exchange_;
+    const std::int64_t watch_id_;
+    const bool fragments_;
+    std::deque<Event> events_;
+    std::size_t complete_ = 0;  // This many of the first events belong to complete revisions.
+    Charge memory_;
+};
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: MPL-2.0
+// keys: converts keys and ranges between etcd's API and the native protocol.
+#pragma once
+
+#include "etcd/api/messages.hpp"
+#include "messages/protocol/value.hpp"
+
+namespace raftbus::etcd {
+
+// Revisions and versions are below 2^53, and the id of a lease keeps its 64 bits.
+inline std::int64_t signed_in(const Value& number) {
+    return static_cast<std::int64_t>(number.number());
+}
+inline Value native_number(std::int64_t number) {
+    return static_cast<std::uint64_t>(number);
+}
+
+// As a range's end, a single zero byte selects all keys from the start on.
+inline bool is_open_end(std::string_view range_end) {
+    return range_end == std::string_view("\0", 1);
+}
+inline bool range_contains(std::string_view key, std::string_view range_end, std::string_view one) {
+    if (range_end.empty()) return one == key;
+    return one >= key && (is_open_end(range_end) || one < range_end);
+}
+
+// Adds the fields that select one key, if `range_end` is empty, or else a range.
+inline void add_keys(Value::Map& request, const Bytes& key, const Bytes& range_end) {
+    request.emplace_back(range_end.empty() ? "key" : "start", Blob{key});
+    if (is_open_end(range_end))
+        request.emplace_back("no_end", true);
+    else if (!range_end.empty())
+        request.emplace_back("end", Blob{range_end});
+}
+
+// Converts the fields of a GET reply, of a set event, or of a `previous` map.
+inline KeyValue key_value_of(std::string_view key, const Value& fields) {
+    return {Bytes(key),
+            signed_in(fields["created"]),
+            signed_in(fields["revision"]),
+            signed_in(fields["version"]),
+            Bytes(fields["value"].text()),
+            signed_in(fields["lease"])};
+}
+// Converts an item of a SCAN reply.
+inline KeyValue key_value_of(const Value& item) {
+    enum Position : int { kKey, kValue, kRevision, kCreated, kVersion, kLease };
+    return {Bytes(item[kKey].text()),  signed_in(item[kCreated]),  signed_in(item[kRevision]),
+            signed_in(item[kVersion]), Bytes(item[kValue].text()), signed_in(item[kLease])};
+}
+inline std::optional<KeyValue> previous_in(std::string_view key, const Value& reply) {
+    if (reply["previous"].empty()) return std::nullopt;
+    return key_value_of(key, reply["previous"]);
+}
+
+// Returns the approximate memory of the key.
+inline std::uint64_t bytes_of(const KeyValue& key) {
+    return sizeof key + key.key.size() + key.value.size();
+}
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/services/leases.hpp"
+
+#include "etcd/services/keys.hpp"
+#include "etcd/translator/failures.hpp"
+
+namespace raftbus::etcd {
+namespace {
+
+constexpr std::int64_t kTtlMin = 2, kTtlMax = 9'000'000'000;  // These are etcd's bounds.
+constexpr std::int64_t kMsPerSecond = 1'000;
+
+std::int64_t seconds_in(const Value& ms) {
+    return signed_in(ms) / kMsPerSecond;
+}
+
+// Reads the lease, and its keys from `start` on if that is set.
+void read_lease(Exchange& exchange, const std::shared_ptr<LeaseTimeToLiveResponse>& response,
+                const std::optional<Bytes>& start) {
+    Value::Map request{{"op", "LEASES"}, {"lease", native_number(response->id)}};
+    if (start) request.insert(request.end(), {{"start", Blob{*start}}, {"no_end", true}});
+    exchange.ask(std::move(request), [&exchange, response](const Value& reply) {
+        const Value& lease = reply["leases"][0];
+        if (lease.empty())
+            return exchange.reply(LeaseTimeToLiveResponse{exchange.header(), response->id, -1});
+        for (const Value& key : reply["keys"].list()) response->keys.emplace_back(key.text());
+        if (reply["more"].is_true())
+            return read_lease(exchange, response, response->keys.back() + '\0');
+        response->header = exchange.header();
+        response->ttl = seconds_in(lease["left_ms"]);
+        response->granted_ttl = seconds_in(lease["ttl_ms"]);
+        exchange.reply(*response);
+    });
+}
+
+struct ListedLease {
+    std::uint64_t left_ms;
+    LeaseId lease;
+};
+
+// etcd lists the leases in the order of their remaining time.
+void list_leases(Exchange& exchange, const std::shared_ptr<std::vector<ListedLease>>& all) {
+    const std::int64_t after = all->empty() ? 0 : all->back().lease.id;
+    exchange.ask({{"op", "LEASES"}, {"all_ids", true}, {"after", native_number(after)}},
+                 [&exchange, all](const Value& reply) {
+                     for (const Value& lease : reply["leases"].list())
+                         all->push_back({lease["left_ms"].number(), {signed_in(lease["lease"])}});
+                     if (reply["more"].is_true()) return list_leases(exchange, all);
+                     std::ranges::stable_sort(*all, {}, &ListedLease::left_ms);
+                     LeaseLeasesResponse response{exchange.header()};
+                     for (const ListedLease& one : *all) response.leases.push_back(one.lease);
+                     exchange.reply(response);
+                 });
+}
+
+class KeepAliveStream {
+public:
+    explicit KeepAliveStream(Exchange& exchange) : exchange_(exchange) {}
+
+    void renew(const LeaseId& lease) {
+        const std::uint64_t number = answered_ + renewals_.size();
+        renewals_.push_back({lease.id});
+        exchange_.ask({{"op", "RENEW"}, {"leases", Value::List{native_number(lease.id)}}},
+                      [this, number](const Value& reply) {
+                          renewals_.at(number - answered_).ttl =
+                              seconds_in(reply["leases"][0]["ttl_ms"]);
+                          answer();
+                      });
+    }
+    void end() {
+        ended_ = true;
+        answer();
+    }
+
+private:
+    struct Renewal {
+        std::int64_t id;
+        std::optional<std::int64_t> ttl = {};  // It is 0 if the lease is gone.
+    };
+
+    void answer() {
+        for (; !renewals_.empty() && renewals_.front().ttl; renewals_.pop_front(), ++answered_)
+            exchange_.send(
+                LeaseResponse{exchange_.header(), renewals_.front().id, *renewals_.front().ttl});
+        if (ended_ && renewals_.empty()) exchange_.finish();
+    }
+
+    Exchange& exchange_;
+    std::deque<Renewal> renewals_;  // These requests are not answered yet.
+    std::uint64_t answered_ = 0;
+    bool ended_ = false;
+};
+
+}  // namespace
+
+void serve_grant(Exchange& exchange, const LeaseGrantRequest& grant) {
+    if (grant.ttl > kTtlMax)
+        return exchange.finish(etcd_error(Code::out_of_range, "too large lease TTL"));
+    const std::int64_t ttl = std::max(grant.ttl, kTtlMin);
+    Value::Map request{{"op", "LEASE"}, {"ttl_ms", native_number(ttl * kMsPerSecond)}};
+    if (grant.id != 0) request.emplace_back("lease_id", native_number(grant.id));
+    exchange.try_to(std::move(request), [&exchange, ttl](const Value& reply) {
+        if (failed_with(reply, "CONDITION_FAILED"))
+            return exchange.finish(etcd_error(Code::failed_precondition, "lease already exists"));
+        if (!succeeded(reply)) return exchange.finish(status_of(reply));
+        exchange.reply(LeaseResponse{exchange.header(), signed_in(reply["lease"]), ttl});
+    });
+}
+
+void serve_revoke(Exchange& exchange, const LeaseId& lease) {
+    if (lease.id == 0) return exchange.finish(lease_not_found());
+    exchange.ask({{"op", "REVOKE"}, {"lease", native_number(lease.id)}},
+                 [&exchange](const Value& reply) {
+                     exchange.reply(HeaderResponse{exchange.header(reply["revision"].number())});
+                 });
+}
+
+void serve_time_to_live(Exchange& exchange, const LeaseTimeToLiveRequest& request) {
+    const LeaseTimeToLiveResponse unknown{exchange.header(), request.id, -1};
+    if (request.id == 0) return exchange.reply(unknown);
+    read_lease(exchange, std::make_shared<LeaseTimeToLiveResponse>(unknown),
+               request.keys ? std::optional<Bytes>("") : std::nullopt);
+}
+
+void serve_leases(Exchange& exchange, const Empty&) {
+    list_leases(exchange, std::make_shared<std::vector<ListedLease>>());
+}
+
+void begin_keep_alive(Exchange& exchange) {
+    const auto stream = std::make_shared<KeepAliveStream>(exchange);
+    exchange.on_request = [&exchange, stream](std::string_view request) {
+        stream->renew(exchange.decode<LeaseId>(request));
+    };
+    exchange.on_requests_end = [stream] { stream->end(); };
+}
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/services/locks.hpp"
+
+#include <fmt/format.h>
+
+#include "etcd/services/keys.hpp"
+#include "etcd/services/ranges.hpp"
+#include "etcd/services/transactions.hpp"
+#include "etcd/translator/failures.hpp"
+
+namespace raftbus::etcd {
+namespace {
+
+// A contender that has no lease gets one of this length, which nobody renews.
+constexpr std::uint64_t kDefaultLeaseMs = 60'000;
+
+using OnHeld = std::function<void(const LeaderKey& key, const ResponseHeader& header)>;
+
+// Returns a request for the contenders, the oldest first.
+RangeRequest contenders_of(const Bytes& name) {
+    return {.key = name + '/',
+            .range_end = name + char('/' + 1),
+            .limit = 1,
+            .sort_target = SortTarget::create};
+}
+
+RequestOp put_op(PutRequest put) {
+    return {.request_put = std::make_unique<PutRequest>(std::move(put))};
+}
+
+// Returns a Txn whose condition is that the key was created at that revision; 0: that it is absent.
+TxnRequest if_created_at(const Bytes& key, std::int64_t revision) {
+    TxnRequest txn;
+    txn.compare.push_back(
+        {.target = CompareTarget::create, .key = key, .create_revision = revision});
+    return txn;
+}
+
+// Calls `then` with the revision of the first matching change after `after`, or with 0 if the
+// changes since then are no longer known.
+void await_change(Exchange& exchange, Value::Map watch, std::int64_t after,
+                  const std::function<void(std::int64_t revision)>& then) {
+    watch.emplace_back("from", native_number(after + 1));
+    exchange.watch(std::move(watch), [&exchange, then](const Value& message) {
+        if (failed_with(message, "COMPACTED")) return then(0);
+        if (!succeeded(message)) return exchange.finish(status_of(message));
+        if (message["event"].empty()) return;
+        exchange.cancel_watch(message["id"].number());
+        then(signed_in(message["revision"]));
+    });
+}
+
+void await_turn(Exchange& exchange, const LeaderKey& own, const OnHeld& then) {
+    RangeRequest own_and_previous = contenders_of(own.name);
+    own_and_previous.limit = 2;
+    own_and_previous.sort_order = SortOrder::descend;
+    own_and_previous.keys_only = true;
+    own_and_previous.max_create_revision = own.rev;
+    read_range(exchange, own_and_previous, [&exchange, own, then](const RangeResponse& found) {
+        if (found.kvs.empty() || found.kvs[0].key != own.key ||
+            found.kvs[0].create_revision != own.rev)
+            return exchange.finish({Code::unknown, "mutex: session is expired"});
+        if (found.kvs.size() == 1) return then(own, found.header);
+        await_change(exchange, {{"key", Blob{found.kvs[1].key}}, {"only", "delete"}},
+                     found.header.revision,
+                     [&exchange, own, then](std::int64_t) { await_turn(exchange, own, then); });
+    });
+}
+
+// A contender whose call fails or is cancelled gives up its place.
+void contend(Exchange& exchange, CampaignRequest contender, const OnHeld& then) {
+    if (contender.lease == 0)
+        return exchange.ask({{"op", "LEASE"}, {"ttl_ms", kDefaultLeaseMs}}, [&exchange, contender,
+                                                                             then](const Value&
+                                                                                       reply) {
+            contend(exchange, {contender.name, signed_in(reply["lease"]), contender.value}, then);
+        });
+    const LeaderKey own{contender.name, fmt::format("{}/{:x}", contender.name, contender.lease), 0,
+                        contender.lease};
+    exchange.on_failure = [&exchange, key = own.key] {
+        exchange.tell({{"op", "DELETE"}, {"key", Blob{key}}});
+    };
+    // A contender that exists keeps its place, because a put does not change the create revision.
+    TxnRequest txn;
+    txn.success.push_back(
+        put_op({own.key, std::move(contender.value), own.lease, /*prev_kv=*/true}));
+    run_txn(exchange, std::move(txn), [&exchange, own, then](const TxnResponse& response) {
+        const auto& previous = response.responses.at(0).response_put->prev_kv;
+        LeaderKey placed = own;
+        placed.rev = previous ? previous->create_revision : response.header.revision;
+        await_turn(exchange, placed, then);
+    });
+}
+
+// Reports the leader at `revision` unless that version of its key was `reported`, and continues
+// with the next change. Revision 0 is the newest one.
+void observe(Exchange& exchange, const Bytes& name, std::int64_t revision, std::int64_t reported) {
+    RangeRequest oldest = contenders_of(name);
+    oldest.revision = revision;
+    read_range(exchange, oldest, [=, &exchange](const RangeResponse& found) {
+        const std::int64_t current = found.kvs.empty() ? 0 : found.kvs[0].mod_revision;
+        if (current != 0 && current != reported)
+            exchange.send(LeaderResponse{found.header, found.kvs[0]});
+        await_change(exchange, {{"prefix", Blob{oldest.key}}},
+                     revision > 0 ? revision : found.header.revision,
+                     [&exchange, name, current](std::int64_t next) {
+                         observe(exchange, name, next, current);
+                     });
+    });
+}
+
+RpcStatus leader_not_provided() {
+    return {Code::unknown, R"("leader" field must be provided)"};
+}
+
+}  // namespace
+
+void serve_lock(Exchange& exchange, const LockRequest& lock) {
+    contend(exchange, {lock.name, lock.lease},
+            [&exchange](const LeaderKey& own, const ResponseHeader& header) {
+                exchange.reply(LockResponse{header, own.key});
+            });
+}
+
+void serve_unlock(Exchange& exchange, const UnlockRequest& unlock) {
+    if (unlock.key.empty()) return exchange.finish(key_not_provided());
+    exchange.ask({{"op", "DELETE"}, {"key", Blob{unlock.key}}}, [&exchange](const Value& reply) {
+        exchange.reply(HeaderResponse{exchange.header(reply["revision"].number())});
+    });
+}
+
+void serve_campaign(Exchange& exchange, const CampaignRequest& campaign) {
+    contend(exchange, campaign, [&exchange](const LeaderKey& own, const ResponseHeader& header) {
+        exchange.reply(CampaignResponse{header, own});
+    });
+}
+
+void serve_proclaim(Exchange& exchange, const ProclaimRequest& proclaim) {
+    if (!proclaim.leader) return exchange.finish(leader_not_provided());
+    const LeaderKey& leader = *proclaim.leader;
+    const RpcStatus not_leader{Code::unknown, "election: not leader"};
+    if (leader.rev <= 0) return exchange.finish(not_leader);
+    TxnRequest txn = if_created_at(leader.key, leader.rev);
+    txn.success.push_back(put_op({leader.key, proclaim.value, leader.lease}));
+    run_txn(exchange, std::move(txn), [&exchange, not_leader](const TxnResponse& response) {
+        response.succeeded ? exchange.reply(HeaderResponse{response.header})
+                           : exchange.finish(not_leader);
+    });
+}
+
+void serve_resign(Exchange& exchange, const ResignRequest& resign) {
+    if (!resign.leader) return exchange.finish(leader_not_provided());
+    TxnRequest txn = if_created_at(resign.leader->key, resign.leader->rev);
+    content_of(txn.success.emplace_back().request_delete_range).key = resign.leader->key;
+    run_txn(exchange, std::move(txn), [&exchange](const TxnResponse& response) {
+        exchange.reply(HeaderResponse{response.header});
+    });
+}
+
+void serve_leader(Exchange& exchange, const LeaderRequest& request) {
+    read_range(exchange, contenders_of(request.name), [&exchange](const RangeResponse& found) {
+        if (found.kvs.empty()) return exchange.finish({Code::unknown, "election: no leader"});
+        exchange.reply(LeaderResponse{found.header, found.kvs[0]});
+    });
+}
+
+void serve_observe(Exchange& exchange, const LeaderRequest& request) {
+    observe(exchange, request.name, 0, 0);
+}
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/services/txn_check.hpp"
+
+#include <algorithm>
+
+#include "etcd/services/keys.hpp"
+#include "etcd/services/writes.hpp"
+#include "etcd/translator/failures.hpp"
+#include "messages/protocol/protocol.hpp"
+
+namespace raftbus::etcd {
+namespace {
+
+constexpr std::size_t kListMax = 128;  // This is etcd's default for each list of a Txn.
+
+// The writes that some operations may make, on any path through them.
+struct Writes {
+    std::vector<std::string_view> puts;
+    std::vector<const DeleteRangeRequest*> deletions;
+
+    bool overwrite(std::string_view key) const {
+        return std::ranges::count(puts, key) > 0 ||
+               std::ranges::any_of(deletions, [&](const DeleteRangeRequest* erase) {
+                   return range_contains(erase->key, erase->range_end, key);
+               });
+    }
+    bool conflict_with(const Writes& other) const {
+        const auto hit = [](const Writes& a, const Writes& b) {
+            return std::ranges::any_of(a.puts,
+                                       [&](std::string_view key) { return b.overwrite(key); });
+        };
+        return hit(*this, other) || hit(other, *this);
+    }
+    void add(const Writes& other) {
+        puts.insert(puts.end(), other.puts.begin(), other.puts.end());
+        deletions.insert(deletions.end(), other.deletions.begin(), other.deletions.end());
+    }
+};
+
+class TxnCheck {
+public:
+    // Returns the writes of both branches, which never conflict with each other.
+    Writes check(const TxnRequest& txn, std::size_t depth = 0) {
+        parts_ += txn.compare.size() + txn.success.size() + txn.failure.size();
+        if (parts_ > client::kTxnPartsMax ||
+            std::max({txn.compare.size(), txn.success.size(), txn.failure.size()}) > kListMax)
+            note(etcd_error(Code::invalid_argument, "too many operations in txn request"));
+        if (depth > client::kTxnNestingMax)
+            note(own_error(Code::invalid_argument, "transactions may be nested at most " +
+                                                       std::to_string(client::kTxnNestingMax) +
+                                                       " levels deep"));
+        for (const Compare& compare : txn.compare)
+            if (compare.key.empty()) note(key_not_provided());
+        Writes writes = check(txn.success, depth);
+        writes.add(check(txn.failure, depth));
+        return writes;
+    }
+    const std::optional<RpcStatus>& fault() const { return fault_; }
+
+private:
+    Writes check(const std::vector<RequestOp>& branch, std::size_t depth) {
+        Writes all;
+        for (auto op = branch.begin(); op != branch.end() && !fault_; ++op) {
+            const Writes own = check(*op, depth);
+            if (all.conflict_with(own))
+                note(etcd_error(Code::invalid_argument, "duplicate key given in txn request"));
+            all.add(own);
+        }
+        return all;
+    }
+
+    Writes check(const RequestOp& op, std::size_t depth) {
+        if (!op.request_range + !op.request_put + !op.request_delete_range + !op.request_txn != 3)
+            note(own_error(Code::invalid_argument,
+                           "each operation of a Txn needs exactly one request"));
+        if (op.request_range && op.request_range->key.empty()) note(key_not_provided());
+        if (op.request_put) {
+            note(fault_in(*op.request_put));
+            return {{op.request_put->key}, {}};
+        }
+        if (op.request_delete_range) {
+            note(fault_in(*op.request_delete_range));
+            return {{}, {op.request_delete_range.get()}};
+        }
+        return op.request_txn ? check(*op.request_txn, depth + 1) : Writes();
+    }
+
+    void note(std::optional<RpcStatus> fault) {
+        if (!fault_) fault_ = std::move(fault);
+    }
+
+    std::size_t parts_ = 0;
+    std::optional<RpcStatus> fault_;  // The first one that was found.
+};
+
+}  // namespace
+
+std::optional<RpcStatus> fault_in(const TxnRequest& txn) {
+    TxnCheck check;
+    check.check(txn);
+    return check.fault();
+}
+
+}  // namespace raftbus::etcd

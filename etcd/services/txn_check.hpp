@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: MPL-2.0
+// txn_check: the rules by which a Txn is refused before any part of it runs.
+#pragma once
+
+#include "etcd/api/messages.hpp"
+#include "etcd/api/rpc_status.hpp"
+
+namespace raftbus::etcd {
+
+// Returns the reason for a refusal, or nullopt. Both branches count, whichever will be taken.
+std::optional<RpcStatus> fault_in(const TxnRequest& txn);
+
+}  // namespace raftbus::etcd

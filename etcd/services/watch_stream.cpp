@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/services/watch_stream.hpp"
+
+#include "etcd/services/event_batch.hpp"
+#include "etcd/translator/failures.hpp"
+
+namespace raftbus::etcd {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::int64_t kNoWatch = -1;  // The id of a refusal, and of the whole stream's progress.
+constexpr std::uint64_t kProgressNotifyMs = 5'000;
+// Progress is asked for again after this time if a watch is still reading the past.
+constexpr Duration kProgressRetry = 20ms;
+// Several revisions share a response up to this size.
+constexpr std::uint64_t kBatchBytes = 128 << 10;
+
+// The exchange's request handler owns the stream.
+class WatchStream {
+public:
+    explicit WatchStream(Exchange& exchange)
+        : exchange_(exchange), queued_bytes_(exchange.translator().budget()) {}
+
+    void on_request(WatchRequest request) {
+        queued_bytes_.add(size_of(request));
+        queue_.push_back(std::move(request));
+        serve_queue();
+    }
+
+private:
+    struct Watcher {
+        WatchCreateRequest request;
+        EventBatch events;
+        std::uint64_t native_id = 0;
+        bool begun = false;  // The gateway has confirmed the native watch.
+        // The last event was this part of this revision, and further parts follow; 0: none follow.
+        std::int64_t partial_revision = 0;
+        std::uint64_t parts = 0;
+
+        bool filters(FilterType type) const {
+            return std::ranges::count(request.filters, type) > 0;
+        }
+        // A client resumes at the revision of a progress report, which must not be before its
+        // start.
+        bool has_reached(std::int64_t revision) const {
+            return revision >= request.start_revision - 1;
+        }
+    };
+
+    static std::uint64_t size_of(const WatchRequest& request) {
+        const auto& create = request.create_request;
+        return sizeof request + (create ? create->key.size() + create->range_end.size() +
+                                              create->filters.size() * sizeof(FilterType)
+                                        : 0);
+    }
+
+    void serve_queue() {
+        while (!creating_ && !queue_.empty() && exchange_.open()) {
+            WatchRequest request = std::move(queue_.front());
+            queue_.pop_front();
+            queued_bytes_.set(queued_bytes_.bytes() - size_of(request));
+            if (request.create_request)
+                create(*std::move(request.create_request));
+            else if (request.cancel_request)
+                cancel(request.cancel_request->watch_id);
+            else if (request.progress_request)
+                request_progress();
+        }
+    }
+
+    // ---- beginning and end
+
+    void create(WatchCreateRequest request) {
+        if (request.key.empty()) request.key.push_back('\0');
+        if (!range_contains(request.key, request.range_end, request.key))
+            return refuse("mvcc: watcher range is empty");
+        if (request.watch_id != 0 && watchers_.contains(request.watch_id))
+            return refuse("mvcc: duplicate watch ID provided on the WatchStream");
+        if (request.watch_id == 0)
+            while (watchers_.contains(next_id_)) ++next_id_;
+        const std::int64_t id = request.watch_id != 0 ? request.watch_id : next_id_++;
+        request.start_revision = std::max<std::int64_t>(request.start_revision, 0);
+        const std::int64_t from = std::min<std::int64_t>(request.start_revision, kIndexEnd - 1);
+        const bool fragments = request.fragment;
+        watchers_.emplace(id, Watcher{std::move(request), EventBatch(exchange_, id, fragments)});
+        creating_ = id;
+        subscribe(id, from);
+    }
+
+    void subscribe(std::int64_t id, std::int64_t from) {
+        Watcher& watcher = watchers_.at(id);
+        const WatchCreateRequest& request = watcher.request;
+        Value::Map watch{{"with_version", true}, {"prev", request.prev_kv}};
+        add_keys(watch, request.key, request.range_end);
+        if (from > 0) watch.emplace_back("from", native_number(from));
+        if (watcher.partial_revision > 0) watch.emplace_back("from_part", watcher.parts);
+        watcher.begun = false;
+        ++subscriptions_;
+        if (request.progress_notify) watch.emplace_back("progress_ms", kProgressNotifyMs);
+        if (watcher.filters(FilterType::no_put))
+            watch.emplace_back("only", "delete");
+        else if (watcher.filters(FilterType::no_delete))
+            watch.emplace_back("only", "set");
+        watcher.native_id =
+            exchange_.watch(std::move(watch), std::bind_front(&WatchStream::on_message, this, id));
+    }
+
+    void refuse(std::string_view reason) {
+        exchange_.send(WatchResponse{.header = exchange_.header(),
+                                     .watch_id = kNoWatch,
+                                     .created = true,
+                                     .canceled = true,
+                                     .cancel_reason = {std::string(reason)}});
+    }
+
+    void confirm(std::int64_t id, std::uint64_t revision) {
+        exchange_.send(
+            WatchResponse{.header = exchange_.header(revision), .watch_id = id, .created = true});
+    }
+
+    void cancel(std::int64_t id, std::string reason = {}, std::int64_t compact_revision = 0) {
+        const auto found = watchers_.find(id);
+        if (found == watchers_.end()) return;
+        found->second.events.flush();
+        exchange_.cancel_watch(found->second.native_id);
+        watchers_.erase(found);
+        exchange_.send(WatchResponse{.header = exchange_.header(),
+                                     .watch_id = id,
+                                     .canceled = true,
+                                     .compact_revision = compact_revision,
+                                     .cancel_reason = {std::move(reason)}});
+    }
+
+    // ---- messages of the gateway
+
+    void on_message(std::int64_t id, const Value& message) {
+        if (succeeded(message) && !message["event"].empty()) return on_event(id, message);
+        if (!succeeded(message)) {
+            on_failure(id, message);
+        } else if (message["watching"].is_true()) {
+            // A client that asked for no revision resumes at the one in this header.
+            const bool from_now = watchers_.at(id).request.start_revision == 0;
+            watchers_.at(id).begun = true;
+            if (creating_ != id) return;
+            confirm(id, from_now ? std::max<std::uint64_t>(message["revision"].number(), 1) : 0);
+            creating_.reset();
+        } else if (Watcher& watcher = watchers_.at(id);
+                   watcher.has_reached(signed_in(message["revision"]))) {
+            watcher.events.flush();
+            send_progress(id, message["revision"].number());
+        }
+        serve_queue();
+    }
+
+    void on_event(std::int64_t id, const Value& event) {
+        Watcher& watcher = watchers_.at(id);
+        watcher.partial_revision = event["more"].is_true() ? signed_in(event["revision"]) : 0;
+        watcher.parts = event["part"].number() + 1;
+        if (signed_in(event["revision"]) < watcher.request.start_revision ||
+            (watcher.filters(FilterType::no_put) && watcher.filters(FilterType::no_delete)))
+            return;
+        EventBatch& events = watcher.events;
+        const bool was_due = events.has_complete_revision();
+        events.add(event);
+        if (events.bytes() >= kBatchBytes) events.flush();
+        const Budget& budget = exchange_.translator().budget();
+        if (events.bytes() > budget.response_bytes_max())
+            return cancel(id, "raftbus: the events of one revision have more than " +
+                                  std::to_string(budget.response_bytes_max()) +
+                                  " bytes: read the keys, and watch from the next revision");
+        if (events.bytes() >= kBatchBytes && budget.exhausted())
+            return interrupt(
+                own_error(Code::unavailable, "the node is short of memory for events"));
+        if (was_due || !events.has_complete_revision()) return;
+        if (due_.empty()) exchange_.run_after({}, [this] { flush(); });
+        due_.push_back(id);
+    }
+
+    void on_failure(std::int64_t id, const Value& failure) {
+        // A watch from a future revision begins now, and its early events are dropped.
+        if (creating_ == id && failed_with(failure, "BAD_REVISION"))
+            return subscribe(id, signed_in(failure["revision"]) + 1);
+        // Some clients do not resume a stream, so a slow reader's watch continues here.
+        if (failure["message"].text().starts_with("the watch fell behind")) {
+            const std::int64_t partial = watchers_.at(id).partial_revision;
+            return subscribe(id, partial > 0 ? partial : signed_in(failure["revision"]) + 1);
+        }
+        const bool creating = creating_ == id;
+        if (creating) creating_.reset();
+        if (failed_with(failure, "COMPACTED")) {
+            if (creating) confirm(id, 0);
+            return cancel(id, {}, signed_in(failure["first"]));
+        }
+        const RpcStatus status = status_of(failure);
+        const std::string_view message = failure["message"].text();
+        const bool at_limit =
+            failed_with(failure, "BUSY") && message.find(" limit") != message.npos;
+        if (status.code == Code::unavailable) return interrupt(status);
+        if (failed_with(failure, "BUSY") && !at_limit)
+            return interrupt(own_error(Code::unavailable, message));
+        const std::string reason = at_limit ? "raftbus: " + std::string(message) : status.message;
+        if (!creating) return cancel(id, reason);
+        watchers_.erase(id);
+        refuse(reason);
+    }
+
+    // A client resumes all watches of a stream that ends as unavailable.
+    void interrupt(const RpcStatus& status) {
+        flush();
+        exchange_.finish(status);
+    }
+
+    void flush() {
+        for (const std::int64_t id : std::exchange(due_, {}))
+            if (const auto found = watchers_.find(id); found != watchers_.end())
+                found->second.events.flush();
+    }
+
+    // ---- progress
+
+    void send_progress(std::int64_t id, std::uint64_t revision) {
+        if (revision > 0)
+            exchange_.send(WatchResponse{.header = exchange_.header(revision), .watch_id = id});
+    }
+
+    // Requests that arrive while one is under way share the next answer.
+    void request_progress() {
+        progress_wanted_ = true;
+        if (!asking_progress_) ask_progress();
+    }
+
+    void ask_progress() {
+        asking_progress_ = std::exchange(progress_wanted_, false) && !watchers_.empty();
+        if (!asking_progress_) return;
+        const bool all_begun =
+            std::ranges::all_of(watchers_, [](const auto& entry) { return entry.second.begun; });
+        exchange_.ask_progress(
+            [this, subscriptions = subscriptions_, all_begun](const Value& reply) {
+                // The answer says nothing about a watch that began after the question.
+                if (reply["revision"].empty() || subscriptions != subscriptions_ || !all_begun) {
+                    progress_wanted_ = true;
+                    return exchange_.run_after(kProgressRetry, [this] { ask_progress(); });
+                }
+                flush();
+                if (std::ranges::all_of(watchers_, [&](const auto& entry) {
+                        return entry.second.has_reached(signed_in(reply["revision"]));
+                    }))
+                    send_progress(kNoWatch, reply["revision"].number());
+                ask_progress();
+            });
+    }
+
+    Exchange& exchange_;
+    std::deque<WatchRequest> queue_;  // These requests wait for the watch that is being created.
+    Charge queued_bytes_;
+    std::optional<std::int64_t> creating_;
+    std::map<std::int64_t, Watcher> watchers_;
+    std::int64_t next_id_ = 0;
+    std::uint64_t subscriptions_ = 0;  // The number of native watches that were ever requested.
+    std::vector<std::int64_t> due_;    // These watches have events to send at the end of the turn.
+    bool progress_wanted_ = false, asking_progress_ = false;
+};
+
+}  // namespace
+
+void begin_watch_stream(Exchange& exchange) {
+    exchange.on_request =
+        [&exchange, stream = std::make_shared<WatchStream>(exchange)](std::string_view request) {
+            stream->on_request(exchange.decode<WatchRequest>(request));
+        };
+}
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/tls/server_context.hpp"
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+namespace raftbus::etcd {
+namespace {
+
+// Returns the beginning of a regular file, which is enough to notice a change.
+std::string beginning_of(const std::string& path) {
+    std::error_code error;
+    if (!std::filesystem::is_regular_file(path, error)) return {};
+    std::string bytes(std::min<std::uintmax_t>(std::filesystem::file_size(path, error), 1 << 20),
+                      '\0');
+    std::ifstream file(path, std::ios::binary);
+    bytes.resize(static_cast<std::size_t>(file.read(bytes.data(), std::ssize(bytes)).gcount()));
+    return bytes;
+}
+
+// A client that offers both protocols speaks JSON, because gRPC clients offer only HTTP/2.
+int select_protocol(SSL*, const unsigned char** chosen, unsigned char* size,
+                    const unsigned char* offered, unsigned offered_size, void*) {
+    static constexpr unsigned char kProtocols[] = "\x08http/1.1\x02h2";
+    const int result = SSL_select_next_proto(const_cast<unsigned char**>(chosen), size, kProtocols,
+                                             sizeof kProtocols - 1, offered, offered_size);
+    return result == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
+}
+
+Error unusable(const std::string& path, const std::string& expected) {
+    return {path + " cannot be used (" + tls_error_text() + "): it must hold " + expected};
+}
+
+}  // namespace
+
+Result<bool> ServerContext::reload() {
+    std::string content, missing;
+    for (const std::string* path : {&files_.certificate, &files_.key, &files_.authority}) {
+        const std::string bytes = beginning_of(*path);
+        if (bytes.empty()) missing = *path;
+        content += bytes;
+    }
+    if (std::exchange(content_, content) == content) return false;
+    if (!missing.empty())
+        return Error{missing + " is missing, empty or unreadable: it must be a PEM file"};
+    ERR_clear_error();
+    const std::shared_ptr<SSL_CTX> fresh(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
+    SSL_CTX* const context = fresh.get();
+    if (!context) return Error{"TLS cannot be initialized: " + tls_error_text()};
+    // OpenSSL would otherwise ask the terminal for the password of an encrypted key.
+    SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });
+    if (SSL_CTX_use_certificate_chain_file(context, files_.certificate.c_str()) != 1)
+        return unusable(files_.certificate, "this node's certificate in PEM format");
+    if (X509_check_purpose(SSL_CTX_get0_certificate(context), X509_PURPOSE_SSL_SERVER, 0) != 1)
+        return Error{
+            files_.certificate +
+            " is not a server's certificate: create one with raftbus keys certificate --host"};
+    if (SSL_CTX_use_PrivateKey_file(context, files_.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
+        SSL_CTX_check_private_key(context) != 1)
+        return unusable(files_.key, "the unencrypted private key of " + files_.certificate);
+    if (SSL_CTX_load_verify_file(context, files_.authority.c_str()) != 1)
+        return unusable(files_.authority, "the authorities of client certificates in PEM format");
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+    SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+    SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_RELEASE_BUFFERS);
+    // A resumed session would skip the check of the certificate.
+    SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+    SSL_CTX_set_num_tickets(context, 0);
+    SSL_CTX_set_options(context,
+                        SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
+    SSL_CTX_set_alpn_select_cb(context, select_protocol, nullptr);
+    context_ = fresh;
+    return true;
+}
+
+std::string common_name_of_peer(const SSL& connection) {
+    const X509* certificate = SSL_get0_peer_certificate(&connection);
+    if (!certificate) return {};
+    const X509_NAME* subject = X509_get_subject_name(certificate);
+    const int position = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    if (position < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, position) >= 0)
+        return {};
+    unsigned char* text = nullptr;
+    const int size = ASN1_STRING_to_UTF8(
+        &text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, position)));
+    std::string name;
+    if (size > 0) name.assign(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size));
+    OPENSSL_free(text);
+    return name;
+}
+
+std::string tls_error_text() {
+    const unsigned long error = ERR_get_error();
+    ERR_clear_error();
+    const char* reason = ERR_reason_error_string(error);
+    return reason ? reason : "unknown reason";
+}
+
+}  // namespace raftbus::etcd

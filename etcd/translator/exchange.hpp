@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: MPL-2.0
+// exchange: one call of etcd's API, from its first request to its status.
+//
+// Owns: the call's native requests and watches. No function that was passed to an exchange is
+// called after the exchange has ended, so such a function may refer to it. Must not know: what the
+// method does, and the transport.
+#pragma once
+
+#include <set>
+
+#include "etcd/api/json.hpp"
+#include "etcd/api/protobuf.hpp"
+#include "etcd/api/rpc_status.hpp"
+#include "etcd/translator/translator.hpp"
+
+namespace raftbus::etcd {
+
+struct Method;
+
+struct Call {
+    const Method* method = nullptr;
+    Format format = Format::protobuf;
+    LocalRoute route = {};                 // The route of the connection.
+    std::optional<Duration> timeout = {};  // The client waits this long.
+    bool needs_leader = false;             // The client prefers an error to waiting for a leader.
+};
+
+// The transport's end of a call. Its methods must not destroy the exchange.
+class Responder {
+public:
+    virtual void send(std::string message) = 0;
+    // It is called at most once, and nothing is sent afterwards.
+    virtual void finish(const RpcStatus& status) = 0;
+    // These two return the bytes that wait for the client: of this call, and of its connection.
+    virtual std::uint64_t unsent() const = 0;
+    virtual std::uint64_t connection_unsent() const = 0;
+
+protected:
+    ~Responder() = default;
+};
+
+class Exchange : public std::enable_shared_from_this<Exchange> {
+public:
+    // etcd refuses a larger request.
+    static constexpr std::size_t kRequestBytesMax = 1536 << 10;
+
+    Exchange(Translator& translator, Call call, Responder& responder);
+
+    // ---- for the transport and the translator
+
+    // Requests are held until start() is called.
+    void start();
+    void receive(std::string_view request);
+    void end_requests();
+    // The client has read some responses.
+    void on_sent();
+    // The client is gone, and the responder is no longer used.
+    void abandon();
+    bool open() const { return responder_ != nullptr; }
+    const Call& call() const { return call_; }
+
+    // ---- for methods
+
+    // A method sets these handlers. on_request may throw Malformed. on_failure is called if the
+    // exchange ends in any other way than with Code::ok.
+    std::function<void(std::string_view request)> on_request;
+    std::function<void()> on_requests_end, on_failure;
+
+    template <class Message>
+    Message decode(std::string_view request) const {
+        return call_.format == Format::json ? json::decode<Message>(request)
+                                            : protobuf::decode<Message>(request);
+    }
+    template <class Message>
+    void send(const Message& response) {
+        send_bytes(call_.format == Format::json ? json::encode(response)
+                                                : protobuf::encode(response));
+    }
+    // Does nothing if the exchange has ended.
+    void finish(const RpcStatus& status = {});
+    template <class Message>
+    void reply(const Message& response) {
+        send(response);
+        finish();
+    }
+
+    // Sends a native request. If that fails, the exchange finishes with the matching error.
+    void ask(Value::Map request, OnReply on_success);
+    // Sends a native request, and passes on a failure too.
+    void try_to(Value::Map request, OnReply on_reply);
+    // Sends a native request whose reply is ignored. It works even after the end of the exchange.
+    void tell(Value::Map request);
+
+    // Begins a native watch, and returns its id. All watches of an exchange share one route.
+    std::uint64_t watch(Value::Map request, OnReply on_message);
+    // Does nothing if the watch has failed or was cancelled.
+    void cancel_watch(std::uint64_t id);
+    // Asks for the revision that all watches have reached. The reply is in line with their events.
+    void ask_progress(OnReply on_reply);
+
+    void run_after(Duration delay, std::function<void()> work);
+    Translator& translator() { return translator_; }
+    ResponseHeader header(std::uint64_t revision = 0) { return translator_.header(revision); }
+
+private:
+    void deliver(std::string_view request);
+    void send_bytes(std::string message);
+    void close(bool failed);
+    OnReply while_open(OnReply on_reply);
+
+    Translator& translator_;
+    const Call call_;
+    Responder* responder_;  // It is null once the exchange has ended.
+    bool started_ = false, requests_ended_ = false;
+    std::vector<std::string> held_;  // These requests arrived before start().
+    Charge held_bytes_;
+
+    std::optional<LocalRoute> watch_route_;
+    std::set<std::uint64_t> watches_;
+    bool paused_ = false;  // The gateway holds events back, because the client reads too slowly.
+};
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: MPL-2.0
+// failures: turns the native protocol's errors into those of etcd.
+#pragma once
+
+#include "etcd/api/rpc_status.hpp"
+#include "messages/protocol/value.hpp"
+
+namespace raftbus::etcd {
+
+inline bool succeeded(const Value& reply) {
+    return reply["ok"].is_true();
+}
+inline bool failed_with(const Value& reply, std::string_view error) {
+    return reply["error"].text() == error;
+}
+
+// A write whose outcome is unknown always times out, so that no client takes it for refused.
+RpcStatus status_of(const Value& failure);
+
+inline RpcStatus no_leader() {
+    return etcd_error(Code::unavailable, "no leader");
+}
+inline RpcStatus compacted() {
+    return etcd_error(Code::out_of_range, "mvcc: required revision has been compacted");
+}
+inline RpcStatus future_revision() {
+    return etcd_error(Code::out_of_range, "mvcc: required revision is a future revision");
+}
+inline RpcStatus lease_not_found() {
+    return etcd_error(Code::not_found, "requested lease not found");
+}
+inline RpcStatus request_too_large() {
+    return etcd_error(Code::invalid_argument, "request is too large");
+}
+inline RpcStatus key_not_provided() {
+    return etcd_error(Code::invalid_argument, "key is not provided");
+}
+
+}  // namespace raftbus::etcd

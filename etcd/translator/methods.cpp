@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/translator/methods.hpp"
+
+#include "etcd/services/cluster.hpp"
+#include "etcd/services/leases.hpp"
+#include "etcd/services/locks.hpp"
+#include "etcd/services/ranges.hpp"
+#include "etcd/services/transactions.hpp"
+#include "etcd/services/watch_stream.hpp"
+#include "etcd/services/writes.hpp"
+#include "messages/protocol/protocol.hpp"
+
+namespace raftbus::etcd {
+namespace {
+
+template <class Request>
+void take_request(Exchange& exchange, void (*serve)(Exchange&, Request)) {
+    exchange.on_request = [&exchange, serve](std::string_view request) {
+        serve(exchange, exchange.decode<std::remove_cvref_t<Request>>(request));
+    };
+}
+// Adapts a function that serves one decoded request.
+template <auto Serve>
+void one(Exchange& exchange) {
+    take_request(exchange, Serve);
+}
+
+constexpr Method kMethods[] = {
+    {"/etcdserverpb.KV/Range", "/v3/kv/range", one<serve_range>},
+    {"/etcdserverpb.KV/Put", "/v3/kv/put", one<serve_put>},
+    {"/etcdserverpb.KV/Txn", "/v3/kv/txn", one<serve_txn>},
+    {"/etcdserverpb.KV/DeleteRange", "/v3/kv/deleterange", one<serve_delete_range>},
+    {"/etcdserverpb.KV/Compact", "/v3/kv/compaction", one<serve_compact>},
+    {"/etcdserverpb.Watch/Watch", "/v3/watch", begin_watch_stream, Shape::both_stream},
+    {"/etcdserverpb.Lease/LeaseGrant", "/v3/lease/grant", one<serve_grant>},
+    {"/etcdserverpb.Lease/LeaseRevoke", "/v3/lease/revoke", one<serve_revoke>},
+    {"/etcdserverpb.Lease/LeaseKeepAlive", "/v3/lease/keepalive", begin_keep_alive,
+     Shape::both_stream},
+    {"/etcdserverpb.Lease/LeaseTimeToLive", "/v3/lease/timetolive", one<serve_time_to_live>},
+    {"/etcdserverpb.Lease/LeaseLeases", "/v3/lease/leases", one<serve_leases>},
+    {"/v3lockpb.Lock/Lock", "/v3/lock/lock", one<serve_lock>},
+    {"/v3lockpb.Lock/Unlock", "/v3/lock/unlock", one<serve_unlock>},
+    {"/v3electionpb.Election/Campaign", "/v3/election/campaign", one<serve_campaign>},
+    {"/v3electionpb.Election/Proclaim", "/v3/election/proclaim", one<serve_proclaim>},
+    {"/v3electionpb.Election/Leader", "/v3/election/leader", one<serve_leader>},
+    {"/v3electionpb.Election/Observe", "/v3/election/observe", one<serve_observe>,
+     Shape::response_stream},
+    {"/v3electionpb.Election/Resign", "/v3/election/resign", one<serve_resign>},
+    {"/etcdserverpb.Cluster/MemberList", "/v3/cluster/member/list", one<serve_member_list>},
+    {"/etcdserverpb.Maintenance/Status", "/v3/maintenance/status", one<serve_status>},
+    {"/etcdserverpb.Maintenance/Alarm", "/v3/maintenance/alarm", one<serve_alarm>},
+    {"/etcdserverpb.Maintenance/Defragment", "/v3/maintenance/defragment", one<serve_defragment>},
+    {"/etcdserverpb.Maintenance/MoveLeader", "/v3/maintenance/transfer-leadership",
+     one<serve_move_leader>},
+    {"/etcdserverpb.Auth/Authenticate", "/v3/auth/authenticate", one<serve_authenticate>},
+    {"", "/version", one<serve_version>},
+    {"", "/health", one<serve_health>},
+};
+
+struct Alternative {
+    std::string_view grpc_prefix, json_prefix, command;
+};
+constexpr Alternative kAlternatives[] = {
+    {"/etcdserverpb.Cluster/", "/v3/cluster/", "raftbus members"},
+    {"/etcdserverpb.Auth/", "/v3/auth/", "raftbus keys"},
+    {"/etcdserverpb.Maintenance/Snapshot", "/v3/maintenance/snapshot", "raftbus backup"},
+    {"/etcdserverpb.Maintenance/Hash", "/v3/maintenance/hash",
+     "raftbus status, which compares digests"},
+    {"/etcdserverpb.KV/RangeStream", "/v3/kv/rangestream", "Range with a limit, or raftbus scan"},
+};
+
+const Method* find_method(std::string_view name, std::string_view Method::*column) {
+    const auto* found = std::ranges::find(kMethods, name, column);
+    return found == std::end(kMethods) || name.empty() ? nullptr : found;
+}
+
+}  // namespace
+
+std::span<const Method> all_methods() {
+    return kMethods;
+}
+
+const Method* find_grpc_method(std::string_view name) {
+    return find_method(name, &Method::grpc_name);
+}
+
+const Method* find_json_method(std::string_view path) {
+    std::string name(path.substr(0, path.find('?')));
+    for (const auto& [alias, usual] :
+         {std::pair<std::string_view, std::string_view>{"/v3beta/", "/v3/"},
+          {"/v3/kv/lease/", "/v3/lease/"}})
+        if (name.starts_with(alias)) name.replace(0, alias.size(), usual);
+    return find_method(name, &Method::json_path);
+}
+
+RpcStatus unimplemented(std::string_view name_or_path) {
+    std::string advice = "docs/reference/etcd.md lists the methods that are";
+    for (const auto& [grpc_prefix, json_prefix, command] : kAlternatives)
+        if (name_or_path.starts_with(grpc_prefix) || name_or_path.starts_with(json_prefix))
+            advice = "use " + std::string(command);
+    return own_error(Code::unimplemented,
+                     client::printable(name_or_path) + " is not implemented: " + advice);
+}
+
+}  // namespace raftbus::etcd

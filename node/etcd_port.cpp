@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/etcd_port.hpp"
+
+#include <filesystem>
+
+#include "bus/open_files.hpp"
+#include "clients/cpp/core/endpoints.hpp"
+#include "etcd/server.hpp"
+#include "observe/page/server.hpp"
+#include "os/clock.hpp"
+#include "toolkit/failure.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+// Adds up the sizes of a directory's files, at most once in a few seconds.
+class DirectorySize {
+public:
+    explicit DirectorySize(std::string path) : path_(std::move(path)) {}
+
+    std::uint64_t operator()() {
+        if (steady_now() < valid_until_) return bytes_;
+        valid_until_ = steady_now() + std::chrono::seconds(5);
+        bytes_ = 0;
+        std::error_code error, file_error;
+        for (std::filesystem::recursive_directory_iterator file(path_, error), end;
+             !error && file != end; file.increment(error))
+            if (const std::uintmax_t size = file->file_size(file_error); !file_error)
+                bytes_ += size;
+        return bytes_;
+    }
+
+private:
+    std::string path_;
+    std::uint64_t bytes_ = 0;
+    Moment valid_until_;
+};
+
+}  // namespace
+
+void check_etcd_settings(const NodeSettings& settings) {
+    const EtcdSettings& port = settings.etcd;
+    const int files = !port.certificate.empty() + !port.key.empty() + !port.authority.empty();
+    const std::string make_files =
+        "set --etcd-cert, --etcd-key and --etcd-ca; raftbus keys certificate creates these files "
+        "(docs/reference/etcd.md)";
+    if (files > 0 && !port.address)
+        throw Failure(Exit::refused, "TLS files are given for the etcd port, but the port is off",
+                      "add --etcd HOST:PORT, or remove these options");
+    if (!port.address || files == 3) return;
+    if (files > 0)
+        throw Failure(Exit::refused, "TLS on the etcd port needs three files", make_files);
+    if (!settings.keys.empty())
+        throw Failure(Exit::refused,
+                      "with --keys, the etcd port identifies users by their TLS certificates",
+                      make_files);
+    if (!http::is_local_host(port.address->host) && !settings.insecure_bind)
+        throw Failure(Exit::refused, "--etcd is not a loopback address, so the port needs TLS",
+                      make_files);
+}
+
+EtcdPort::EtcdPort(const NodeSettings& settings, spdlog::logger& log) {
+    const EtcdSettings& port = settings.etcd;
+    if (!port.address) return;
+    etcd::ServerOptions options{.address = *port.address,
+                                .connections_max = connections_max(settings),
+                                .translator = {settings.memory / 4, DirectorySize(settings.data)}};
+    if (!port.certificate.empty()) options.tls = {port.certificate, port.key, port.authority};
+    clients_ = std::make_unique<LocalClients>();
+    server_ = or_refuse(etcd::Server::open(options, *clients_, log));
+    log.info("serving etcd's API on {}:{}{}", port.address->host, port.address->port,
+             options.tls ? " with TLS" : "");
+}
+
+EtcdPort::~EtcdPort() = default;
+
+void EtcdPort::start() {
+    if (server_) server_->start();
+}
+
+std::uint64_t EtcdPort::connections_max(const NodeSettings& settings) {
+    return settings.etcd.address ? std::min(settings.connections_max, open_files_limit() / 4) : 0;
+}
+
+std::string EtcdPort::url(const NodeSettings& settings, const std::string& peer) {
+    if (!settings.etcd.address) return {};
+    return (settings.etcd.certificate.empty() ? "http://" : "https://") +
+           short_form(reachable(settings.etcd.address->text(), peer));
+}
+
+}  // namespace raftbus::cli

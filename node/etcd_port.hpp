@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: MPL-2.0
+// etcd_port: the node's etcd port, as its settings describe it.
+//
+// Owns: the rules on when the port needs TLS, and its share of the node's memory and open files.
+#pragma once
+
+#include <spdlog/logger.h>
+
+#include <memory>
+
+#include "node/options.hpp"
+
+namespace raftbus {
+class LocalClients;
+namespace etcd {
+class Server;
+}
+}  // namespace raftbus
+
+namespace raftbus::cli {
+
+// Throws Failure{refused} if the options of the port do not fit together.
+void check_etcd_settings(const NodeSettings& settings);
+
+class EtcdPort {
+public:
+    // Binds the port if the settings have one. Throws Failure{refused}.
+    EtcdPort(const NodeSettings& settings, spdlog::logger& log);
+    ~EtcdPort();
+
+    // Returns null if the port is off.
+    LocalClients* clients() const { return clients_.get(); }
+    void start();
+
+    // Returns the maximum number of the port's connections, which is 0 if the port is off.
+    static std::uint64_t connections_max(const NodeSettings& settings);
+    // Returns the URL that clients use; empty if the port is off. A port on all addresses takes its
+    // host from the node's peer endpoint.
+    static std::string url(const NodeSettings& settings, const std::string& peer);
+
+private:
+    std::unique_ptr<LocalClients> clients_;
+    std::unique_ptr<etcd::Server> server_;
+};
+
+}  // namespace raftbus::cli

@@ -1,0 +1,266 @@
+# SPDX-License-Identifier: MPL-2.0
+"""etcd's API on real nodes, through etcdctl and the JSON gateway."""
+
+import concurrent.futures
+import itertools
+import json
+import socket
+import subprocess
+import time
+import unittest
+
+from cluster import PATIENCE, PROGRAM, Cluster, eventually
+from etcd_port import EtcdCluster, JsonClient, encoded, etcdctl
+
+
+def keys_in(response):
+    return [one["key"] for one in response.get("kvs", [])]
+
+
+def events_of(responses, count):
+    events = (event for response in responses for event in response.get("events", []))
+    return list(itertools.islice(events, count))
+
+
+class OnEtcdPort(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(EtcdCluster())
+
+    def setUp(self):
+        self.client = self.connect()
+        self.prefix = f"{self.id()}/"
+        self.all_keys = {"key": self.prefix, "range_end": f"{self.id()}0"}
+
+    def connect(self, number=1):
+        return self.enterContext(JsonClient(self.cluster.node(number).etcd))
+
+    def ctl(self, *words, **options):
+        return etcdctl(self.cluster.etcd_endpoints(), *words, **options)
+
+    def assert_error(self, response, code, text):
+        self.assertEqual(response.get("code"), code, response)
+        self.assertIn(text, response["message"])
+
+
+class Etcdctl(OnEtcdPort):
+    def test_keys_have_revisions_and_versions(self):
+        key = self.prefix + "k"
+        first, second = (json.loads(self.ctl("put", key, value, "-w", "json"))["header"]["revision"] for value in "ab")
+        [found] = json.loads(self.ctl("get", key, "-w", "json"))["kvs"]
+        self.assertEqual((found["create_revision"], found["mod_revision"], found["version"]), (first, second, 2))
+        self.assertEqual(self.ctl("get", key, "--rev", first, "--print-value-only"), "a\n")
+        self.assertEqual(self.cluster.ask(2, "GET", key=key)["value"], b"b")
+        self.assertEqual(self.ctl("del", key, "--prev-kv").split(), ["1", key, "b"])
+
+    def test_a_transaction_takes_the_branch_of_its_comparison(self):
+        script = f'create("{self.prefix}") = "0"\n\nput {self.prefix} new\n\nget {self.prefix}\n\n'
+        self.assertEqual(self.ctl("txn", typed=script).split(), ["SUCCESS", "OK"])
+        self.assertEqual(self.ctl("txn", typed=script).split(), ["FAILURE", self.prefix, "new"])
+
+    def test_a_lease_takes_its_keys_along(self):
+        lease = self.ctl("lease", "grant", 600).split()[1]
+        self.ctl("put", self.prefix, "v", "--lease", lease)
+        self.assertIn(f"[{self.prefix}]", self.ctl("lease", "timetolive", lease, "--keys"))
+        self.assertIn("TTL(600)", self.ctl("lease", "keep-alive", "--once", lease))
+        self.ctl("lease", "revoke", lease)
+        self.assertEqual(self.ctl("get", self.prefix), "")
+        self.assertIn("etcdserver: requested lease not found", self.ctl("lease", "revoke", lease, fails=True))
+
+    def test_leases_are_listed_in_the_order_of_their_remaining_time(self):
+        granted = [self.ctl("lease", "grant", ttl).split()[1] for ttl in range(1000, 7000, 1000)]
+        self.assertEqual([one for one in self.ctl("lease", "list").split() if one in granted], granted)
+
+    def test_the_native_command_lists_leases_with_negative_ids(self):
+        self.client.done("lease/grant", ID=-1, TTL=600)
+        listed = subprocess.check_output([PROGRAM, "-e", self.cluster.node(1).client, "lease", "list"], text=True)
+        self.assertIn(str(2**64 - 1), listed)
+
+    def test_a_lock_admits_one_command_at_a_time(self):
+        held = self.cluster.directory / "held"
+        script = f"mkdir {held} && sleep 0.1 && rmdir {held} && echo alone"
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            said = list(pool.map(lambda _: self.ctl("lock", self.id(), "--", "sh", "-c", script), range(4)))
+        self.assertEqual(said, ["alone\n"] * 4)
+
+    def test_the_members_are_listed_and_the_leader_moves(self):
+        eventually(lambda: all(node.etcd in self.ctl("member", "list") for node in self.cluster.nodes.values()),
+                   "every member is listed with its URL")
+        target = self.cluster.others(self.cluster.wait_until_ready())[0]
+        self.ctl("move-leader", target)
+        self.assertEqual(self.cluster.wait_until_ready(), target)
+        statuses = json.loads(self.ctl("endpoint", "status", "--cluster", "-w", "json"))
+        self.assertEqual([one["Status"]["leader"] for one in statuses], [target] * 3)
+
+    def test_other_methods_name_the_command_that_does_their_job(self):
+        self.assertIn("raftbus members", self.ctl("member", "remove", 2, fails=True))
+        self.assertIn("raftbus keys", self.ctl("user", "list", fails=True))
+
+    def test_a_request_may_have_one_and_a_half_megabytes(self):
+        self.ctl("put", self.prefix, typed="x" * 1_500_000)
+        self.assertEqual(len(self.ctl("get", self.prefix, "--print-value-only")), 1_500_001)
+        self.assertIn("request is too large", self.ctl("put", self.prefix, typed="x" * 1_600_000, fails=True))
+
+
+class Ranges(OnEtcdPort):
+    def fill(self, count, value="v"):
+        keys = [f"{self.prefix}{i:05}" for i in range(count)]
+        with self.cluster.client(1) as native:
+            replies = native.ask_all([("SET", {"key": key, "value": value, "timeout_ms": 60_000}) for key in keys])
+        self.assertTrue(all(reply["ok"] for reply in replies))
+        return keys
+
+    def test_a_range_is_complete_beyond_the_native_page_sizes(self):
+        keys = self.fill(11_000, "x" * 500)
+        self.assertEqual(keys_in(self.client.done("kv/range", **self.all_keys)), keys)
+
+    def test_pages_at_one_revision_count_the_remaining_keys_exactly(self):
+        keys = self.fill(10)
+        revision = self.client.done("kv/range", **self.all_keys, count_only=True)["header"]["revision"]
+        for first in 0, 4, 8:
+            self.client.put(self.prefix + f"late{first}")
+            start = keys[first - 1] + "\0" if first else self.prefix
+            page = self.client.done("kv/range", **self.all_keys | {"key": start}, limit=4, revision=revision)
+            self.assertEqual((keys_in(page), page["count"], "more" in page),
+                             (keys[first:first + 4], 10 - first, first < 8))
+
+    def test_filters_and_the_order_apply_before_the_limit(self):
+        revisions = [self.client.put(self.prefix + name, value) for name, value in ("c1", "a3", "b2", "c4")]
+        for options, expected in [({"sort_target": "CREATE"}, "ca"), ({"sort_target": "VALUE"}, "ba"),
+                                  ({"sort_order": "DESCEND"}, "cb"), ({"min_mod_revision": revisions[2]}, "bc"),
+                                  ({"sort_target": "VERSION", "sort_order": "DESCEND"}, "ca")]:
+            request = {**self.all_keys, "limit": 2, **options}
+            inside = self.client.done("kv/txn", success=[{"request_range": request}])["responses"][0]["response_range"]
+            for response in self.client.done("kv/range", **request), inside:
+                self.assertEqual((keys_in(response), response["count"]), ([self.prefix + one for one in expected], 3))
+
+    def test_a_deletion_returns_all_previous_keys_or_deletes_nothing(self):
+        keys = self.fill(5, "x" * 1_000_000)
+        self.assert_error(self.client.ask("kv/deleterange", **self.all_keys, prev_kv=True), 8, "raftbus: ")
+        response = self.client.done("kv/deleterange", **self.all_keys | {"key": keys[2]}, prev_kv=True)
+        self.assertEqual([one["key"] for one in response["prev_kvs"]], keys[2:])
+
+
+class Watches(OnEtcdPort):
+    def watch(self, number=2, **options):
+        responses = self.connect(number).stream("watch", {"create_request": {**self.all_keys, **options}})
+        self.assertTrue(next(responses)["created"])
+        return responses
+
+    def test_the_events_of_a_revision_share_a_response(self):
+        first = self.client.put(self.prefix + "a", "old")
+        responses = self.watch(start_revision=first + 1, prev_kv=True)
+        self.client.done("kv/txn", success=[{"request_put": {"key": self.prefix + "b"}},
+                                            {"request_delete_range": {"key": self.prefix + "a"}}])
+        put, deletion = next(responses)["events"]
+        self.assertEqual((put["kv"]["version"], "prev_kv" in put), (1, False))
+        self.assertEqual((deletion["type"], deletion["prev_kv"]["value"]), ("DELETE", "old"))
+
+    def test_an_expired_lease_deletes_its_keys(self):
+        responses = self.watch(filters=["NOPUT"])
+        while True:
+            lease = self.client.done("lease/grant", TTL=2)["ID"]
+            if "error" not in self.client.ask("kv/put", key=self.prefix, lease=lease):
+                break
+        self.assertEqual(events_of(responses, 1)[0]["type"], "DELETE")
+        self.assertEqual(self.client.done("lease/timetolive", ID=lease)["TTL"], -1)
+
+    def test_a_compacted_revision_ends_reads_and_watches(self):
+        first, second = self.client.put(self.prefix), self.client.put(self.prefix)
+        self.client.done("kv/compaction", revision=second)
+        self.assert_error(self.client.ask("kv/range", key=self.prefix, revision=first), 11, "has been compacted")
+        self.assertEqual(next(self.watch(1, start_revision=first))["compact_revision"], second)
+        self.assertEqual(events_of(self.watch(start_revision=second), 1)[0]["kv"]["mod_revision"], second)
+
+    def test_progress_follows_the_events_of_a_watch_from_the_past(self):
+        revisions = [self.client.put(self.prefix, "x" * 100_000) for _ in range(20)]
+        creation = {"create_request": {**self.all_keys, "start_revision": revisions[0]}}
+        responses = self.connect().stream("watch", creation, {"progress_request": {}})
+        before = itertools.takewhile(lambda response: response.get("watch_id") != -1, responses)
+        self.assertEqual([event["kv"]["mod_revision"] for event in events_of(before, 99)], revisions)
+
+    def test_a_reader_that_pauses_delays_nobody_and_misses_nothing(self):
+        responses = self.watch(1)
+        revisions = [self.client.put(self.prefix, "x" * 500_000) for _ in range(60)]
+        time.sleep(12)  # The gateway ends a native watch that is not read for 10 seconds.
+        self.assertEqual([event["kv"]["mod_revision"] for event in events_of(responses, 60)], revisions)
+
+
+class Coordination(OnEtcdPort):
+    def test_candidates_lead_in_the_order_of_their_campaigns(self):
+        def campaign(client, value):
+            lease = client.done("lease/grant", TTL=600)["ID"]
+            return client.done("election/campaign", name=self.id(), lease=lease, value=value)["leader"]
+        first = campaign(self.client, "one")
+        observed = self.connect(3).stream("election/observe", {"name": self.id()})
+        self.assertEqual(next(observed)["kv"]["value"], "one")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            second = pool.submit(campaign, self.connect(2), "two")
+            eventually(lambda: self.client.done("kv/range", **self.all_keys)["count"] == 2, "the second one waits")
+            self.client.done("election/proclaim", leader=first, value="uno")
+            self.assertFalse(second.done())
+            self.client.done("election/resign", leader=first)
+            self.assertGreater(second.result(PATIENCE)["rev"], first["rev"])
+        self.assertEqual([next(observed)["kv"]["value"] for _ in range(2)], ["uno", "two"])
+        self.assert_error(self.client.ask("election/proclaim", leader=first, value="late"), 2, "not leader")
+
+    def test_a_waiter_that_disconnects_gives_up_its_place(self):
+        held = self.client.done("lock/lock", name=self.id())["key"]
+        with JsonClient(self.cluster.node(2).etcd) as waiter:
+            waiter.connection.request("POST", "/v3/lock/lock", json.dumps(encoded({"name": self.id()})))
+            eventually(lambda: self.client.done("kv/range", **self.all_keys)["count"] == 2, "the waiter has a key")
+        eventually(lambda: keys_in(self.client.done("kv/range", **self.all_keys)) == [held], "its key is gone")
+
+
+class BadInput(OnEtcdPort):
+    def test_invalid_requests_have_the_errors_of_etcd(self):
+        put = {"request_put": {"key": self.prefix}}
+        for path, request, code, text in [
+                ("kv/put", {}, 3, "key is not provided"),
+                ("kv/put", {"key": self.prefix, "ignore_value": True}, 3, "key not found"),
+                ("kv/put", {"key": self.prefix, "lease": -3}, 5, "requested lease not found"),
+                ("kv/range", {"key": "k", "revision": 2**62}, 11, "mvcc: required revision is a future revision"),
+                ("kv/txn", {"success": [put, put]}, 3, "duplicate key given in txn request"),
+                ("kv/txn", {"success": [{"request_range": {"key": "k"}}] * 129}, 3, "too many operations in txn"),
+                ("lease/grant", {"TTL": 2**40}, 11, "too large lease TTL")]:
+            self.assert_error(self.client.ask(path, **request), code, f"etcdserver: {text}")
+
+    def test_a_native_limit_is_named(self):
+        self.assert_error(self.client.ask("kv/put", key="k" * 4097), 3, "4096")
+
+    def test_malformed_bodies_are_refused_on_a_connection_that_stays_usable(self):
+        for body in "{", "[]", '{"key": 5}', '{"key": "%%"}', '{"limit": "x"}', '{"a":' * 50_000 + "1" + "}" * 50_000:
+            status, response = self.client.raw("/v3/kv/range", body)
+            self.assertEqual((status, response["code"]), (400, 3), body[:20])
+        self.assertEqual(self.client.raw("/health"), (200, {"health": "true"}))
+
+    def test_other_protocols_are_told_what_the_port_speaks(self):
+        with socket.create_connection(self.cluster.node(1).etcd.split(":"), PATIENCE) as connection:
+            connection.sendall(b"*1\r\n$4\r\nPING\r\n")
+            self.assertIn(b"neither gRPC nor valid HTTP/1.1", connection.makefile("rb").read())
+
+    def test_a_web_page_cannot_write(self):
+        body = json.dumps(encoded({"key": self.prefix}))
+        self.assertEqual(self.client.raw("/v3/kv/put", body, {"Origin": "http://example.invalid"})[0], 403)
+        self.assertEqual(keys_in(self.client.done("kv/range", key=self.prefix)), [])
+
+
+class Conditions(unittest.TestCase):
+    def test_a_cluster_without_key_versions_names_the_setting(self):
+        cluster = Cluster(1)
+        cluster.node(1).options = ["--etcd", cluster.node(1).etcd]
+        self.enterContext(cluster).wait_until_ready()
+        self.assertIn("config set key-versions on", etcdctl(cluster.node(1).etcd, "put", "k", "v", fails=True))
+        self.assertEqual(self.enterContext(JsonClient(cluster.node(1).etcd)).raw("/health")[0], 503)
+
+    def test_a_node_without_a_quorum_is_unhealthy_and_serves_serializable_reads(self):
+        cluster = self.enterContext(EtcdCluster())
+        client = self.enterContext(JsonClient(cluster.node(1).etcd))
+        client.put("k")
+        for i in 2, 3:
+            cluster.node(i).kill()
+        eventually(lambda: cluster.status(1)["leader"] == 0, "the node has no leader")
+        self.assertEqual(client.raw("/health"), (503, {"health": "false"}))
+        self.assertEqual(keys_in(client.done("kv/range", key="k", serializable=True)), ["k"])
+        response = client.raw("/v3/kv/put", '{"key": "aw=="}', {"Grpc-Metadata-Hasleader": "true"})[1]
+        self.assertEqual(response["message"], "etcdserver: no leader")

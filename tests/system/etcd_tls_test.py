@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: MPL-2.0
+"""TLS on the etcd port: certificates stand for users of the keyring, and reload without a restart."""
+
+import ssl
+import subprocess
+import unittest
+
+from cluster import PATIENCE, Cluster, eventually
+from etcd_port import JsonClient, configure, etcdctl
+from secure import SecureCluster
+
+
+class Tls(unittest.TestCase):
+    def setUp(self):
+        self.cluster = SecureCluster(1)
+        self.node, self.files = self.cluster.node(1), self.cluster.directory / "tls"
+        self.issue("node", "--host", "127.0.0.1")
+        self.node.options += ["--etcd", self.node.etcd, "--etcd-cert", str(self.files / "node.pem"),
+                              "--etcd-key", str(self.files / "node-key.pem"), "--etcd-ca", str(self.files / "ca.pem")]
+        configure(self.enterContext(self.cluster))
+
+    def issue(self, name, *options, directory=None):
+        self.cluster.cli("keys", "certificate", name, *options, "--out", directory or self.files, key="none")
+
+    def connect(self, name, directory=None):
+        context = ssl.create_default_context(cafile=self.files / "ca.pem")
+        if name:
+            context.load_cert_chain(*((directory or self.files) / f"{name}{end}.pem" for end in ("", "-key")))
+        return self.enterContext(JsonClient(self.node.etcd, context))
+
+    def test_a_certificate_has_the_permissions_of_its_user(self):
+        self.cluster.add("shop", "--write", "shop/")
+        self.issue("shop")
+        ctl = (f"https://{self.node.etcd}", "--cacert", self.files / "ca.pem", "--cert", self.files / "shop.pem",
+               "--key", self.files / "shop-key.pem")
+        etcdctl(*ctl, "put", "shop/a", "v")
+        self.assertEqual(etcdctl(*ctl, "get", "--prefix", "shop/").split(), ["shop/a", "v"])
+        self.assertIn("etcdserver: permission denied", etcdctl(*ctl, "put", "bank/a", "v", fails=True))
+        client = self.connect("shop")
+        hidden = {"key": "shop/", "range_end": "t"}
+        nested = {"request_txn": {"compare": [hidden]}}
+        for path, request in (("kv/range", hidden), ("kv/deleterange", hidden), ("kv/txn", {"failure": [nested]}),
+                              ("kv/compaction", {"revision": 1})):
+            self.assertEqual(client.ask(path, **request).get("code"), 7, path)
+        refusal = next(self.connect("shop").stream("watch", {"create_request": hidden}))
+        self.assertEqual(refusal["cancel_reason"], "etcdserver: permission denied")
+        self.cluster.cli("keys", "revoke", "shop")
+        self.assertEqual(client.ask("kv/range", key="shop/a").get("code"), 7)
+
+    def test_unknown_users_and_authorities_get_nothing(self):
+        self.issue("stranger")
+        self.assertEqual(self.connect("stranger").ask("kv/range", key="k").get("code"), 7)
+        self.assertEqual(self.connect("stranger").ask("cluster/member/list").get("code"), 7)
+        foreign = self.cluster.directory / "foreign"
+        self.issue("admin", directory=foreign)
+        for client in self.connect("admin", foreign), self.connect(None), JsonClient(self.node.etcd):
+            with client, self.assertRaises(OSError):
+                client.ask("kv/range", key="k")
+        self.cluster.wait_for_line(1, "refused a TLS handshake")
+
+    def test_new_certificates_are_loaded_and_broken_ones_are_not(self):
+        def serial_number():
+            with self.connect("admin") as client:
+                client.put("k")
+                return client.connection.sock.getpeercert()["serialNumber"]
+        self.issue("admin")
+        first = serial_number()
+        refusal = self.cluster.cli("keys", "certificate", "node", "--out", self.files, key="none", exits=2)
+        self.assertIn("--host", refusal)
+        with self.assertRaises(OSError):
+            self.connect(None).put("k")  # The warning about this handshake must not hide the next one.
+        (self.files / "node.pem").write_text((self.files / "admin.pem").read_text())
+        self.cluster.wait_for_line(1, "is not a server's certificate")
+        self.assertEqual(serial_number(), first)
+        self.issue("node", "--host", "127.0.0.1")
+        eventually(lambda: serial_number() != first, "the node has its new certificate")
+
+
+class Options(unittest.TestCase):
+    def test_the_port_needs_tls_beyond_loopback_and_with_keys(self):
+        plain, secure = Cluster(1), SecureCluster(1)
+        for cluster, host in (plain, "192.0.2.1"), (secure, "127.0.0.1"):
+            self.addCleanup(cluster.close)
+            node = cluster.node(1)
+            command = node.command(cluster.peers, ["--etcd", node.etcd.replace("127.0.0.1", host)])
+            done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE, check=False)
+            self.assertEqual(done.returncode, 2, done.stderr)
+            self.assertIn("raftbus keys certificate", done.stderr)
