@@ -15,6 +15,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh large [KEYS]
        tests/soak.sh permissions [N]
        tests/soak.sh clients [KILLS]
+       tests/soak.sh etcd [SECONDS]
        tests/soak.sh replay [SECONDS]
        tests/soak.sh refine [SEEDS]
        tests/soak.sh perfetto [FOLDER]
@@ -33,6 +34,9 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   permissions sends N drawn requests under drawn roles to real nodes (default 10000000)
   clients     kills the leader under the Python, JavaScript, C++ and C clients, KILLS times for each
               (default 1000), after 10000 writes each time
+  etcd        runs etcd's Go client, kube-apiserver and Patroni on the etcd port under faults,
+              SECONDS each (default 60). Needs Debian's etcd-server, patroni, python3-etcd and
+              postgresql; micromamba installs conda-forge's kubernetes-server in build/
   replay      kills, pauses and stops real leaders under load, and replays and checks the nodes'
               recordings of all actors each time (default 3600 seconds)
   refine      replays each turn of each actor in SEEDS simulated runs, beside the one-piece node
@@ -95,6 +99,14 @@ if [[ ${1:-} == clients ]]; then
     RAFTBUS_CLIENT_KILLS=${2:-1000} RAFTBUS_CLIENT_WRITES=${RAFTBUS_CLIENT_WRITES:-10000} \
         exec "$python" tests/system/run.py \
         clients_test.{Python,JavaScript}.test_torture library_test.{Cpp,C}.test_torture
+fi
+
+if [[ ${1:-} == etcd ]]; then
+    cd "$(dirname "${BASH_SOURCE[0]}")/.."
+    [[ -d build/kubernetes ]] ||
+        micromamba create -y -q -p "$PWD/build/kubernetes" -c conda-forge kubernetes-server
+    RAFTBUS_KUBE_BIN=$PWD/build/kubernetes/bin RAFTBUS_ETCD_SECONDS=${2:-60} \
+        exec "$python" tests/system/run.py etcd_chaos_test etcd_soak
 fi
 
 if [[ ${1:-} == library ]]; then

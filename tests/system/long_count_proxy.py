@@ -43,6 +43,6 @@ def _forward(front, back, timed_out):
                 elif message["op"] == "COUNT" and message["timeout_ms"] < COUNT_MS and len(timed_out) < 5:
                     timed_out.append(message["id"])
                     front.send_multipart([*route, pack({"ok": False, "id": message["id"], "error": "TIMEOUT",
-                                                        "message": "the COUNT is not finished", "executed": "unknown"})])
+                                                        "message": "not finished", "executed": "unknown"})])
                 else:
                     back.send_multipart([*route, body])
