@@ -21,6 +21,7 @@ machine idle otherwise.
   --large SIZES     data sets of these numbers of keys instead, for example 100000,1000000,10000000:
                     warm and cold, uniform and Zipfian, scans, counts, transactions, watches and
                     a range delete (raftbus,rocksdb,etcd)
+  --etcd-api        etcd's Go client on raftbus' etcd port beside etcd, instead of those
   --rounds N        default 3
   --seconds N       how long each load is measured, after a second of warm-up (default 3)
   --connections N   connections over which requests in flight are spread, at most (default 4)
@@ -62,6 +63,7 @@ overwrites=20        # times, on average
 value_bytes=64       # The size of the values that fill a store.
 with_loads=true
 secure=false
+etcd_api=false
 sizes=()             # With --large, the number of keys in each data set.
 node_options=${RAFTBUS_NODE_OPTIONS:-} # isolate() removes the variable from the environment.
 export RAFTBUS_KEY=none
@@ -96,12 +98,16 @@ source "$here/install.sh"
 source "$here/figures.sh"
 # shellcheck source=bench/large.sh
 source "$here/large.sh"
+# shellcheck source=bench/etcd_api.sh
+source "$here/etcd_api.sh"
 # shellcheck source=bench/contestants/rocksdb.sh
 source "$here/contestants/rocksdb.sh"
 # shellcheck source=bench/contestants/raftbus.sh
 source "$here/contestants/raftbus.sh"
 # shellcheck source=bench/contestants/raftbus-keys.sh
 source "$here/contestants/raftbus-keys.sh"
+# shellcheck source=bench/contestants/raftbus-etcd.sh
+source "$here/contestants/raftbus-etcd.sh"
 # shellcheck source=bench/contestants/floor.sh
 source "$here/contestants/floor.sh"
 # shellcheck source=bench/contestants/three-logs.sh
@@ -146,6 +152,7 @@ read_options() {
             ;;
         --quick) quick ;;
         --secure) secure=true contestants=(raftbus raftbus-keys) ;;
+        --etcd-api) etcd_api=true contestants=(raftbus-etcd etcd) ;;
         --no-figures) with_figures=false ;;
         --no-loads) with_loads=false ;;
         --only | --large | --rounds | --seconds | --connections | --trials | --out)
@@ -319,6 +326,9 @@ main() {
     if ((${#sizes[@]})); then
         measure_large
         "$python" "$here/large_table.py" "$out"
+    elif $etcd_api; then
+        measure_etcd_api
+        "$python" "$here/etcd_api_table.py" "$out"
     else
         $with_loads && measure_all
         $with_figures && figures_all

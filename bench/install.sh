@@ -105,7 +105,7 @@ build_programs() {
     bin=${RAFTBUS_BIN:-$build/raftbus}
     [[ -n ${RAFTBUS_BIN:-} ]] || targets+=(raftbus)
     [[ $bin == /* ]] || bin=$PWD/$bin
-    if $secure || ((${#sizes[@]})); then targets=("${targets[@]:3}"); fi
+    if $secure || $etcd_api || ((${#sizes[@]})); then targets=("${targets[@]:3}"); fi
     if ((${#sizes[@]})) && chosen raftbus; then targets+=(native_load); fi
     ! chosen rocksdb || targets+=(rocksdb_load)
     ((${#targets[@]})) || return 0

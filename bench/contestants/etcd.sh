@@ -14,7 +14,7 @@ etcd_settings() {
     echo "          before them some lease grants, for etcd 3.4 reads slowly after many writes"
 }
 
-etcd_client_of() { echo "http://127.0.0.1:$((port + 10 * ($1 - 1)))"; }
+etcd_client_of() { echo "http://127.0.0.1:$((port + 10 * ($1 - 1) + ${etcd_port_offset:-0}))"; }
 etcd_peer_of() { echo "http://127.0.0.1:$((port + 10 * ($1 - 1) + 1))"; }
 etcd_endpoints() { echo "$(etcd_client_of 1),$(etcd_client_of 2),$(etcd_client_of 3)"; }
 need_etcd_load() { need "$build/bench/etcd_load" "$@"; }

@@ -34,11 +34,12 @@ const (
 	fillers   = 16
 	scanKeys  = 100
 	watches   = 100
+	pageKeys  = 500
 	idleTicks = 8 // commits without a key, after which etcd 3.4 reads as fast as it can
 )
 
 var (
-	op          = flag.String("op", "set", "set, get, get-zipfian, scan, txn, watch, count, fill, settle, leader, failover, serving")
+	op          = flag.String("op", "set", "set, get, get-zipfian, scan, txn, watch, update, count, list, list-tenth, fill, settle, leader, failover, serving")
 	endpoints   = flag.String("endpoints", "http://127.0.0.1:2379", "separated by commas")
 	concurrency = flag.Int("concurrency", 1, "requests outstanding")
 	connections = flag.Int("connections", 16, "over which they are spread, at most")
@@ -157,8 +158,12 @@ func perform(ctx context.Context, c *clientv3.Client, writer int64, random *rand
 	case "txn":
 		_, err = c.Txn(ctx).If(clientv3.Compare(clientv3.Version(name), ">", 0)).
 			Then(clientv3.OpPut(name, body), clientv3.OpPut(otherKey(random, name), body)).Commit()
-	case "watch":
-		_, err = c.Put(ctx, watchedKey(writer), body)
+	case "watch", "update":
+		if *op == "watch" {
+			_, err = c.Put(ctx, watchedKey(writer), body)
+		} else {
+			err = update(ctx, c, writer, body)
+		}
 		fail(err)
 		delivered := deliveries[watchedKey(writer)]
 		for i := 0; i < watches; i++ {
@@ -166,6 +171,45 @@ func perform(ctx context.Context, c *clientv3.Client, writer int64, random *rand
 		}
 	}
 	return err
+}
+
+// revisions holds the revision of each writer's key, as far as that writer knows it.
+var revisions []int64
+
+// update writes the key as Kubernetes does: if it is unchanged, and otherwise after reading it.
+func update(ctx context.Context, c *clientv3.Client, writer int64, body string) error {
+	name := watchedKey(writer)
+	for {
+		reply, err := c.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(name), "=", revisions[writer])).
+			Then(clientv3.OpPut(name, body)).Else(clientv3.OpGet(name)).Commit()
+		if err != nil {
+			return err
+		}
+		if reply.Succeeded {
+			revisions[writer] = reply.Header.Revision
+			return nil
+		}
+		revisions[writer] = reply.Responses[0].GetResponseRange().Kvs[0].ModRevision
+	}
+}
+
+// list measures how long it takes to read the first keys in pages, at one revision.
+func list(wanted int) {
+	c := client(all()[leads()])
+	ctx, cancel := within(10 * patience)
+	defer cancel()
+	begun := time.Now()
+	var revision int64
+	for start, more := key(0), true; more; {
+		page, err := c.Get(ctx, start, clientv3.WithRange(key(wanted)), clientv3.WithLimit(pageKeys),
+			clientv3.WithRev(revision))
+		fail(err)
+		if revision == 0 {
+			revision = page.Header.Revision
+		}
+		start, more = string(page.Kvs[len(page.Kvs)-1].Key)+"\x00", page.More
+	}
+	report([]worker{{took: []time.Duration{time.Since(begun)}}})
 }
 
 // otherKey returns a random key besides `name`, because etcd refuses to write a key twice at once.
@@ -219,7 +263,8 @@ func load() {
 	switch *op {
 	case "get", "get-zipfian", "scan":
 		commitWithoutKeys(links[0])
-	case "watch":
+	case "watch", "update":
+		revisions = make([]int64, *concurrency)
 		startWatches(links)
 	}
 	workers := make([]worker, *concurrency)
@@ -408,8 +453,12 @@ func main() {
 	flag.Parse()
 	grpclog.SetLoggerV2(grpclog.NewLoggerV2(ioutil.Discard, ioutil.Discard, ioutil.Discard))
 	switch *op {
-	case "set", "get", "get-zipfian", "scan", "txn", "watch":
+	case "set", "get", "get-zipfian", "scan", "txn", "watch", "update":
 		load()
+	case "list":
+		list(*keys)
+	case "list-tenth":
+		list(*keys / 10)
 	case "count":
 		count()
 	case "fill":

@@ -148,7 +148,7 @@ raftbus_data() { printf '%s\n' "$work/raftbus/n"{1,2,3}; }
 
 # raftbus_node ROLE: prints a node with that role.
 raftbus_node() {
-    "$bin" status -e "$(raftbus_endpoints)" -o text |
+    "$bin" status -e "$(raftbus_endpoints)" -o text 2>/dev/null |
         awk -v role="$1" '$2 == role {node = $1} END {print node}'
 }
 
@@ -157,7 +157,7 @@ raftbus_client_of() { echo "tcp://127.0.0.1:$((port + 10 * ($1 - 1)))"; }
 # Waits until every node has applied what the leader has committed.
 raftbus_settle() {
     local tries=600
-    until "$bin" status -e "$(raftbus_endpoints)" -o text |
+    until "$bin" status -e "$(raftbus_endpoints)" -o text 2>/dev/null |
         awk '$2 == "leader" {led = 1} NR > 1 && $8 ~ /^[0-9]+$/ {n++; seen[$8] = 1}
              END {for (i in seen) k++; exit !(led && n == 3 && k == 1)}'; do
         ((tries-- > 0)) || fail "raftbus does not settle" "$(tail -n 5 "$work/raftbus.log")"
