@@ -178,6 +178,10 @@ enum {
  * "key", "value", "revision", "part" and "more". Blocks until a node has begun the watch. */
 raftbus_code raftbus_watch(raftbus_client* client, const void* key, size_t key_size, unsigned flags,
                            uint64_t after, raftbus_stream** stream, raftbus_error* error);
+/* As raftbus_watch, for the keys from `start` to before `end`. */
+raftbus_code raftbus_watch_range(raftbus_client* client, const void* start, size_t start_size,
+                                 const void* end, size_t end_size, unsigned flags, uint64_t after,
+                                 raftbus_stream** stream, raftbus_error* error);
 
 /* Blocks until the next element, which the caller frees. `*element` is NULL at the stream's end. */
 raftbus_code raftbus_next(raftbus_stream* stream, raftbus_value** element, raftbus_error* error);

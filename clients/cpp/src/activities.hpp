@@ -14,7 +14,8 @@ Stream<T> scan(const SharedEngine& engine, std::string start, std::optional<std:
                const ScanOptions& options);
 
 // `field` is "key" or "prefix".
-Call<Stream<Change>> watch(const SharedEngine& engine, const char* field, std::string_view key,
+// `keys` has the request's fields that select the keys.
+Call<Stream<Change>> watch(const SharedEngine& engine, const Value::Map& keys,
                            const WatchOptions& options);
 
 Call<Lease> lease(const SharedEngine& engine, Milliseconds ttl);

@@ -375,6 +375,20 @@ raftbus_code raftbus_watch(raftbus_client* client, const void* key, size_t key_s
     });
 }
 
+raftbus_code raftbus_watch_range(raftbus_client* client, const void* start, size_t start_size,
+                                 const void* end, size_t end_size, unsigned flags, uint64_t after,
+                                 raftbus_stream** stream, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(stream, "stream") = nullptr;
+        auto call =
+            c::given(client, "client")
+                .client.watch_range(c::view(start, start_size, "start"),
+                                    c::view(end, end_size, "end"), c::watch_options(flags, after));
+        auto changes = std::move(call).wait().value();
+        *stream = new raftbus_stream{client->outbox, std::move(changes)};
+    });
+}
+
 raftbus_code raftbus_next(raftbus_stream* stream, raftbus_value** element, raftbus_error* error) {
     return c::guarded(error, [&] {
         c::given(element, "element") = nullptr;

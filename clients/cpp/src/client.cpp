@@ -124,6 +124,16 @@ Call<std::optional<KeyValue>> Client::get(std::string_view key, const ReadOption
                         });
 }
 
+Call<std::optional<VersionedKey>> Client::get_versioned(std::string_view key,
+                                                        const ReadOptions& options) const {
+    detail::Request get = detail::read_request(*engine_, detail::body_of("GET", key), options);
+    get.body.add_value("with_version", true).add("needs_version", kKnowsKeyVersions);
+    return detail::call(engine_, std::move(get),
+                        [key = std::string(key)](const detail::Reply& reply) {
+                            return detail::read_versioned(key, reply);
+                        });
+}
+
 Call<std::optional<Lifetime>> Client::ttl(std::string_view key, const ReadOptions& options) const {
     detail::Request get = detail::read_request(*engine_, detail::body_of("GET", key), options);
     return detail::call(engine_, detail::with_ttl_field(std::move(get), "with_ttl"),
@@ -190,6 +200,12 @@ Call<Revision> Client::noop(Timeout timeout) const {
                         detail::read_revision);
 }
 
+Call<Revision> Client::compact(Revision revision, Timeout timeout) const {
+    Value::Map fields{{"op", "COMPACT"}, {"revision", revision}};
+    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+                        detail::read_revision);
+}
+
 Call<TxnResult> Client::txn(const Txn& txn, Timeout timeout) const {
     Value::Map fields{
         {"op", "TXN"}, {"if", txn.conditions}, {"then", txn.if_so}, {"else", txn.if_not}};
@@ -246,12 +262,18 @@ Call<DeletedKeys> Client::erase_range(std::string_view start, std::string_view e
 }
 
 Call<Stream<Change>> Client::watch(std::string_view key, const WatchOptions& options) const {
-    return detail::watch(engine_, "key", key, options);
+    return detail::watch(engine_, {{"key", detail::blob(key)}}, options);
 }
 
 Call<Stream<Change>> Client::watch_prefix(std::string_view prefix,
                                           const WatchOptions& options) const {
-    return detail::watch(engine_, "prefix", prefix, options);
+    return detail::watch(engine_, {{"prefix", detail::blob(prefix)}}, options);
+}
+
+Call<Stream<Change>> Client::watch_range(std::string_view start, std::string_view end,
+                                         const WatchOptions& options) const {
+    return detail::watch(engine_, {{"start", detail::blob(start)}, {"end", detail::blob(end)}},
+                         options);
 }
 
 Call<Lease> Client::lease(Milliseconds ttl) const {
@@ -260,6 +282,15 @@ Call<Lease> Client::lease(Milliseconds ttl) const {
 
 Call<LeaseId> Client::grant_lease(Milliseconds ttl, Timeout timeout) const {
     return detail::grant_lease(engine_, ttl, timeout);
+}
+
+Call<LeaseId> Client::grant_lease_with_id(LeaseId id, Milliseconds ttl, Timeout timeout) const {
+    Value::Map fields{{"op", "LEASE"},
+                      {"ttl_ms", ttl.count()},
+                      {"lease_id", id},
+                      {"needs_version", std::uint64_t{kKnowsKeyVersions}}};
+    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+                        [](const detail::Reply& reply) { return reply["lease"].number; });
 }
 
 Call<Milliseconds> Client::renew_lease(LeaseId lease, Timeout timeout) const {

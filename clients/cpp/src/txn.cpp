@@ -40,6 +40,21 @@ When When::alive(LeaseId lease) {
     return {Value::Map{{"lease", lease}}};
 }
 
+When When::compare(std::string_view key, std::string_view property, std::string_view relation,
+                   Value operand) {
+    return {Value::Map{
+        {"key", blob(key)}, {"compare", property}, {"is", relation}, {"to", std::move(operand)}}};
+}
+
+When When::compare_range(std::string_view start, std::string_view end, std::string_view property,
+                         std::string_view relation, Value operand) {
+    return {Value::Map{{"start", blob(start)},
+                       {"end", blob(end)},
+                       {"compare", property},
+                       {"is", relation},
+                       {"to", std::move(operand)}}};
+}
+
 Op Op::set(std::string_view key, std::string_view value, std::optional<Milliseconds> ttl,
            LeaseId lease) {
     Value::Map fields{{"op", "SET"}, {"key", blob(key)}, {"value", blob(value)}};

@@ -58,14 +58,12 @@ private:
 
 }  // namespace
 
-Call<Stream<Change>> watch(const SharedEngine& engine, const char* field, std::string_view key,
+Call<Stream<Change>> watch(const SharedEngine& engine, const Value::Map& keys,
                            const WatchOptions& options) {
     // With keepalive_ms a node stops sending to a program whose callback blocks.
-    Value::Map fields{{"op", "WATCH"},
-                      {field, blob(key)},
-                      {"timeout_ms", 2000},
-                      {"progress_ms", 1000},
-                      {"keepalive_ms", 5000}};
+    Value::Map fields{
+        {"op", "WATCH"}, {"timeout_ms", 2000}, {"progress_ms", 1000}, {"keepalive_ms", 5000}};
+    fields.insert(fields.end(), keys.begin(), keys.end());
     if (options.previous) fields.emplace_back("prev", true);
     if (options.only != WatchOptions::Only::all)
         fields.emplace_back("only", options.only == WatchOptions::Only::set ? "set" : "delete");

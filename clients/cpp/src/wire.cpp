@@ -88,6 +88,13 @@ std::optional<KeyValue> read_item(std::string_view key, const Reply& reply) {
     return KeyValue{std::string(key), std::string(reply["value"].bytes), read_revision(reply)};
 }
 
+std::optional<VersionedKey> read_versioned(std::string_view key, const Reply& reply) {
+    std::optional<KeyValue> item = read_item(key, reply);
+    if (!item) return std::nullopt;
+    return VersionedKey{*std::move(item), reply["created"].number, reply["version"].number,
+                        reply["lease"].number};
+}
+
 std::optional<Lifetime> read_lifetime(const Reply& reply) {
     if (!reply["found"].boolean) return std::nullopt;
     Lifetime lifetime{.lease = reply["lease"].number};

@@ -35,6 +35,7 @@ Incremented read_incremented(const Reply& reply);
 Appended read_appended(const Reply& reply);
 Counted read_counted(const Reply& reply);
 std::optional<KeyValue> read_item(std::string_view key, const Reply& reply);
+std::optional<VersionedKey> read_versioned(std::string_view key, const Reply& reply);
 std::optional<Lifetime> read_lifetime(const Reply& reply);
 Page read_page(const Reply& reply);
 Change read_change(const Reply& reply);

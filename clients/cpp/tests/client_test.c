@@ -129,6 +129,10 @@ static void a_scan_ends_and_a_watch_is_cancelled(void) {
     assert(!raftbus_next(changes, &element, &error) && !element);
     raftbus_stream_free(items);
     raftbus_stream_free(changes);
+    assert(!raftbus_watch_range(client, "s/0", 3, "s/2", 3, 0, revision - 1, &changes, &error));
+    assert(!raftbus_next(changes, &element, &error) && says(element, "key", "s/1"));
+    raftbus_free(element);
+    raftbus_stream_free(changes);
 }
 
 static void a_lock_guards_a_transaction(void) {

@@ -361,6 +361,23 @@ TEST_F(Library, ThreadsTakeTurnsAtALock) {
     EXPECT_EQ(std::set(tokens.begin(), tokens.end()).size(), 8U);
 }
 
+TEST_F(Library, KeysHaveVersionsThatTransactionsCompare) {
+    got(client.request({{"op", "CONFIG"}, {"name", "key-versions"}, {"value", 1}}));
+    EXPECT_EQ(got(client.grant_lease_with_id(77, 600s)), 77U);
+    const Revision created = got(client.set("v/a", "1"));
+    const Revision revision = got(client.set("v/a", "2", {.lease = 77}));
+    EXPECT_EQ(got(client.get_versioned("v/a")),
+              (VersionedKey{{"v/a", "2", revision}, created, 2, 77}));
+    EXPECT_TRUE(got(client.txn(Txn().when(When::compare("v/a", "version", ">", 1)))).succeeded);
+    EXPECT_FALSE(
+        got(client.txn(Txn().when(When::compare_range("v/", "v0", "value", "<", "2")))).succeeded);
+    const auto changes = got(client.watch_range("v/", "v0", {.after = created}));
+    EXPECT_EQ(got(changes.next())->revision, revision);
+    got(client.compact(revision));
+    EXPECT_TRUE(fails(client.compact(revision).wait(), Code::compacted));
+    got(client.revoke_lease(77));
+}
+
 Task close_from_within(const Client& client) {
     const auto changes = (co_await client.watch("quiet")).value();
     EXPECT_TRUE(fails(client.noop().wait(), Code::bad_call));

@@ -14,5 +14,5 @@ int main() {
     SAY(Settings), SAY(ReadOptions), SAY(WriteOptions), SAY(ScanOptions), SAY(WatchOptions);
     SAY(LockOptions), SAY(RequestOptions), SAY(Lease), SAY(LeaseInfo), SAY(LeaseList);
     SAY(Written), SAY(Incremented), SAY(Appended), SAY(DeletedKeys), SAY(Counted), SAY(History);
-    SAY(Lifetime);
+    SAY(Lifetime), SAY(VersionedKey);
 }

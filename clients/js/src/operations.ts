@@ -10,7 +10,7 @@ import { Calls, type Favourite } from "./calls.js";
 import { Nodes } from "./nodes.js";
 import type {
   AuditOptions, ClientOptions, KeyChange, NodeOptions, QuotaOptions, ReadOptions, ScanOptions,
-  WatchOptions, WriteOptions,
+  VersionOptions, WatchOptions, WriteOptions,
 } from "./options.js";
 import { readEndpoint, readEndpoints, readKey } from "./settings.js";
 import { readTxn, type Txn, type TxnResult } from "./txn.js";
@@ -28,12 +28,13 @@ import { watch } from "./watch.js";
 const CLIENT = ["key", "timeoutMs", "discover"];
 const NODE = [...CALL, "at"];
 const READ = [...CALL, "at", "consistency"];
-const SCAN = [...READ, "pageSize", "keysOnly", "reverse", "oneRevision"];
-const WATCH = [...CALL, "after", "incarnation", "prev", "only"];
+const SCAN = [...READ, "pageSize", "keysOnly", "reverse", "oneRevision", "withVersion"];
+const WATCH = [...CALL, "after", "incarnation", "prev", "only", "withVersion"];
 const DELETE = [...CALL, "ifRevision", "ifValue"];
 const SET = [...DELETE, "ttlMs", "lease", "keepTtl"];
 const KEY_CHANGE = ["action", "name", "publicKey", "role", "read", "write", "rate",
   "bytesPerSecond", "expiresMs", "graceMs"];
+const KEY_VERSIONS = 11; // Nodes of older cluster versions ignore with_version and lease_id.
 
 /** The base of Client, on which locks and leases are built. */
 export class Operations {
@@ -90,8 +91,9 @@ export class Operations {
   // ---- keys
 
   /** Reads a key; null if it is absent. */
-  async get(key: Data, options?: ReadOptions): Promise<Item | null> {
-    return readItem(key, await this.#read("GET", { key }, checked("get", options, READ)));
+  async get(key: Data, options?: ReadOptions & VersionOptions): Promise<Item | null> {
+    const given = checked("get", options, [...READ, "withVersion"]);
+    return readItem(key, await this.#read("GET", { key, ...versionFields(given) }, given));
   }
 
   /** Reads the remaining time and the lease of a key; null if the key is absent. */
@@ -152,6 +154,12 @@ export class Operations {
     return (await this.#plain("noop", "NO-OP", {}, options)).revision;
   }
 
+  /** Discards the history before `revision`, and returns the revision of this request. */
+  async compact(revision: number, options?: CallOptions): Promise<number> {
+    const fields = { revision: toNumber("revision", revision) };
+    return (await this.#plain("compact", "COMPACT", fields, options)).revision;
+  }
+
   /** Carries out a transaction. Its result is an object: test `succeeded`. */
   async txn(txn: Txn, options?: CallOptions): Promise<TxnResult> {
     if (!txn?.fields) throw new TypeError("txn() takes new Txn(When...).andThen(Op...)");
@@ -182,7 +190,8 @@ export class Operations {
     const favourite = {}; // only that node keeps the revision for the next page
     for (let first = true; ; first = false) {
       const bounds = first ? range : { start, end, no_end: end === undefined || undefined };
-      const fields = { ...bounds, limit: pageSize, keys_only: keysOnly, reverse };
+      const fields = { ...bounds, limit: pageSize, keys_only: keysOnly, reverse,
+        ...versionFields(options) };
       let page: Page;
       try {
         page = readPage(await this.#read("SCAN", fields, options, favourite));
@@ -207,25 +216,45 @@ export class Operations {
   }
 
   /**
-   * Every change of a key or prefix after the revision `after` (of that `incarnation`), or from the
-   * first iteration on. Once it has begun within `timeoutMs`, it outlasts any outage.
+   * Every change of a key, prefix or range after the revision `after` (of that `incarnation`), or
+   * from the first iteration on. A range without `end` includes the last key. Once the watch has
+   * begun within `timeoutMs`, it outlasts any outage.
    */
   watch(
-    target: { key: Data } | { prefix: Data }, options?: WatchOptions,
+    target: { key: Data } | { prefix: Data } | { start: Data; end?: Data }, options?: WatchOptions,
   ): AsyncGenerator<Change, void> {
-    const { after, incarnation, prev, only, timeoutMs = this.#timeoutMs, signal } =
-      checked("watch", options, WATCH);
+    const given = checked("watch", options, WATCH);
+    const { after, incarnation, prev, only, timeoutMs = this.#timeoutMs, signal } = given;
     const from = after === undefined ? undefined : after + 1;
-    const fields = { ...checked("watch", target, ["key", "prefix"]), from, incarnation, prev, only };
+    const keys: Fields = checked("watch", target, ["key", "prefix", "start", "end"]);
+    if ("start" in keys && !("end" in keys)) keys.no_end = true;
+    const fields = { ...keys, from, incarnation, prev, only, ...versionFields(given) };
     return watch(this.#calls, fields, timeoutMs, signal);
   }
 
   // ---- leases
 
-  /** Returns the id of a new lease, which expires unless it is renewed within `ttlMs`. */
-  async grantLease(ttlMs: number, options?: CallOptions): Promise<number> {
-    const fields = { ttl_ms: toMs("ttlMs", ttlMs) };
-    return (await this.#plain("grantLease", "LEASE", fields, options)).lease;
+  /**
+   * Returns the id of a new lease, which expires unless it is renewed within `ttlMs`. The call fails
+   * with CONDITION_FAILED if a chosen `id` is in use.
+   */
+  async grantLease(ttlMs: number, options?: CallOptions & { id?: number }): Promise<number> {
+    const { id, ...call } = checked("grantLease", options, [...CALL, "id"]);
+    const chosen = id === undefined ? {} : { lease_id: toNumber("id", id), needs_version: KEY_VERSIONS };
+    return (await this.#send("LEASE", { ttl_ms: toMs("ttlMs", ttlMs), ...chosen }, call)).lease;
+  }
+
+  /** Returns the keys of a lease that have the `prefix`. A lease that has ended has none. */
+  async leaseKeys(lease: LeaseLike, options?: CallOptions & { prefix?: Data }): Promise<Buffer[]> {
+    const { prefix = "", ...call } = checked("leaseKeys", options, [...CALL, "prefix"]);
+    const end = endOf(prefix);
+    const fields = { lease: leaseId(lease), end, no_end: !end, needs_version: KEY_VERSIONS };
+    for (let keys: Buffer[] = []; ;) {
+      const start = keys.length ? Buffer.concat([keys.at(-1)!, Buffer.of(0)]) : prefix;
+      const reply = await this.#send("LEASES", { ...fields, start }, call);
+      keys = keys.concat(reply.keys ?? []);
+      if (!reply.more) return keys;
+    }
   }
 
   /** Gives a lease its whole time again, and returns that. LEASE_EXPIRED: it is gone. */
@@ -391,6 +420,10 @@ export class Operations {
       checked(`${op.toLowerCase()}Member`, options, [...CALL, ...known]);
     return (await this.#send(op, { node: nodeId(node), peer, client, learner }, call)).members;
   }
+}
+
+function versionFields({ withVersion }: VersionOptions): Fields {
+  return withVersion ? { with_version: withVersion, needs_version: KEY_VERSIONS } : {};
 }
 
 /** The first bytes after all keys with this prefix; undefined if the range has no end. */

@@ -26,8 +26,11 @@ export interface ReadOptions extends CallOptions {
   at?: number;
 }
 
+/** With `withVersion`, keys have the fields of KeyVersion. The setting key-versions must be on. */
+export interface VersionOptions { withVersion?: boolean }
+
 /** How a range is read. `timeoutMs` is for each page. */
-export interface ScanOptions extends ReadOptions {
+export interface ScanOptions extends ReadOptions, VersionOptions {
   pageSize?: number;
   keysOnly?: boolean;
   reverse?: boolean;
@@ -39,7 +42,7 @@ export interface ScanOptions extends ReadOptions {
 }
 
 /** Which changes a watch reports. */
-export interface WatchOptions extends CallOptions {
+export interface WatchOptions extends CallOptions, VersionOptions {
   after?: number;
   incarnation?: number;
   /** Changes tell what the key held before. */

@@ -16,7 +16,11 @@ import type {
 export type When =
   | { key: Data } & ({ value: Data } | { revision: number } | { present: boolean })
   | { prefix: Data } & ({ unchanged_since: number } | { count: number })
-  | { lease: number };
+  | { lease: number }
+  | Compared & { no_end?: boolean; compare: Property; is: Relation; to: Value };
+type Compared = { key: Data } | { start: Data; end?: Data };
+type Property = "value" | "revision" | "lease" | "created" | "version";
+type Relation = "=" | "!=" | "<" | ">";
 export const When = {
   /** The key exists with this value. */
   value: (key: Data, value: Value): When => ({ key, value: toValue(value) }),
@@ -30,11 +34,20 @@ export const When = {
   count: (prefix: Data, count: number): When => ({ prefix, count }),
   /** The lease has neither expired nor been revoked. */
   alive: (lease: LeaseLike): When => ({ lease: leaseId(lease) }),
+  /**
+   * The property of the key, or of every key in the range, has this relation to the operand. An
+   * absent key has no value, and its numbers are 0.
+   */
+  compare: (keys: Compared, compare: Property, is: Relation, operand: Value): When => {
+    const given = checked("When.compare", keys, ["key", "start", "end"]);
+    const to = compare === "value" ? toValue(operand) : toNumber("the operand", operand);
+    return { ...given, no_end: "start" in given && !given.end, compare, is, to };
+  },
 };
 
 /** A step of a transaction. */
 export type Op =
-  { op: "SET" | "INCREMENT" | "APPEND" | "DELETE" | "GET" | "SCAN" | "COUNT" } & Fields;
+  { op: "SET" | "INCREMENT" | "APPEND" | "DELETE" | "GET" | "SCAN" | "COUNT" | "TXN" } & Fields;
 export const Op = {
   /** Writes a key. Its result is the revision. */
   set: (key: Data, value: Value, expiry?: SetExpiry): Op => {
@@ -71,6 +84,8 @@ export const Op = {
       checked("Op.scan", isIndex(options) ? {} : options, ["limit", "keysOnly", "reverse"]);
     return { op: "SCAN", ...checkedRange("Op.scan", range), limit, keys_only: keysOnly, reverse };
   },
+  /** Runs a nested transaction. Its result is a TxnResult. */
+  txn: (txn: Txn, ...rest: unknown[]): Op => plain({ op: "TXN", ...txn.fields }, rest),
   /** Counts the keys of a range. Its result is a Counted. */
   count: (range: Range, ...rest: unknown[]): Op =>
     plain({ op: "COUNT", ...checkedRange("Op.count", range) }, rest),
@@ -88,13 +103,13 @@ function plain(step: Op, [options]: unknown[]): Op {
 /** What a step has returned. */
 export type OpResult =
   number | Written | Incremented | Appended | Deleted | DeletedKeys | Item | Page | Counted
-  | Lifetime | null;
+  | Lifetime | TxnResult | null;
 
 /** Whether the conditions held, and the result of each step that was carried out. */
 export interface TxnResult { succeeded: boolean; revision: number; results: OpResult[] }
 
-const CONDITION_FIELDS =
-  ["key", "value", "revision", "present", "prefix", "unchanged_since", "count", "lease"];
+const CONDITION_FIELDS = ["key", "value", "revision", "present", "prefix", "unchanged_since", "count",
+  "lease", "start", "end", "no_end", "compare", "is", "to"];
 
 /** Conditions, and the steps that are carried out as one write if all hold, or if not. */
 export class Txn {
@@ -120,8 +135,9 @@ export class Txn {
   }
 }
 
-export function readTxn({ fields }: Txn, { succeeded, revision, results }: Fields): TxnResult {
-  const ops = succeeded ? fields.then : fields.else;
+export function readTxn({ fields }: { fields: Fields }, reply: Fields): TxnResult {
+  const { succeeded, revision, results } = reply;
+  const ops: Op[] = succeeded ? fields.then : fields.else;
   const read = (result: Fields, place: number): OpResult => {
     const { op, key, prev, sequence, with_ttl: withTtl } = ops[place];
     if (prev || sequence) return readWritten(key, result);
@@ -132,6 +148,7 @@ export function readTxn({ fields }: Txn, { succeeded, revision, results }: Field
       case "DELETE": return key === undefined ? readDeletedKeys(result) : readDeleted(result);
       case "GET": return withTtl ? readLifetime(result) : readItem(key, result);
       case "SCAN": return readPage(result);
+      case "TXN": return readTxn({ fields: ops[place] }, result);
       case "COUNT": return readCounted(result);
     }
   };

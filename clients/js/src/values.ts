@@ -32,8 +32,11 @@ export interface SetExpiry extends Expiry { keepTtl?: boolean }
 /** The time until a key or its lease expires (null: never), and the lease's id or null. */
 export interface Lifetime { ttlMs: number | null; lease: number | null }
 
+/** With `withVersion`: the revision of a key's creation, the number of its writes, and its lease or 0. */
+export interface KeyVersion { created?: number; version?: number; lease?: number }
+
 /** A key, its value, and the revision of its last write. */
-export interface Item { key: Buffer; value: Buffer; revision: number }
+export interface Item extends KeyVersion { key: Buffer; value: Buffer; revision: number }
 
 /** The revision of a delete, and whether the key existed. */
 export interface Deleted { revision: number; found: boolean }
@@ -68,7 +71,7 @@ export interface Quota {
 export interface Member { node: number; kind: "voter" | "learner"; peer: string; client: string }
 
 /** What a watch reports. `part` is its place in its revision; `more`: another part follows. */
-export interface Change {
+export interface Change extends KeyVersion {
   event: "set" | "delete" | "expire";
   key: Buffer;
   value: Buffer | null;
@@ -112,8 +115,13 @@ export function failure(error: string, message: string, executed = "no"): Fields
 
 export const ABORTED = failure("ABORTED", "the call was aborted");
 
-export function readItem(key: Data, { found, value, revision }: Fields): Item | null {
-  return found ? { key: Buffer.from(key), value, revision } : null;
+function readVersion({ created, version, lease }: Fields): KeyVersion {
+  return version === undefined ? {} : { created, version, lease };
+}
+
+export function readItem(key: Data, reply: Fields): Item | null {
+  const { found, value, revision } = reply;
+  return found ? { key: Buffer.from(key), value, revision, ...readVersion(reply) } : null;
 }
 
 export function readLifetime({ found, ttl_ms: ttlMs, lease }: Fields): Lifetime | null {
@@ -150,13 +158,15 @@ export function readCounted({ count, at = 0 }: Fields): Counted {
 }
 
 export function readPage({ items, more, at = 0 }: Fields): Page {
-  const read = ([key, value, revision]: any[]) => ({ key, value, revision });
+  const read = ([key, value, revision, created, version, lease]: any[]) =>
+    ({ key, value, revision, ...readVersion({ created, version, lease }) });
   return { items: items.map(read), more, at };
 }
 
 export function readChange(reply: Fields): Change {
   const { event, key, value, revision, part = 0, more = false } = reply;
-  return { event, key, value, revision, part, more, previous: readPrevious(key, reply) };
+  const previous = readPrevious(key, reply);
+  return { event, key, value, revision, part, more, previous, ...readVersion(reply) };
 }
 
 export function readHistory({ events, first, more = false }: Fields): History {

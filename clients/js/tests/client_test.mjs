@@ -242,6 +242,26 @@ test("holders take turns at a lock", async ({ client }) => {
   })));
 });
 
+test("versions, comparisons and nested transactions", async ({ client }) => {
+  await client.setConfig("key-versions", 1);
+  await client.setConfig("history-revisions", 10_000);
+  equal(await client.grantLease(600_000, { id: 77 }), 77);
+  const created = await client.set("v/a", "1");
+  const revision = await client.set("v/a", "2", { lease: 77 });
+  const plain = { key: bytes("v/a"), value: bytes("2"), revision };
+  deepEqual(await client.get("v/a", { withVersion: true }), { ...plain, created, version: 2, lease: 77 });
+  deepEqual(await collect(client.scan({ prefix: "v/" }, { withVersion: true }), "created"), [created]);
+  deepEqual(await client.leaseKeys(77), [bytes("v/a")]);
+  const range = { start: "v/", end: "v0" };
+  const inner = new Txn(When.compare(range, "value", "<", 2)).otherwise(Op.get("v/a"));
+  const outer = new Txn(When.compare({ key: "v/a" }, "version", ">", 1)).andThen(Op.txn(inner));
+  deepEqual((await client.txn(outer)).results[0].results, [plain]);
+  deepEqual(await collect(client.watch(range, { after: created - 1, withVersion: true }), "version", 2), [1, 2]);
+  await client.compact(revision);
+  await fails(client.get("v/a", { at: created }), "COMPACTED");
+  await client.revokeLease(77);
+});
+
 test("the ops of the cluster", async ({ open }) => {
   const client = open({ endpoints: NODES[0] });
   for (const [i, at] of NODES.entries()) equal((await client.status({ at })).node, i + 1);

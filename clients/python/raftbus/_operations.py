@@ -15,10 +15,11 @@ from ._connection import Connection
 from ._nodes import Nodes
 from ._settings import Endpoints, KeyPath, read_endpoint, read_endpoints, read_key
 from ._txn import Txn, TxnResult, read_txn
-from ._values import (Appended, Change, Consistency, Counted, Data, Deleted, DeletedKeys, Error,
-                      Fields, History, Incremented, Item, LeaseInfo, Lifetime, Member, Page, Quota,
-                      Written, read_deleted_keys, read_history, read_item, read_leases,
-                      read_lifetime, read_members, read_page, read_quotas, read_written, to_bytes)
+from ._values import (KEY_VERSIONS, Appended, Change, Consistency, Counted, Data, Deleted,
+                      DeletedKeys, Error, Fields, History, Incremented, Item, LeaseInfo, Lifetime,
+                      Member, Page, Quota, Written, read_deleted_keys, read_history, read_item,
+                      read_leases, read_lifetime, read_members, read_page, read_quotas,
+                      read_written, to_bytes, version_fields)
 from ._watch import watch
 
 Seconds = Duration | None
@@ -85,10 +86,12 @@ class Operations:
     # ---- keys
 
     async def get(self, key: Data, *, at: int | None = None, consistency: Consistency | None = None,
-                  timeout: Seconds = None) -> Item | None:
-        """Reads a key, as of the revision `at` if that is given; None if it is absent."""
+                  with_version: bool = False, timeout: Seconds = None) -> Item | None:
+        """Reads a key, as of the revision `at` if that is given; None if it is absent. With
+        `with_version`, the result is a VersionedItem."""
         return read_item(key, await self._read("GET", timeout, key=key, at=at,
-                                               consistency=consistency))
+                                               consistency=consistency,
+                                               **version_fields(with_version)))
 
     async def ttl(self, key: Data, *, consistency: Consistency | None = None,
                   timeout: Seconds = None) -> Lifetime | None:
@@ -158,6 +161,10 @@ class Operations:
         """Commits an entry that changes nothing, and returns its revision."""
         return int((await self.request("NO-OP", timeout))["revision"])
 
+    async def compact(self, revision: int, *, timeout: Seconds = None) -> int:
+        """Discards the history before `revision`, and returns the revision of this request."""
+        return int((await self.request("COMPACT", timeout, revision=revision))["revision"])
+
     async def txn(self, txn: Txn, *, timeout: Seconds = None) -> TxnResult:
         """Carries out a transaction."""
         return read_txn(txn, await self.request("TXN", timeout, **txn.fields))
@@ -181,7 +188,7 @@ class Operations:
     async def pages(self, prefix: Data | None = None, *, start: Data | None = None,
                     end: Data | None = None, page_size: int | None = None,
                     keys_only: bool | None = None, reverse: bool | None = None,
-                    at: int | None = None, one_revision: bool = True,
+                    at: int | None = None, one_revision: bool = True, with_version: bool = False,
                     consistency: Consistency | None = None,
                     timeout: Seconds = None) -> AsyncGenerator[Page, None]:
         """The keys of a range in order, as one page or more; each has `timeout` to itself.
@@ -195,7 +202,7 @@ class Operations:
                 page = read_page(await self._read(
                     "SCAN", timeout, favourite, prefix=prefix, start=start, end=end, no_end=no_end,
                     limit=page_size, keys_only=keys_only, reverse=reverse, at=at,
-                    consistency=consistency))
+                    consistency=consistency, **version_fields(with_version)))
             except Error as error:
                 if error.code != "BAD_REQUEST" or not no_end:
                     raise
@@ -217,33 +224,54 @@ class Operations:
     async def scan(self, prefix: Data | None = None, *, start: Data | None = None,
                    end: Data | None = None, page_size: int | None = None,
                    keys_only: bool | None = None, reverse: bool | None = None,
-                   at: int | None = None, one_revision: bool = True,
+                   at: int | None = None, one_revision: bool = True, with_version: bool = False,
                    consistency: Consistency | None = None,
                    timeout: Seconds = None) -> AsyncGenerator[Item, None]:
         """The items of pages(), one by one."""
         async for page in self.pages(prefix, start=start, end=end, page_size=page_size,
                                      keys_only=keys_only, reverse=reverse, at=at,
                                      one_revision=one_revision, consistency=consistency,
-                                     timeout=timeout):
+                                     with_version=with_version, timeout=timeout):
             for item in page.items:
                 yield item
 
     def watch(self, key: Data | None = None, *, prefix: Data | None = None,
+              start: Data | None = None, end: Data | None = None, with_version: bool = False,
               after: int | None = None, incarnation: int | None = None, prev: bool | None = None,
               only: Literal["set", "delete"] | None = None,
               timeout: Seconds = None) -> AsyncGenerator[Change, None]:
-        """Every change of a key or prefix after the revision `after` (of that `incarnation`), or
-        from the first iteration on. Once it has begun within `timeout`, it outlasts any outage.
+        """Every change of a key, prefix or range after the revision `after` (of that
+        `incarnation`), or from the first iteration on. A range without `end` includes the last key.
+        Once the watch has begun within `timeout`, it outlasts any outage.
         With `prev` changes tell what the key held before; `only` leaves out the other kind."""
         fields = {"key": key, "prefix": prefix, "incarnation": incarnation, "prev": prev,
-                  "only": only, "from": None if after is None else after + 1}
+                  "only": only, "from": None if after is None else after + 1,
+                  **version_fields(with_version)}
+        if start is not None or end is not None:
+            fields |= {"start": start, "end": end, "no_end": end is None}
         return watch(self._connect, fields, self._time_for(timeout))
 
     # ---- leases
 
-    async def grant_lease(self, ttl: Duration, *, timeout: Seconds = None) -> int:
-        """Returns the id of a new lease, which expires unless it is renewed within `ttl`."""
-        return int((await self.request("LEASE", timeout, ttl_ms=to_ms(ttl)))["lease"])
+    async def grant_lease(self, ttl: Duration, *, id: int | None = None,
+                          timeout: Seconds = None) -> int:
+        """Returns the id of a new lease, which expires unless it is renewed within `ttl`. The
+        call fails with CONDITION_FAILED if a chosen `id` is in use."""
+        chosen: Fields = {} if id is None else {"lease_id": id, "needs_version": KEY_VERSIONS}
+        return int((await self.request("LEASE", timeout, ttl_ms=to_ms(ttl), **chosen))["lease"])
+
+    async def lease_keys(self, lease: LeaseLike, prefix: Data = b"", *,
+                         timeout: Seconds = None) -> list[bytes]:
+        """Returns the keys of a lease that have the prefix. A lease that has ended has none."""
+        keys: list[bytes] = []
+        end = _end_of(to_bytes(prefix))
+        while True:
+            reply = await self.request("LEASES", timeout, lease=lease_id(lease),
+                                       start=keys[-1] + b"\0" if keys else prefix, end=end,
+                                       no_end=end is None, needs_version=KEY_VERSIONS)
+            keys += reply.get("keys", [])
+            if not reply["more"]:
+                return keys
 
     async def renew_lease(self, lease: LeaseLike, *, timeout: Seconds = None) -> float:
         """Gives a lease its whole time again, and returns that. LEASE_EXPIRED: it is gone."""

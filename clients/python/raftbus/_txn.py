@@ -5,14 +5,15 @@ Owns: their form in requests and replies. Must not know: how they are sent.
 """
 
 from dataclasses import dataclass
+from typing import Literal
 
 from ._arguments import Duration, LeaseLike, Value, lease_id, to_ms, to_value
 from ._values import (Appended, Counted, Data, Deleted, DeletedKeys, Fields, Incremented, Item,
                       Lifetime, Page, Written, read_deleted_keys, read_item, read_lifetime,
                       read_page, read_written)
 
-OpResult = (int | Deleted | DeletedKeys | Written | Incremented | Appended | Item | Page | Counted
-            | Lifetime | None)
+Property = Literal["value", "revision", "lease", "created", "version"]
+Relation = Literal["=", "!=", "<", ">"]
 
 
 @dataclass(frozen=True)
@@ -49,6 +50,24 @@ class When:
     def alive(lease: LeaseLike) -> "When":
         """The lease has neither expired nor been revoked."""
         return When({"lease": lease_id(lease)})
+
+    @staticmethod
+    def compare(key: Data, target: Property, relation: Relation, operand: Value) -> "When":
+        """The key's property has this relation to the operand. An absent key has no value, and its
+        numbers are 0."""
+        return When({"key": key, **_comparison(target, relation, operand)})
+
+    @staticmethod
+    def compare_range(start: Data, end: Data | None, target: Property, relation: Relation,
+                      operand: Value) -> "When":
+        """The comparison holds for every key from `start` to before `end`, or to the last key."""
+        return When({"start": start, "end": end, "no_end": end is None,
+                     **_comparison(target, relation, operand)})
+
+
+def _comparison(target: Property, relation: Relation, operand: Value) -> Fields:
+    return {"compare": target, "is": relation,
+            "to": to_value(operand) if target == "value" else operand}
 
 
 @dataclass(frozen=True)
@@ -119,6 +138,11 @@ class Op:
         return Op({"op": "GET", "key": key, "with_ttl": True})
 
     @staticmethod
+    def txn(txn: "Txn") -> "Op":
+        """Runs a nested transaction. Its result is a TxnResult."""
+        return Op({"op": "TXN", **txn.fields})
+
+    @staticmethod
     def scan(prefix: Data | None = None, *, start: Data | None = None, end: Data | None = None,
              limit: int | None = None, keys_only: bool | None = None,
              reverse: bool | None = None) -> "Op":
@@ -159,13 +183,17 @@ class TxnResult:
     only if the conditions held."""
     succeeded: bool
     revision: int
-    results: list[OpResult]
+    results: "list[OpResult]"
 
     def __bool__(self) -> bool:
         return self.succeeded
 
 
-def read_txn(txn: Txn, reply: Fields) -> TxnResult:
+OpResult = (int | Deleted | DeletedKeys | Written | Incremented | Appended | Item | Page | Counted
+            | Lifetime | TxnResult | None)
+
+
+def read_txn(txn: Txn | Op, reply: Fields) -> TxnResult:
     ops = txn.fields["then" if reply["succeeded"] else "else"]
     return TxnResult(reply["succeeded"], reply["revision"], list(map(_read, ops, reply["results"])))
 
@@ -178,6 +206,8 @@ def _read(op: Fields, result: Fields) -> OpResult:
             return read_lifetime(result)
         case "GET":
             return read_item(op["key"], result)
+        case "TXN":
+            return read_txn(Op(op), result)
         case "SCAN":
             return read_page(result)
         case "COUNT":

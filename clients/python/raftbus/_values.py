@@ -10,6 +10,7 @@ from typing import Any, Literal
 Data = bytes | str  # text is sent as UTF-8
 Fields = dict[str, Any]
 Consistency = Literal["linearizable", "lease", "local"]
+KEY_VERSIONS = 11  # Nodes of older cluster versions ignore with_version and lease_id.
 
 
 class Error(Exception):
@@ -32,6 +33,14 @@ class Item:
     key: bytes
     value: bytes
     revision: int
+
+
+@dataclass(frozen=True, slots=True)
+class VersionedItem(Item):
+    """An item with the revision of its creation, the number of its writes, and its lease or 0."""
+    created: int
+    version: int
+    lease: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,6 +124,14 @@ class Change:
 
 
 @dataclass(frozen=True, slots=True)
+class VersionedChange(Change):
+    """A change that sets a key, with the additional fields of a VersionedItem."""
+    created: int = 0
+    version: int = 0
+    lease: int = 0
+
+
+@dataclass(frozen=True, slots=True)
 class History:
     """Changes of a key, newest first. `first` is the oldest revision that the node knows of;
     `more`: it knows further changes."""
@@ -147,12 +164,23 @@ def failure(code: str, message: str, executed: str = "no") -> Fields:
     return {"ok": False, "error": code, "message": message, "executed": executed}
 
 
+def version_fields(with_version: bool) -> Fields:
+    return {"with_version": True, "needs_version": KEY_VERSIONS} if with_version else {}
+
+
 def to_bytes(data: Data) -> bytes:
     return data.encode() if isinstance(data, str) else bytes(data)
 
 
+def _item_of(key: Data, fields: Fields) -> Item:
+    item = to_bytes(key), fields["value"], fields["revision"]
+    if "version" not in fields:
+        return Item(*item)
+    return VersionedItem(*item, fields["created"], fields["version"], fields["lease"])
+
+
 def read_item(key: Data, reply: Fields) -> Item | None:
-    return Item(to_bytes(key), reply["value"], reply["revision"]) if reply["found"] else None
+    return _item_of(key, reply) if reply["found"] else None
 
 
 def read_lifetime(reply: Fields) -> Lifetime | None:
@@ -162,7 +190,7 @@ def read_lifetime(reply: Fields) -> Lifetime | None:
 
 def read_previous(key: Data, reply: Fields) -> Item | None:
     previous = reply.get("previous")
-    return Item(to_bytes(key), previous["value"], previous["revision"]) if previous else None
+    return _item_of(key, previous) if previous else None
 
 
 def read_written(key: Data, reply: Fields) -> Written:
@@ -174,13 +202,17 @@ def read_deleted_keys(reply: Fields) -> DeletedKeys:
 
 
 def read_page(reply: Fields) -> Page:
-    return Page([Item(*item[:3]) for item in reply["items"]], reply["more"], reply.get("at", 0))
+    items = [Item(*item[:3]) if len(item) < 6 else VersionedItem(*item[:6])
+             for item in reply["items"]]
+    return Page(items, reply["more"], reply.get("at", 0))
 
 
 def read_change(reply: Fields) -> Change:
-    return Change(reply["event"], reply["key"], reply["value"], reply["revision"],
-                  reply.get("part", 0), reply.get("more", False),
-                  read_previous(reply["key"], reply))
+    change = (reply["event"], reply["key"], reply["value"], reply["revision"],
+              reply.get("part", 0), reply.get("more", False), read_previous(reply["key"], reply))
+    if "version" not in reply:
+        return Change(*change)
+    return VersionedChange(*change, reply["created"], reply["version"], reply["lease"])
 
 
 def read_history(reply: Fields) -> History:

@@ -11,7 +11,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from raftbus import (Appended, Client, Counted, Deleted, DeletedKeys, Error, Incremented, Item,
-                     Lifetime, Op, Page, SyncClient, Txn, When, Written)
+                     Lifetime, Op, Page, SyncClient, Txn, VersionedItem, When, Written)
 from raftbus._link import UNREAD_BYTES_MAX
 
 NODES = os.environ["RAFTBUS_ENDPOINTS"].split(",")
@@ -35,6 +35,29 @@ class Clients(unittest.IsolatedAsyncioTestCase):
         with self.assertRaises(Error) as caught:
             yield
         self.assertRegex(str(caught.exception), rf"^{code}: .*\(executed: {executed}\)")
+
+    async def test_versions_comparisons_and_nested_transactions(self):
+        client = self.client
+        await client.set_config("key-versions", 1)
+        await client.set_config("history-revisions", 10_000)
+        self.assertEqual(await client.grant_lease(600, id=77), 77)
+        created = await client.set("v/a", "1")
+        revision = await client.set("v/a", "2", lease=77)
+        item = VersionedItem(b"v/a", b"2", revision, created, 2, 77)
+        self.assertEqual(await client.get("v/a", with_version=True), item)
+        self.assertEqual(await first(1, client.scan("v/", with_version=True)), [item])
+        self.assertEqual(await client.lease_keys(77), [b"v/a"])
+        inner = Txn(When.compare_range("v/", "v0", "value", "<", 2)).otherwise(Op.get("v/a"))
+        result = await client.txn(Txn(When.compare("v/a", "version", ">", 1)).then(Op.txn(inner)))
+        self.assertEqual(result.results[0].results, [Item(b"v/a", b"2", revision)])
+        changes = client.watch(start="v/", end="v0", after=created - 1, with_version=True)
+        self.assertEqual([change.version for change in await first(2, changes)], [1, 2])
+        await client.compact(revision)
+        with self.fails("COMPACTED"):
+            await client.get("v/a", at=created)
+        await client.revoke_lease(77)
+        for name in "key-versions", "history-revisions":
+            await client.unset_config(name)
 
     async def test_keys_and_conditions(self):
         revision = await self.client.set(b"k\xff", b"\0", if_revision=0)

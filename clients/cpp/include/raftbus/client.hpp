@@ -103,6 +103,10 @@ public:
 
     // Reads a key; nullopt if it is absent.
     Call<std::optional<KeyValue>> get(std::string_view key, const ReadOptions& options = {}) const;
+    // As get(), with the key's create revision, version and lease. The setting key-versions must be
+    // on.
+    Call<std::optional<VersionedKey>> get_versioned(std::string_view key,
+                                                    const ReadOptions& options = {}) const;
     // Reads the remaining time and the lease of a key; nullopt if the key is absent.
     Call<std::optional<Lifetime>> ttl(std::string_view key, const ReadOptions& options = {}) const;
     // The changes of a key that the cluster still knows.
@@ -131,6 +135,8 @@ public:
     Call<Written> take(std::string_view key, const WriteOptions& options = {}) const;
     // Commits an entry that changes nothing, and gives its revision.
     Call<Revision> noop(Timeout timeout = {}) const;
+    // Discards the history before `revision`, and gives the revision of this request.
+    Call<Revision> compact(Revision revision, Timeout timeout = {}) const;
     // Carries out a transaction.
     Call<TxnResult> txn(const Txn& txn, Timeout timeout = {}) const;
 
@@ -157,11 +163,16 @@ public:
     Call<Stream<Change>> watch(std::string_view key, const WatchOptions& options = {}) const;
     Call<Stream<Change>> watch_prefix(std::string_view prefix,
                                       const WatchOptions& options = {}) const;
+    // As watch(), for the keys from `start` to before `end`.
+    Call<Stream<Change>> watch_range(std::string_view start, std::string_view end,
+                                     const WatchOptions& options = {}) const;
 
     // A new lease that is kept alive. It outlasts a dead program by `ttl`.
     Call<Lease> lease(Milliseconds ttl = Milliseconds(10'000)) const;
     // A new lease, which expires unless it is renewed within `ttl`.
     Call<LeaseId> grant_lease(Milliseconds ttl, Timeout timeout = {}) const;
+    // As grant_lease(), with a chosen id. Code::condition_failed: the id is in use.
+    Call<LeaseId> grant_lease_with_id(LeaseId id, Milliseconds ttl, Timeout timeout = {}) const;
     // Gives a lease its whole time again, and tells that. Code::lease_expired: it is gone.
     Call<Milliseconds> renew_lease(LeaseId lease, Timeout timeout = {}) const;
     // Renews many leases with one request, and gives those that are gone.

@@ -25,6 +25,14 @@ struct KeyValue {
     bool operator==(const KeyValue&) const = default;
 };
 
+struct VersionedKey {
+    KeyValue item;
+    Revision created = 0;
+    std::uint64_t version = 0;  // The number of writes since the key was created, from 1.
+    LeaseId lease = 0;
+    bool operator==(const VersionedKey&) const = default;
+};
+
 // How long a key still lives.
 struct Lifetime {
     std::optional<Milliseconds> ttl = {};  // until the key or its lease expires; nullopt: never

@@ -28,6 +28,15 @@ struct When {
     RAFTBUS_EXPORT static When count(std::string_view prefix, std::uint64_t count);
     // The lease has neither expired nor been revoked.
     RAFTBUS_EXPORT static When alive(LeaseId lease);
+    // The key's `property` ("value", "revision", "lease", "created" or "version") has the
+    // `relation`
+    // ("=", "!=", "<" or ">") to the operand. An absent key has no value, and its numbers are 0.
+    RAFTBUS_EXPORT static When compare(std::string_view key, std::string_view property,
+                                       std::string_view relation, Value operand);
+    // The comparison holds for every key from `start` to before `end`.
+    RAFTBUS_EXPORT static When compare_range(std::string_view start, std::string_view end,
+                                             std::string_view property, std::string_view relation,
+                                             Value operand);
 
     Value fields;
 };
