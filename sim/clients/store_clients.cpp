@@ -52,7 +52,8 @@ bool StoreClients::idle() const {
 }
 
 void StoreClients::begin_area() {
-    later(areas_.emplace_back(Area{std::string(kPrefix) + std::to_string(areas_.size()) + "/"}));
+    later(areas_.emplace_back(
+        Area{std::string(kPrefix) + std::to_string(areas_.size()) + "/", StoreModel(versioned_)}));
 }
 
 // Often at once, so that renewals follow each other closely.
@@ -120,8 +121,9 @@ void StoreClients::watch(const Area& area) {
     const auto first = std::ranges::lower_bound(
         events, from, {}, [](const Value& event) { return event["revision"].number(); });
     watches_.emplace(++last_id_, Watching{&area, static_cast<std::size_t>(first - events.begin())});
-    const Value request = Value::Map{{"op", "WATCH"}, {"id", last_id_}, {"prefix", area.prefix},
-                                     {"from", from},  {"prev", true},   {"keepalive_ms", 2'000}};
+    Value::Map request{{"op", "WATCH"}, {"id", last_id_}, {"prefix", area.prefix},
+                       {"from", from},  {"prev", true},   {"keepalive_ms", 2'000}};
+    if (versioned_) request.emplace_back("with_version", true);
     cluster_.request(area.node, {SharedBytes::own(area.prefix + std::to_string(last_id_)),
                                  SharedBytes::own(pack(request))});
 }
@@ -145,7 +147,11 @@ Value::Map StoreClients::draw_request(Area& area) {
     if (!area.session) return {{"op", "SESSION"}};
     const std::uint64_t drawn = random_.below(40);
     Value::Map request;
-    if (drawn == 0) {
+    if (versioned_ && area.seq == 0) {
+        request = {{"op", "CONFIG"}, {"name", "key-versions"}, {"value", 1}};
+    } else if (versioned_ && drawn == 39 && area.model.newest()) {
+        request = {{"op", "COMPACT"}, {"revision", some_revision(area)}};
+    } else if (drawn == 0) {
         request = {{"op", "QUOTA"}, {"prefix", area.prefix}, {"keys_max", random_.below(3) * 3}};
     } else if (drawn == 1) {
         request = {{"op", "CONFIG"},
@@ -160,6 +166,7 @@ Value::Map StoreClients::draw_request(Area& area) {
                   : drawn < 28 ? draw_transaction(area)
                                : draw_step(area, true);
     }
+    if (versioned_) request.emplace_back("with_version", true);
     request.insert(request.end(), {{"session", area.session}, {"seq", ++area.seq}});
     return request;
 }
@@ -216,19 +223,44 @@ Value::Map StoreClients::draw_transaction(const Area& area) {
     if (modern_ && area.model.newest() && random_.below(2) == 0)
         conditions.push_back(Value::Map{
             {"prefix", area.prefix}, {"unchanged_since", std::max(modern_, some_revision(area))}});
+    if (versioned_ && area.model.newest())
+        conditions.push_back(draw_comparison(area, random_.below(2) == 0));
     const auto branch = [&] {
         Value::List steps;
         for (std::uint64_t left = random_.below(5); left > 0; --left)
             steps.push_back(draw_step(area, false));
         const auto ranged =
             std::ranges::find_if(steps, [](const Value& step) { return !step["prefix"].empty(); });
-        if (ranged != steps.end()) steps = {*ranged};
+        if (ranged != steps.end())
+            steps = {*ranged};
+        else if (versioned_ && area.model.newest())
+            steps.push_back(draw_nested(area));
         steps.push_back(Value::Map{{"op", random_.below(2) ? "SCAN" : "COUNT"},
                                    {"prefix", some_prefix(area)},
                                    {"reverse", true}});
         return steps;
     };
     return {{"op", "TXN"}, {"if", conditions}, {"then", branch()}, {"else", branch()}};
+}
+
+Value StoreClients::draw_comparison(const Area& area, bool on_range) {
+    const std::size_t target = random_.below(4);
+    const Value operands[] = {random_.below(4), some_revision(area), some_revision(area), "5"};
+    Value::Map condition{{"compare", std::array{"version", "created", "revision", "value"}[target]},
+                         {"is", std::array{"=", "!=", "<", ">"}[random_.below(4)]},
+                         {"to", operands[target]},
+                         {on_range ? "start" : "key", some_key(area)}};
+    if (on_range) condition.emplace_back("end", some_key(area));
+    return condition;
+}
+
+Value StoreClients::draw_nested(const Area& area) {
+    const Value set = Value::Map{{"op", "SET"}, {"key", some_key(area)}, {"value", "7"}};
+    const Value get = Value::Map{{"op", "GET"}, {"key", some_key(area)}};
+    return Value::Map{{"op", "TXN"},
+                      {"if", Value::List(1, draw_comparison(area, false))},
+                      {"then", Value::List{set, get}},
+                      {"else", Value::List(1, get)}};
 }
 
 Value::Map StoreClients::draw_read(const Area& area) {
@@ -271,6 +303,7 @@ bool StoreClients::judge(Area& area, const Value& reply) {
     if (is_on_lease(request)) return judge_lease(area, reply);
     if (is_query(request)) return judge_read(area, reply);
     if (op == "CONFIG") return ok;
+    if (op == "COMPACT") return ok || reply["first"].number() >= request["revision"].number();
     if (op == "QUOTA" && reply["error"].text() == "QUOTA_EXCEEDED") return true;  // too many
     if (reply["error"].text() == "TOO_LARGE")  // only a second range can exceed the limit
         return !request["if"].list().empty() &&

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 // store_clients: clients that use ranges, counters, conditions, quotas, leases and the past.
 //
+// In a quarter of the runs, they also use key versions, comparisons, nested transactions and
+// COMPACT.
+//
 // Each has a prefix of its own, asks one thing at a time, and repeats it in its session until it is
 // answered. So a StoreModel knows each answer. If the session is lost, it takes another prefix.
 //
@@ -20,7 +23,11 @@ public:
     // `fastest_clock`: of all nodes, in a million true microseconds.
     StoreClients(Cluster& cluster, std::uint64_t seed, std::int64_t fastest_clock,
                  const CommandLimits& limits)
-        : cluster_(cluster), random_(seed), fastest_clock_(fastest_clock), limits_(limits) {}
+        : cluster_(cluster),
+          random_(seed),
+          fastest_clock_(fastest_clock),
+          limits_(limits),
+          versioned_(seed % 4 == 0) {}
 
     static constexpr std::string_view kPrefix = "store/";  // of their keys and routes
     static bool own(std::string_view key_or_route) { return key_or_route.starts_with(kPrefix); }
@@ -41,7 +48,7 @@ private:
     // What one client knows, for as long as its session lives.
     struct Area {
         std::string prefix;
-        StoreModel model = {};
+        StoreModel model;
         std::uint64_t session = 0, seq = 0;
         Lease lease = {};
         Value request = {};  // under way; empty: none
@@ -67,6 +74,8 @@ private:
     Value::Map draw_request(Area& area);
     Value::Map draw_step(const Area& area, bool alone);
     Value::Map draw_transaction(const Area& area);
+    Value draw_comparison(const Area& area, bool on_range);
+    Value draw_nested(const Area& area);
     Value::Map draw_read(const Area& area);
     Value::Map draw_on_lease(const Area& area);
     std::string some_key(const Area& area);
@@ -83,6 +92,7 @@ private:
     Random random_;
     const std::int64_t fastest_clock_;
     const CommandLimits limits_;
+    const bool versioned_;  // The clients turn key versions on, and use what they make possible.
     std::deque<Area> areas_;
     std::map<std::uint64_t, Area*> attempts_;    // by id
     std::map<std::uint64_t, Watching> watches_;  // by id

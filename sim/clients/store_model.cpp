@@ -13,8 +13,8 @@ Value::Map StoreModel::write(const Value& request, std::uint64_t revision) {
     }
     const Keys before = keys_;
     const std::size_t events = events_.size();
-    Value::Map reply =
-        request["op"].text() == "TXN" ? transact(request, revision) : step(request, revision);
+    Value::Map reply = request["op"].text() == "TXN" ? transact(request, revision, before)
+                                                     : step(request, revision);
     if (reply[0].first != "error" && keys_max_ && keys_.size() > std::max(keys_max_, before.size()))
         reply = {{"error", "QUOTA_EXCEEDED"}};
     if (reply[0].first == "error") {
@@ -24,16 +24,41 @@ Value::Map StoreModel::write(const Value& request, std::uint64_t revision) {
     return reply;
 }
 
-Value::Map StoreModel::transact(const Value& request, std::uint64_t revision) {
-    const bool succeeded =
-        std::ranges::all_of(request["if"].list(), [&](const Value& one) { return holds(one); });
+Value::Map StoreModel::transact(const Value& request, std::uint64_t revision, const Keys& before) {
+    const bool succeeded = std::ranges::all_of(request["if"].list(), [&](const Value& one) {
+        return one["compare"].empty() ? holds(one) : compares(one, before);
+    });
     Value::List results;
     for (const Value& one : request[succeeded ? "then" : "else"].list()) {
-        Value::Map result = step(one, revision);
+        Value::Map result =
+            one["op"].text() == "TXN" ? transact(one, revision, before) : step(one, revision);
         if (result[0].first == "error") return result;
         results.push_back(std::move(result));
     }
     return {{"succeeded", succeeded}, {"results", std::move(results)}};
+}
+
+bool StoreModel::compares(const Value& condition, const Keys& keys) {
+    const std::string_view target = condition["compare"].text(), is = condition["is"].text();
+    const auto passes = [&](const Held& held) {
+        const std::uint64_t number = target == "version"   ? held.version
+                                     : target == "created" ? held.created
+                                                           : held.revision;
+        const std::strong_ordering order = target == "value" ? held.value <=> condition["to"].text()
+                                                             : number <=> condition["to"].number();
+        return is == "<"   ? std::is_lt(order)
+               : is == ">" ? std::is_gt(order)
+                           : std::is_eq(order) == (is == "=");
+    };
+    bool found = false;
+    for (const auto& [key, held] : keys) {
+        if (key != condition["key"].text() &&
+            (key < condition["start"].text() || key >= condition["end"].text()))
+            continue;
+        if (!passes(held)) return false;
+        found = true;
+    }
+    return found || (target != "value" && passes(Held()));
 }
 
 bool StoreModel::holds(const Value& condition) const {
@@ -91,15 +116,25 @@ Value::Map StoreModel::erase(const Value& request, std::uint64_t revision) {
 Value StoreModel::change(const std::string& key, const std::optional<std::string>& value,
                          std::uint64_t revision) {
     Value previous;
-    if (const auto old = keys_.extract(key))
-        previous = Value::Map{{"value", old.mapped().value}, {"revision", old.mapped().revision}};
-    if (value) keys_[key] = {*value, revision};
-    events_.push_back(Value::Map{{"event", value ? "set" : "delete"},
-                                 {"key", key},
-                                 {"value", value ? Value(*value) : Value()},
-                                 {"revision", revision},
-                                 {"previous", previous}});
+    Held held{value.value_or(""), revision, revision, 1};
+    if (const auto old = keys_.extract(key)) {
+        previous = fields_of(old.mapped());
+        held.created = old.mapped().created;
+        held.version = old.mapped().version + 1;
+    }
+    Value::Map event{{"value", Value()}, {"revision", revision}};
+    if (value) event = fields_of(keys_[key] = held);
+    event.insert(event.end(),
+                 {{"event", value ? "set" : "delete"}, {"key", key}, {"previous", previous}});
+    events_.emplace_back(std::move(event));
     return previous;
+}
+
+Value::Map StoreModel::fields_of(const Held& held) const {
+    Value::Map fields{{"value", held.value}, {"revision", held.revision}};
+    if (versioned_)
+        fields.insert(fields.end(), {{"created", held.created}, {"version", held.version}});
+    return fields;
 }
 
 Value::Map StoreModel::read(const Value& request, std::uint64_t revision) const {
@@ -110,22 +145,25 @@ Value::Map StoreModel::read(const Value& request, std::uint64_t revision) const 
         if (event["value"].empty())
             then.erase(key);
         else
-            then[key] = {std::string(event["value"].text()), event["revision"].number()};
+            then[key] = {std::string(event["value"].text()), event["revision"].number(),
+                         event["created"].number(), event["version"].number()};
     }
     return read_in(then, request);
 }
 
-Value::Map StoreModel::read_in(const Keys& keys, const Value& request) {
+Value::Map StoreModel::read_in(const Keys& keys, const Value& request) const {
     if (request["op"].text() == "GET") {
         const auto held = keys.find(request["key"].text());
         if (held == keys.end()) return {{"found", false}};
-        return {{"value", held->second.value}, {"revision", held->second.revision}};
+        return fields_of(held->second);
     }
     Value::List items;
     for (const auto& [key, held] : keys)
         if (key.starts_with(request["prefix"].text()) &&
             held.revision >= request["min_revision"].number())
-            items.push_back(Value::List{key, held.value, held.revision});
+            items.push_back(versioned_ ? Value::List{key, held.value, held.revision, held.created,
+                                                     held.version, std::uint64_t{0}}
+                                       : Value::List{key, held.value, held.revision});
     if (request["op"].text() == "COUNT") return {{"count", std::uint64_t{items.size()}}};
     if (request["reverse"].is_true()) std::ranges::reverse(items);
     return {{"items", std::move(items)}};

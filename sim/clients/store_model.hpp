@@ -14,6 +14,9 @@ namespace raftbus::sim {
 
 class StoreModel {
 public:
+    // With `versioned`, all requests and watches have the field `with_version`.
+    explicit StoreModel(bool versioned = false) : versioned_(versioned) {}
+
     // Carries out a write that took place at `revision`. Returns the fields that its reply must
     // have; of a refusal, `error`. Ranges are named by `prefix`.
     Value::Map write(const Value& request, std::uint64_t revision);
@@ -30,12 +33,14 @@ public:
 private:
     struct Held {
         std::string value;
-        std::uint64_t revision = 0;
+        std::uint64_t revision = 0, created = 0, version = 0;
     };
     using Keys = std::map<std::string, Held, std::less<>>;
 
-    static Value::Map read_in(const Keys& keys, const Value& request);
-    Value::Map transact(const Value& request, std::uint64_t revision);
+    Value::Map fields_of(const Held& held) const;
+    Value::Map read_in(const Keys& keys, const Value& request) const;
+    Value::Map transact(const Value& request, std::uint64_t revision, const Keys& before);
+    static bool compares(const Value& condition, const Keys& keys);
     bool holds(const Value& condition) const;
     Value::Map step(const Value& request, std::uint64_t revision);
     Value::Map erase(const Value& request, std::uint64_t revision);
@@ -43,6 +48,7 @@ private:
     Value change(const std::string& key, const std::optional<std::string>& value,
                  std::uint64_t revision);
 
+    bool versioned_;
     Keys keys_;
     std::vector<Value> events_;
     std::uint64_t keys_max_ = 0;  // the quota; 0: none

@@ -329,3 +329,10 @@ mutate(append_keeps_copies storage/kv/commands/outcome_notes.cpp
     REPLACE [[value.size() > limits_.inline_bytes_max]] BY false)
 mutate(step_pays_first storage/kv/commands/transaction_execution.cpp
     REPLACE [[step.on_key()]] BY [[work.spend(Work::kCommand), step.on_key()]])
+mutate(table_forgets_origin storage/kv/layers.cpp
+    REPLACE [[table_.set(key, value, revision, expires_at, origin)]]
+    BY [[table_.set(key, value, revision, expires_at)]])
+mutate(past_forgets_origin storage/kv/past_reads.cpp
+    AFTER [[SharedBytes::copy(value), image.revision,]] REPLACE image.origin BY [[KeyOrigin()]])
+mutate(nested_fails_outer storage/kv/commands/transaction_execution.cpp
+    REPLACE [[verdicts_[condition.group] = '0';]] BY [[verdicts_[0] = '0';]])

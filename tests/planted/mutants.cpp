@@ -372,6 +372,12 @@ std::vector<Bug> mutants() {
          1000, with_store},
         {"step_pays_first", "a step spends its turn before it makes progress", kTransaction, 1000,
          with_store},
+        {"table_forgets_origin", "a write resets the create revision and version of its key",
+         "layers.cpp", 400, with_store},
+        {"past_forgets_origin", "a scan of the past reports every key as new", "past_reads.cpp",
+         400, with_store},
+        {"nested_fails_outer", "a nested condition decides the outermost transaction", kTransaction,
+         400, with_store},
     };
 }
 
