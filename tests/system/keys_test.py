@@ -22,6 +22,7 @@ REQUESTS = {
     "COUNT": {"prefix": "in/"}, "HISTORY": {"key": "in/k"}, "INCREMENT": {"key": "in/n"},
     "APPEND": {"key": "in/k", "value": ""}, "LEASE": {"ttl_ms": 1}, "RENEW": {"lease": 1}, "REVOKE": {"lease": 1},
     "QUOTA": {"prefix": "in/", "keys_max": 0}, "CONFIG": {"name": "watches-max"},
+    "COMPACT": {"revision": 2**52},
     "ELECT": {"node": 9}, "ADD": {"node": 9, "peer": "nowhere", "client": "nowhere"},
     "REMOVE": {"node": 9}, "PROMOTE": {"node": 9}, "DEMOTE": {"node": 9},
     "UPDATE": {"node": 9, "peer": "nowhere"}, "BACKUP": {"backup": 1}, "INCARNATE": {"above": 2**62},

@@ -108,13 +108,17 @@ class Role:
                    "then": [step for step, _ in then], "else": [step for step, _ in otherwise]}
         counted, may_count = self._prefix() if self.draw.random() < 0.2 else (None, True)
         request["if"] += [{**counted, "count": 1}] if counted else []
-        if self.draw.random() < 0.03:  # the protocol has no nested ones: nothing of it may be done
-            return {"op": "TXN", "then": [self._step()[0], request]}, None
+        if self.draw.random() < 0.2:
+            start, end = self._key(), self.draw.choice(BOUNDS)
+            request["if"].append({"start": start, "end": end, "compare": "revision", "is": ">", "to": 0})
+            may_count = may_count and not any(hidden < end for hidden in self._first_hidden(start))
+        if self.draw.random() < 0.1:
+            request = {"op": "TXN", "then": [request]}
         return request, (self.rank > 0 and may_count and all(map(self.reads, tested))
                          and all(ok for _, ok in then + otherwise))
 
     def request(self):
-        """(request, whether it is permitted; None if it is malformed)"""
+        """(request, whether it is permitted)"""
         kind = self.draw.random()
         if kind < 0.05:
             op, key = self.draw.choice(ON_ONE_KEY), self._key()
@@ -137,9 +141,9 @@ class Permissions(unittest.TestCase):
     def judge(self, role, request, permitted, reply):
         """Returns the steps that were carried out."""
         error = reply.get("error")
-        if permitted is None:
-            right = error == "BAD_REQUEST"
-        elif permitted and request["op"] not in (*OTHERS, *ON_ONE_KEY):
+        if not error and request["op"] == "TXN" and request["then"][:1] and request["then"][0]["op"] == "TXN":
+            return self.judge(role, request["then"][0], permitted, {"ok": True, **reply["results"][0]})
+        if permitted and request["op"] not in (*OTHERS, *ON_ONE_KEY):
             right = reply["ok"]
         else:
             right = (error == "UNAUTHORIZED") != permitted
