@@ -17,6 +17,7 @@ import sys
 import tempfile
 import unittest
 
+from client import Client
 from cluster import PATIENCE, PROGRAM, ROOT, eventually
 from pages import LOCAL_CLUSTER, blocks_of, missing, pages
 
@@ -46,6 +47,9 @@ def replay(command, shown):
     if command.endswith("&"):  # the reader waits until the new node votes, as the text says
         subprocess.run(["bash", "-c", command], check=True, stdout=subprocess.DEVNULL)
         eventually(lambda: output_of("build/raftbus members").count("voter") == 4, "it votes")
+        for port in 7238, 7248, 7258, 7268:  # A restarted node learns the others' endpoints as they reconnect.
+            with Client(f"tcp://127.0.0.1:{port}") as node:
+                eventually(lambda: all(one["client"] for one in node.done("MEMBERS")["members"]), "it knows all")
         return
     if command.endswith(" status"):  # a reader types more slowly than news spreads
         eventually(lambda: not missing(shown, output_of(command, (0, 1))),
