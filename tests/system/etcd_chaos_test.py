@@ -115,6 +115,9 @@ class Chaos(unittest.TestCase):
             if record["Watcher"] == watcher and record["Kind"] == "progress":
                 progress = max(progress, record["Revision"])
             elif record["Watcher"] == watcher and record["Kind"] == "event":
+                # After a progress report, this client resumes at that revision instead of the next one.
+                if record["Keys"] == events[-1:] and events[-1]["Modified"] == progress:
+                    continue
                 events += record["Keys"]
                 self.assertGreater(events[-1]["Modified"], progress, "progress has passed an event")
         return events
