@@ -15,7 +15,7 @@ import unittest
 import zmq
 
 from client import Client, NoAnswer
-from cluster import PROGRAM, Cluster, eventually, free_ports
+from cluster import NEWEST, PROGRAM, Cluster, eventually, free_ports
 
 PAUSES = int(os.environ.get("RAFTBUS_PAUSES", "20"))  # tests/soak.sh has 500
 
@@ -239,6 +239,9 @@ class Names(unittest.TestCase):
             silent.bind(("127.0.0.53", 53))
             cluster.start()
             cluster.wait_until_ready()
+            # A new node does not vote until it has heard from its peers.
+            eventually(lambda: all((cluster.status(i) or {}).get("cluster_version") == NEWEST for i in cluster.nodes),
+                       "the cluster has formed")
             self.know("rb1.test", "rb2.test")
             cluster.node(3).kill()
             until = time.monotonic() + 12  # longer than a name server is waited for
