@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // client_page: the page, served on this machine by a client of the cluster.
-//
-// Owns: which requests the page may make. The cluster judges them by that client's key, like any.
 #pragma once
 
-#include "observe/page/faults.hpp"
+#include "observe/page/calls.hpp"
 #include "observe/page/gatherer.hpp"
 #include "observe/page/site.hpp"
 
@@ -22,13 +20,7 @@ public:
     std::string link() const { return server_.url() + "#" + site_.ticket(); }
 
 private:
-    Value call(const Value& request);
-    Value history(const Value& key);
-
-    const bool writes_;
-    Faults* const faults_;
-    std::mutex mutex_;  // of client_
-    Client client_;
+    Calls calls_;
     Feed feed_;
     Gatherer gatherer_;
     Site site_;

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: MPL-2.0
+// calls: the requests that the web UI may send to the cluster. Thread-safe.
+//
+// Owns: the list of those requests. The cluster checks each of them against the client's role.
+#pragma once
+
+#include <mutex>
+
+#include "observe/page/faults.hpp"
+#include "toolkit/client/client.hpp"
+
+namespace raftbus::cli::page {
+
+class Calls {
+public:
+    // Connects with the endpoints and the credential of `like`. `faults` may be null, and must
+    // outlive this object. Throws Failure if no node answers.
+    Calls(Client& like, bool writes, Faults* faults);
+
+    // Returns the reply to a request of the web UI. Throws Failure.
+    Value call(const Value& request);
+
+private:
+    Value history(const Value& key);
+
+    const bool writes_;
+    Faults* const faults_;
+    std::mutex mutex_;  // Guards client_.
+    Client client_;
+};
+
+}  // namespace raftbus::cli::page
