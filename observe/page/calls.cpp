@@ -2,8 +2,9 @@
 #include "observe/page/calls.hpp"
 
 #include "messages/protocol/needed_version.hpp"
-#include "observe/page/gatherer.hpp"
-#include "toolkit/client/watch_feed.hpp"
+#include "observe/page/key_history.hpp"
+#include "observe/page/listing.hpp"
+#include "toolkit/options.hpp"
 
 namespace raftbus::cli::page {
 namespace {
@@ -17,59 +18,81 @@ std::vector<std::string> all_endpoints(Client& client) {
     return endpoints;
 }
 
+// Lease ids have 64 bits, which JavaScript's numbers cannot hold, so the web UI gets them as text.
+void leases_to_text(Value& value) {
+    if (auto* items = std::get_if<Value::List>(&value.data))
+        for (Value& item : *items) leases_to_text(item);
+    if (auto* fields = std::get_if<Value::Map>(&value.data))
+        for (auto& [name, field] : *fields) {
+            if (name == "lease" && !field.empty()) field = std::to_string(field.number());
+            leases_to_text(field);
+        }
+}
+
+std::uint64_t lease_from_text(const Value& text) {
+    const std::optional<std::uint64_t> id = number_from(text.text());
+    if (!id) refuse("the lease", text.text(), "is not a lease ID", "use a decimal number");
+    return *id;
+}
+
+// The requests that are passed on to the cluster.
+constexpr std::pair<std::string_view, Effect> kForwarded[] = {
+    {"GET", Effect::reads},          {"LEASES", Effect::reads},       {"SET", Effect::writes_once},
+    {"DELETE", Effect::writes_once}, {"REVOKE", Effect::writes_once}, {"ELECT", Effect::writes},
+    {"SNAPSHOT", Effect::writes}};
+
+Value::Map forwarded_fields(const Value& request) {
+    Value::Map fields;
+    for (const char* name : {"op", "key", "value", "if_revision", "if_value", "node", "with_ttl",
+                             "keep_ttl", "ttl_ms"})
+        if (!request[name].empty()) fields.emplace_back(name, request[name]);
+    const std::string_view op = request["op"].text();
+    if (op != "LEASES" && op != "REVOKE") return fields;
+    for (const char* name : {"lease", "after"})
+        if (!request[name].empty()) fields.emplace_back(name, lease_from_text(request[name]));
+    if (op == "REVOKE") return fields;
+    fields.insert(fields.end(), {{"all_ids", true}, {"limit", 50}});
+    if (!request["start"].empty())
+        fields.insert(fields.end(), {{"start", request["start"]}, {"no_end", true}});
+    return fields;
+}
+
 }  // namespace
 
 Calls::Calls(Client& like, bool writes, Faults* faults)
-    : writes_(writes), faults_(faults), client_(all_endpoints(like), like.timeout(), like.key()) {}
+    : writes_(writes),
+      faults_(faults),
+      client_(all_endpoints(like), like.timeout(), like.key(), like.context()) {}
 
 Value Calls::call(const Value& request) {
-    const std::string_view op = request["op"].text();
-    if (op == "fault" && faults_) {
+    if (request["op"].text() == "fault" && faults_) {
         faults_->cause(request["line"].text());
         return Value::Map{{"ok", true}};
     }
-    const std::scoped_lock lock(mutex_);
-    if (op == "history") return history(request["key"]);
-    const bool reads = op == "GET" || op == "SCAN", changes_a_key = op == "SET" || op == "DELETE";
-    if (!reads && !changes_a_key && op != "ELECT" && op != "SNAPSHOT")
-        throw Failure(Exit::refused, "the web UI is not allowed to send this request");
-    if (!reads && !writes_)
-        throw Failure(Exit::refused, "the web UI is read-only", "run raftbus page --write");
-    Value::Map fields;
-    for (const char* name : {"op", "key", "value", "if_revision", "prefix", "limit", "keys_only",
-                             "node", "with_ttl", "keep_ttl"})
-        if (!request[name].empty()) fields.emplace_back(name, request[name]);
-    if (!reads) client::add_needed_version(fields);  // the editor copes with a GET without a TTL
-    return client_
-        .call(fields, reads           ? Effect::reads
-                      : changes_a_key ? Effect::writes_once
-                                      : Effect::writes)
-        .body;
+    Value reply = ask_cluster(request);
+    leases_to_text(reply);
+    return reply;
 }
 
-// The last changes of a key that the logs still have, the newest first.
-Value Calls::history(const Value& key) {
-    constexpr std::size_t kChangesMax = 20;
-    const std::uint64_t newest = client_.ask({{"op", "GET"}, {"key", key}})["revision"].number();
-    std::uint64_t from = 1;
-    for (const NodeView& view : survey(client_, std::chrono::seconds(1)))
-        if (view.status) from = std::max(from, (*view.status)["first"].number());
-    WatchFeed watch(client_, {.key = std::string(key.text()), .from = from},
-                    [](std::string_view) {});
-    // Of a key that is absent, it is not known which change is the last.
-    const auto end =
-        WatchFeed::Clock::now() + (newest ? client_.timeout() : std::chrono::seconds(1));
-    Value::List changes;
-    bool complete = newest && newest < from;
-    while (!complete && WatchFeed::Clock::now() < end) {
-        const std::optional<Value> change = watch.next(end);
-        if (!change) break;
-        complete =
-            newest && (*change)["revision"].number() >= newest && !(*change)["more"].is_true();
-        changes.insert(changes.begin(), *change);
-        if (changes.size() > kChangesMax) changes.pop_back();
+Value Calls::ask_cluster(const Value& request) {
+    const std::string_view op = request["op"].text();
+    const Read read = [this](Value::Map fields) { return client_.ask(std::move(fields)); };
+    const std::scoped_lock lock(mutex_);
+    if (op == "list") return list_keys(read, request);
+    if (op == "count") return count_keys(read, request);
+    if (op == "history")
+        return key_history(client_, std::string(request["key"].text()), request["at"].number());
+    for (const auto& [name, effect] : kForwarded) {
+        if (name != op) continue;
+        Value::Map fields = forwarded_fields(request);
+        // The editor copes with a GET that has no TTL, so a read needs no version.
+        if (effect == Effect::reads) return client_.call(std::move(fields), effect).body;
+        if (!writes_)
+            throw Failure(Exit::refused, "the web UI is read-only", "run raftbus page --write");
+        client::add_needed_version(fields);
+        return client_.call(std::move(fields), effect).body;
     }
-    return Value::Map{{"ok", true}, {"from", from}, {"changes", changes}, {"complete", complete}};
+    throw Failure(Exit::refused, "the web UI is not allowed to send this request");
 }
 
 }  // namespace raftbus::cli::page

@@ -21,7 +21,7 @@ public:
     Value call(const Value& request);
 
 private:
-    Value history(const Value& key);
+    Value ask_cluster(const Value& request);
 
     const bool writes_;
     Faults* const faults_;

@@ -15,14 +15,21 @@ namespace {
 
 constexpr Duration kKept = std::chrono::seconds(60);
 
-Value node_record(const NodeLook& node) {
-    Value::Map record{{"node", node.node},
-                      {"kind", node.kind},
-                      {"client", node.client},
-                      {"peer", node.peer},
-                      {"role", node.status ? node["role"] : "down"},
-                      {"terms", node.vitals.value["terms"]}};
-    for (const char* field : {"term", "leader", "version", "clients", "keys"})
+// Rates over a shorter time would mostly show noise.
+constexpr Duration kRatesCover = std::chrono::seconds(2);
+
+Value node_record(const NodeLook& node, const Looks& looks) {
+    const Look* before = looks.before(kRatesCover);
+    Value::Map record = measures_of(node, looks.back(), before ? before : &looks.front());
+    record.insert(record.end(), {{"node", node.node},
+                                 {"kind", node.kind},
+                                 {"client", node.client},
+                                 {"peer", node.peer},
+                                 {"reason", node.reason},
+                                 {"role", node.status ? node["role"] : "down"},
+                                 {"terms", node.vitals.value["terms"]}});
+    for (const char* field :
+         {"term", "leader", "version", "cluster_name", "uptime_ms", "leases", "page"})
         record.emplace_back(field, node[field]);
     // The figures are of the same moment as the terms.
     const bool measured = node.figures.sum("live") > 0;
@@ -31,24 +38,11 @@ Value node_record(const NodeLook& node) {
             field,
             measured ? Value(node.figures.sum(fmt::format("raft_{}_index", field))) : node[field]);
     if (!measured) return record;
-    for (const char* name : {"sessions", "watches", "keys_expiring"})
+    for (const char* name : {"sessions", "watches", "keys_expiring", "memory_budget_bytes",
+                             "disk_free_bytes", "disk_size_bytes"})
         record.emplace_back(name, node.figures.sum(name));
     record.emplace_back("disk_age", node.disk_wait());
     return record;
-}
-
-// Without STATUS, which the page itself asks for.
-Value load_record(const Looks& looks) {
-    const Look* before = looks.before(Duration(1));
-    Figures growth;
-    for (const NodeLook& node : looks.back().nodes)
-        growth.add_growth({}, node.since(before ? before->find(node.node) : nullptr));
-    if (!before || growth.empty()) return {};
-    growth.drop(R"(op="STATUS")");
-    const std::chrono::duration<double> took = looks.back().at - before->at;
-    return Value::Map{{"rate", growth.sum("request_duration_seconds_count") / took.count()},
-                      {"p50", growth.quantile("request_duration_seconds", 0.5)},
-                      {"p99", growth.quantile("request_duration_seconds", 0.99)}};
 }
 
 // As web/timeline.js reads it.
@@ -77,14 +71,13 @@ bool tells_of_elections(std::string_view type) {
 
 void Feed::add(WallTime at, const Looks& looks, const Happenings& happenings) {
     Value::List nodes, events, news;
-    for (const NodeLook& node : looks.back().nodes) nodes.push_back(node_record(node));
+    for (const NodeLook& node : looks.back().nodes) nodes.push_back(node_record(node, looks));
     for (const TraceEvent& event : happenings.events) events.push_back(event_row(event));
     for (const auto& [when, text] : happenings.news)
         news.emplace_back(Value::List{when.value, text});
     const std::string json = to_json(Value::Map{{"at", at.value},
                                                 {"diagnosis", diagnose(looks).record()},
                                                 {"nodes", nodes},
-                                                {"load", load_record(looks)},
                                                 {"events", events},
                                                 {"not_shown", happenings.not_shown},
                                                 {"news", news}});
@@ -103,9 +96,15 @@ std::string Feed::after(std::string_view id) {
     const auto known = frames_.find(number_from(id).value_or(0));
     const decltype(frames_) fresh(known == frames_.end() ? frames_.begin() : std::next(known),
                                   frames_.end());
+    // A sample is added after its look, and before the frame of that look. The margin makes up for
+    // that delay, and the reader ignores a sample that it already has.
+    const Duration seen =
+        known == frames_.end() ? Duration::min() : Duration(known->first) - kSampleEvery;
     std::string text =
-        fmt::format("retry: {}\n\n", frames_.empty() ? 100 : milliseconds_of(kFrameEvery));
+        fmt::format("retry: {}\n", frames_.empty() ? 100 : milliseconds_of(kFrameEvery));
     lock.unlock();
+    if (!fresh.empty()) text += fmt::format("event: samples\ndata: {}\n", trends_.after(seen));
+    text += '\n';
     for (const auto& [_, frame] : fresh) text += *frame;
     return text;
 }
@@ -114,10 +113,11 @@ bool Feed::is_read() const {
     return steady_now() < read_until_.load();
 }
 
-bool Feed::wait_for_a_reader(const std::stop_token& stop) {
+bool Feed::wait_for_a_reader(const std::stop_token& stop, Duration patience) {
     std::unique_lock lock(mutex_);
     frames_.clear();
-    return asked_.wait(lock, stop, [this] { return is_read(); }) && !stop.stop_requested();
+    return asked_.wait_for(lock, stop, patience, [this] { return is_read(); }) &&
+           !stop.stop_requested();
 }
 
 void Feed::pause(const std::stop_token& stop, Duration time) {

@@ -11,7 +11,7 @@
 #include <stop_token>
 
 #include "messages/trace.hpp"
-#include "observe/health/look.hpp"
+#include "observe/page/trends.hpp"
 
 namespace raftbus::cli::page {
 
@@ -29,19 +29,25 @@ bool tells_of_elections(std::string_view type);
 
 class Feed {
 public:
+    // See Trends for `earlier`.
+    explicit Feed(const Trends* earlier = nullptr) : trends_(earlier) {}
+
+    Trends& trends() { return trends_; }
     // `at`: of the last look.
     void add(WallTime at, const Looks& looks, const Happenings& happenings);
-    // The frames after the one with that id; without one, those of the last minute.
+    // The frames after the one with that id; without one, those of the last minute. An event
+    // named "samples" precedes them, with the samples that the reader lacks.
     std::string after(std::string_view id);
 
     // True if somebody has asked for frames within the last minute.
     bool is_read() const;
-    // Forgets all frames, and waits for that. False if it is stopped first.
-    bool wait_for_a_reader(const std::stop_token& stop);
+    // Forgets all frames, and waits for a reader. Returns false after `patience`, or if stopped.
+    bool wait_for_a_reader(const std::stop_token& stop, Duration patience);
     // Sleeps that long, or until it is stopped.
     void pause(const std::stop_token& stop, Duration time);
 
 private:
+    Trends trends_;
     mutable std::mutex mutex_;
     std::condition_variable_any asked_;
     std::atomic<Moment> read_until_{Moment()};

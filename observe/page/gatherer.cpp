@@ -66,22 +66,31 @@ private:
 
 }  // namespace
 
-Gatherer::Gatherer(Feed& feed, std::vector<std::string> endpoints, auth::ClientKey key)
+Gatherer::Gatherer(Feed& feed, std::vector<std::string> endpoints, auth::ClientKey key,
+                   SharedContext context)
     : feed_(feed),
-      client_(std::move(endpoints), kFrameEvery, std::move(key), started_context()),
+      client_(std::move(endpoints), kFrameEvery, std::move(key), std::move(context)),
       thread_([this](const std::stop_token& stop) {
           enter_thread("raftbus-page");
-          while (feed_.wait_for_a_reader(stop)) {
+          Looker looker(client_);
+          while (!stop.stop_requested()) {
               try {
-                  gather(stop);
+                  if (feed_.wait_for_a_reader(stop, kSampleEvery))
+                      gather(looker, stop);
+                  else if (!stop.stop_requested())
+                      sample(looker);
               } catch (const std::exception&) {  // a revoked key, no files: the next look says so
                   feed_.pause(stop, kFrameEvery);
               }
           }
       }) {}
 
-void Gatherer::gather(const std::stop_token& stop) {
-    Looker looker(client_);
+void Gatherer::sample(Looker& looker) {
+    const WallTime at = wall_now();
+    feed_.trends().add(at, looker.look().back());
+}
+
+void Gatherer::gather(Looker& looker, const std::stop_token& stop) {
     Tap elections(client_, true), others(client_, false);
     while (feed_.is_read() && !stop.stop_requested()) {
         const Moment next = steady_now() + kFrameEvery;
@@ -90,6 +99,7 @@ void Gatherer::gather(const std::stop_token& stop) {
         Happenings happenings;
         elections.drain(looks.back(), happenings);
         others.drain(looks.back(), happenings);
+        feed_.trends().add(at, looks.back());
         feed_.add(at, looks, happenings);
         feed_.pause(stop, next - steady_now());
     }

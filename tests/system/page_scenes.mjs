@@ -1,92 +1,31 @@
 // SPDX-License-Identifier: MPL-2.0
-// What a person does on the page. Started by page_test.py: CHROMIUM RAFTBUS SCENE LINK [ENDPOINT [LINK]].
+// What a person does in the web UI. page_test.py starts one scene; page_browser.mjs lists the arguments.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import axe from "axe-core";
-import { chromium } from "playwright-core";
-
-const [executablePath, program, scene, link, endpoint, otherLink] = process.argv.slice(2);
-const raftbus = (...words) => execFileSync(program, [...words, "-e", endpoint, "-t", "20s"], { encoding: "latin1", stdio: "pipe" });
-const browser = await chromium.launch({ executablePath, args: ["--disable-gpu"] });
-const complaints = [];
-
-async function open(address) {
-  const tab = await browser.newPage({ viewport: { width: 1280, height: 900 }, reducedMotion: "reduce" });
-  tab.setDefaultTimeout(60_000);
-  tab.on("console", line => line.type() === "error" && complaints.push(line.text()));
-  tab.on("pageerror", error => complaints.push(error.stack));
-  tab.on("request", request => request.url().startsWith(new URL(address).origin) || complaints.push(request.url()));
-  await tab.goto(address);
-  return tab;
-}
-
-const page = await open(link);
-const sees = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
-const press = (name, tab = page) => tab.locator(`button:text-is("${name}")`).click();
-
-async function until(what, holds) {
-  for (const end = Date.now() + 60_000; !await holds(); await page.waitForTimeout(200)) assert(Date.now() < end, what);
-}
-
-async function examine(name) {
-  await page.evaluate(axe.source);
-  for (const [width, colorScheme] of [[390, "dark"], [1280, "light"]]) {
-    await page.setViewportSize({ width, height: 900 });
-    await page.emulateMedia({ colorScheme });
-    await until("it fits the screen", () => page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
-    if (process.env.RAFTBUS_SCREENSHOTS) await page.screenshot({ path: `${process.env.RAFTBUS_SCREENSHOTS}/${name}-${width}.png`, fullPage: true });
-    const { violations } = await page.evaluate(() => axe.run({ resultTypes: ["violations"] }));
-    assert.deepEqual(violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), []);
-  }
-}
+import {
+  browser, complaints, confirm, enter, examine, follow, more, open, page, press, raftbus, scene, sees, until,
+} from "./page_browser.mjs";
+import { browsing, editing, leasesAndLocks, openKey, save } from "./page_data_scenes.mjs";
 
 async function fault(name, command, node, tab = page) {
   if (node) await tab.selectOption("#target", node);
   await press(name, tab);
+  if (/^(kill|pause|cut|slow-disk)/.test(command)) await confirm(tab);
   await tab.locator("#notice", { hasText: `Done: ${command}` }).waitFor();
 }
 
-async function keys() {
-  const markup = "<b id=bold>k</b>", json = '{"n":12345678901234567890}';
-  raftbus("set", markup, markup);
-  raftbus("set", markup, json);
-  raftbus("set", "lock/backup", "host-7");
-  await press("Locks");
-  await sees("#keys", "lock/backup is held by host-7");
-  await page.fill("#prefix", "<b");
-  await page.keyboard.press("Enter");
-  await press(markup);
-  await sees("#revision", "26 bytes");
-  await page.selectOption("#form", "JSON");
-  assert.equal(await page.inputValue("#value"), '{\n  "n": 12345678901234567890\n}');
+/** Waits until every node that responds has run long enough to have a sample for the charts. */
+const untilSampled = () => until("the nodes have taken a sample", async () =>
+  (await page.locator("#nodes dl div:first-child dd").allTextContents()).every(uptime => /m/.test(uptime) || parseInt(uptime) > 13));
 
-  const setBytes = async () => {
-    await page.selectOption("#form", "hex");
-    await page.fill("#value", "ff 00");
-    await press("Set …");
-    await sees("#after", "ff 00");
-    await press("Confirm");
-  };
-  raftbus("set", markup, "theirs", "--ttl", "1h");
-  await setBytes();
-  await sees("#notice", "somebody else");
-  await press("Open");
-  await sees("#revision", ", 6 bytes");
-  await setBytes();
-  await sees("#revision", ", 2 bytes, expires in");
-  assert.equal(raftbus("get", markup), "\xff\0");
-  await press("History");
-  await sees("#changes", /ff 00.*theirs.*890}.*<b id/);
-  assert.equal(await page.locator("#bold").count(), 0);
-  await press("Delete …");
-  await press("Confirm");
-  await sees("#revision", "no such key");
-}
+/** Returns the samples that the server of the current page holds. */
+const samples = () => page.evaluate(async () =>
+  JSON.parse((await (await fetch(`events?${globalThis.sessionStorage.token ?? ""}`)).text()).match(/samples\ndata: (.*)/)[1]));
 
 async function election() {
   await page.selectOption("#target", "2");
   await press("Make it the leader");
+  await confirm();
   await sees("#notice", /n\d leads/);
   await sees("#ring", "n2 leader");
   await fault("Kill", "kill 2");
@@ -113,19 +52,26 @@ async function election() {
   await press("Pause");
   await press("Now");
   await sees("#ring", "n2 down");
+  await follow("Overview");
+  await sees("#node-2", "does not respond");
+  await sees("#totals", "2 of 3");
+  await examine("overview");
   await fault("Start", "start 2");
 }
 
 async function recording() {
   raftbus("trace", "record", "-n", "300", "-w", "live.rbt");
+  await follow("Raft");
   await page.setInputFiles("#file", "live.rbt");
   await sees("#sentence", /live.rbt: .* of 3 nodes/);
   await sees("#logs .applied");
   const drop = (name, bytes) => page.evaluate(([name, bytes]) => {
-    const dataTransfer = new DataTransfer();
+    const { DataTransfer, DragEvent, File, dispatchEvent } = globalThis, dataTransfer = new DataTransfer();
     dataTransfer.items.add(new File([new Uint8Array(bytes)], name));
     dispatchEvent(new DragEvent("drop", { dataTransfer }));
   }, [name, [...bytes]]);
+  await follow("Overview");
+  await sees("#sentence", "The cluster");
   await drop("cut.rbt", readFileSync("live.rbt").subarray(0, -3));
   await sees("#findings", "is truncated");
   await drop("letter.txt", Buffer.from("Dear all"));
@@ -137,7 +83,12 @@ const scenes = {
   async demo() {
     await sees("#sentence", "The cluster is healthy");
     await page.reload();
-    await keys();
+    await sees("#node-1", /Disk.*free of.*Memory.*MiB/);
+    await page.click("#theme");
+    await sees("html.dark");
+    await page.click("#theme");
+    await browsing();
+    await leasesAndLocks(await editing());
     await recording();
     await election();
     await fault("Cut off", "cut 2");
@@ -147,28 +98,92 @@ const scenes = {
     await sees("#findings", "n3's disk is slow");
     await fault("Heal all", "heal");
     await press("Take a snapshot");
+    await confirm();
     await sees("#notice", "took a snapshot");
   },
 
   async node() {
     await sees("#mode", "read-only");
-    await page.selectOption("#filter", "all");
-    await sees("#messages", "Heartbeat");
-    assert.equal(await page.locator("#actions:visible, .keys:visible").count(), 0);
+    assert.equal(await page.locator("#actions:visible, #key:visible").count(), 0);
+    await follow("Keys");
+    await sees("#no-keys", "raftbus page");
+    await follow("Overview");
+    await press("1 min");
     await until("the chart shows the load", async () => {
       raftbus("bench", "--keep", "--seconds", "2s", "--rate", "2000");
-      return /^[\d,]{3,}/.test(await page.textContent("#rate"));
+      return (await page.locator("#chart-rate text[text-anchor=end]").allTextContents()).some(label => /^[\d,]{3,}/.test(label));
     });
+    await sees("#chart-rate text", /\d\d:\d\d:\d\d/);
+    await page.hover("#chart-rate svg");
+    await sees("#chart-memory .readout", /\d\d:\d\d:\d\d/);
+    await follow("Raft");
+    await page.selectOption("#filter", "all");
+    await sees("#messages", "Heartbeat");
     await sees("#hidden", /^[1-9][\d,]+ not shown/);
-    await press("Pause");
-    if (process.env.RAFTBUS_SCREENSHOTS) await examine("node");
-    const controls = await open(otherLink);
+    await follow("Overview");
+    await untilSampled();
+
+    const controls = await open(more[0]);
     await fault("Pause it", "pause 1", "1", controls);
-    await sees("#sentence", "server of this web UI does not respond");
+    await sees("#stale", "server of this web UI does not respond");
     await fault("Resume", "resume 1", "1", controls);
-    await fault("Kill", "kill 3", "3", controls);
-    await sees("#findings", "n3 does not respond");
+    await sees("body:not(.stale)");
+    await fault("Kill", "kill 1", "1", controls);
+    await sees("#health", "stale");
+    await sees("#node-1 .tag", "unknown");
+    await examine("stale");
+    const opened = 1e3 * Date.now();
+    await follow("Open n2");
+    await sees("#findings", "n1 does not respond");
+    assert((await samples())[0].at < opened, "n2 took samples while nobody watched");
     await fault("Heal all", "heal", null, controls);
+  },
+
+  async login() {
+    const [adminKey, appKey, processOfN1] = more;
+    await page.fill("#key-text", "no key");
+    await press("Log in");
+    await sees("#login-reason", "cannot be used");
+    await examine("login");
+    await page.fill("#key-text", readFileSync(appKey, "utf8"));
+    await press("Log in");
+    await sees("#mode", "shop");
+    await follow("Keys");
+    await sees("#keys", /Permission denied.*Enter a prefix/);
+    await enter("#prefix", "shop/");
+    await sees("#keys", "No key has this prefix");
+    await openKey("shop/price");
+    await save("12");
+    await sees("#notice", "Done, at revision");
+    await openKey("config/flag");
+    await save("off");
+    await sees("#key-problem", "Permission denied");
+    await press("Load the history");
+    await sees("#changes", "Revision");
+    await press("Older changes");
+    await sees("#changes", /value 24.*value 0.*The history begins/);
+    await follow("Leases and locks");
+    await sees("#locks", "Permission denied");
+
+    page.on("dialog", dialog => dialog.accept());  // The refused edit is still unsaved.
+    raftbus("keys", "revoke", "shop", "--key-file", adminKey);
+    await sees("#login-reason", "session has ended");
+    await page.setInputFiles("#key-file", adminKey);
+    await follow("18446744073709551615", "#leases");
+    await sees("#lease", "0 keys");
+    await follow("Overview");
+    await sees("#node-1", "Memory");
+    await untilSampled();
+
+    await follow("Keys");
+    process.kill(Number(processOfN1), "SIGKILL");
+    await follow("Open n2");
+    await page.setInputFiles("#key-file", adminKey);
+    await sees("#keys", "shop/");
+    await sees("#health", "impaired");
+    assert.deepEqual((await samples())[0].nodes.map(({ node }) => node), [2], "n2 measured itself before the login");
+    await press("Log out");
+    await sees("#login", "Choose a key file");
   },
 
   async sim() {
@@ -184,7 +199,7 @@ try {
   await scenes[scene]();
   assert.deepEqual(complaints, []);
 } catch (error) {
-  console.log(complaints, await page.locator("#verdict, #notice, #story, #causes").allInnerTexts());
+  console.log(complaints, await page.locator("#verdict, #notice, #story, #causes, #browser, #login, #stale").allInnerTexts());
   throw error;
 } finally {
   await browser.close();

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The page in Chromium: of `raftbus demo`, a node, `launch/cluster.sh page`, a recording, and the simulator.
+"""The web UI in Chromium: of `raftbus demo`, a node, a login, `launch/cluster.sh page`, a recording, and the simulator.
 
 Owns: the processes; page_scenes.mjs clicks. RAFTBUS_SCREENSHOTS names a folder for pictures.
 """
@@ -15,10 +15,12 @@ import unittest
 from cluster import PROGRAM, ROOT, free_ports
 from metrics_test import run
 from recipes_test import NO_REGISTRY
+from secure import SecureCluster
 
 
 def npm(folder, *words):
-    code, said = run("npm", *words, "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund", "--fetch-retries=0", cwd=folder)
+    code, said = run("npm", *words, "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund",
+                     "--fetch-retries=0", cwd=folder)
     if code and (why := NO_REGISTRY.search(said)):
         raise unittest.SkipTest(f"npm's registry cannot be reached: {why[1]}")
     assert code == 0, said
@@ -36,6 +38,8 @@ class Page(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.folder = with_packages(cls, "page_scenes.mjs", "axe-core@4.10.3")
+        for module in ("page_browser.mjs", "page_data_scenes.mjs"):
+            shutil.copy(ROOT / "tests/system" / module, cls.folder)
 
     def serve(self, *command, **more):
         """The process, and the link that it prints."""
@@ -49,7 +53,8 @@ class Page(unittest.TestCase):
         self.fail(said)
 
     def play(self, scene, *arguments):
-        code, said = run("node", "page_scenes.mjs", shutil.which("chromium"), PROGRAM, scene, *arguments, cwd=self.folder)
+        code, said = run("node", "page_scenes.mjs", shutil.which("chromium"), PROGRAM, scene, *arguments,
+                         cwd=self.folder)
         self.assertEqual(code, 0, said)
 
     def test_a_demo(self):
@@ -58,20 +63,46 @@ class Page(unittest.TestCase):
         data = pathlib.Path(re.search(r"(/.*), until", demo.stdout.readline() + demo.stdout.readline())[1])
         self.assertIn("use --port to choose", run(PROGRAM, "demo", "--port", port, input="")[1])
         self.play("demo", link, f":{port}")
-        said, _ = demo.communicate("set k typed -t 20s\ncut 1|2|3\nget k -t 1s\nheal\nget k -t 20s\nkill 9\n", timeout=120)
+        said, _ = demo.communicate("set k typed -t 20s\ncut 1|2|3\nget k -t 1s\nheal\nget k -t 20s\nkill 9\n",
+                                   timeout=120)
         self.assertEqual(said.count("typed"), 1, said)
         self.assertIn("is not a member", said)
         self.assertFalse(data.exists())
 
     def test_the_launcher_and_a_node_under_load(self):
         port, launcher = free_ports(30), ROOT / "launch/cluster.sh"
-        environment = {**os.environ, "RAFTBUS_HOME": str(self.folder / "home"), "RAFTBUS_PORT": str(port), "RAFTBUS_BIN": PROGRAM}
+        environment = {**os.environ, "RAFTBUS_HOME": str(self.folder / "home"), "RAFTBUS_PORT": str(port),
+                       "RAFTBUS_BIN": PROGRAM}
         self.addCleanup(run, launcher, "down", env=environment)
         self.assertEqual(run(launcher, "up", env=environment)[0], 0)
-        self.play("node", f"http://127.0.0.1:{port + 2}/", f":{port}", self.serve(launcher, "page", env=environment)[1])
+        _, controls = self.serve(launcher, "page", env=environment)
+        self.play("node", f"http://127.0.0.1:{port + 2}/", f":{port}", controls)
+
+    def test_the_login_of_a_secured_node(self):
+        cluster = SecureCluster(options=["--history", "1h"])
+        tls = cluster.directory / "tls"
+        cluster.cli("keys", "certificate", "web", "--host", "127.0.0.1", "--out", tls)
+        for node in cluster.nodes.values():
+            node.options += ["--http", node.http, "--http-cert", f"{tls}/web.pem", "--http-key", f"{tls}/web-key.pem"]
+        self.enterContext(cluster)
+        cluster.add("shop", "--read", "config/", "--write", "shop/")
+        for i in range(25):
+            cluster.done(1, "SET", key="config/flag", value=f"value {i}")
+        cluster.done(1, "LEASE", ttl_ms=3_600_000, lease_id=2**64 - 1)
+        first = cluster.node(1)
+        self.play("login", f"https://{first.http}/", first.client, cluster.key_file, cluster.file("shop"),
+                  str(first.process.pid))
 
     def test_the_simulator(self):
-        self.play("sim", self.serve(PROGRAM, "sim", "--seed", "1", "--nodes", "5", "--duration", "4s", "--page", "--speed", "3")[1])
+        _, link = self.serve(PROGRAM, "sim", "--seed", "1", "--nodes", "5", "--duration", "4s", "--page",
+                             "--speed", "3")
+        self.play("sim", link)
+
+
+class Scripts(unittest.TestCase):
+    def test_labels_json_and_diffs(self):
+        code, said = run("node", ROOT / "tests/system/page_scripts.mjs")
+        self.assertEqual(code, 0, said)
 
 
 if __name__ == "__main__":

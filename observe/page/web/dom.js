@@ -1,21 +1,40 @@
 // SPDX-License-Identifier: MPL-2.0
 // dom: makes elements. Text only ever becomes text nodes; the page's policy forbids anything else.
 
-const $ = id => document.getElementById(id);
+/** @param {string} id */
+const $ = id => /** @type {HTMLElement} */ (document.getElementById(id));
+/**
+ * Returns a form control.
+ * @param {string} id
+ */
+const control = id => /** @type {HTMLInputElement} */ ($(id));
 
-function fill(element, attributes = {}, ...children) {
+/**
+ * @template {HTMLElement | SVGElement} T
+ * @param {T} element
+ * @param {Record<string, any>} attributes An attribute that is undefined is left out.
+ * @param {Child[]} children
+ */
+function fill(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
-    if (name.startsWith("on")) element[name] = value;
+    if (name.startsWith("on")) Object.assign(element, { [name]: value });
     else if (name === "style") element.style.cssText = value;
-    else element.setAttribute(name, value);
+    else if (value !== undefined) element.setAttribute(name, value);
   }
   element.append(...children);
   return element;
 }
-const html = (tag, ...rest) => fill(document.createElement(tag), ...rest);
-const svg = (tag, ...rest) => fill(document.createElementNS($("ring").namespaceURI, tag), ...rest);
+/** @type {(tag: string, attributes?: Record<string, any>, ...children: Child[]) => HTMLElement} */
+const html = (tag, attributes = {}, ...children) => fill(document.createElement(tag), attributes, children);
+/** @type {(tag: string, attributes?: Record<string, any>, ...children: Child[]) => SVGElement} */
+const svg = (tag, attributes = {}, ...children) =>
+  fill(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
 
-// Keeps the children that have not changed, and with them the focus and a selection.
+/**
+ * Replaces the children, but keeps those that have not changed, even if they move. This suits a list that scrolls.
+ * @param {string} id
+ * @param {Child[]} children
+ */
 function show(id, ...children) {
   const parent = $(id), old = new Set(parent.childNodes);
   const wanted = [...html("div", {}, ...children).childNodes].map(child => {
@@ -26,43 +45,65 @@ function show(id, ...children) {
   wanted.forEach((child, i) => child === parent.childNodes[i] || parent.insertBefore(child, parent.childNodes[i] ?? null));
 }
 
+/**
+ * Changes the existing children in place, so that the focus, a selection and a click survive a refresh.
+ * @param {Element} parent
+ * @param {Child[]} children
+ */
+function patch(parent, ...children) {
+  const wanted = [...html("div", {}, ...children).childNodes];
+  while (parent.childNodes.length > wanted.length) parent.lastChild?.remove();
+  wanted.forEach((child, i) => {
+    const old = parent.childNodes[i];
+    if (!old) return parent.append(child);
+    if (old.nodeName !== child.nodeName) return old.replaceWith(child);
+    if (old instanceof Text) return old.data === child.nodeValue || (old.nodeValue = child.nodeValue);
+    const [target, model] = /** @type {HTMLElement[]} */ ([old, child]);
+    for (const name of target.getAttributeNames()) if (!model.hasAttribute(name)) target.removeAttribute(name);
+    for (const { name, value } of model.attributes) {
+      if (target.getAttribute(name) === value) continue;
+      if (name === "style") target.style.cssText = value;
+      else target.setAttribute(name, value);
+    }
+    target.onclick = model.onclick;
+    patch(target, ...model.childNodes);
+  });
+}
+
+/** @param {string} text Commands are between backticks. */
 const withCode = text => text.split("`").map((part, i) => i % 2 ? html("code", {}, part) : part);
-const figure = number => number?.toLocaleString("en", { maximumFractionDigits: number < 10 ? 2 : 0 }) ?? "–";
+/** @param {Child[]} children */
+const hint = (...children) => html("span", { class: "hint" }, ...children);
+/** @type {(attributes: Record<string, any>, ...children: Child[]) => HTMLElement} */
 const listRow = (attributes, ...children) => html("li", {}, html("button", { tabindex: -1, ...attributes }, ...children));
 
+/**
+ * @param {string[][]} columns The title of each column, and optionally its class.
+ * @param {{cells: Child[], current?: boolean}[]} rows
+ * @param {string} [style] The class of the table.
+ */
+function table(columns, rows, style) {
+  /** @type {(tag: string, cells: Child[]) => HTMLElement[]} */
+  const cellsOf = (tag, cells) => cells.map((cell, i) => html(tag, { class: columns[i][1] }, cell));
+  return html("table", { class: style }, html("tr", {}, ...cellsOf("th", columns.map(([title]) => title))),
+    ...rows.map(({ cells, current }) => html("tr", { "aria-current": current }, ...cellsOf("td", cells))));
+}
+
+/**
+ * Returns buttons of which one is pressed.
+ * @template {string} T
+ * @param {T[]} names
+ * @param {T} chosen
+ * @param {(name: T) => void} choose
+ */
+const segments = (names, chosen, choose) =>
+  names.map(name => html("button", { "aria-pressed": name === chosen, onclick: guarded(() => choose(name)) }, name));
+
 // A list is one stop of the tab key; up and down move within it.
-for (const list of document.querySelectorAll(".list"))
+for (const list of /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll(".list")))
   list.onkeydown = event => {
     const way = { ArrowUp: -1, ArrowDown: 1 }[event.key], rows = [...list.querySelectorAll("button")];
     if (!way) return;
     event.preventDefault();
-    (event.target === list ? rows.at(Math.min(way, 0)) : rows[rows.indexOf(event.target) + way])?.focus();
+    (event.target === list ? rows.at(Math.min(way, 0)) : rows[rows.findIndex(row => row === event.target) + way])?.focus();
   };
-
-function table(columns, rows) {
-  const row = (tag, cells) => html("tr", {}, ...cells.map(cell => html(tag, {}, figure(cell))));
-  return html("table", {}, row("th", columns), ...rows.map(cells => row("td", cells)));
-}
-
-// Microseconds since 1970, or since a simulated run began.
-function timeText(us) {
-  if (us < 1e13) return `${(us / 1e6).toFixed(3)} s`;
-  return `${new Date(us / 1e3).toTimeString().slice(0, 8)}.${String(Math.floor(us / 1e3)).slice(-3)}`;
-}
-
-let noticeTimer;
-function notice(text) {
-  show("notice", text);
-  clearTimeout(noticeTimer);
-  noticeTimer = setTimeout(show, 10_000, "notice");
-}
-
-// As a handler: what it throws is shown.
-const guarded = action => async event => {
-  event?.preventDefault();
-  try {
-    await action(event);
-  } catch (error) {
-    notice(error.message);
-  }
-};

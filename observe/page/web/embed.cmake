@@ -1,7 +1,10 @@
 # embed: puts the page's files together, and writes them as html.cpp into the current directory.
 file(READ ${CMAKE_CURRENT_LIST_DIR}/style.css style)
 set(script "")
-foreach(name dom timeline recording pictures panels keys main)
+# The scripts share one scope. A script runs after those whose names it uses at its top level.
+foreach(name dom dialogs theme format bytes diff server router login cluster actions
+             chart charts overview pager history editor keys leases
+             timeline recording pictures panels player main)
     file(READ ${CMAKE_CURRENT_LIST_DIR}/${name}.js part)
     string(APPEND script "${part}")
 endforeach()

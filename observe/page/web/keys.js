@@ -1,120 +1,187 @@
 // SPDX-License-Identifier: MPL-2.0
-// keys: finds, shows and changes keys. Bytes are a string if they are UTF-8, else {base64}.
+// keys: the view that browses folders and searches for keys. Keys and prefixes are labels (bytes.js).
 
-const bytesOf = data => typeof data === "string" ? new TextEncoder().encode(data) : Uint8Array.from(atob(data.base64), c => c.charCodeAt(0));
-const hexOf = data => Array.from(bytesOf(data), byte => byte.toString(16).padStart(2, "0")).join(" ");
-const labelOf = data => typeof data === "string" ? data : `(hex) ${hexOf(data)}`;
-// A text area would turn a carriage return into a line feed.
-const isText = data => typeof data === "string" && !/[\0-\x08\x0b-\x1f]/.test(data);
+/** A search pauses after this time, and the user decides whether it continues. */
+const SEARCH_MS = 3_000;
 
-// Indents it token by token, since parsing would round large numbers.
-function indentedJson(text) {
-  JSON.parse(text);
-  let depth = 0;
-  const line = change => "\n" + "  ".repeat(Math.min(depth += change, 20));
-  return text.replace(/"(?:[^"\\]|\\.)*"|\s+|[{}[\],:]/g, token =>
-    "{[".includes(token) ? token + line(1) : "}]".includes(token) ? line(-1) + token :
-      token === "," ? token + line(0) : token === ":" ? ": " : token.trim());
+/** @param {Expiry} expiry */
+function expiryCell({ ttl_ms, lease }) {
+  return html("span", {}, ...ttl_ms ? [countdown(ttl_ms)] : [], ...lease ? [" ", leaseLink(lease, "lease")] : []);
 }
 
-function textOf(data, form) {
-  if (form === "hex") return hexOf(data);
-  if (!isText(data)) throw new Error("This value is not plain text: only hex shows all of it.");
-  return form === "JSON" && data ? indentedJson(data) : data;
-}
+/** The number of keys in a folder. One step counts at most 10,000 keys. */
+class FolderCount {
+  element = html("span");
+  #prefix;
+  #signal;
+  #count = 0;
+  /** @type {Bytes | null} */
+  #start = "";
 
-function dataOf(text, form) {
-  if (form === "JSON" && text) JSON.parse(text);
-  if (form !== "hex") return text;
-  const digits = text.replace(/\s/g, "");
-  if (digits.length % 2 || /[^0-9a-f]/i.test(digits)) throw new Error("Hex needs two digits for each byte, such as 00 ff.");
-  const data = { base64: btoa(digits.replace(/../g, pair => String.fromCharCode(parseInt(pair, 16)))) };
-  const decoded = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytesOf(data));
-  return decoded.includes("\ufffd") ? data : decoded;
-}
-
-// `ttl_ms` is null for a permanent key, and undefined if the node is too old to report it.
-function expiryOf({ ttl_ms, lease }) {
-  return ttl_ms ? `, expires in ${figure(Math.ceil(ttl_ms / 1000))} s${lease ? ` with lease ${lease}` : ""}` : "";
-}
-
-function effectOnExpiry({ found, ttl_ms, lease }) {
-  if (found && ttl_ms === undefined) return "If the key has a time to live or a lease, this edit removes it. Upgrade the cluster to keep it.";
-  return lease ? `The key stays attached to lease ${lease}.` : ttl_ms ? "The key keeps its time to live." : "";
-}
-
-class KeyBrowser {
-  #call;
-  #asked;   // the newest GET
-  #opened;  // the key, and the reply to its GET
-  #draft;   // the value before the last typing; showing it in another form does not change it
-  #form = "text";
-
-  constructor(call, writes) {
-    this.#call = call;
-    for (const section of document.querySelectorAll(".keys")) section.hidden = false;
-    $("set").hidden = $("delete").hidden = $("value").readOnly = !writes;
-    $("search").onsubmit = guarded(() => this.search($("prefix").value));
-    $("locks").onclick = guarded(() => this.search("lock/", true));
-    $("open").onsubmit = guarded(() => this.#open($("key").value));
-    $("key").oninput = () => { $("editor").hidden = true; };
-    $("form").onchange = guarded(() => this.#opened && this.#showAs($("form").value));
-    $("set").onclick = guarded(() => this.#propose("SET", this.#typed()));
-    $("delete").onclick = guarded(() => this.#propose("DELETE"));
-    $("cancel").onclick = () => $("compare").close();
-    $("history").onclick = guarded(() => this.#history());
+  /**
+   * @param {FolderRow} row
+   * @param {AbortSignal} signal
+   */
+  constructor({ folder, count, exact }, signal) {
+    this.#prefix = folder;
+    this.#signal = signal;
+    if (exact) this.#start = null;
+    this.element.append(exact ? plural(count, "key") : `${figure(count)}+ keys`);
   }
 
-  async search(prefix, locks = false) {
-    const { items, more } = await this.#call({ op: "SCAN", prefix, limit: 100, keys_only: !locks });
-    show("found", more ? `Showing the first ${items.length}; use a longer prefix to find others.` : `${items.length} found.`);
-    $("keys").replaceChildren(...items.map(([key, value]) => listRow({ onclick: guarded(() => this.#open(key)) },
-      labelOf(key), locks ? ` is held by ${labelOf(value).slice(0, 200)}` : "")));
+  async step() {
+    if (this.#start === null) return;
+    const { count, next } = await call({ op: "count", prefix: this.#prefix, start: this.#start }, this.#signal);
+    this.#count += count;
+    this.#start = next;
+    this.element.replaceChildren(next === null ? plural(this.#count, "key") : `${figure(this.#count)}+ keys`);
   }
 
-  async #open(key) {
-    const asked = this.#asked = this.#call({ op: "GET", key, with_ttl: true }), reply = await asked;
-    if (asked !== this.#asked) return;
-    const { found, value, revision } = this.#opened = { ...reply, key };
-    $("key").value = labelOf(key);
-    $("editor").hidden = false;
-    $("delete").disabled = !found;
-    show("revision", found ? `revision ${revision}, ${figure(bytesOf(value).length)} bytes${expiryOf(reply)}` : "there is no such key");
-    show("changes");
-    this.#showAs(isText(value ?? "") ? "text" : "hex", value ?? "");
-  }
-
-  #typed() {
-    return $("value").value === textOf(this.#draft, this.#form) ? this.#draft : dataOf($("value").value, this.#form);
-  }
-
-  #showAs(form, data) {
-    $("form").value = this.#form;  // if the next lines throw
-    data ??= this.#typed();
-    $("value").value = textOf(data, form);
-    this.#draft = data;
-    $("form").value = this.#form = form;
-  }
-
-  #propose(op, value) {
-    const { key, value: before, revision, ttl_ms } = this.#opened;
-    const keep_ttl = op === "SET" && ttl_ms ? true : undefined;
-    show("question", `${op === "SET" ? "Set" : "Delete"} ${labelOf(key).slice(0, 80)}?`);
-    show("expiry", op === "SET" ? effectOnExpiry(this.#opened) : "");
-    show("before", labelOf(before ?? "(no such key)"));
-    show("after", labelOf(value ?? "(no such key)"));
-    $("confirm").onclick = guarded(async () => {
-      $("compare").close();
-      notice(`Done, at revision ${(await this.#call({ op, key, value, if_revision: revision, keep_ttl })).revision}.`);
-      await Promise.allSettled([this.#open(key), this.search($("prefix").value)]);  // it may not read all
+  /** Lets the user ask for the remaining steps. */
+  offerRest() {
+    if (this.#start === null) return;
+    const countAll = guarded(async () => {
+      this.element.replaceChildren("counting …");
+      try {
+        while (this.#start !== null) await this.step();
+      } finally {
+        this.offerRest();
+      }
     });
-    $("compare").showModal();
+    this.element.replaceChildren(html("button", { class: "link", title: "Count all keys", onclick: countAll }, `${figure(this.#count)}+ keys`));
+  }
+}
+
+/** @implements {View} */
+class KeysView {
+  #editor;
+  #pager = new Pager("keys-pager");
+  #listing = new Latest();
+  /** What the list shows. */
+  #place = { prefix: "", contains: "", start: "" };
+  #listed = false;
+  #key = "";
+
+  /** @param {boolean} writes */
+  constructor(writes) {
+    this.#editor = new Editor(writes, () => this.#list());
+    $("open").hidden = false;
+    $("open").onsubmit = guarded(() => {
+      const label = control("key").value;
+      control("key").value = "";
+      router.go(label.endsWith("/") ? addressOf("keys", { prefix: label }) : addressOfKey(label));
+    });
+    $("search").onsubmit = guarded(() => {
+      this.#listed = false;
+      router.go(addressOf("keys", { prefix: control("prefix").value, contains: control("contains").value }));
+    });
+    $("new-key").onclick = () => router.go(addressOf("keys", { ...this.#place, create: "1" }));
+    $("create").onsubmit = guarded(() => router.go(addressOfKey(control("new-name").value)));
   }
 
-  async #history() {
-    const opened = this.#opened, { from, changes, complete } = await this.#call({ op: "history", key: opened.key });
-    if (opened !== this.#opened) return;
-    show("changes", table(["revision", "change", "value"], changes.map(({ revision, event, value }) => [revision, event, labelOf(value ?? "").slice(0, 200)])),
-      html("p", { class: "hint" }, `At most 20 changes since revision ${figure(from)}, where the logs begin.${complete ? "" : " In a long log, later ones may be missing."}`));
+  /** @param {URLSearchParams} parameters */
+  enter(parameters) {
+    const [prefix, contains, start, key, create] = ["prefix", "contains", "start", "key", "create"].map(name => parameters.get(name) ?? "");
+    const sameList = prefix === this.#place.prefix && contains === this.#place.contains;
+    if (!sameList) this.#pager.reset();
+    this.#listed &&= sameList && start === this.#place.start;
+    this.#place = { prefix, contains, start };
+    this.#key = key;
+
+    $("details").hidden = !key && !create;
+    $("browser").classList.toggle("split", !$("details").hidden);
+    $("close-key").setAttribute("href", addressOf("keys", this.#place));
+    $("create").hidden = !create;
+    show("key-name", create ? "New key" : shortened(key, 300));
+    this.#editor.open(key);
+    if (create) Object.assign(control("new-name"), { value: folderOf(prefix) }).focus();
+    if (key && $("details").getBoundingClientRect().top < 0) $("details").scrollIntoView();
+    if (this.#listed) this.#markOpenKey();
+    else this.#list();
+  }
+
+  leave() {
+    this.#listing.renew();
+    this.#listed = false;
+  }
+
+  async #list() {
+    const signal = this.#listing.renew(), { prefix, contains, start } = this.#place;
+    this.#listed = true;
+    control("prefix").value = prefix;
+    control("contains").value = contains;
+    this.#drawCrumbs();
+    $("keys").setAttribute("aria-busy", "true");
+    try {
+      const request = { op: "list", prefix: keyOf(prefix), contains: keyOf(contains) }, began = Date.now();
+      /** @type {Listing} */
+      let page = { rows: [], examined: 0, next: keyOf(start) };
+      do {
+        /** @type {Listing} */
+        const part = await call({ ...request, start: page.next }, signal);
+        page = { rows: page.rows.concat(part.rows), examined: page.examined + part.examined, next: part.next };
+      } while (contains && page.next !== null && page.rows.length < 50 && Date.now() - began < SEARCH_MS);
+      this.#drawPage(page, signal);
+    } catch (error) {
+      if (signal.aborted) return;
+      const denied = messageOf(error).startsWith("Permission denied");
+      $("keys").replaceChildren(problem(error), denied ? hint("Enter a prefix that your role may read.") : "");
+      patch($("keys-pager"));
+    }
+    $("keys").removeAttribute("aria-busy");
+  }
+
+  #drawCrumbs() {
+    const names = folderOf(this.#place.prefix).split("/").slice(0, -1);
+    const crumbs = names.map((name, i) => html("a", { href: addressOf("keys", { prefix: `${names.slice(0, i + 1).join("/")}/` }) }, `${shortened(name, 40)}/`));
+    show("crumbs", html("a", { href: addressOf("keys") }, "All keys"), ...crumbs.slice(-12).flatMap(crumb => [" › ", crumb]));
+  }
+
+  /**
+   * @param {Listing} page
+   * @param {AbortSignal} signal
+   */
+  #drawPage({ rows, examined, next }, signal) {
+    const { prefix, contains, start } = this.#place, depth = folderOf(labelOf(keyOf(prefix))).length;
+    /** @type {FolderCount[]} */
+    const counts = [];
+    const records = rows.map(row => {
+      const label = labelOf("folder" in row ? row.folder : row.key), name = shortened(label.slice(depth), 300) || "(the folder's own key)";
+      if ("folder" in row) {
+        counts.push(new FolderCount(row, signal));
+        const link = html("a", { class: "mono folder", href: addressOf("keys", { prefix: label }), title: name }, name);
+        return { cells: [link, "", counts[counts.length - 1].element, "", ""] };
+      }
+      const link = html("a", { class: "mono", href: addressOf("keys", { ...this.#place, key: label }), title: name, "data-key": label }, name);
+      return { cells: [link, html("span", { class: "mono" }, previewOf(row.preview ?? "")), row.size == null ? "–" : sizeText(row.size), expiryCell(row), String(row.revision)] };
+    });
+    const columns = [["Name"], ["Value", "preview"], ["Size", "number"], ["Expires in", "expiry"], ["Revision", "number extra"]];
+    const nothing = contains ? `No match${next === null ? "" : " so far"}.` : prefix || start ? "No key has this prefix." : "The store has no keys.";
+    $("keys").replaceChildren(rows.length ? table(columns, records, "records") : html("p", { class: "empty" }, nothing));
+    this.#markOpenKey();
+
+    const found = contains ? `${figure(rows.length)} found in ${plural(examined, "key")}${next === null ? "" : "; Next searches further"}` :
+      [counts.length && plural(counts.length, "folder"), plural(rows.length - counts.length, "key")].filter(Boolean).join(" and ");
+    this.#pager.draw([`${found}. Read at ${clockText(Date.now())}. `, html("button", { class: "link", onclick: () => this.#list() }, "Refresh")],
+      start, next === null ? null : labelOf(next), at => addressOf("keys", { ...this.#place, start: at }));
+    if ($("listing").getBoundingClientRect().top < 0 && !this.#key) $("listing").scrollIntoView();
+    this.#countLazily(counts);
+  }
+
+  /** @param {FolderCount[]} counts */
+  async #countLazily(counts) {
+    try {
+      for (const count of counts) {
+        await count.step();
+        count.offerRest();
+      }
+    } catch {
+      // The remaining folders keep their lower bounds.
+    }
+  }
+
+  #markOpenKey() {
+    for (const link of $("keys").querySelectorAll("[data-key]"))
+      link.closest("tr")?.setAttribute("aria-current", String(link.getAttribute("data-key") === this.#key));
   }
 }

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: MPL-2.0
 // panels: the parts of the page that are sentences, lists and tables.
 
+/**
+ * @param {Diagnosis} diagnosis
+ * @param {{prefix?: string, advises?: boolean, nodes?: NodeState[]}} options
+ */
 function drawVerdict({ state, sentence, findings = [], unknown = [] }, { prefix = "", advises = true, nodes = [] } = {}) {
   // Without an address, a command might reach another cluster.
   const address = (nodes.find(node => node.role === "leader") ?? nodes.find(node => node.role !== "down"))?.client?.replace("tcp://", "");
   const addressed = text => address ? text.replace(/`raftbus (?!re)[^`]*/g, command => `${command} -e ${address}`) : text;
-  $("verdict").className = `wide ${state}`;
+  $("verdict").className = state;
   show("sentence", ...withCode(prefix + sentence));
   show("findings",
     ...findings.map(({ kind, text, advice }) => html("li", { "data-kind": kind }, html("b", {}, text), " ", ...advises ? withCode(addressed(advice)) : [])),
     ...unknown.map(text => html("li", { class: "hint" }, text)));
-  document.title = `raftbus: ${state}`;
 }
 
 // Stays at the list's end, unless the reader has scrolled away from there.
@@ -45,8 +48,6 @@ function drawMembers(nodes) {
     commit: node => node.commit, lag: node => lagOf(node, nodes), "waits for its disk": diskAgeOf, clients: node => node.clients,
     watches: node => node.watches, address: node => node.client || null, release: node => node.version,
   }).filter(([, of]) => nodes.some(node => of(node) != null));
-  show("members", table(columns.map(([name]) => name), nodes.map(node => columns.map(([, of]) => of(node)))));
-  const known = nodes.filter(node => node.sessions != null).sort((a, b) => b.applied - a.applied)[0];
-  show("state", known ? `Keys: about ${figure(known.keys)}. Locks and other keys that expire: ${figure(known.keys_expiring)}. Sessions: ${figure(known.sessions)}.` : "");
-  show("target", ...nodes.map(({ node }) => html("option", { value: node }, `n${node}`)));
+  const cell = value => typeof value === "string" ? value : figure(value);
+  show("members", table(columns.map(([name]) => [name]), nodes.map(node => ({ cells: columns.map(([, of]) => cell(of(node))) }))));
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// pictures: the ring, the logs and the charts. Must not know: where the states come from.
+// pictures: the ring and the logs. Must not know: where the states come from.
 
 const lagOf = (node, nodes) => node.applied == null ? null : Math.max(node.applied, ...nodes.map(each => each.commit ?? 0)) - node.applied;
 const diskAgeOf = node => node.disk_age == null ? null : `${figure(node.disk_age * 1e3)} ms`;
@@ -60,24 +60,4 @@ function drawLogs(nodes) {
     return html("div", { class: "log" }, html("b", {}, `n${node.node}`), ...cells,
       html("span", { class: "hint" }, node.last == null ? "not known" : `ends at ${figure(node.last)}`));
   }));
-}
-
-// lines: {class: the figure of a frame's load}
-function drawChart(id, timeline, at, unit, lines) {
-  const frames = timeline.frames.filter(frame => frame.load);
-  const top = Math.max(1, ...Object.values(lines).flatMap(of => frames.map(frame => of(frame.load))));
-  const x = time => 419 - 418 * (timeline.end - time) / MINUTE;
-  show(id, ...[16, 96].map(y => svg("line", { x1: 0, x2: 420, y1: y, y2: y })), svg("line", { x1: x(at), x2: x(at), y1: 16, y2: 96 }),
-    svg("text", { y: 11 }, figure(top) + unit), svg("text", { y: 108 }, "a minute ago"),
-    ...Object.entries(lines).map(([tone, of]) =>
-      svg("polyline", { class: tone, points: frames.map(frame => [x(frame.at), 96 - 80 * of(frame.load) / top]).join(" ") })));
-}
-
-function drawCharts(timeline, at) {
-  const { load } = timeline.frameAt(at);
-  drawChart("rate", timeline, at, "", { entries: each => each.rate });
-  drawChart("latency", timeline, at, " ms", { entries: each => each.p50 * 1e3, votes: each => each.p99 * 1e3 });
-  show("rate-now", figure(load?.rate));
-  show("latency-now", ...load?.rate ? [html("span", { class: "entries" }, `median ${figure(load.p50 * 1e3)} ms`), ", ",
-    html("span", { class: "votes" }, `p99 ${figure(load.p99 * 1e3)} ms`)] : []);
 }

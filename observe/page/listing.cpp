@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "observe/page/listing.hpp"
+
+#include <algorithm>
+#include <optional>
+
+#include "os/clock.hpp"
+
+namespace raftbus::cli::page {
+namespace {
+
+// Returns the least key above all keys with this prefix, or nothing if there is no such key.
+std::optional<std::string> key_after_prefix(std::string prefix) {
+    while (!prefix.empty() && prefix.back() == '\xff') prefix.pop_back();
+    if (prefix.empty()) return std::nullopt;
+    prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
+    return prefix;
+}
+
+// Reads the keys with a prefix in ascending order, one SCAN at a time.
+class KeyCursor {
+public:
+    KeyCursor(const Read& read, const Value& request)
+        : read_(read), prefix_(request["prefix"].text()), end_(key_after_prefix(prefix_)) {
+        seek(std::max(prefix_, std::string(request["start"].text())));
+    }
+
+    bool done() const { return !start_; }
+    Value next() const { return start_ ? Value(Blob{*start_}) : Value(); }
+
+    void seek(std::optional<std::string> start) {
+        start_ = start && end_ && *start >= *end_ ? std::nullopt : std::move(start);
+    }
+
+    // Returns the items of a SCAN, and moves behind them.
+    Value::List scan(std::uint64_t limit) {
+        if (!start_) return {};
+        Value::Map request{{"op", "SCAN"}, {"keys_only", true}, {"limit", limit}};
+        if (*start_ == prefix_) {
+            request.emplace_back("prefix", Blob{prefix_});
+        } else {
+            request.emplace_back("start", Blob{*start_});
+            request.emplace_back(end_ ? "end" : "no_end", end_ ? Value(Blob{*end_}) : Value(true));
+        }
+        const Value reply = read_(std::move(request));
+        const Value::List& items = reply["items"].list();
+        if (reply["more"].is_true() && !items.empty())
+            seek(std::string(items.back()[0].text()) + '\0');
+        else
+            start_.reset();
+        return items;
+    }
+
+private:
+    const Read& read_;
+    const std::string prefix_;
+    const std::optional<std::string> end_;
+    std::optional<std::string> start_;  // The least key that was not read; nothing at the end.
+};
+
+struct ListedRow {
+    std::string name;            // A key, or a folder with its closing "/".
+    std::uint64_t revision = 0;  // Only for a key.
+    std::uint64_t count = 0;     // The keys that were seen in a folder; 0 for a key.
+    bool exact = true;           // False if the folder may contain further keys.
+};
+
+// The SCAN before these reads was linearizable, so they need no further round of heartbeats.
+Value::List describe_rows(const Read& read, const std::vector<ListedRow>& rows,
+                          const ListingLimits& limits) {
+    const Moment deadline = steady_now() + limits.time;
+    std::size_t bytes = 0;
+    Value::List records;
+    for (const auto& [name, revision, count, exact] : rows) {
+        if (count > 0) {
+            records.emplace_back(
+                Value::Map{{"folder", Blob{name}}, {"count", count}, {"exact", exact}});
+            continue;
+        }
+        Value::Map record{{"key", Blob{name}}, {"revision", revision}};
+        Value reply;
+        if (bytes < limits.value_bytes && steady_now() < deadline)
+            reply = read(
+                {{"op", "GET"}, {"key", Blob{name}}, {"with_ttl", true}, {"consistency", "local"}});
+        if (reply["found"].is_true()) {
+            const std::string_view value = reply["value"].text();
+            bytes += value.size();
+            record.insert(record.end(), {{"size", std::uint64_t{value.size()}},
+                                         {"preview", head_of(value, limits.preview_bytes)},
+                                         {"ttl_ms", reply["ttl_ms"]},
+                                         {"lease", reply["lease"]}});
+        }
+        records.emplace_back(std::move(record));
+    }
+    return records;
+}
+
+}  // namespace
+
+Value list_keys(const Read& read, const Value& request, const ListingLimits& limits) {
+    const std::size_t depth = request["prefix"].text().size();
+    const std::string_view wanted = request["contains"].text();
+    const bool flat = request["flat"].is_true() || !wanted.empty();
+    const Moment deadline = steady_now() + limits.time;
+    KeyCursor cursor(read, request);
+    std::vector<ListedRow> rows;
+    std::uint64_t examined = 0;
+    do {
+        bool in_folder = false;  // Whether the last key of this SCAN is in the last row's folder.
+        for (const Value& item :
+             cursor.scan(wanted.empty() ? limits.browse_keys : limits.sweep_keys)) {
+            const std::string_view key = item[0].text();
+            if (in_folder && key.starts_with(rows.back().name)) {
+                ++rows.back().count;
+            } else if (key.find(wanted, depth) != std::string_view::npos) {
+                in_folder = false;
+                if (rows.size() == limits.rows) {
+                    cursor.seek(std::string(key));
+                    break;
+                }
+                const std::size_t slash = flat ? std::string_view::npos : key.find('/', depth);
+                in_folder = slash != std::string_view::npos;
+                rows.push_back({std::string(in_folder ? key.substr(0, slash + 1) : key),
+                                item[2].number(), in_folder ? 1U : 0U});
+            }
+            ++examined;
+        }
+        if (in_folder && !cursor.done()) {  // The next SCAN skips the rest of the folder.
+            rows.back().exact = false;
+            cursor.seek(key_after_prefix(rows.back().name));
+        }
+    } while (!cursor.done() && rows.size() < limits.rows && steady_now() < deadline);
+    return Value::Map{{"ok", true},
+                      {"rows", describe_rows(read, rows, limits)},
+                      {"examined", examined},
+                      {"next", cursor.next()}};
+}
+
+Value count_keys(const Read& read, const Value& request, const ListingLimits& limits) {
+    KeyCursor cursor(read, request);
+    const std::uint64_t count = cursor.scan(limits.sweep_keys).size();
+    return Value::Map{{"ok", true}, {"count", count}, {"next", cursor.next()}};
+}
+
+Blob head_of(std::string_view value, std::size_t bytes) {
+    // A character has at most three continuation bytes.
+    for (int i = 0; i < 3 && bytes > 0 && bytes < value.size() && (value[bytes] & 0xc0) == 0x80;
+         ++i)
+        --bytes;
+    return {std::string(value.substr(0, bytes))};
+}
+
+}  // namespace raftbus::cli::page

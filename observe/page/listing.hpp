@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: MPL-2.0
+// listing: pages of folders and keys for the web UI, and counts of keys.
+//
+// Owns: the rule that "/" separates folders, and the bounds on the work of one call. The cost of a
+// call does not depend on the size of the store: a call that reaches a bound returns `next`, which
+// the caller passes as `start` to continue. Must not know: how a request reaches the cluster.
+#pragma once
+
+#include <chrono>
+#include <functional>
+
+#include "messages/protocol/value.hpp"
+
+namespace raftbus::cli::page {
+
+// Sends a read, and returns its successful reply. Throws Failure otherwise.
+using Read = std::function<Value(Value::Map)>;
+
+struct ListingLimits {
+    std::size_t rows = 50;                // The rows of a page.
+    std::uint64_t browse_keys = 128;      // The keys of one SCAN for a page.
+    std::uint64_t sweep_keys = 10'000;    // The keys of one SCAN for a search or a count.
+    std::size_t value_bytes = 16 << 20;   // After reading this much, rows get no details.
+    std::size_t preview_bytes = 160;      // The part of a value that a row contains.
+    std::chrono::milliseconds time{400};  // For the SCANs of a page, and again for its details.
+};
+
+// `request` has `prefix`, and optionally `start`, `flat` (no folders) and `contains` (a search in
+// the part of each key after the prefix; implies `flat`). The reply has `rows`, `examined` and
+// `next`. A row is {folder, count, exact}, or {key, revision} with the details `size`, `preview`,
+// `ttl_ms` and `lease`.
+Value list_keys(const Read& read, const Value& request, const ListingLimits& limits = {});
+
+// Counts the keys with `prefix`, from `start` on, in one SCAN. The reply has `count` and `next`.
+Value count_keys(const Read& read, const Value& request, const ListingLimits& limits = {});
+
+// Returns at most `bytes` bytes from the start of the value, without splitting a UTF-8 character.
+Blob head_of(std::string_view value, std::size_t bytes);
+
+}  // namespace raftbus::cli::page

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: MPL-2.0
+// history: the earlier values of the key in the editor, each with its difference from the one before.
+
+class KeyHistory {
+  #key = "";
+  #reading = new Latest();
+
+  constructor() { $("history").onclick = () => this.#load([]); }
+
+  /**
+   * Clears the list. The user must ask for the history, because a node may have to read its whole log.
+   * @param {string} key A label.
+   */
+  open(key) {
+    this.#key = key;
+    this.#reading.renew();
+    show("changes");
+  }
+
+  /** @param {KeyChange[]} newer The changes that are already shown. */
+  async #load(newer) {
+    const signal = this.#reading.renew(), oldest = newer.at(-1);
+    $("changes").replaceChildren(html("p", { class: "empty" }, "Reading the history …"));
+    try {
+      const { changes, more, complete, source, from } = await call({ op: "history", key: keyOf(this.#key), at: oldest && oldest.revision - 1 }, signal);
+      const all = newer.concat(changes);
+      const scope = source === "log" ? `The Raft logs begin at revision ${from}; the node option --history keeps changes for longer.` : `The history begins at revision ${from}.`;
+      $("changes").replaceChildren(...all.map((change, i) => this.#entry(change, all[i + 1], i === (newer.length && newer.length - 1))),
+        more ? html("p", {}, html("button", { onclick: () => this.#load(all) }, "Older changes")) :
+          html("p", { class: "hint" }, all.length ? "" : "No change of this key is known. ", scope),
+        complete ? "" : html("p", { class: "hint" }, "In a long log, later changes may be missing."));
+    } catch (error) {
+      if (!signal.aborted) $("changes").replaceChildren(problem(error));
+    }
+  }
+
+  /**
+   * @param {KeyChange} change
+   * @param {KeyChange | undefined} older
+   * @param {boolean} expanded
+   */
+  #entry(change, older, expanded) {
+    const [before, after] = [older, change].map(each => each?.event === "set" ? each.value : null);
+    const entry = html("details", { open: expanded ? "" : undefined }, html("summary", {}, html("b", {}, `Revision ${change.revision} `),
+      html("span", { class: `tag ${after === null ? "down" : "entries"}` }, change.event), " ",
+      html("span", { class: "mono hint" }, after === null ? "" : shortened(previewOf(after), 100))));
+    entry.addEventListener("toggle", () => {
+      const cut = [older, change].some(each => each && each.size > byteCount(each.value));
+      const note = cut ? "Only the first 128 KiB are compared." : older ? "" : "No earlier value is loaded.";
+      entry.append(before === null && after === null ? "" : diffView(before, after), hint(note));
+    }, { once: true });
+    return entry;
+  }
+}

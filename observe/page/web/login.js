@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: MPL-2.0
+// login: obtains the token of this tab, from a single-use link or from the user's key file.
+
+const KEY_FILE_BYTES_MAX = 1 << 20;
+
+/** Exchanges the ticket at the end of a link for a token. An address of a view is no ticket. */
+async function redeemTicket() {
+  const ticket = location.hash.slice(1);
+  if (!ticket || ticket.startsWith("/")) return;
+  history.replaceState(null, "", location.pathname);
+  sessionStorage.token = await post("enter", "", ticket).catch(() => sessionStorage.token ?? "");
+}
+
+/** Shows the login form, and resolves when the node has accepted a key file. */
+function logIn() {
+  router.close("login");
+  $("login").hidden = false;
+  show("login-reason", ...sessionStorage.token ? ["Your session has ended. Log in again."] : []);
+  sessionStorage.removeItem("token");
+  return new Promise(resolve => {
+    const submit = async (/** @type {string} */ keyFile) => {
+      try {
+        sessionStorage.token = await post("login", keyFile);
+        control("key-text").value = "";
+        $("login").hidden = true;
+        resolve(undefined);
+      } catch (error) {
+        show("login-reason", messageOf(error));
+      }
+    };
+    $("login-form").onsubmit = guarded(() => submit(control("key-text").value));
+    $("key-file").onchange = guarded(async () => {
+      const file = control("key-file").files?.[0];
+      control("key-file").value = "";
+      if (file && file.size > KEY_FILE_BYTES_MAX) show("login-reason", `${file.name} is too large to be a key file.`);
+      else if (file) await submit(await file.text());
+    });
+  });
+}
+
+/** The reload removes the user's data from the page. */
+async function logOut() {
+  try {
+    await send("logout", { method: "POST", body: "" });
+  } finally {
+    sessionStorage.removeItem("token");
+    location.reload();
+  }
+}
+
+/**
+ * Returns what the server offers to this tab, after a login if the server requires one.
+ * @returns {Promise<Offer>}
+ */
+async function obtainOffer() {
+  await redeemTicket();
+  for (;;) {
+    try {
+      return await (await send("offer")).json();
+    } catch (error) {
+      if (!refusedWith(error, 401)) throw error;
+    }
+    await logIn();
+  }
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: MPL-2.0
+// What a person does in the web UI's views of keys, leases and locks.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { confirm, enter, examine, follow, importKeys, page, press, raftbus, sees } from "./page_browser.mjs";
+
+const row = (list, text) => page.locator(`${list} tr`, { hasText: text });
+
+export async function openKey(key) {
+  await enter("#key", key);
+  await sees("#key-name", key.slice(0, 50));
+}
+
+export async function save(text) {
+  await page.fill("#value", text);
+  await press("Save …");
+  await confirm();
+}
+
+export async function browsing() {
+  const users = Array.from({ length: 200 }, (_, i) => ({ key: `shop/users/${1000 + i}`, value: `{"name":"user ${i}"}` }));
+  importKeys([...users, { key: "shop/motd", value: "Welcome", ttl_ms: 7_200_000 }, { key: "shop/zones/eu", value: "on" },
+    { key: { base64: btoa("shop/\xff\n") }, value: { base64: btoa("\xff\0") } },
+    { key: `shop/${"long".repeat(1000)}`, value: "" }, { key: "shop/blob", value: "\0".repeat(200_000) }]);
+  await follow("Keys");
+  await sees("#keys tr", /shop\/.*205 keys/);
+  await follow("shop/");
+  await sees("#keys tr", /users\/.*200 keys/);
+  await sees("#keys tr", /motd.*Welcome.*7 B.*(2h|1h 59m)/);
+  await examine("keys");
+
+  await follow("\\xff\\x0a");
+  await sees("#revision", "2 B");
+  assert.equal(await page.inputValue("#value"), "ff 00");
+  await follow("blob");
+  await sees("#value-note", "too large to edit");
+  const [download] = await Promise.all([page.waitForEvent("download"), press("Download")]);
+  assert.equal(readFileSync(await download.path()).length, 200_000);
+  await follow("Close");
+
+  await follow("users/");
+  await sees("#keys", "1049");
+  await press("Next");
+  await sees("#keys", "1099");
+  await press("Previous");
+  await sees("#keys", "1000");
+  await page.goBack();
+  await page.reload();
+  await sees("#keys tr:nth-child(2)", "1050");
+  await follow("All keys");
+  await sees("#keys", "shop/");
+  await enter("#contains", "s/117");
+  await sees("#keys-pager", /10 found in 20\d keys/);
+}
+
+export async function editing() {
+  const key = "config/<b id=bold>k</b>", json = n => `{"big":12345678901234567890,"replicas":${n},"tags":[]}`;
+  raftbus("set", key, key);
+  raftbus("set", key, json(2));
+  await openKey(key);
+  await sees("#forms [aria-pressed=true]", "JSON");
+  const shown = await page.inputValue("#value");
+  assert.equal(shown, '{\n  "big": 12345678901234567890,\n  "replicas": 2,\n  "tags": []\n}');
+
+  const lease = raftbus("lease", "grant", "1h").trim();
+  raftbus("set", key, json(3), "--lease", lease);
+  await save(shown.replace(": 2,", ": 5,"));
+  await sees("#key-problem", /somebody else has written.*- +"replicas": 2,\+ +"replicas": 3/);
+  assert.equal(raftbus("get", key), json(3));
+  await follow("Overview");
+  await page.goBack();
+  await sees("#value-note", "unsaved edit");
+  await press("Save …");
+  await sees("#compare", `stays attached to lease ${lease}`);
+  await examine("save");
+  await confirm();
+  await sees("#keys", "lease");
+  await sees("#notice", "Done, at revision");
+  assert.equal(raftbus("get", key), json(5));
+
+  await press("Load the history");
+  await sees("#changes .added", '"replicas": 5');
+  await sees("#changes", /:5,.*:3,.*:2,.*<b id/);
+  assert.equal(await page.locator("#bold").count(), 0);
+  await examine("editor");
+
+  await press("New key");
+  await enter("#new-name", "config/bytes");
+  await sees("#revision", "no such key");
+  await press("Hex");
+  await page.selectOption("#expiry", "ttl");
+  await page.fill("#ttl", "3600");
+  await save("ff 00");
+  await sees("#revision", /2 B.*Expires in/);
+  assert.equal(raftbus("get", "config/bytes"), "\xff\0");
+  await press("Delete …");
+  await press("Cancel");
+  assert.equal(raftbus("get", "config/bytes"), "\xff\0");
+  await press("Delete …");
+  await confirm();
+  await sees("#revision", "no such key");
+  return { key, lease };
+}
+
+/** `key` was edited while it belonged to `lease`. */
+export async function leasesAndLocks({ key, lease }) {
+  raftbus("set", "lock/backup", "host-7", "--ttl", "1h");
+  await follow("Leases and locks");
+  await sees("#locks tr", /backup.*host-7.*(1h|59m)/);
+  await follow(lease, "#leases");
+  await sees("#lease", key);
+  await examine("leases");
+
+  await row("#locks", "backup").locator("button").click();
+  await sees("#compare", "host-7");
+  raftbus("set", "lock/backup", "host-8", "--ttl", "1h");
+  await confirm();
+  await sees("#notice", "no longer holds the lock");
+  await row("#locks", "host-8").locator("button").click();
+  await confirm();
+  await sees("#locks", "No lock is held");
+
+  await row("#leases", lease).locator("button").click();
+  await confirm();
+  await sees("#notice", "1 key deleted");
+  await sees("#lease", "has ended");
+}

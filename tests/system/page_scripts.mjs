@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: MPL-2.0
+// Tests the web UI's pure functions without a browser.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { runInThisContext } from "node:vm";
+
+const source = ["bytes", "diff"].map(name => readFileSync(new URL(`../../observe/page/web/${name}.js`, import.meta.url), "utf8")).join("");
+const { labelOf, keyOf, fromBinary, layOutJson, diffLines } = runInThisContext(`${source}; ({ labelOf, keyOf, fromBinary, layOutJson, diffLines })`);
+
+/** Returns all sequences of at most `length` parts. */
+const sequences = (parts, length) => length ? [[], ...sequences(parts, length - 1).flatMap(rest => parts.map(part => [part, ...rest]))] : [[]];
+
+test("a label determines its key", () => {
+  for (const parts of sequences(["\\", "x", "5c", "\n", "\xc3", "\xa9", "\xff", "\xef\xbb\xbf", "\xed\xa0\x80"], 4)) {
+    const key = fromBinary(parts.join(""));
+    assert.deepEqual(keyOf(labelOf(key)), key);
+  }
+});
+
+test("a label escapes only what a reader could not see", () => {
+  assert.equal(labelOf("café/C:\\dir 日本"), "café/C:\\dir 日本");
+  assert.equal(labelOf("a\u202eb\t"), "a\\xe2\\x80\\xaeb\\x09");
+  assert.equal(labelOf(fromBinary("\xc3\xa9/\xff")), "é/\\xff");
+});
+
+test("indenting JSON changes no token", () => {
+  const json = '{"a, b":[1.0,12345678901234567890,{}],"c":"\\" {: "}';
+  assert.deepEqual(JSON.parse(layOutJson(json, true)), JSON.parse(json));
+  assert.equal(layOutJson(layOutJson(json, true), false), json);
+});
+
+test("a diff contains both values", () => {
+  const long = name => Array.from({ length: 1100 }, (_, i) => name + i), short = sequences(["a", "b", ""], 3);
+  for (const [before, after] of [[long("a"), long("b")], ...short.flatMap(a => short.map(b => [a, b]))]) {
+    const without = sign => diffLines(before, after).filter(line => line[0] !== sign).map(line => line.slice(1));
+    assert.deepEqual([without("+"), without("-")], [before, after]);
+  }
+  assert.deepEqual(diffLines([..."axbc"], [..."abyc"]), [" a", "-x", " b", "+y", " c"]);
+});
