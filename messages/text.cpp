@@ -39,6 +39,7 @@ public:
     void value(KeyEvent v) { one_of(v, {"set", "delete", "expire"}); }
     void value(HistoryCut v) { one_of(v, {"none", "bytes", "disk", "segments"}); }
     void value(LeaseForm v) { one_of(v, {"list", "renewed_one", "renewed_many"}); }
+    void value(SortBy v) { one_of(v, {"revision", "created", "version"}); }
     void value(Obstacle v) { one_of(v, {"lease_expired", "quota", "not_a_number", "too_large"}); }
     void value(Incarnation::Cause v) { one_of(v, {"formed", "restored", "recovered"}); }
     void value(ClientFault v) { text += std::to_string(static_cast<int>(v)); }

@@ -58,13 +58,16 @@ Failure not_served(const StateJudged& judged) {
 }
 
 // What a request counts against the limit: its id is stored a second time, and a lease may take one
-// byte in a RENEW, but is stored several times and has its own part of the reply.
+// byte in a RENEW, but is stored several times and has its own part of the reply. A sorted
+// scan holds keys between its turns.
 std::uint64_t bytes_of(const ClientFrame& frame, const client::Decoded& decoded) {
     constexpr std::uint64_t kRenewalBytes = 128;
-    const auto* renew =
-        std::get_if<client::Renew>(&std::get<client::Request>(decoded.outcome).operation);
+    const auto& operation = std::get<client::Request>(decoded.outcome).operation;
+    const auto* renew = std::get_if<client::Renew>(&operation);
+    const auto* scan = std::get_if<client::Scan>(&operation);
     return frame.body->size() + frame.route.size() + decoded.id.size() +
-           (renew ? renew->count * kRenewalBytes : 0);
+           (renew ? renew->count * kRenewalBytes : 0) +
+           (scan && scan->sort ? 2 * SortedKeys::kKeyBytesMax : 0);
 }
 
 template <class... Functions>

@@ -194,7 +194,12 @@ struct QueryMaker {
     }
     Query operator()(const client::Scan& scan) {
         RangeQuery query = range_query_of(scan, options);
-        if (scan.as_of || scan.filters()) return query;
+        if (scan.sort) {
+            query.scan.limit = std::min(query.scan.limit, SortedKeys::kKeysMax);
+            query.sorted = {*scan.sort, std::exchange(query.scan.reverse, false)};
+            query.counted = 0;
+        }
+        if (scan.as_of || scan.filters() || scan.sort) return query;
         return std::move(query.scan);
     }
     Query operator()(const client::Count& count) {

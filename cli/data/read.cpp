@@ -138,12 +138,30 @@ void hint_if_pattern(const Session& session) {
                                     in_quotes(prefix.substr(0, wildcard))));
 }
 
+Exit run_sorted_scan(Session& session, Value::Map request, std::uint64_t limit) {
+    const std::string sort = session.options.text("sort");
+    request.insert(request.end(), {{"op", "SCAN"},
+                                   {"sort", sort},
+                                   {"limit", limit},
+                                   {"with_version", sort != "revision"},
+                                   {"needs_version", std::uint64_t{kKnowsKeyVersions}}});
+    if (!session.options.on("keys-only")) request.emplace_back("keys_only", true);
+    range_in(session.options).add_to(request, *session.client);
+    const Value page = session.client->ask(std::move(request));
+    print_items(session.output, page["items"].list(), true);
+    if (page["more"].is_true())
+        session.output.note(
+            fmt::format("these are the first {} keys; more follow", page["items"].list().size()));
+    return Exit::done;
+}
+
 Exit run_scan(Session& session) {
     const Options& options = session.options;
     const std::uint64_t limit = options.number("limit").value_or(kScanLimit);
     Value::Map fields = fields_of_range(options);
     if (options.on("keys-only")) fields.emplace_back("keys_only", true);
     if (options.on("reverse")) fields.emplace_back("reverse", true);
+    if (options.given("sort")) return run_sorted_scan(session, std::move(fields), limit);
     ScanItems scan(*session.client, range_in(options), std::move(fields), limit);
     Value::List items;
     for (; scan.item(); scan.next()) items.push_back(*scan.item());
@@ -239,6 +257,11 @@ Verb scan_verb() {
                          .help = "maximum number of keys (default 1000)"},
                         {.name = "keys-only", .help = "print the keys without their values"},
                         {.name = "reverse", .help = "list the keys in descending order"},
+                        {.name = "sort",
+                         .value = "BY",
+                         .help = "order up to 1000 keys by their last write (revision), creation "
+                                 "(created) or number of writes (version); prints no values",
+                         .choices = "revision|created|version"},
                         kMinRevision,
                         kMaxRevision,
                         kAt,

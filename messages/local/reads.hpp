@@ -31,6 +31,15 @@ struct KeyOrigin {
     RAFTBUS_FIELDS(KeyOrigin, created, version);
 };
 
+struct Item {
+    SharedBytes key;
+    SharedBytes value;
+    std::uint64_t revision = 0;
+    KeyOrigin origin = {};
+    std::uint64_t lease = 0;  // 0: none
+    RAFTBUS_FIELDS(Item, key, value, revision, origin, lease);
+};
+
 // A query with `with_version` also reads the origins and leases of its keys. Its answer repeats the
 // flag.
 struct GetQuery {
@@ -51,6 +60,17 @@ struct ScanQuery {
     RAFTBUS_FIELDS(ScanQuery, start, end, limit, bytes_max, keys_only, count_values, reverse,
                    with_version);
 };
+enum class SortBy : std::uint8_t { revision, created, version };
+// The order of a sorted scan, and the keys that come first among those that it has passed.
+struct SortedKeys {
+    // These limits bound what the scan carries from one turn to the next.
+    static constexpr std::uint64_t kKeysMax = 1'000, kKeyBytesMax = 128 << 10;
+    SortBy by = SortBy::revision;
+    bool descending = false;
+    std::vector<Item> first = {};  // They are in order, and have no values.
+    bool cut = false;              // The last item is the first one that exceeds a limit.
+    RAFTBUS_FIELDS(SortedKeys, by, descending, first, cut);
+};
 // A scan that may pass many keys which it does not return. It reads one revision, however many
 // turns it takes.
 struct RangeQuery {
@@ -59,7 +79,9 @@ struct RangeQuery {
     std::uint64_t min_revision = 0, max_revision = UINT64_MAX;  // of the keys, inclusive
     // Set: the keys are only counted, and this many were before `scan`.
     std::optional<std::uint64_t> counted = {};
-    RAFTBUS_FIELDS(RangeQuery, scan, as_of, min_revision, max_revision, counted);
+    // It is set only together with `counted`. The answer then lists these keys.
+    std::optional<SortedKeys> sorted = {};
+    RAFTBUS_FIELDS(RangeQuery, scan, as_of, min_revision, max_revision, counted, sorted);
 };
 // The changes of one key, the newest first.
 struct HistoryQuery {
@@ -94,14 +116,6 @@ struct TtlQuery {
 using Query =
     std::variant<GetQuery, ScanQuery, RangeQuery, HistoryQuery, LeaseQuery, QuotaQuery, TtlQuery>;
 
-struct Item {
-    SharedBytes key;
-    SharedBytes value;
-    std::uint64_t revision = 0;
-    KeyOrigin origin = {};
-    std::uint64_t lease = 0;  // 0: none
-    RAFTBUS_FIELDS(Item, key, value, revision, origin, lease);
-};
 struct GetAnswer {
     std::optional<Item> item;  // its key is left empty; nullopt: not found
     LogIndex as_of = {};       // 0: what is applied

@@ -229,7 +229,23 @@ private:
         scan.whole = flag(Field::whole);
         if (scan.whole && &request_ == &fields_)
             bad("'whole' is for a SCAN in a transaction: read a range in pages otherwise");
+        if (fields_.has(Field::sort) && op_ == "SCAN") scan.sort = sort_of(scan);
         return scan;
+    }
+    SortBy sort_of(const Scan& scan) {
+        const std::string_view name = fields_.text(Field::sort).value_or("");
+        if (name != "revision" && name != "created" && name != "version")
+            bad("field 'sort' must be 'revision', 'created' or 'version'");
+        else if (&request_ != &fields_)
+            bad("a transaction cannot sort keys: send a SCAN with 'sort' on its own");
+        else if (!scan.keys_only)
+            bad("a SCAN with 'sort' returns no values: add 'keys_only', and GET the values with "
+                "the reply's 'at'");
+        else if (name != "revision" && !scan.with_version)
+            bad("sorting by 'created' or 'version' needs 'with_version'");
+        return name == "created"   ? SortBy::created
+               : name == "version" ? SortBy::version
+                                   : SortBy::revision;
     }
     Count read(As<Count>) { return {read(As<Scan>())}; }
 

@@ -17,6 +17,7 @@
 #include "messages/incident.hpp"
 #include "messages/local/backups.hpp"
 #include "messages/local/local.hpp"
+#include "messages/local/reads.hpp"
 #include "messages/local/watches.hpp"
 #include "messages/protocol/key_prefix.hpp"
 #include "messages/raft/membership.hpp"
@@ -38,7 +39,7 @@ RAFTBUS_REQUEST_FIELDS(op, id, timeout_ms, trace, session, seq, key, value, if_r
                        prev, lease, leases, sequence, ephemeral, reverse, min_revision,
                        max_revision, only, after, keys_max, bytes_max, no_end, left_ms, owner,
                        skip_only, with_ttl, keep_ttl, with_version, keep_value, existing, whole,
-                       lease_id, all_ids, with_progress, revision, compare, is, to);
+                       lease_id, all_ids, with_progress, revision, compare, is, to, sort);
 #undef RAFTBUS_REQUEST_FIELDS
 
 enum class Consistency : std::uint8_t { linearizable, lease, local };
@@ -133,6 +134,7 @@ struct Scan {
     std::uint64_t min_revision = 0, max_revision = UINT64_MAX;  // of the keys, inclusive
     bool with_version = false;
     bool whole = false;  // In a transaction: all keys are returned, or the transaction is refused.
+    std::optional<SortBy> sort = {};  // Without it, the keys are in byte order.
     bool filters() const { return min_revision > 0 || max_revision < UINT64_MAX; }
 };
 struct Count {

@@ -15,6 +15,11 @@ constexpr std::uint64_t kAreaEvents = 150;  // then a client takes another prefi
 constexpr std::string_view kSharedCounter = "store/counter";
 constexpr std::string_view kLeased = "store/leased/";
 
+std::uint64_t product_below(Random& random, std::uint64_t first_bound, std::uint64_t second_bound) {
+    const std::uint64_t first = random.below(first_bound);
+    return first * random.below(second_bound);
+}
+
 bool is_query(const Value& request) {
     const std::string_view op = request["op"].text();
     return op == "GET" || op == "SCAN" || op == "COUNT" || op == "HISTORY";
@@ -156,7 +161,7 @@ Value::Map StoreClients::draw_request(Area& area) {
     } else if (drawn == 1) {
         request = {{"op", "CONFIG"},
                    {"name", "history-revisions"},
-                   {"value", random_.below(4) * random_.below(200)}};
+                   {"value", product_below(random_, 4, 200)}};
     } else if (drawn < 4) {
         request = {{"op", "INCREMENT"}, {"key", kSharedCounter}};
         ++increments_;
@@ -176,7 +181,9 @@ std::string StoreClients::some_prefix(const Area& area) {
 }
 
 std::string StoreClients::some_key(const Area& area) {
-    return some_prefix(area) + std::to_string(random_.below(3));
+    // The operands of + have no fixed order of evaluation, so each draw needs its own statement.
+    const std::uint64_t number = random_.below(3);
+    return some_prefix(area) + std::to_string(number);
 }
 
 // Mostly a recent one.
@@ -190,7 +197,7 @@ std::uint64_t StoreClients::some_revision(const Area& area) {
 Value::Map StoreClients::draw_step(const Area& area, bool alone) {
     const bool previous = random_.below(2) == 0;
     const std::string value =
-        std::to_string(last_id_) + std::string(random_.below(3) * random_.below(30), 'x');
+        std::to_string(last_id_) + std::string(product_below(random_, 3, 30), 'x');
     switch (random_.below(12)) {
         case 0:
             return {{"op", "DELETE"}, {"key", some_key(area)}, {"prev", previous}};
@@ -271,6 +278,10 @@ Value::Map StoreClients::draw_read(const Area& area) {
                        {"limit", 1 + random_.below(8)},
                        {"reverse", random_.below(2) == 0},
                        {"consistency", random_.below(4) == 0 ? "local" : "linearizable"}};
+    if (versioned_ && area.seq % 3 == 0)
+        request.insert(request.end(),
+                       {{"sort", std::array{"revision", "created", "version"}[area.seq / 3 % 3]},
+                        {"keys_only", true}});
     if (!area.model.newest()) return request;
     if (random_.below(3) != 0) request.emplace_back("at", some_revision(area));
     if (random_.below(4) == 0) request.emplace_back("min_revision", some_revision(area));

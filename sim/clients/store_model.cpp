@@ -165,7 +165,17 @@ Value::Map StoreModel::read_in(const Keys& keys, const Value& request) const {
                                                      held.version, std::uint64_t{0}}
                                        : Value::List{key, held.value, held.revision});
     if (request["op"].text() == "COUNT") return {{"count", std::uint64_t{items.size()}}};
-    if (request["reverse"].is_true()) std::ranges::reverse(items);
+    const bool reverse = request["reverse"].is_true();
+    if (const std::string_view sort = request["sort"].text(); !sort.empty()) {
+        const std::size_t column = sort == "revision" ? 2 : sort == "created" ? 3 : 4;
+        std::ranges::stable_sort(items, [&](const Value& a, const Value& b) {
+            return reverse ? a[column].number() > b[column].number()
+                           : a[column].number() < b[column].number();
+        });
+        for (Value& item : items) std::get<Value::List>(item.data)[1] = "";
+    } else if (reverse) {
+        std::ranges::reverse(items);
+    }
     return {{"items", std::move(items)}};
 }
 

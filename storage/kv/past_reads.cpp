@@ -135,6 +135,39 @@ bool filters(const RangeQuery& query) {
     return query.min_revision > 0 || query.max_revision < UINT64_MAX;
 }
 
+// Keys with equal numbers stay in the order in which the scan passes them.
+void sort_in(SortedKeys& sorted, std::uint64_t limit, std::string_view key, Item item, Work& work) {
+    const auto number = [by = sorted.by](const Item& of) {
+        const KeyOrigin origin = of.origin.resolved(of.revision);
+        return by == SortBy::revision  ? of.revision
+               : by == SortBy::created ? origin.created
+                                       : origin.version;
+    };
+    std::vector<Item>& first = sorted.first;
+    const auto place = std::ranges::partition_point(first, [&](const Item& other) {
+        return sorted.descending ? number(other) >= number(item) : number(other) <= number(item);
+    });
+    if (sorted.cut && place == first.end()) return;
+    item.key = SharedBytes::copy(key);
+    first.insert(place, std::move(item));
+    work.spend(Work::kItem + first.size() / 8);
+    std::size_t fitting = 0;
+    for (std::uint64_t bytes = 0; fitting < first.size() && fitting < limit; ++fitting)
+        if ((bytes += first[fitting].key.size()) > SortedKeys::kKeyBytesMax) break;
+    if (fitting == first.size()) return;
+    sorted.cut = true;
+    first.resize(fitting + 1);
+}
+
+// Turns the count that ends a sorted scan into the scan's answer.
+std::optional<Answer> with_sorted_keys(std::optional<Answer> answer, const RangeQuery& query) {
+    if (!query.sorted || !answer || !std::holds_alternative<CountAnswer>(*answer)) return answer;
+    ScanAnswer page{query.sorted->first, query.sorted->cut, 0, query.as_of,
+                    query.scan.with_version};
+    if (page.more) page.items.pop_back();
+    return page;
+}
+
 // Reads the present part by part, and undoes in each what has happened since.
 template <class Images>
 class RangeRead {
@@ -197,6 +230,14 @@ private:
         const auto image = has_past ? images_.image(key) : std::nullopt;
         const std::uint64_t revision = image ? image->revision : now ? now->revision : 0;
         if (revision > 0 && query_.min_revision <= revision && revision <= query_.max_revision) {
+            if (query_.sorted)
+                sort_in(*query_.sorted, query_.scan.limit, key,
+                        {{},
+                         {},
+                         revision,
+                         image ? image->origin : now->origin,
+                         image ? image->lease : now->lease},
+                        work_);
             if (query_.counted)
                 ++*query_.counted;
             else if (!add(image ? item_of(key, *image) : *now))
@@ -320,7 +361,8 @@ std::optional<Answer> read_range(KvReading& state, RangeQuery& query, SharedSear
     if (auto beyond = out_of_reach(state, keys, query.as_of)) return *beyond;
     // A range without keys needs no images.
     if (first_pinned(state, keys) <= query.as_of || !keys.contains(keys.start))
-        return RangeRead(state, PinnedImages{state.past(), query.as_of}, query, work).run();
+        return with_sorted_keys(
+            RangeRead(state, PinnedImages{state.past(), query.as_of}, query, work).run(), query);
 
     if (!search || !search->images->continue_with(query.scan, query.as_of)) {
         ScanQuery wanted = query.scan;
@@ -329,7 +371,7 @@ std::optional<Answer> read_range(KvReading& state, RangeQuery& query, SharedSear
             HistorySearch{query.as_of, {}, ImageSearch(wanted, query.as_of)});
     }
     if (!catch_up(state, *search, work)) return std::nullopt;
-    return read_searched(state, *search->images, query, work);
+    return with_sorted_keys(read_searched(state, *search->images, query, work), query);
 }
 
 }  // namespace raftbus

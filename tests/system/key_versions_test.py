@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: MPL-2.0
 """Create revisions and versions, comparisons, nested transactions and compaction, in the native protocol."""
 
+import subprocess
 import unittest
 
-from cluster import NEWEST, Cluster, eventually
+from cluster import NEWEST, PROGRAM, Cluster, eventually
 from etcd_port import configure
 from scene import OnThreeNodes
 
@@ -31,6 +32,35 @@ class KeyVersions(OnThreeNodes):
 
     def holds(self, **condition):
         return self.client.done("TXN", **{"if": [condition]})["succeeded"]
+
+    def sorted_names(self, sort, **fields):
+        page = self.client.done("SCAN", prefix=self.key(""), sort=sort, keys_only=True, with_version=True, **fields)
+        return [key[len(self.key("")):].rstrip(b"_").decode() for key, *_ in page["items"]], page["more"]
+
+    def test_keys_are_sorted_by_their_revisions_and_versions(self):
+        revisions = [self.set(name) for name in "cabcac"]
+        self.assertEqual(self.sorted_names("created"), (["c", "a", "b"], False))
+        self.assertEqual(self.sorted_names("revision", limit=2), (["b", "a"], True))
+        self.assertEqual(self.sorted_names("version", reverse=True, limit=3), (["c", "a", "b"], False))
+        self.assertEqual(self.sorted_names("version", reverse=True, at=revisions[2]), (["a", "b", "c"], False))
+        printed = subprocess.run([PROGRAM, "-e", self.cluster.node(1).client, "scan", self.key(""), "--sort", "created",
+                                  "--limit", "1"], capture_output=True, check=True).stdout
+        self.assertEqual(printed.split(), [self.key("c")])
+        scan = {"op": "SCAN", "prefix": "", "sort": "revision", "keys_only": True}
+        for request, says in (({**scan, "sort": "size"}, "must be"), ({**scan, "keys_only": False}, "no values"),
+                              ({**scan, "sort": "created"}, "with_version"), ({"op": "TXN", "then": [scan]}, "own")):
+            self.assertIn(says, self.client.ask(**request)["message"])
+
+    def test_a_sorted_scan_of_many_keys_leaves_no_gap_at_its_limits(self):
+        names = [f"{number:05}" for number in range(20_000)]
+        for first in range(0, len(names), 1000):
+            self.client.done("TXN", then=[{"op": "SET", "key": self.key(name), "value": ""}
+                                          for name in names[first:first + 1000]])
+        self.assertEqual(self.sorted_names("revision", reverse=True, limit=5000), (names[-1000:], True))
+        long_names = [f"0{number:02}" for number in reversed(range(40))]
+        for name in long_names:
+            self.set(name.ljust(4000 - len(self.key("")), "_"))
+        self.assertEqual(self.sorted_names("created", reverse=True), (long_names[::-1][:32], True))
 
     def test_a_key_counts_its_writes_until_it_is_deleted(self):
         first = self.set("k")

@@ -180,6 +180,16 @@ export class Operations {
     return readCounted(await this.#read("COUNT", fields, checked("count", options, READ)));
   }
 
+  /** Returns up to 1,000 keys of a range, without values, in the order of the property `by`. */
+  async sortedKeys(range: Range, by: "revision" | "created" | "version",
+    options?: ReadOptions & { limit?: number; reverse?: boolean }): Promise<Page> {
+    options = checked("sortedKeys", options, [...READ, "limit", "reverse"]);
+    const fields = { ...checkedRange("sortedKeys", range), sort: by, keys_only: true,
+      limit: options.limit, reverse: options.reverse, with_version: by !== "revision",
+      needs_version: KEY_VERSIONS };
+    return readPage(await this.#read("SCAN", fields, options));
+  }
+
   /** The keys of a range in order, as one page or more. */
   async *pages(range: Range, options?: ScanOptions): AsyncGenerator<Page, void> {
     range = checkedRange("scan", range);

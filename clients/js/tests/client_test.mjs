@@ -251,6 +251,7 @@ test("versions, comparisons and nested transactions", async ({ client }) => {
   const plain = { key: bytes("v/a"), value: bytes("2"), revision };
   deepEqual(await client.get("v/a", { withVersion: true }), { ...plain, created, version: 2, lease: 77 });
   deepEqual(await collect(client.scan({ prefix: "v/" }, { withVersion: true }), "created"), [created]);
+  deepEqual((await client.sortedKeys({ prefix: "v/" }, "version")).items.map((item) => item.version), [2]);
   deepEqual(await client.leaseKeys(77), [bytes("v/a")]);
   const range = { start: "v/", end: "v0" };
   const inner = new Txn(When.compare(range, "value", "<", 2)).otherwise(Op.get("v/a"));

@@ -185,6 +185,18 @@ class Operations:
                                  consistency=consistency)
         return Counted(reply["count"], reply["at"])
 
+    async def sorted_keys(self, prefix: Data | None = None, *, by: str = "revision",
+                          start: Data | None = None, end: Data | None = None,
+                          limit: int | None = None, reverse: bool | None = None,
+                          at: int | None = None, consistency: Consistency | None = None,
+                          timeout: Seconds = None) -> Page:
+        """Returns up to 1,000 keys of a range, without values, in the order of their "revision",
+        "created" or "version"."""
+        return read_page(await self._read(
+            "SCAN", timeout, prefix=prefix, start=start, end=end, sort=by, keys_only=True,
+            limit=limit, reverse=reverse, at=at, consistency=consistency,
+            with_version=by != "revision", needs_version=KEY_VERSIONS))
+
     async def pages(self, prefix: Data | None = None, *, start: Data | None = None,
                     end: Data | None = None, page_size: int | None = None,
                     keys_only: bool | None = None, reverse: bool | None = None,

@@ -79,6 +79,7 @@ class SyncClient:
     txn = _blocking(Client.txn)
     delete_range = _blocking(Client.delete_range)
     count = _blocking(Client.count)
+    sorted_keys = _blocking(Client.sorted_keys)
     pages = _iterating(Client.pages)
     scan = _iterating(Client.scan)
     watch = _iterating(Client.watch)

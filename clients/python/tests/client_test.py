@@ -46,6 +46,8 @@ class Clients(unittest.IsolatedAsyncioTestCase):
         item = VersionedItem(b"v/a", b"2", revision, created, 2, 77)
         self.assertEqual(await client.get("v/a", with_version=True), item)
         self.assertEqual(await first(1, client.scan("v/", with_version=True)), [item])
+        self.assertEqual((await client.sorted_keys("v/", by="created")).items,
+                         [VersionedItem(b"v/a", b"", revision, created, 2, 77)])
         self.assertEqual(await client.lease_keys(77), [b"v/a"])
         inner = Txn(When.compare_range("v/", "v0", "value", "<", 2)).otherwise(Op.get("v/a"))
         result = await client.txn(Txn(When.compare("v/a", "version", ">", 1)).then(Op.txn(inner)))
