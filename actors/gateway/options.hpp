@@ -20,6 +20,7 @@ struct GatewayOptions {
     std::string client;             // the endpoint for clients, as other nodes are told it
     std::string trace;              // the endpoint for traces; empty: none
     std::string etcd;               // The URL of the etcd port; empty if the port is off.
+    std::string page;               // The URL of the web UI; empty if it is off.
     // This node's new address, which the cluster may not know yet; nullopt if it has not moved.
     std::optional<Member> moved;
     // Drawn when the process started, below 2^16: the upper bits of request ids.

@@ -28,6 +28,16 @@ client::StatusReply without_digests(client::StatusReply status) {
     if (!status.damaged.empty()) status.damaged = "the state is damaged: see this node's log";
     return status;
 }
+
+// Returns 0 if no active credential expires after `now`.
+WallTime next_expiry(const auth::Keyring& keyring, WallTime now) {
+    WallTime next;
+    for (const auth::Holder& holder : keyring.holders())
+        if (holder.standing == auth::Standing::active && holder.expires > now &&
+            (!next || holder.expires < next))
+            next = holder.expires;
+    return next;
+}
 }  // namespace
 
 GatewayStatus::GatewayStatus(Context& context, const GatewayOptions& options, InFlight& in_flight,
@@ -126,6 +136,7 @@ void GatewayStatus::answer(const Asked& asked) {
                       .distance_from(asked.state->applied),
         .counts = asked.state->counts,
         .settings = settings_,
+        .page = options_.page,
     };
     if (asked.for_bus) tell_bus(asked, status);
     for (const RequestKey key : asked.keys) {
@@ -139,6 +150,7 @@ void GatewayStatus::answer(const Asked& asked) {
 }
 
 client::StatusReply GatewayStatus::shown_to(auth::Caller caller, client::StatusReply status) const {
+    if (caller) status.user = access_->holder(caller).name;
     if (!caller || auth::Needs(access_->holder(caller).grant).inspect().met()) return status;
     status.keys = 0;
     status.values = {};
@@ -149,11 +161,13 @@ client::StatusReply GatewayStatus::shown_to(auth::Caller caller, client::StatusR
 void GatewayStatus::tell_bus(const Asked& asked, const client::StatusReply& status) {
     std::string packed;
     client::append_reply(packed, {}, access_ ? without_digests(status) : status);
-    context_.tell(ActorName::bus,
-                  GatewayReport{asked.for_bus->ask, SharedBytes::own(std::move(packed)),
-                                replies_.tally().all(), asked.replicator->followers,
-                                asked.for_bus->watches, asked.election->leader_changes,
-                                asked.replicator->end, asked.state->counts, in_flight_.busiest()});
+    context_.tell(
+        ActorName::bus,
+        GatewayReport{
+            asked.for_bus->ask, SharedBytes::own(std::move(packed)), replies_.tally().all(),
+            asked.replicator->followers, asked.for_bus->watches, asked.election->leader_changes,
+            asked.replicator->end, asked.state->counts, in_flight_.busiest(),
+            access_ ? next_expiry(access_->keys.keyring(), context_.wall_time()) : WallTime()});
 }
 
 std::vector<client::MemberInfo> GatewayStatus::described(const std::vector<Member>& members) const {

@@ -300,7 +300,11 @@ StateReport StateMachine::report() const {
         parts.past.bytes() + parts.history.log().bytes(),
         parts.history.cut(),
         reads_.key_reader().loaded() + prefetcher_.reader().loaded(),
-        state_.lookups().blocking()};
+        state_.lookups().blocking(),
+        parts.quotas.fullest(&Quota::keys, &Quota::keys_max),
+        parts.quotas.fullest(&Quota::bytes, &Quota::bytes_max),
+        archive_.writer.gaps(),
+        archive_.writer.lag()};
     return report;
 }
 

@@ -11,7 +11,7 @@ constexpr std::size_t kGatherBytes = 1 << 20;
 
 void TrailWriter::keep_in(TrailFiles& files) {
     files_ = &files;
-    last_ = files.through();
+    last_ = written_ = files.through();
 }
 
 void TrailWriter::add_part(const BatchHeader& batch, std::string_view lines,
@@ -25,6 +25,7 @@ void TrailWriter::add_part(const BatchHeader& batch, std::string_view lines,
 
 void TrailWriter::add(const BatchHeader& batch, std::string_view lines, std::string_view head) {
     CHECK(wants(batch), "no revision is recorded twice");
+    gaps_ += last_ && batch.first != last_.next();
     if (part_bytes_ > 0) {
         last_ = batch.last();
         return submit({batch.first, last_, std::string(lines), std::exchange(part_bytes_, 0)});
@@ -69,6 +70,7 @@ Status TrailWriter::finish(TrailFiles& files, WallTime now) {
 void TrailWriter::on_job_done() {
     const Writing& writing = *writing_.front();
     if (!writing.piece.more || !*writing.done) report(*writing.done);
+    if (!writing.piece.more && *writing.done) written_ = writing.piece.last;
     writing_bytes_ -= writing.piece.lines.size();
     writing_.pop_front();
     if (first_ && !gather_.running()) gather_.start(kGatherFor);
@@ -77,6 +79,7 @@ void TrailWriter::on_job_done() {
 void TrailWriter::report(const Status& status) {
     if (std::exchange(failing_, !status) == !status) return;
     if (status) return context_.log(LogLevel::info, "the " + files_->name() + " is written again");
+    ++gaps_;
     context_.log(LogLevel::error,
                  status.error().message + "; the node continues, and its " + files_->name() +
                      " will show a gap: check that disk, and read the gap at another node");

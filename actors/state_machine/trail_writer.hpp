@@ -25,6 +25,10 @@ public:
     bool wants(const BatchHeader& batch) const { return files_ && batch.first > last_; }
     // The last revision that was added.
     LogIndex last() const { return last_; }
+    // The number of gaps that a snapshot or a failed write has begun since keep_in().
+    std::uint64_t gaps() const { return gaps_; }
+    // The number of revisions that were added after the last one that is written.
+    std::uint64_t lag() const { return last_.distance_from(written_); }
     // The size from which the lines of one batch should be handed over with add_part().
     static constexpr std::size_t kPartBytes = 1 << 20;
     // Call it before the lines of each batch. It abandons the parts of a batch that never ended.
@@ -59,6 +63,8 @@ private:
     std::string lines_;             // gathered,
     LogIndex first_, last_;         // of these revisions; `first_` is 0 if there are none
     std::uint64_t part_bytes_ = 0;  // of the current batch, handed over by add_part()
+    LogIndex written_;              // The last revision of the last successful write.
+    std::uint64_t gaps_ = 0;
     Timer gather_;
     std::deque<std::shared_ptr<Writing>> writing_;
     std::uint64_t writing_bytes_ = 0;

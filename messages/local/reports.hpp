@@ -107,9 +107,13 @@ struct StateCounts {
     HistoryCut history_cut = HistoryCut::none;
     // The keys that reader threads have loaded, and the look-ups that could block the main thread.
     std::uint64_t background_lookups = 0, blocking_lookups = 0;
+    // The use of the fullest limit on keys and on bytes, in millionths; nullopt without a limit.
+    std::optional<std::uint64_t> quota_keys_used = {}, quota_bytes_used = {};
+    std::uint64_t archive_gaps = 0;  // The gaps that have begun since the node started.
+    std::uint64_t archive_lag = 0;   // The applied entries that are not written yet.
     RAFTBUS_FIELDS(StateCounts, sessions, expiring, flushed, snapshot_bytes, snapshot_received,
                    leases, history_first, history_bytes, history_cut, background_lookups,
-                   blocking_lookups);
+                   blocking_lookups, quota_keys_used, quota_bytes_used, archive_gaps, archive_lag);
 };
 // state machine -> gateway: the report.
 struct StateReport {
@@ -152,8 +156,9 @@ struct GatewayReport {
     LogEndReport end;
     StateCounts counts;
     std::vector<ClientLoad> busiest = {};
+    WallTime credential_expiry = {};  // When the next credential expires; 0 if none does.
     RAFTBUS_FIELDS(GatewayReport, ask, status, requests, followers, watches, leader_changes, end,
-                   counts, busiest);
+                   counts, busiest, credential_expiry);
 };
 
 }  // namespace raftbus

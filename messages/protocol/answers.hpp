@@ -116,6 +116,8 @@ struct StatusReply {
     std::uint64_t behind = 0;        // entries that are known to be committed, and not applied here
     StateCounts counts = {};
     std::vector<SettingValue> settings = {};  // in force on this node
+    std::string_view page = {};               // The URL of the web UI; empty if it is off.
+    std::string_view user = {};               // The user who asks; empty without a credential.
 };
 
 // A watch has begun: every change after the revision will be reported.

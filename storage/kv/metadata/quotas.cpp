@@ -48,6 +48,17 @@ std::optional<Obstructed> Quotas::obstacle(const Quotas& planned) const {
     return std::nullopt;
 }
 
+std::optional<std::uint64_t> Quotas::fullest(std::uint64_t Quota::*used,
+                                             std::uint64_t Quota::*limit) const {
+    std::optional<std::uint64_t> most;
+    for (const Quota& quota : all_) {
+        if (quota.*limit == 0) continue;
+        const double ratio = static_cast<double>(quota.*used) / static_cast<double>(quota.*limit);
+        most = std::max(most.value_or(0), static_cast<std::uint64_t>(std::min(ratio, 1.0) * 1e6));
+    }
+    return most;
+}
+
 std::string Quotas::encode() const {
     std::string bytes;
     for (const Quota& quota : all_) {

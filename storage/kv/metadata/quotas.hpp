@@ -32,6 +32,11 @@ public:
     // something grow that is then beyond its limit: one that frees room always passes.
     std::optional<Obstructed> obstacle(const Quotas& planned) const;
 
+    // Returns the highest ratio of `used` to `limit` in millionths, or nullopt if no quota has that
+    // limit.
+    std::optional<std::uint64_t> fullest(std::uint64_t Quota::*used,
+                                         std::uint64_t Quota::*limit) const;
+
     // As one note, under this name.
     static constexpr char kSpace = 'q';
     std::string encode() const;
