@@ -32,6 +32,9 @@ include(cmake/library.cmake)
 include(cmake/unity.cmake)
 
 add_compile_options(-Wall -Wextra -Wpedantic -Werror=switch -Wno-missing-field-initializers)
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    add_compile_options(-fsigned-char)  # Nodes on arm64 and x86-64 must interpret bytes alike.
+endif()
 if(RAFTBUS_SANITIZE)
     add_compile_options(-fsanitize=${RAFTBUS_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
     add_link_options(-fsanitize=${RAFTBUS_SANITIZE})
@@ -42,7 +45,7 @@ endif()
 include_directories(${CMAKE_SOURCE_DIR})
 
 # Each layer is a static library, and links only the layers that are listed before it.
-foreach(layer messages os storage actors bus etcd recording clients/cpp/core toolkit observe node)
+foreach(layer messages os net storage actors bus etcd recording clients/cpp/core toolkit observe node)
     add_subdirectory(${layer})
 endforeach()
 if(RAFTBUS_SIM)

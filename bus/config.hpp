@@ -104,9 +104,8 @@ struct NodeConfig {
     bool insecure_bind = false;      // may listen beyond loopback, though without keys
     std::string plain_client_bind;   // a second port for clients, without keys; empty: none
     std::optional<KeyOptions> keys;  // nullopt: all ports are plain
-    // The queues of a translator in this process, which must outlive the node; null: there is no
-    // translator.
-    LocalClients* local_clients = nullptr;
+    // The queues of the clients inside this process, which must outlive the node.
+    std::vector<LocalClients*> local_clients;
 
     std::uint64_t disk = 0;         // the id of the data directory; 0: it has none
     Versions versions = kVersions;  // that this node speaks

@@ -6,8 +6,6 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-#include <cstring>
-
 #include "os/clock.hpp"
 #include "os/thread.hpp"
 
@@ -39,33 +37,13 @@ Result<std::unique_ptr<Server>> Server::open(const ServerOptions& options, Local
     std::unique_ptr<Server> server(new Server(options, gateway, log));
     if (server->tls_)
         if (const Result<bool> loaded = server->tls_->reload(); !loaded) return loaded.error();
-    if (const Status bound = server->listen(options.address); !bound) return bound.error();
-    server->poll(EPOLL_CTL_ADD, server->listener_, kListenerTag, EPOLLIN);
-    server->poll(EPOLL_CTL_ADD, gateway.reply_descriptor(), kGatewayTag, EPOLLIN);
-    return server;
-}
-
-Status Server::listen(const Endpoint& address) {
-    const auto failure = [&](const char* reason) {
+    if (const Status bound = server->listener_.listen(options.address); !bound)
         return Error{fmt::format(
             "cannot listen for etcd clients on {}:{}: {}; choose another address with --etcd",
-            address.host, address.port, reason)};
-    };
-    std::string host = address.host == "*" ? "0.0.0.0" : address.host;
-    if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
-    const addrinfo wanted{.ai_family = address.kind == HostKind::name ? AF_INET : AF_UNSPEC,
-                          .ai_socktype = SOCK_STREAM};
-    addrinfo* found = nullptr;
-    if (const int error =
-            ::getaddrinfo(host.c_str(), std::to_string(address.port).c_str(), &wanted, &found))
-        return failure(::gai_strerror(error));
-    const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(found, ::freeaddrinfo);
-    listener_ = ::socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (listener_ >= 0) set_option(listener_, SOL_SOCKET, SO_REUSEADDR, 1);
-    if (epoll_ < 0 || listener_ < 0 || ::bind(listener_, found->ai_addr, found->ai_addrlen) != 0 ||
-        ::listen(listener_, SOMAXCONN) != 0)
-        return failure(std::strerror(errno));
-    return Done{};
+            options.address.host, options.address.port, bound.error().message)};
+    server->poll_listener(EPOLL_CTL_ADD, EPOLLIN);
+    server->poll(EPOLL_CTL_ADD, gateway.reply_descriptor(), kGatewayTag, EPOLLIN);
+    return server;
 }
 
 Server::~Server() {
@@ -75,7 +53,6 @@ Server::~Server() {
         thread_.join();
     }
     clients_.clear();
-    if (listener_ >= 0) ::close(listener_);
     if (epoll_ >= 0) ::close(epoll_);
 }
 
@@ -87,6 +64,10 @@ void Server::poll(int operation, int descriptor, std::uint64_t tag, std::uint32_
     epoll_event event{events, {.u64 = tag}};
     if (::epoll_ctl(epoll_, operation, descriptor, &event) != 0)
         throw std::system_error(errno, std::generic_category(), "epoll_ctl");
+}
+
+void Server::poll_listener(int operation, std::uint32_t events) const {
+    for (const int socket : listener_.sockets()) poll(operation, socket, kListenerTag, events);
 }
 
 void Server::run(const std::stop_token& stop) {
@@ -108,7 +89,7 @@ void Server::serve_once(Duration patience) {
          std::span(events).first(static_cast<std::size_t>(std::max(count, 0)))) {
         const std::uint64_t tag = event.data.u64;
         if (tag == kListenerTag) {
-            accept_all();
+            for (const int socket : listener_.sockets()) accept_all(socket);
         } else if (tag == kGatewayTag) {
             for (const SharedBytes& reply : gateway_.take_replies())
                 translator_.on_reply(reply.view());
@@ -125,13 +106,13 @@ void Server::serve_once(Duration patience) {
     gateway_.flush();
 }
 
-void Server::accept_all() {
+void Server::accept_all(int listener) {
     constexpr int kAcceptedAtOnce = 64;
     for (int i = 0; i < kAcceptedAtOnce; ++i) {
-        const int socket = ::accept4(listener_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        const int socket = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (socket < 0 && (errno == EMFILE || errno == ENFILE)) {
             complain("no file descriptor is free for a connection; raise the limit with ulimit -n");
-            return poll(EPOLL_CTL_MOD, listener_, kListenerTag, 0);  // check_all() resumes it.
+            return poll_listener(EPOLL_CTL_MOD, 0);  // check_all() resumes it.
         }
         if (socket < 0) return;
         if (clients_.size() < connections_max_) {
@@ -174,7 +155,7 @@ void Server::flush() {
 
 void Server::check_all() {
     check_at_ = translator_.now() + kCheckEvery;
-    poll(EPOLL_CTL_MOD, listener_, kListenerTag, EPOLLIN);
+    poll_listener(EPOLL_CTL_MOD, EPOLLIN);
     std::erase_if(clients_,
                   [](const auto& client) { return !client.second.connection->check_progress(); });
     if (!tls_) return;

@@ -12,15 +12,15 @@
 #include <thread>
 
 #include "bus/client_port/local_clients.hpp"
-#include "etcd/tls/server_context.hpp"
 #include "etcd/transport/connection.hpp"
-#include "messages/endpoint.hpp"
+#include "net/listener.hpp"
+#include "net/tls_context.hpp"
 
 namespace raftbus::etcd {
 
 struct ServerOptions {
     Endpoint address;
-    std::optional<TlsFiles> tls;
+    std::optional<net::TlsFiles> tls;
     std::size_t connections_max = 0;  // Further connections are closed at once.
     TranslatorOptions translator;
 };
@@ -36,6 +36,8 @@ public:
 
     // Starts the thread. Call it once.
     void start();
+    // Returns null without TLS.
+    const net::TlsContext* tls() const { return tls_ ? &*tls_ : nullptr; }
 
 private:
     struct Client {
@@ -45,11 +47,11 @@ private:
     using Clients = std::map<std::uint64_t, Client>;  // The key is the number of the route.
 
     Server(const ServerOptions& options, LocalClients& gateway, spdlog::logger& log);
-    Status listen(const Endpoint& address);
+    void poll_listener(int operation, std::uint32_t events) const;
     void poll(int operation, int descriptor, std::uint64_t tag, std::uint32_t events) const;
     void run(const std::stop_token& stop);
     void serve_once(Duration patience);
-    void accept_all();
+    void accept_all(int listener);
     void admit(int socket);
     void flush();
     void check_all();
@@ -58,9 +60,10 @@ private:
     LocalClients& gateway_;
     spdlog::logger& log_;
     const std::size_t connections_max_;
-    std::optional<ServerContext> tls_;
+    std::optional<net::TlsContext> tls_;
     Translator translator_;
-    int epoll_ = -1, listener_ = -1;
+    int epoll_ = -1;
+    net::Listener listener_;
     std::set<std::uint64_t> with_output_;  // These clients are flushed at the end of the turn.
     Clients clients_;
     Moment check_at_, complain_at_;

@@ -39,7 +39,7 @@ private:
 }  // namespace
 
 void check_etcd_settings(const NodeSettings& settings) {
-    const EtcdSettings& port = settings.etcd;
+    const EtcdSettings& port = settings.ports.etcd;
     const int files = !port.certificate.empty() + !port.key.empty() + !port.authority.empty();
     const std::string make_files =
         "set --etcd-cert, --etcd-key and --etcd-ca; raftbus keys certificate creates these files "
@@ -60,7 +60,7 @@ void check_etcd_settings(const NodeSettings& settings) {
 }
 
 EtcdPort::EtcdPort(const NodeSettings& settings, spdlog::logger& log) {
-    const EtcdSettings& port = settings.etcd;
+    const EtcdSettings& port = settings.ports.etcd;
     if (!port.address) return;
     etcd::ServerOptions options{.address = *port.address,
                                 .connections_max = connections_max(settings),
@@ -74,18 +74,23 @@ EtcdPort::EtcdPort(const NodeSettings& settings, spdlog::logger& log) {
 
 EtcdPort::~EtcdPort() = default;
 
+const net::TlsContext* EtcdPort::tls() const {
+    return server_ ? server_->tls() : nullptr;
+}
+
 void EtcdPort::start() {
     if (server_) server_->start();
 }
 
 std::uint64_t EtcdPort::connections_max(const NodeSettings& settings) {
-    return settings.etcd.address ? std::min(settings.connections_max, open_files_limit() / 4) : 0;
+    return settings.ports.etcd.address ? std::min(settings.connections_max, open_files_limit() / 4)
+                                       : 0;
 }
 
 std::string EtcdPort::url(const NodeSettings& settings, const std::string& peer) {
-    if (!settings.etcd.address) return {};
-    return (settings.etcd.certificate.empty() ? "http://" : "https://") +
-           short_form(reachable(settings.etcd.address->text(), peer));
+    if (!settings.ports.etcd.address) return {};
+    return (settings.ports.etcd.certificate.empty() ? "http://" : "https://") +
+           short_form(reachable(settings.ports.etcd.address->text(), peer));
 }
 
 }  // namespace raftbus::cli

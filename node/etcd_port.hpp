@@ -12,6 +12,9 @@
 
 namespace raftbus {
 class LocalClients;
+namespace net {
+class TlsContext;
+}
 namespace etcd {
 class Server;
 }
@@ -30,6 +33,8 @@ public:
 
     // Returns null if the port is off.
     LocalClients* clients() const { return clients_.get(); }
+    // Returns null without TLS.
+    const net::TlsContext* tls() const;
     void start();
 
     // Returns the maximum number of the port's connections, which is 0 if the port is off.

@@ -2,6 +2,7 @@
 #include "node/inspector.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <filesystem>
 #include <fstream>

@@ -5,11 +5,13 @@
 
 #include <algorithm>
 #include <deque>
+#include <filesystem>
 
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/fnv.hpp"
 #include "node/config/table.hpp"
 #include "node/etcd_port.hpp"
+#include "node/http/ports.hpp"
 #include "node/memory_budget.hpp"
 #include "toolkit/failure.hpp"
 
@@ -106,7 +108,7 @@ void check_distinct_ports(const Options& options, const NodeSettings& settings) 
 
 void complete_join(const Options& options, NodeSettings& settings) {
     if (settings.join.empty()) {
-        if (settings.learner)
+        if (settings.learner && settings.discovery.name.empty())
             refuse_option(
                 options, "learner", "needs --join",
                 "give the client address of a node in the cluster: --join tcp://HOST:PORT");
@@ -130,7 +132,28 @@ void complete_join(const Options& options, NodeSettings& settings) {
                       "with --peer-bind");
 }
 
+void check_discovery(const Options& options, const NodeSettings& settings) {
+    if (settings.discovery.name.empty()) {
+        if (is_given(options, "initial-nodes"))
+            refuse_option(options, "initial-nodes", "needs --discover", "add or remove the option");
+    } else if (is_given(options, "peers") || is_given(options, "join") ||
+               is_given(options, "peer")) {
+        refuse_option(options, "discover", "cannot be used together with --peers, --join or --peer",
+                      "the SRV records give the peer addresses; use --peer-bind to choose where "
+                      "the node listens");
+    }
+}
+
+void check_backups(const Options& options, const NodeSettings& settings) {
+    for (const OptionName name : {OptionName("backup-every"), OptionName("backup-keep")})
+        if (settings.backups.directory.empty() && is_given(options, name))
+            refuse_option(options, name, "needs --backup-dir", "name a directory for the backups");
+}
+
 void complete_security(const Options& options, NodeSettings& settings) {
+    if (std::error_code error; std::filesystem::is_directory(settings.keys, error))
+        settings.keys =
+            std::filesystem::path(settings.keys) / fmt::format("n{}.key", settings.id.value);
     if (!settings.keys.empty()) return;
     if (is_given(options, "keys")) refuse_option(options, "keys", "must be the path of a key file");
     if (is_given(options, "key-file") && settings.join.empty())
@@ -180,8 +203,11 @@ NodeSettings apply_rules(const Options& options, NodeSettings settings, const Ho
     check_identity(options, settings);
     complete_addresses(options, settings);
     check_distinct_ports(options, settings);
+    check_discovery(options, settings);
     complete_join(options, settings);
+    check_backups(options, settings);
     complete_security(options, settings);
+    check_http_settings(settings);
     complete_memory(options, settings, host);
     complete_actors(options, settings);
     return settings;

@@ -29,14 +29,37 @@ struct EtcdSettings {
     std::string certificate, key, authority;
 };
 
+struct HttpSettings {
+    std::optional<Endpoint> address;  // Nullopt means that the port is off.
+    std::string certificate, key;     // The paths of the PEM files; both are empty without TLS.
+};
+
+// The optional ports that do not use ZeroMQ.
+struct PortSettings {
+    HttpSettings http, metrics;
+    EtcdSettings etcd;
+};
+
+struct DiscoverySettings {
+    std::string name;  // The name of the SRV records; empty if the node does not use DNS.
+    std::uint64_t initial_nodes = 3;
+};
+
+struct BackupSettings {
+    std::string directory;  // It is empty if the node writes no backups.
+    Duration interval = std::chrono::hours(6);
+    std::uint64_t keep = 8;
+};
+
 struct NodeSettings {
     NodeId id;
     std::string data;                    // directory
     std::vector<Member> members;         // as --peers says; empty: not given
     std::optional<std::string> cluster;  // as --cluster says
     std::string join;                    // a node's endpoint for clients; empty: not given
-    bool learner = false;                // joins, and remains a learner
-    bool expect_existing = false;        // the data directory must not be empty
+    DiscoverySettings discovery;
+    bool learner = false;          // joins, and remains a learner
+    bool expect_existing = false;  // the data directory must not be empty
     // Where others reach this node, and where it listens; the same unless --…-bind is given.
     std::string peer;       // empty: as in `members`; never empty with `join`
     std::string peer_bind;  // empty: as `peer`
@@ -66,8 +89,8 @@ struct NodeSettings {
     std::string log_level = "info";
     std::string log_format = "auto";
     std::string log_file;  // empty: stderr
-    std::optional<Endpoint> http;
-    EtcdSettings etcd;
+    PortSettings ports;
+    BackupSettings backups;
     Duration slow_request{};                   // 0: none are logged
     std::uint64_t recording_bytes = 48 << 20;  // of all rings; 0: there are none
     std::uint64_t record_values = 0;           // bytes of values.rbt; 0: there is no such file
@@ -100,7 +123,7 @@ std::string configured_peer_bind(const NodeSettings& settings);
 // Returns a warning if --memory exceeds what the process may use, and otherwise an empty string.
 std::string memory_warning(const NodeSettings& settings, const HostMemory& host = host_memory());
 
-// Parses the value of --http. Throws Failure{refused}.
+// Parses the value of --http or --metrics. Throws Failure{refused}.
 Endpoint http_address_of(const Setting& setting);
 
 // "1=tcp://10.0.0.1:7239,2=…" in the order of the ids. `where` is for messages.

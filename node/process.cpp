@@ -13,17 +13,19 @@
 #include "bus/node.hpp"
 #include "bus/open_files.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "node/discovery.hpp"
 #include "node/etcd_port.hpp"
 #include "node/http/paths.hpp"
+#include "node/http/ports.hpp"
 #include "node/join.hpp"
+#include "node/listen_addresses.hpp"
 #include "node/logger.hpp"
 #include "node/memory_budget.hpp"
 #include "node/sd_notify.hpp"
 #include "node/signals.hpp"
 #include "node/test_hooks.hpp"
-#include "observe/page/gatherer.hpp"
-#include "observe/page/site.hpp"
 #include "os/clock.hpp"
+#include "os/curve.hpp"
 #include "os/scheduling.hpp"
 #include "recording/data/recorder.hpp"
 #include "recording/recorder.hpp"
@@ -34,6 +36,7 @@
 #include "storage/log/own_address.hpp"
 #include "storage/startup.hpp"
 #include "toolkit/ids.hpp"
+#include "toolkit/interrupt.hpp"
 #include "toolkit/key_files.hpp"
 
 namespace raftbus::cli {
@@ -78,8 +81,8 @@ ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
     const std::uint64_t limit = open_files_limit();
     const std::uint64_t used =
         open_files() + kSockets + kOfMember * members + 2 * other_connections_max() +
-        EtcdPort::connections_max(settings) +
-        (settings.http ? http::Server::kFilesMax + page::Gatherer::files_max(members) : 0);
+        EtcdPort::connections_max(settings) + HttpPorts::files_max(settings, members) +
+        (settings.backups.directory.empty() ? 0 : BackupScheduler::kFilesMax);
     const ClientFiles files =
         share_files(limit, used, tables_open_max(limit) + kReserve, settings.connections_max);
     if (files.connections < settings.connections_max)
@@ -169,6 +172,19 @@ Identity identity_for(Disk& disk, const NodeSettings& settings,
                       "correct either --data or --cluster");
     }
     return *known;
+}
+
+// Like identity_for(), but a node that is not a member yet may find its cluster in DNS.
+Identity find_identity(Disk& disk, const NodeSettings& settings,
+                       const std::optional<KeyOptions>& keys, spdlog::logger& log) {
+    const std::optional<Identity> known = or_refuse(load_identity(disk));
+    if (settings.discovery.name.empty() || (known ? !known->joining : settings.expect_existing))
+        return identity_for(disk, settings, keys, log);
+    Identity identity;
+    with_discovered_peers(settings, log, [&](const NodeSettings& found) {
+        identity = identity_for(disk, found, keys, log);
+    });
+    return identity;
 }
 
 // Everything that the actors use. It outlives them.
@@ -324,7 +340,7 @@ Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::log
     Parts parts;
     parts.keys = keys_for(settings);
     parts.disk = or_refuse(open_posix_disk(settings.data, settings.disk));
-    parts.identity = identity_for(*parts.disk, settings, parts.keys, log);
+    parts.identity = find_identity(*parts.disk, settings, parts.keys, log);
     give_id(*parts.disk, parts.identity, settings.data);
     LogOptions log_options = settings.log;
     log_options.align_bodies = settings.disk.direct_appends;
@@ -353,6 +369,7 @@ Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::log
     parts.gateway.client = reachable(settings.client, parts.address.at);
     parts.gateway.trace = reachable(settings.trace, parts.address.at);
     parts.gateway.etcd = EtcdPort::url(settings, parts.address.at);
+    parts.gateway.page = HttpPorts::page_url(settings, parts.gateway.client);
     parts.gateway.life = 1 + draw_id() % UINT16_MAX;  // distinguishes processes in request ids
     if (parts.address.news)
         parts.gateway.moved =
@@ -441,29 +458,26 @@ void log_start(spdlog::logger& log, const Parts& parts, const std::string& data)
 
 // Until the node has stopped. False: it has failed.
 bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& settings,
-                       const Parts& parts, spdlog::logger& log) {
-    const http::Observed observed{node,
-                                  inspector.syncs(),
-                                  settings.data,
-                                  settings,
-                                  parts.rocksdb->memory(),
-                                  parts.rocksdb->record_cache().meter(),
-                                  parts.state->values()};
+                       const Parts& parts, const EtcdPort& etcd_port, BackupScheduler* backups,
+                       spdlog::logger& log) {
+    http::Observed observed{node,
+                            inspector.syncs(),
+                            settings.data,
+                            settings,
+                            parts.rocksdb->memory(),
+                            parts.rocksdb->record_cache().meter(),
+                            parts.state->values(),
+                            backups,
+                            {.etcd = etcd_port.tls()}};
+    const HttpPorts ports(observed, parts.keys ? public_key_of(parts.keys->file.server_secret) : "",
+                          log);
     const std::jthread inspecting = inspector.start(observed);
-    page::Feed feed;
-    page::Site site(feed, {.mode = parts.keys ? "locked" : "node"});
-    std::optional<page::Gatherer> gatherer;
-    std::optional<http::Server> port;
-    if (settings.http && !parts.keys)
-        gatherer.emplace(feed, std::vector{reachable(node.client_endpoint(), "tcp://127.0.0.1:1")});
-    if (settings.http)
-        port.emplace(*settings.http, [&](const http::Request& request) {
-            return site.has(request) ? site.answer(request) : http::answer_path(observed, request);
-        });
     remember(parts, settings);
     const NodeSignals signals(node, inspector);
     log_start(log, parts, settings.data);
     node.start();
+    if (interrupt_pending()) node.stop();  // The signal came just after the discovery.
+    const std::jthread backing_up = backups ? backups->start() : std::jthread();
     sd_notify("READY=1");
     const bool clean = node.wait();
     sd_notify("STOPPING=1");
@@ -482,15 +496,21 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
     for (const Ambiguity& ambiguity : settings.ambiguities) log->warn("{}", ambiguity.warning());
     if (const std::string warning = memory_warning(settings); !warning.empty())
         log->warn("{}", warning);
+    await_listen_addresses(settings, *log);
+    warn_of_listen_names(settings, *log);
     Inspector inspector(options, reread, logger);
     raise_open_files();
     if (!ThreadScheduling(settings.threads.scheduling).begin())
         log->warn(
             "this process is not allowed to use SCHED_BATCH; using the default scheduling policy");
+    std::unique_ptr<BackupScheduler> backups;
+    if (!settings.backups.directory.empty())
+        backups = std::make_unique<BackupScheduler>(settings.backups, *log);
     Parts parts = open_parts(settings, inspector, *log);
     NodeConfig config = config_for(settings, parts, log);
     EtcdPort etcd_port(settings, *log);
-    config.local_clients = etcd_port.clients();
+    if (etcd_port.clients()) config.local_clients.push_back(etcd_port.clients());
+    if (backups) config.local_clients.push_back(&backups->clients());
     config.on_fatal = [&](const std::string&) {
         inspector.dump_crash();
         std::_Exit(static_cast<int>(Exit::fatal));
@@ -501,7 +521,8 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
         return make_actor(name, context, parts, settings, inspector, recorder);
     }));
     etcd_port.start();
-    const bool clean = run_until_stopped(*node, inspector, settings, parts, *log);
+    const bool clean =
+        run_until_stopped(*node, inspector, settings, parts, etcd_port, backups.get(), *log);
     const bool caught_up = clean && parts.log->last() == parts.state->applied();
     if (clean)
         finish_trails(parts.recorder->state_machine(), parts.audit, parts.archive, caught_up, *log);

@@ -56,7 +56,9 @@ Result<auth::NodeKeyFile> read_node_keys(const std::string& path) {
     auto keys = read_keys(path, auth::parse_node_keys,
                           "raftbus keys init creates a key file for each node");
     struct stat status = {};
-    if (keys && ::stat(path.c_str(), &status) == 0 && (status.st_mode & (S_IRWXG | S_IRWXO)) != 0)
+    // Kubernetes gives a pod's user access to a Secret through the file's group.
+    constexpr mode_t kForbidden = S_IWGRP | S_IXGRP | S_IRWXO;
+    if (keys && ::stat(path.c_str(), &status) == 0 && (status.st_mode & kForbidden) != 0)
         return Error{"refused the key file " + path +
                      ", since other users can read or change it: run chmod 600 " + path};
     return keys;

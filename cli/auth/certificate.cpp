@@ -5,8 +5,8 @@
 #include <filesystem>
 
 #include "cli/auth/actions.hpp"
-#include "etcd/tls/certificates.hpp"
 #include "messages/endpoint.hpp"
+#include "net/certificates.hpp"
 #include "toolkit/files.hpp"
 #include "toolkit/key_files.hpp"
 
@@ -22,11 +22,11 @@ struct IdentityFiles {
     IdentityFiles(const std::filesystem::path& directory, const std::string& name)
         : certificate(directory / (name + ".pem")), key(directory / (name + "-key.pem")) {}
 
-    etcd::Identity load() const {
+    net::Identity load() const {
         return {read_file(certificate, "the authority's certificate", kPemBytesMax),
                 read_file(key, "the authority's key", kPemBytesMax)};
     }
-    void store(const etcd::Identity& identity, SecretFile::Existing existing) const {
+    void store(const net::Identity& identity, SecretFile::Existing existing) const {
         SecretFile(key, identity.key, existing).keep();
         SecretFile(certificate, identity.certificate, existing).keep();
     }
@@ -72,24 +72,24 @@ std::chrono::seconds certificate_lifetime_in(const Options& options) {
 
 void certificate(Session& session) {
     const Options& options = session.options;
-    const etcd::CertificateRequest request{certificate_name_in(options), hosts_in(options),
-                                           certificate_lifetime_in(options)};
+    const net::CertificateRequest request{certificate_name_in(options), hosts_in(options),
+                                          certificate_lifetime_in(options)};
     const std::string directory = options.text("out", "tls");
     if (::mkdir(directory.c_str(), S_IRWXU) != 0 && errno != EEXIST)
         throw Failure(Exit::refused, with_reason("cannot create " + directory));
     const IdentityFiles authority(directory, "ca"), issued(directory, request.name);
     if (std::error_code error;
         request.hosts.empty() && std::filesystem::exists(issued.certificate, error) &&
-        etcd::names_hosts(read_file(issued.certificate, "the earlier certificate", kPemBytesMax)))
+        net::names_hosts(read_file(issued.certificate, "the earlier certificate", kPemBytesMax)))
         throw Failure(Exit::refused, issued.certificate + " is the certificate of a node",
                       "repeat its hosts with --host, or remove the file");
     if (std::error_code error; !std::filesystem::exists(authority.certificate, error)) {
-        authority.store(or_refuse(etcd::make_authority(kAuthorityLifetime)),
+        authority.store(or_refuse(net::make_authority(kAuthorityLifetime)),
                         SecretFile::Existing::refused);
         session.output.note("created a certificate authority; keep " + authority.key +
                             " secret, because it can issue a certificate for any user");
     }
-    issued.store(or_refuse(etcd::issue_certificate(authority.load(), request)),
+    issued.store(or_refuse(net::issue_certificate(authority.load(), request)),
                  SecretFile::Existing::replaced);
     const std::string option = request.hosts.empty() ? "etcdctl --" : "raftbus node --etcd-";
     print_list(session.output,

@@ -4,9 +4,7 @@
 #include <fmt/format.h>
 
 #include "clients/cpp/core/endpoints.hpp"
-#include "messages/crc32c.hpp"
 #include "observe/health/trouble.hpp"
-#include "os/clock.hpp"
 #include "toolkit/progress.hpp"
 
 namespace raftbus::cli {
@@ -61,30 +59,6 @@ void expect_key_served(Client& node) {
         if (failure.exit != Exit::not_executed && failure.exit != Exit::unknown) throw;
         throw Failure(failure.exit, failure.what(), next);
     }
-}
-
-std::string_view checked_bytes(const Value& piece, std::uint64_t offset, std::uint64_t size) {
-    const std::string_view bytes = piece["bytes"].text();
-    if (crc32c(bytes) != piece["crc"].number())
-        throw Failure(Exit::refused, "a piece of the backup was damaged in transit", "try again");
-    if (piece["offset"].number() != offset || (bytes.empty() && offset < size))
-        throw Failure(Exit::refused,
-                      "the node sent a different piece of the backup than was requested",
-                      "use the same release here and on all nodes");
-    return bytes;
-}
-
-BackupHead head_of(const Value& piece, const Value& status, bool local) {
-    return {.cluster = std::string(status["cluster"].text()),
-            .node = status["node"].number(),
-            .revision = piece["revision"].number(),
-            .term = piece["term"].number(),
-            .digest = std::string(piece["digest"].text()),
-            .time_us = piece["time_us"].number(),
-            .made_ms = static_cast<std::uint64_t>(wall_now().value / 1'000),
-            .size = piece["size"].number(),
-            .version = std::string(status["version"].text()),
-            .local = local};
 }
 
 void warn_of_local(const Output& output, const BackupHead& head, const Value& status) {

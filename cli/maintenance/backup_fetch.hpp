@@ -5,8 +5,8 @@
 // bytes are used for.
 #pragma once
 
-#include "cli/maintenance/backup_file.hpp"
 #include "cli/verb.hpp"
+#include "node/backup/backup_file.hpp"
 
 namespace raftbus::cli {
 

@@ -166,17 +166,10 @@ void StateCopy::open(Session& session, const std::string& what) {
     stored_ = std::move(*archive);
     Progress progress(session.output);
     const std::uint64_t all = stored_->bytes();
-    const auto damages =
-        stored_->verify([&](std::uint64_t done) { progress.bytes("checking", done, all); });
-    if (!damages.empty()) refuse(fmt::format("{}: {}", damages[0].file, damages[0].what));
-    const auto counts = stored_->count();
+    const auto counts = verify_state(
+        *stored_, head_, [&](std::uint64_t done) { progress.bytes("checking", done, all); });
     if (!counts) refuse(counts.error().message);
     counts_ = *counts;
-    const KvProgress& progress_of = stored_->progress();
-    if (progress_of.applied.index.value != head_.revision ||
-        progress_of.applied.term.value != head_.term ||
-        fmt::format("{:016x}", progress_of.digest) != head_.digest)
-        refuse("its header does not match the state in it");
     open_view(session.options);
 }
 

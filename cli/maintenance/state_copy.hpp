@@ -8,8 +8,8 @@
 #include <memory>
 #include <string>
 
-#include "cli/maintenance/backup_file.hpp"
 #include "cli/verb.hpp"
+#include "node/backup/backup_file.hpp"
 #include "storage/audit/state_view.hpp"
 #include "toolkit/child.hpp"
 

@@ -13,6 +13,10 @@ Exit run_page(Session& session) {
     const Options& options = session.options;
     const Setting* http = options.find("http");
     const Endpoint at = http ? http_address_of(*http) : page::kAnyLocalPort;
+    if (!http::is_local_host(at.host))
+        refuse(*http, "is not a loopback address, and this command has no TLS",
+               "use an address such as 127.0.0.1:7237, or let a node serve the web UI "
+               "(docs/operations/web-ui.md)");
     if (options.given("control") && !options.on("write"))
         throw Failure(Exit::refused, "--control needs --write");
     std::optional<page::Faults> faults;

@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/transport/connection.hpp"
 
-#include <openssl/err.h>
-#include <openssl/ssl.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
-#include "etcd/tls/server_context.hpp"
+#include "net/tls_context.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -18,72 +13,24 @@ constexpr std::string_view kHttp2Start = "PRI ";
 // A connection may read or write this many buffers before the others have their turn.
 constexpr int kBuffersPerTurn = 4;
 
-std::ptrdiff_t after_system_error() {
-    return errno == EAGAIN || errno == EINTR ? 0 : -1;
-}
-
 }  // namespace
 
 Connection::Connection(int socket, SSL_CTX* tls, SessionContext context,
                        std::function<void(const std::string&)> on_complaint)
-    : socket_(socket),
-      tls_(tls ? SSL_new(tls) : nullptr),
+    : stream_(socket, tls),
       context_(std::move(context)),
       on_complaint_(std::move(on_complaint)),
-      progress_at_(context_.translator.now()) {
-    if (!tls) return;
-    if (!tls_ || SSL_set_fd(tls_, socket) != 1) throw std::bad_alloc();
-    SSL_set_accept_state(tls_);
-}
+      progress_at_(context_.translator.now()) {}
 
-Connection::~Connection() {
-    session_.reset();
-    if (tls_ && SSL_is_init_finished(tls_)) SSL_shutdown(tls_);
-    SSL_free(tls_);
-    ::close(socket_);
-}
-
-std::ptrdiff_t Connection::after_tls_error(int result) {
-    const int error = SSL_get_error(tls_, result);
-    if (error == SSL_ERROR_WANT_WRITE) wants_write_ = true;
-    if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) return 0;
-    if (error == SSL_ERROR_SSL && !session_) {
-        const long verified = SSL_get_verify_result(tls_);
-        on_complaint_(verified == X509_V_OK ? tls_error_text()
-                                            : X509_verify_cert_error_string(verified));
-    }
-    SSL_set_quiet_shutdown(tls_, 1);
-    return -1;
-}
-
-std::ptrdiff_t Connection::receive_some(std::span<char> buffer) {
-    if (tls_) {
-        ERR_clear_error();
-        const int size = SSL_read(tls_, buffer.data(), static_cast<int>(buffer.size()));
-        return size > 0 ? size : after_tls_error(size);
-    }
-    const ssize_t size = ::recv(socket_, buffer.data(), buffer.size(), 0);
-    return size > 0 ? size : size == 0 ? -1 : after_system_error();
-}
-
-std::ptrdiff_t Connection::send_some(std::string_view bytes) {
-    if (tls_) {
-        ERR_clear_error();
-        const int size = SSL_write(tls_, bytes.data(), static_cast<int>(bytes.size()));
-        return size > 0 ? size : after_tls_error(size);
-    }
-    const ssize_t size = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-    return size >= 0 ? size : after_system_error();
-}
-
-// The buffer is larger than a TLS record, so OpenSSL keeps no bytes that epoll does not know of.
 bool Connection::read() {
-    std::array<char, 64 << 10> buffer;
+    std::array<char, net::Stream::kBufferBytes> buffer;
     for (int turn = 0; turn < kBuffersPerTurn; ++turn) {
-        const std::ptrdiff_t size = receive_some(buffer);
+        const std::ptrdiff_t size = stream_.receive(buffer);
+        wants_write_ |= stream_.awaits_writable();
+        if (!stream_.handshake_error().empty()) on_complaint_(stream_.handshake_error());
         if (size <= 0) return size == 0;
         if (!take({buffer.data(), static_cast<std::size_t>(size)})) return false;
-        if (!tls_ && size < std::ssize(buffer)) break;
+        if (!stream_.tls() && size < std::ssize(buffer)) break;
     }
     return true;
 }
@@ -95,7 +42,7 @@ bool Connection::take(std::string_view bytes) {
     }
     first_bytes_ += bytes;
     if (first_bytes_.size() < kHttp2Start.size()) return true;
-    if (tls_ && !identify()) return false;
+    if (stream_.tls() && !identify()) return false;
     session_ = first_bytes_.starts_with(kHttp2Start) ? make_grpc_session(context_)
                                                      : make_json_session(context_);
     session_->receive(std::exchange(first_bytes_, {}));
@@ -103,7 +50,7 @@ bool Connection::take(std::string_view bytes) {
 }
 
 bool Connection::identify() {
-    context_.route.user = common_name_of_peer(*tls_);
+    context_.route.user = net::common_name_of_peer(*stream_.tls());
     if (context_.route.user.empty())
         on_complaint_("the certificate must have exactly one common name");
     return !context_.route.user.empty();
@@ -127,7 +74,7 @@ bool Connection::write() {
             wants_write_ = false;
             return !session_->ended();
         }
-        const std::ptrdiff_t size = send_some(std::string_view(output_).substr(written_));
+        const std::ptrdiff_t size = stream_.send(std::string_view(output_).substr(written_));
         if (size <= 0) return size == 0;
         written_ += static_cast<std::size_t>(size);
     }

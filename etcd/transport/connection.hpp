@@ -5,11 +5,8 @@
 // Owns: the socket, and the bytes that it has not accepted yet. Must not know: other connections.
 #pragma once
 
-#include <openssl/types.h>
-
-#include <span>
-
 #include "etcd/transport/session.hpp"
+#include "net/stream.hpp"
 
 namespace raftbus::etcd {
 
@@ -20,7 +17,6 @@ public:
     Connection(int socket, SSL_CTX* tls, SessionContext context,
                std::function<void(const std::string&)> on_complaint);
     Connection(Connection&&) = delete;
-    ~Connection();
 
     // These three methods return false if the connection is to be destroyed.
     // Reads a bounded number of bytes.
@@ -32,18 +28,13 @@ public:
 
     // True if write() has more to do once the socket is writable.
     bool wants_write() const { return wants_write_; }
-    int socket() const { return socket_; }
+    int socket() const { return stream_.socket(); }
 
 private:
-    // These two methods return the number of bytes, 0 if the socket would block, or -1 at its end.
-    std::ptrdiff_t receive_some(std::span<char> buffer);
-    std::ptrdiff_t send_some(std::string_view bytes);
-    std::ptrdiff_t after_tls_error(int result);
     bool take(std::string_view bytes);
     bool identify();
 
-    const int socket_;
-    SSL* const tls_;
+    net::Stream stream_;
     SessionContext context_;
     const std::function<void(const std::string&)> on_complaint_;
     std::string first_bytes_;           // They are kept until they show the protocol.

@@ -3,14 +3,16 @@
 
 #include <fmt/format.h>
 #include <sched.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "clients/cpp/core/endpoints.hpp"
 #include "node/config/history.hpp"
 #include "node/config/row.hpp"
-#include "observe/page/server.hpp"
+#include "node/discovery.hpp"
 
 namespace raftbus::cli {
 
@@ -20,13 +22,6 @@ Endpoint http_address_of(const Setting& setting) {
         if (address.starts_with(scheme)) address.erase(0, scheme.size());
     const auto endpoint = parse_endpoint("tcp://" + address);
     if (!endpoint) refuse(setting, "is not HOST:PORT", "use an address such as 127.0.0.1:7240");
-    if (endpoint->kind == HostKind::ipv6)
-        refuse(setting, "is an IPv6 address, which the HTTP server does not support",
-               "use an address such as 127.0.0.1:7240");
-    if (!http::is_local_host(endpoint->host))
-        refuse(setting, "is not a loopback address, and the HTTP port has no authentication",
-               "use an address such as 127.0.0.1:7240, behind a reverse proxy "
-               "(docs/operations/monitoring.md)");
     return *endpoint;
 }
 
@@ -66,6 +61,14 @@ std::vector<Member> parse_peers(const std::string& where, const std::string& tex
 namespace node_config {
 
 void read_id(const Setting& setting, NodeSettings& settings) {
+    if (setting.value == "hostname") {
+        std::array<char, 256> host{};
+        ::gethostname(host.data(), host.size() - 1);
+        settings.id = node_of_host(host.data());
+        if (settings.id) return;
+        refuse(setting, fmt::format("the host name {} does not end in a number", host.data()),
+               "give the ID as a number, or use host names such as raftbus-0");
+    }
     const std::uint64_t id = count_of(setting);
     if (id == 0 || id > UINT32_MAX) refuse(setting, "must be from 1 to 4294967295");
     settings.id = NodeId(static_cast<std::uint32_t>(id));
@@ -82,13 +85,30 @@ void read_cluster(const Setting& setting, NodeSettings& settings) {
 }
 
 void read_http(const Setting& setting, NodeSettings& settings) {
-    settings.http = http_address_of(setting);
+    settings.ports.http.address = http_address_of(setting);
+}
+
+void read_metrics(const Setting& setting, NodeSettings& settings) {
+    settings.ports.metrics.address = http_address_of(setting);
+}
+
+void read_discover(const Setting& setting, NodeSettings& settings) {
+    if (setting.value.empty() || setting.value.find_first_of(" \t:/,=") != std::string::npos)
+        refuse(setting, "is not a DNS name", "use a name such as _peer._tcp.raftbus.example.org");
+    settings.discovery.name = setting.value;
+}
+
+void read_backup_every(const Setting& setting, NodeSettings& settings) {
+    if (number_from(setting.value)) refuse(setting, "has no unit", "use a time such as 6h");
+    settings.backups.interval = duration_of(setting, 1s);
+    if (settings.backups.interval < 1s || settings.backups.interval > 366 * 24h)
+        refuse(setting, "must be from 1s to 366d", "omit --backup-dir to write no backups");
 }
 
 void read_etcd(const Setting& setting, NodeSettings& settings) {
     const auto endpoint = parse_endpoint("tcp://" + setting.value);
     if (!endpoint) refuse(setting, "is not HOST:PORT", "use an address such as 127.0.0.1:2379");
-    settings.etcd.address = *endpoint;
+    settings.ports.etcd.address = *endpoint;
 }
 
 void read_peer_encryption(const Setting& setting, NodeSettings& settings) {
@@ -158,6 +178,10 @@ std::string show_election_timeout(NodeSettings& settings) {
 
 std::string show_clock_drift(NodeSettings& settings) {
     return std::to_string(settings.raft.clock_drift_percent);
+}
+
+std::string show_backup_every(NodeSettings& settings) {
+    return time_text(settings.backups.interval);
 }
 
 std::string show_priority(NodeSettings& settings) {

@@ -13,6 +13,9 @@ void read_id(const Setting& setting, NodeSettings& settings);
 void read_peers(const Setting& setting, NodeSettings& settings);
 void read_cluster(const Setting& setting, NodeSettings& settings);
 void read_http(const Setting& setting, NodeSettings& settings);
+void read_metrics(const Setting& setting, NodeSettings& settings);
+void read_discover(const Setting& setting, NodeSettings& settings);
+void read_backup_every(const Setting& setting, NodeSettings& settings);
 void read_etcd(const Setting& setting, NodeSettings& settings);
 void read_peer_encryption(const Setting& setting, NodeSettings& settings);
 void read_plain_client(const Setting& setting, NodeSettings& settings);
@@ -27,6 +30,7 @@ void read_cpus(const Setting& setting, NodeSettings& settings);
 
 std::string show_election_timeout(NodeSettings& settings);
 std::string show_clock_drift(NodeSettings& settings);
+std::string show_backup_every(NodeSettings& settings);
 std::string show_priority(NodeSettings& settings);
 std::string show_log_writes(NodeSettings& settings);
 

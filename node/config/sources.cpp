@@ -103,6 +103,10 @@ Options read_node_options(Options flags, const Environment& environment) {
     add_environment(options, node_option_specs(), environment);
     if (const Setting* config = options.find("config"))
         add_config_file(options, Setting(*config), environment);
+    // The systemd unit supplies a directory that the configuration file can override.
+    constexpr const char* kDefaultData = "RAFTBUS_DEFAULT_DATA";
+    if (const auto directory = environment(kDefaultData); directory && !directory->empty())
+        options.add(node_config::Name("data").text, {*directory, kDefaultData, *directory});
     for (const node_config::Row& row : node_config::kRows)
         if (std::holds_alternative<node_config::Path>(row.kind))
             resolve_path(options, row.name, environment);

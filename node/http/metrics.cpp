@@ -14,6 +14,7 @@
 #include "node/http/paths.hpp"
 #include "observe/health/trouble.hpp"
 #include "os/clock.hpp"
+#include "storage/kv/metadata/command_limits.hpp"
 
 namespace raftbus::cli::http {
 namespace {
@@ -138,6 +139,9 @@ void add_gateway(Exposition& out, const GatewayReport& report, std::uint64_t las
         out.sample(last - match.value, peer_label(peer));
     out.family("raft_peer_credit_bytes", "Leader only: remaining send window for the peer.");
     for (const auto& [peer, match, credit] : report.followers) out.sample(credit, peer_label(peer));
+    out.family("credential_expiry_timestamp_seconds",
+               "Unix time at which the next credential expires, if any does.");
+    if (report.credential_expiry) out.sample(report.credential_expiry.value / 1'000'000);
     out.family("watches", "Number of open watches on this node.").sample(report.watches);
     out.family("request_duration_seconds", "Time from accepting a request to sending its reply.");
     for (const auto& [op, code, times] : report.requests)
@@ -167,6 +171,46 @@ void add_state(Exposition& out, const StateCounts& counts) {
     out.family("state_blocking_lookups_total",
                "Look-ups for which the main thread may have waited for the disk.")
         .sample(counts.blocking_lookups);
+    out.family("leases", "Number of leases in the cluster.").sample(counts.leases);
+    out.family("leases_max", "Maximum number of leases.").sample(CommandLimits().leases_max);
+    out.family("quota_used_ratio", "Use of the fullest quota on keys, or on bytes, if one is set.");
+    for (const auto& [quota, millionths] :
+         {std::pair("keys", counts.quota_keys_used), std::pair("bytes", counts.quota_bytes_used)})
+        if (millionths)
+            out.sample(static_cast<double>(*millionths) / 1e6, fmt::format(R"(quota="{}")", quota));
+}
+
+void add_archive(Exposition& out, const StateCounts& counts, bool enabled) {
+    out.family("archive_gaps_total", "With --archive: gaps from snapshots and failed writes.");
+    if (enabled) out.sample(counts.archive_gaps);
+    out.family("archive_lag_entries", "With --archive: applied entries that are not yet written.");
+    if (enabled) out.sample(counts.archive_lag);
+}
+
+void add_backups(Exposition& out, const Observed& observed) {
+    const BackupScheduler::Meters none;
+    const BackupScheduler::Meters& meters = observed.backups ? observed.backups->meters() : none;
+    const auto add = [&](const char* name, const char* help, auto value) {
+        out.family(name, fmt::format("With --backup-dir: {}", help));
+        if (observed.backups) out.sample(value);
+    };
+    const std::int64_t made = meters.made_seconds;
+    add("backup_age_seconds", "age of the newest verified backup, or the uptime without one.",
+        wall_now().value / 1'000'000 - (made ? made : meters.started_seconds));
+    add("backup_last_success_timestamp_seconds", "Unix time of that backup, or 0.", made);
+    add("backup_size_bytes", "size of that backup.", meters.bytes.load());
+    add("backup_interval_seconds", "configured time between backups.",
+        seconds_of(observed.settings.backups.interval));
+    add("backup_failures_total", "attempts that have failed.", meters.failures.load());
+}
+
+void add_certificates(Exposition& out, const Certificates& certificates) {
+    out.family("certificate_expiry_timestamp_seconds",
+               "Unix time at which the port's TLS certificate expires.");
+    for (const auto& [port, tls] :
+         {std::pair("etcd", certificates.etcd), std::pair("http", certificates.http),
+          std::pair("metrics", certificates.metrics)})
+        if (tls) out.sample(tls->expires(), fmt::format(R"(port="{}")", port));
 }
 
 void add_peers(Exposition& out, const Vitals& vitals) {
@@ -334,6 +378,7 @@ std::string metrics_text(const Observed& observed, const Vitals* vitals) {
         add_status(out, status);
         add_gateway(out, vitals->gateway, status["last"].number());
         add_state(out, vitals->gateway.counts);
+        add_archive(out, vitals->gateway.counts, !observed.settings.archive.directory.empty());
         add_peers(out, *vitals);
         add_memory(out, observed, &status);
     } else {
@@ -343,6 +388,8 @@ std::string metrics_text(const Observed& observed, const Vitals* vitals) {
     add_bus(out, observed.node.counts());
     add_actors(out, observed.node.meters());
     add_disk(out, observed);
+    add_backups(out, observed);
+    add_certificates(out, observed.certificates);
     add_process(out);
     return std::move(out.text);
 }

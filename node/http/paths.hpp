@@ -7,11 +7,17 @@
 
 #include "bus/node.hpp"
 #include "messages/protocol/value.hpp"
+#include "node/backup/scheduler.hpp"
 #include "node/options.hpp"
 #include "observe/page/server.hpp"
 #include "storage/kv/rocksdb/state_memory.hpp"
 
 namespace raftbus::cli::http {
+
+// A pointer is null if its port has no TLS.
+struct Certificates {
+    const net::TlsContext *etcd = nullptr, *http = nullptr, *metrics = nullptr;
+};
 
 struct Observed {
     Node& node;
@@ -20,7 +26,9 @@ struct Observed {
     const NodeSettings& settings;
     const StateMemory& memory;
     const CacheMeter& records;
-    const LargeValues& values;  // Only its meters may be read.
+    const LargeValues& values;       // Only its meters may be read.
+    const BackupScheduler* backups;  // It is null if the node writes no backups.
+    Certificates certificates;
 };
 
 // Waits up to a second for the node's main thread.

@@ -1,38 +1,32 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/page/server.hpp"
 
-#include <civetweb.h>
 #include <fmt/format.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
 
-#include <future>
+#include <algorithm>
 
 #include "messages/check.hpp"
+#include "os/clock.hpp"
 #include "os/thread.hpp"
 #include "toolkit/failure.hpp"
 
 namespace raftbus::cli::http {
 namespace {
 
-std::string_view or_empty(const char* text) {
-    return text ? text : "";
-}
+using Phase = Connection::Phase;
+
+constexpr int kWorkers = 8;
+constexpr Duration kSilenceMax = std::chrono::seconds(10);
+constexpr Duration kCheckEvery = std::chrono::seconds(1);
+// The bodies of all connections together may have this many times the size of one.
+constexpr std::size_t kBodiesMax = 4;
 
 // A site may point a name of its own at 127.0.0.1; the browser then sends that name as the host.
-bool comes_from_this_machine(const mg_connection* connection) {
-    const std::string host(or_empty(mg_get_header(connection, "Host")));
-    const std::string_view origin = or_empty(mg_get_header(connection, "Origin"));
-    if (!origin.empty() && origin != "http://" + host) return false;
+bool names_this_machine(std::string_view host) {
     return host.empty() || is_local_host(host) || is_local_host(host.substr(0, host.rfind(':')));
-}
-
-std::string body_of(mg_connection* connection) {
-    const long long size = mg_get_request_info(connection)->content_length;
-    if (size < 0 || size > 4 << 20)
-        throw Failure(Exit::refused, "the request needs a Content-Length of at most 4 MiB");
-    std::string body(static_cast<std::size_t>(size), 0);
-    if (mg_read(connection, body.data(), body.size()) != size)
-        throw Failure(Exit::refused, "the request is incomplete");
-    return body;
 }
 
 }  // namespace
@@ -43,85 +37,156 @@ bool is_local_host(std::string_view host) {
            (kind && *kind == HostKind::ipv4 && host.starts_with("127."));
 }
 
-Server::Server(const Endpoint& endpoint, Handler handler)
+Server::Server(const Endpoint& endpoint, Handler handler, ServerOptions options)
     : handler_(std::move(handler)),
-      endpoint_{endpoint.host == "localhost" ? "127.0.0.1" : endpoint.host, endpoint.port} {
-    CHECK(is_local_host(endpoint.host), "the port has no keys");
-    const std::string address = fmt::format("{}:{}", endpoint_.host, endpoint_.port);
-    // clang-format off
-    const char* options[] = {"listening_ports", address.c_str(),
-                             "num_threads", "8",
-                             "connection_queue", "8",
-                             "request_timeout_ms", "2000",
-                             "tcp_nodelay", "1",
-                             nullptr};
-    // clang-format on
-    mg_callbacks callbacks{};
-    callbacks.begin_request = serve;
-    callbacks.init_thread = [](const mg_context*, int) -> void* {
-        enter_thread("raftbus-http");
-        return nullptr;
-    };
-    context_ = mg_start(&callbacks, this, options);
-    if (!context_)
-        throw Failure(Exit::refused, fmt::format("cannot bind {} for HTTP", address),
-                      fmt::format("is another node running? Find the process that uses the port: "
-                                  "ss -ltnp 'sport = :{}'",
+      options_(std::move(options)),
+      host_(endpoint.host == "localhost" ? "127.0.0.1" : endpoint.host),
+      tls_(options_.tls) {
+    CHECK(options_.remote || is_local_host(host_), "the port has no authentication");
+    if (tls_) or_refuse(tls_->reload());
+    if (const Status bound = listener_.listen(endpoint); !bound)
+        throw Failure(Exit::refused,
+                      fmt::format("cannot bind {}:{} for HTTP: {}", host_, endpoint.port,
+                                  bound.error().message),
+                      fmt::format("check that this machine has the address, and that no other "
+                                  "process uses the port: ss -ltnp 'sport = :{}'",
                                   endpoint.port));
-    mg_server_port bound{};
-    mg_get_server_ports(context_, 1, &bound);
-    endpoint_.port = static_cast<std::uint16_t>(bound.port);
+    for (int i = 0; i < kWorkers; ++i)
+        workers_.emplace_back([this](const std::stop_token& stop) { work(stop); });
+    polling_ = std::jthread([this](const std::stop_token& stop) {
+        enter_thread("raftbus-http");
+        const std::stop_callback wake(stop, [this] { wakeup_.wake(); });
+        while (!stop.stop_requested()) poll_once();
+    });
+}
+
+Server::~Server() {
+    for (std::jthread& worker : workers_) worker.request_stop();
 }
 
 std::string Server::url() const {
-    return fmt::format("http://{}:{}/", endpoint_.host, endpoint_.port);
+    return fmt::format("{}://{}:{}/", tls_ ? "https" : "http", host_, listener_.port());
 }
 
-// civetweb looks whether it is to stop only every two seconds, or when somebody connects.
-Server::~Server() {
-    const std::future<void> stopped = std::async(std::launch::async, mg_stop, context_);
-    while (stopped.wait_for(std::chrono::milliseconds(5)) != std::future_status::ready)
-        mg_close_connection(
-            mg_connect_client(endpoint_.host.c_str(), endpoint_.port, 0, nullptr, 0));
+// ---- the polling thread
+
+void Server::poll_once() {
+    std::vector<pollfd> polled;
+    for (const Client& client : clients_) {
+        const net::Stream& stream = client.connection.stream();
+        polled.push_back({client.handled ? -1 : stream.socket(),
+                          static_cast<short>(stream.awaits_writable() ? POLLOUT : POLLIN)});
+    }
+    const bool has_room = std::ranges::count(clients_, true, &Client::handled) <
+                          static_cast<std::ptrdiff_t>(kConnectionsMax);
+    for (const int socket : listener_.sockets()) polled.push_back({has_room ? socket : -1, POLLIN});
+    polled.push_back({wakeup_.fd(), POLLIN});
+    const bool has_timers = tls_ || !clients_.empty();
+    ::poll(polled.data(), polled.size(), has_timers ? int(milliseconds_of(kCheckEvery)) : -1);
+
+    auto result = polled.begin();
+    for (Client& client : clients_)
+        if (result++->revents) advance(client);
+    if (polled.back().revents) wakeup_.take(1);
+    std::unique_lock lock(mutex_);
+    const auto responses = std::exchange(responses_, {});
+    lock.unlock();
+    for (const auto& [client, response] : responses) {
+        client->handled = false;
+        client->deadline = steady_now() + kSilenceMax;
+        client->connection.respond(response);
+    }
+    reload_certificate();
+    for (const int socket : listener_.sockets())
+        if (result++->revents) accept_from(socket);
+    enforce_limits();
 }
 
-Response Server::answer(mg_connection* connection) const {
-    const mg_request_info& request = *mg_get_request_info(connection);
-    const std::string_view method = request.request_method;
-    if (!comes_from_this_machine(connection))
+void Server::accept_from(int listener) {
+    const int socket = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (socket < 0) {
+        // The listener stays readable while no descriptor is free.
+        if (errno == EMFILE || errno == ENFILE) std::this_thread::sleep_for(kCheckEvery / 10);
+        return;
+    }
+    const int on = 1;
+    ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    clients_.emplace_back(socket, tls_ ? tls_->get() : nullptr, options_.body_bytes_max).deadline =
+        steady_now() + kSilenceMax;
+}
+
+void Server::advance(Client& client) {
+    if (client.connection.transfer()) client.deadline = steady_now() + kSilenceMax;
+    if (client.connection.phase() != Phase::received) return;
+    client.handled = true;
+    const std::scoped_lock lock(mutex_);
+    requests_.push_back(&client);
+    has_request_.notify_one();
+}
+
+void Server::enforce_limits() {
+    clients_.remove_if([now = steady_now()](const Client& client) {
+        return !client.handled &&
+               (client.connection.phase() == Phase::ended || now >= client.deadline);
+    });
+    std::size_t body_bytes = 0;
+    for (const Client& client : clients_) body_bytes += client.connection.body_bytes();
+    for (auto client = clients_.begin(); client != clients_.end();) {
+        const std::size_t bytes = client->connection.body_bytes();
+        const bool exceeds = clients_.size() > kConnectionsMax ||
+                             (bytes > 0 && body_bytes > kBodiesMax * options_.body_bytes_max);
+        if (client->handled || !exceeds) {
+            ++client;
+        } else {
+            body_bytes -= bytes;
+            client = clients_.erase(client);
+        }
+    }
+}
+
+void Server::reload_certificate() {
+    if (!tls_ || steady_now() < reload_at_) return;
+    reload_at_ = steady_now() + kCheckEvery;
+    const Result<bool> reloaded = tls_->reload();
+    if (options_.on_reload && (!reloaded || *reloaded)) options_.on_reload(reloaded);
+}
+
+// ---- the workers
+
+void Server::work(const std::stop_token& stop) {
+    enter_thread("raftbus-http");
+    std::unique_lock lock(mutex_);
+    while (has_request_.wait(lock, stop, [this] { return !requests_.empty(); }) &&
+           !stop.stop_requested()) {
+        Client* const client = requests_.front();
+        requests_.pop_front();
+        lock.unlock();
+        Response response = answer(client->connection);
+        lock.lock();
+        responses_.emplace_back(client, std::move(response));
+        wakeup_.wake();
+    }
+}
+
+Response Server::answer(const Connection& connection) const {
+    const std::string_view host = connection.header("host"), origin = connection.header("origin");
+    const bool foreign_origin =
+        !origin.empty() && origin != fmt::format("{}://{}", tls_ ? "https" : "http", host);
+    if (options_.remote && foreign_origin)
+        return {403, "the Origin header differs from the Host header; a proxy must keep both\n"};
+    if (!options_.remote && (foreign_origin || !names_this_machine(host)))
         return {403,
                 "this port accepts only the host names localhost, 127.0.0.1 and [::1]; a proxy "
                 "must send one of them as Host, and no Origin header\n"};
+    const std::string_view method = connection.method();
     if (method != "GET" && method != "HEAD" && method != "POST") return {405, "use GET\n"};
     try {
-        return handler_({method == "POST", or_empty(request.local_uri),
-                         or_empty(request.query_string),
-                         or_empty(mg_get_header(connection, "Last-Event-ID")),
-                         std::bind_front(body_of, connection)});
+        return handler_(connection.request());
     } catch (const Failure& refused) {
         return {400, fmt::format("{}\n{}", refused.what(), refused.next)};
     } catch (const std::exception& error) {
         return {500, fmt::format("{}\n", error.what())};
     }
-}
-
-int Server::serve(mg_connection* connection) {
-    const mg_request_info& request = *mg_get_request_info(connection);
-    const Response response = static_cast<const Server*>(request.user_data)->answer(connection);
-    std::string bytes = fmt::format(
-        "HTTP/1.1 {} {}\r\n"
-        "Content-Type: {}\r\n"
-        "Content-Length: {}\r\n"
-        "Allow: GET, HEAD\r\n"
-        "Cache-Control: no-store\r\n"
-        "Content-Security-Policy: default-src 'none'; frame-ancestors 'none'; {}\r\n"
-        "X-Content-Type-Options: nosniff\r\n"
-        "Connection: close\r\n\r\n",
-        response.status, mg_get_response_code_text(connection, response.status), response.type,
-        response.body.size(), response.allows);
-    if (or_empty(request.request_method) != "HEAD") bytes += response.body;
-    mg_write(connection, bytes.data(), bytes.size());
-    return response.status;
 }
 
 }  // namespace raftbus::cli::http

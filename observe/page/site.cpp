@@ -8,20 +8,20 @@
 #include "toolkit/json.hpp"
 
 namespace raftbus::cli::page {
-namespace {
 
 std::string draw_secret() {
     std::random_device device("/dev/urandom");
     return fmt::format("{:08x}{:08x}{:08x}{:08x}", device(), device(), device(), device());
 }
 
-// Its time does not tell where they differ.
 bool is_secret(std::string_view guess, std::string_view secret) {
     if (guess.size() != secret.size()) return false;
     int differences = 0;
     for (std::size_t i = 0; i < secret.size(); ++i) differences |= guess[i] ^ secret[i];
     return differences == 0;
 }
+
+namespace {
 
 http::Response html() {
     const std::string nonce = draw_secret();
@@ -58,8 +58,10 @@ http::Response Site::answer(const http::Request& request) {
     if (request.path == "/enter") return enter(request.query);
     if (offer_.call && !is_secret(request.query, token_)) return {403, kNeedsLink};
     if (request.path == "/offer")
-        return json(Value::Map{
-            {"mode", offer_.mode}, {"writes", offer_.writes}, {"faults", offer_.faults}});
+        return json(Value::Map{{"mode", offer_.mode},
+                               {"writes", offer_.writes},
+                               {"faults", offer_.faults},
+                               {"user", offer_.user}});
     if (request.path == "/events")
         return {200, feed_.after(request.last_event), "text/event-stream"};
     const Result<Value> call = from_json(request.read_body());

@@ -12,12 +12,18 @@ namespace raftbus::cli::page {
 // The files of web/ as one. The build makes it.
 extern const std::string_view kHtml;
 
+// Returns 128 random bits in hexadecimal.
+std::string draw_secret();
+// Compares in a time that does not reveal where the texts differ.
+bool is_secret(std::string_view guess, std::string_view secret);
+
 struct Offer {
     std::string_view mode;  // "node"; "locked": a node with keys; "client"; "sim"
     bool writes = false, faults = false;
     // Answers the page's requests, or throws Failure. If there is one, all but the HTML needs a
     // token.
     std::function<Value(const Value&)> call = {};
+    std::string user = {};  // The user who has logged in, in the mode "login".
 };
 
 class Site {
@@ -28,6 +34,8 @@ public:
     http::Response answer(const http::Request& request);
     // For the end of a link, after '#'. It lets one browser tab in, and is then replaced.
     std::string ticket() const;
+    // Returns the query that a request needs if the offer has a call.
+    const std::string& token() const { return token_; }
 
 private:
     http::Response enter(std::string_view ticket);

@@ -32,7 +32,7 @@ only() { diff <(printf '%s\n' "$@" | LC_ALL=C sort) <(LC_ALL=C sort); }
 
 # ---- layers
 
-layers=(messages os storage actors bus etcd recording sim clients toolkit observe node cli)
+layers=(messages os net storage actors bus etcd recording sim clients toolkit observe node cli)
 
 # includes FOLDER...: prints each file of the project that the folders' sources include, also indirectly.
 includes() {
@@ -45,17 +45,18 @@ includes() {
     declare -A below=(
         [messages]=messages
         [os]=messages
+        [net]='messages|os'
         [storage]=messages
         [actors]='messages|storage'
         [bus]='messages|os|actors'
-        [etcd]='messages|os|bus/client_port'
+        [etcd]='messages|os|net|bus/client_port'
         [recording]='messages|storage|actors'
-        [sim]='messages|storage|actors|recording'
+        [sim]='messages|storage|actors|etcd/api|etcd/translator|recording'
         [clients]='messages|os|raftbus'
         [toolkit]='messages|os|storage/disk|clients/cpp/core'
-        [observe]='messages|os|storage|actors|bus|recording|clients/cpp/core|toolkit'
-        [node]='messages|os|storage|actors|bus|etcd|recording|clients/cpp/core|toolkit|observe'
-        [cli]='messages|os|storage|actors|bus|etcd/tls|recording|sim|clients/cpp/core|toolkit|observe|node'
+        [observe]='messages|os|net|storage|actors|bus|recording|clients/cpp/core|toolkit'
+        [node]='messages|os|net|storage|actors|bus|etcd|recording|clients/cpp/core|toolkit|observe'
+        [cli]='messages|os|net|storage|actors|bus|recording|sim|clients/cpp/core|toolkit|observe|node'
     )
     for layer in "${layers[@]}"; do
         files "$layer/*.?pp" | xargs grep -nE '^ *#include "[^"]*/' |
@@ -91,7 +92,7 @@ includes() {
 }
 
 @test "the simulator knows nothing of real processes, nor do its tests" {
-    grep -rnE '#include "(bus|os|toolkit|observe|node|cli)/' sim tests/sim tests/planted | none
+    grep -rnE '#include "(bus|os|net|toolkit|observe|node|cli)/' sim tests/sim tests/planted | none
 }
 
 @test "the program can be built without the simulator" {
@@ -109,7 +110,7 @@ includes() {
 }
 
 @test "the translation of etcd's API has no clock, no thread and no socket" {
-    grep -rnE '#include ("os/|"bus/client_port/local_clients|<(sys|openssl)/|<(thread|mutex|unistd.h)>)' \
+    grep -rnE '#include ("(os|net)/|"bus/client_port/local_clients|<(sys|openssl)/|<(thread|mutex|unistd.h)>)' \
         etcd/{api,services,translator} etcd/transport/*session* | none
 }
 
@@ -117,9 +118,9 @@ includes() {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" --exclude-dir=cpp |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} os/resolver.cpp bus/client_port/receive_hook.cpp \
             bus/client_port/local_clients.hpp etcd/server.?pp \
-            storage/values/files.hpp bus/metrics/{journal,vitals}.hpp node/http/metrics.cpp observe/page/server.cpp \
+            storage/values/files.hpp bus/metrics/{journal,vitals}.hpp node/http/metrics.cpp observe/page/{server,login}.?pp node/backup/scheduler.?pp \
             storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,inspector.?pp,process.cpp,value_recording.?pp} \
-            observe/page/{client_page,faults,feed,gatherer,site}.hpp cli/running/demo.cpp
+            observe/page/{calls,faults,feed,gatherer,site}.hpp cli/running/demo.cpp
 }
 
 # ---- sizes

@@ -231,7 +231,7 @@ class Keys(unittest.TestCase):
         cluster = self.cluster
         self.assertEqual({file.stat().st_mode & 0o777 for file in map(cluster.file, ("n1", "admin"))}, {0o600})
         cluster.file("open").write_text(cluster.file("n1").read_text())
-        cluster.file("open").chmod(0o640)
+        cluster.file("open").chmod(0o660)
         for options, says in ((["--keys", cluster.file("open")], "chmod 600"),
                               (["--keys", cluster.file("n2")], "is the key file of node 2"),
                               (["--keys", cluster.key_file], "a client's key file"),

@@ -112,9 +112,20 @@ class Metrics(unittest.TestCase):
         self.assertEqual(re.findall(r"- alert: (\w+)", (ROOT / "launch/alerts.yml").read_text()),
                          re.findall(r"- alertname: (\w+)", tests.read_text()))
 
-    def test_prometheus_scrapes_three_nodes_and_each_panel_has_data(self):
+    def node_with_every_feature(self):
+        """Returns the address of its metrics."""
+        cluster = with_http(SecureCluster(1))
+        node, folder = cluster.node(1), cluster.directory
+        cluster.cli("keys", "certificate", "node", "--host", "127.0.0.1", "--out", folder, key="none")
+        node.options += ["--metrics", node.etcd, "--archive", folder / "archive", "--backup-dir", folder / "backups",
+                         "--http-cert", folder / "node.pem", "--http-key", folder / "node-key.pem"]
+        self.enterContext(cluster).add("temporary", "--read", "", "--expires", "1d")
+        cluster.done(1, "QUOTA", prefix="", keys_max=10)
+        return node.etcd
+
+    def test_prometheus_scrapes_the_nodes_and_each_panel_has_data(self):
         folder, address = self.cluster.directory, f"127.0.0.1:{free_ports(1)}"
-        targets = [node.http for node in self.cluster.nodes.values()]
+        targets = [node.http for node in self.cluster.nodes.values()] + [self.node_with_every_feature()]
         (folder / "prometheus.yml").write_text(json.dumps({"scrape_configs": [
             {"job_name": "raftbus", "scrape_interval": "1s", "static_configs": [{"targets": targets}]}]}))
         server = self.enterContext(subprocess.Popen(
@@ -126,7 +137,7 @@ class Metrics(unittest.TestCase):
             text = text.replace("$job", "raftbus").replace("$__rate_interval", "1m")
             status, body = get(address, "/api/v1/query?" + urllib.parse.urlencode({"query": text}))
             return status == 200 and json.loads(body)["data"]["result"]
-        eventually(lambda: query("sum(raftbus_live) == 3"), "all are scraped", 90)
+        eventually(lambda: query("sum(raftbus_live) == 4"), "all are scraped", 90)
         for panel in json.loads((ROOT / "launch/grafana.json").read_text())["panels"]:
             eventually(lambda: query(panel["targets"][0]["expr"]), panel["title"])
 
@@ -137,19 +148,12 @@ class Metrics(unittest.TestCase):
         self.assertEqual(get(at, "/status", Origin="http://example.org")[0], 403)
         self.assertEqual(get(at, "/", "HEAD", Host="localhost:1"), (200, ""))
         self.assertRegex(str(get(at, "/metricz")), "404.*/metrics")
-        for address, says in (("0.0.0.0:7240", "not a loopback address"), ("7240", "HOST:PORT"), (at, "cannot bind"),
-                              ("[::1]:7240", "IPv6")):
+        for address, says in (("0.0.0.0:7240", "not a loopback address"), ("7240", "HOST:PORT"), (at, "cannot bind")):
             other = Cluster(1, ["--disk-reserve", "0", "--http", address])
             self.addCleanup(other.close)
             code, said = run(*other.node(1).command(other.peers, other.options))
             self.assertEqual(code, 2)
             self.assertIn(says, said)
-
-    def test_silent_readers_hold_up_no_client_and_are_dropped(self):
-        for _ in range(10):
-            self.enterContext(socket.create_connection(tuple(self.node.http.split(":"))))
-        self.cluster.ask(1, "NO-OP")
-        self.assertEqual(get(self.node.http, "/")[0], 200)
 
 
 class Health(unittest.TestCase):

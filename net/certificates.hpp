@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// certificates: issues the certificates of the etcd port, with keys on the curve P-256.
+// certificates: issues TLS certificates, with keys on the curve P-256.
 //
 // Must not know: files.
 #pragma once
@@ -10,7 +10,7 @@
 
 #include "messages/result.hpp"
 
-namespace raftbus::etcd {
+namespace raftbus::net {
 
 // A certificate and its private key, both in PEM format.
 struct Identity {
@@ -29,4 +29,4 @@ Result<Identity> issue_certificate(const Identity& authority, const CertificateR
 // True if the text is a certificate that lists the hosts of a server.
 bool names_hosts(const std::string& certificate);
 
-}  // namespace raftbus::etcd
+}  // namespace raftbus::net

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "cli/maintenance/backup_file.hpp"
+#include "node/backup/backup_file.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -9,6 +9,7 @@
 
 #include "messages/crc32c.hpp"
 #include "messages/protocol/value_codec.hpp"
+#include "os/clock.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/files.hpp"
 #include "toolkit/input/file_kind.hpp"
@@ -116,6 +117,30 @@ Value::Map fields_of(const BackupHead& head) {
             {"at", head.at},           {"local", head.local}};
 }
 
+std::string_view checked_bytes(const Value& piece, std::uint64_t offset, std::uint64_t size) {
+    const std::string_view bytes = piece["bytes"].text();
+    if (crc32c(bytes) != piece["crc"].number())
+        throw Failure(Exit::refused, "a piece of the backup was damaged in transit", "try again");
+    if (piece["offset"].number() != offset || (bytes.empty() && offset < size))
+        throw Failure(Exit::refused,
+                      "the node sent a different piece of the backup than was requested",
+                      "use the same release here and on all nodes");
+    return bytes;
+}
+
+BackupHead head_of(const Value& piece, const Value& status, bool local) {
+    return {.cluster = std::string(status["cluster"].text()),
+            .node = status["node"].number(),
+            .revision = piece["revision"].number(),
+            .term = piece["term"].number(),
+            .digest = std::string(piece["digest"].text()),
+            .time_us = piece["time_us"].number(),
+            .made_ms = static_cast<std::uint64_t>(wall_now().value / 1'000),
+            .size = piece["size"].number(),
+            .version = std::string(status["version"].text()),
+            .local = local};
+}
+
 std::string local_warning(const BackupHead& head) {
     return fmt::format(
         "this is the local state of node {}, read without a quorum: acknowledged "
@@ -195,6 +220,19 @@ Result<BackupHead> unpack_backup(const std::string& path, DirectoryIntake& into,
     if (const Status complete = into.finish(); !complete)
         return Error{path + ": " + complete.error().message};
     return head;
+}
+
+Result<ArchiveCounts> verify_state(KvArchive& state, const BackupHead& head,
+                                   const std::function<void(std::uint64_t)>& done) {
+    if (const auto damages = state.verify(done); !damages.empty())
+        return Error{fmt::format("{}: {}", damages[0].file, damages[0].what)};
+    Result<ArchiveCounts> counts = state.count();
+    const KvProgress& progress = state.progress();
+    if (counts && (progress.applied.index.value != head.revision ||
+                   progress.applied.term.value != head.term ||
+                   fmt::format("{:016x}", progress.digest) != head.digest))
+        return Error{"its header does not match the state in it"};
+    return counts;
 }
 
 }  // namespace raftbus::cli

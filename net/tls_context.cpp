@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "etcd/tls/server_context.hpp"
+#include "net/tls_context.hpp"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <utility>
 
-namespace raftbus::etcd {
+namespace raftbus::net {
 namespace {
 
 // Returns the beginning of a regular file, which is enough to notice a change.
@@ -38,9 +39,10 @@ Error unusable(const std::string& path, const std::string& expected) {
 
 }  // namespace
 
-Result<bool> ServerContext::reload() {
+Result<bool> TlsContext::reload() {
     std::string content, missing;
     for (const std::string* path : {&files_.certificate, &files_.key, &files_.authority}) {
+        if (path->empty()) continue;
         const std::string bytes = beginning_of(*path);
         if (bytes.empty()) missing = *path;
         content += bytes;
@@ -63,9 +65,12 @@ Result<bool> ServerContext::reload() {
     if (SSL_CTX_use_PrivateKey_file(context, files_.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
         SSL_CTX_check_private_key(context) != 1)
         return unusable(files_.key, "the unencrypted private key of " + files_.certificate);
-    if (SSL_CTX_load_verify_file(context, files_.authority.c_str()) != 1)
-        return unusable(files_.authority, "the authorities of client certificates in PEM format");
-    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+    if (!files_.authority.empty()) {
+        if (SSL_CTX_load_verify_file(context, files_.authority.c_str()) != 1)
+            return unusable(files_.authority,
+                            "the authorities of client certificates in PEM format");
+        SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+    }
     SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
     SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_RELEASE_BUFFERS);
     // A resumed session would skip the check of the certificate.
@@ -75,6 +80,9 @@ Result<bool> ServerContext::reload() {
                         SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
     SSL_CTX_set_alpn_select_cb(context, select_protocol, nullptr);
     context_ = fresh;
+    std::tm end{};
+    ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(context)), &end);
+    expires_ = ::timegm(&end);
     return true;
 }
 
@@ -101,4 +109,4 @@ std::string tls_error_text() {
     return reason ? reason : "unknown reason";
 }
 
-}  // namespace raftbus::etcd
+}  // namespace raftbus::net

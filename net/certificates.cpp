@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "etcd/tls/certificates.hpp"
+#include "net/certificates.hpp"
 
 #include <arpa/inet.h>
 #include <openssl/pem.h>
@@ -7,9 +7,9 @@
 
 #include <memory>
 
-#include "etcd/tls/server_context.hpp"
+#include "net/tls_context.hpp"
 
-namespace raftbus::etcd {
+namespace raftbus::net {
 namespace {
 
 template <class T, auto Free>
@@ -126,4 +126,4 @@ Result<Identity> issue_certificate(const Identity& authority, const CertificateR
                          signer.get());
 }
 
-}  // namespace raftbus::etcd
+}  // namespace raftbus::net

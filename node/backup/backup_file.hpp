@@ -2,7 +2,7 @@
 // backup_file: a backup as a file (docs/reference/formats.md).
 //
 // Owns: the header, the checksums, and the rule that a file under its final name is complete. Must
-// not know: where the bytes come from, what the state's files contain.
+// not know: how the bytes are requested.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +14,7 @@
 
 #include "messages/protocol/value.hpp"
 #include "messages/result.hpp"
+#include "storage/kv/rocksdb/archive.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
 
 namespace raftbus::cli {
@@ -34,6 +35,12 @@ struct BackupHead {
 
 // Returns the fields as the file stores them.
 Value::Map fields_of(const BackupHead& head);
+
+// Returns the header for the first reply to BACKUP. `status` is the same node's reply to STATUS.
+BackupHead head_of(const Value& piece, const Value& status, bool local);
+// Returns the bytes of a reply to BACKUP. Throws Failure unless they are intact, and are those at
+// `offset` of a state of that size.
+std::string_view checked_bytes(const Value& piece, std::uint64_t offset, std::uint64_t size);
 
 // What the user must know about a backup that is `local`.
 std::string local_warning(const BackupHead& head);
@@ -72,5 +79,10 @@ private:
 // The path "-" means stdin. Throws Failure if the file cannot be read, or is of another kind.
 Result<BackupHead> unpack_backup(const std::string& path, DirectoryIntake& into,
                                  const std::function<void(std::uint64_t, std::uint64_t)>& done);
+
+// Checks every block and record of an unpacked state, and that the header describes that state.
+// Calls `done` with the bytes checked so far.
+Result<ArchiveCounts> verify_state(KvArchive& state, const BackupHead& head,
+                                   const std::function<void(std::uint64_t)>& done);
 
 }  // namespace raftbus::cli

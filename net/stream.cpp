@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "net/stream.hpp"
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "net/tls_context.hpp"
+
+namespace raftbus::net {
+namespace {
+
+std::ptrdiff_t after_system_error() {
+    return errno == EAGAIN || errno == EINTR ? 0 : -1;
+}
+
+}  // namespace
+
+Stream::Stream(int socket, SSL_CTX* tls) : socket_(socket), tls_(tls ? SSL_new(tls) : nullptr) {
+    if (!tls) return;
+    if (!tls_ || SSL_set_fd(tls_, socket) != 1) throw std::bad_alloc();
+    SSL_set_accept_state(tls_);
+}
+
+Stream::~Stream() {
+    if (tls_ && SSL_is_init_finished(tls_)) SSL_shutdown(tls_);
+    SSL_free(tls_);
+    ::close(socket_);
+}
+
+std::ptrdiff_t Stream::after_tls_call(int result) {
+    const int error = SSL_get_error(tls_, result);
+    awaits_writable_ = error == SSL_ERROR_WANT_WRITE;
+    has_transferred_ |= result > 0;
+    if (result > 0) return result;
+    if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) return 0;
+    if (error == SSL_ERROR_SSL && !has_transferred_) {
+        const long verified = SSL_get_verify_result(tls_);
+        handshake_error_ =
+            verified == X509_V_OK ? tls_error_text() : X509_verify_cert_error_string(verified);
+    }
+    SSL_set_quiet_shutdown(tls_, 1);
+    return -1;
+}
+
+std::ptrdiff_t Stream::receive(std::span<char> buffer) {
+    if (tls_) {
+        ERR_clear_error();
+        return after_tls_call(SSL_read(tls_, buffer.data(), static_cast<int>(buffer.size())));
+    }
+    awaits_writable_ = false;
+    const ssize_t size = ::recv(socket_, buffer.data(), buffer.size(), 0);
+    return size > 0 ? size : size == 0 ? -1 : after_system_error();
+}
+
+std::ptrdiff_t Stream::send(std::string_view bytes) {
+    if (tls_) {
+        ERR_clear_error();
+        return after_tls_call(SSL_write(tls_, bytes.data(), static_cast<int>(bytes.size())));
+    }
+    const ssize_t size = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    awaits_writable_ = size < 0;
+    return size >= 0 ? size : after_system_error();
+}
+
+}  // namespace raftbus::net

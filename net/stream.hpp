@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: MPL-2.0
+// stream: an accepted, non-blocking socket, with or without TLS.
+//
+// Owns: the socket and the TLS handshake. Must not know: what the bytes mean.
+#pragma once
+
+#include <openssl/types.h>
+
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace raftbus::net {
+
+class Stream {
+public:
+    // This size exceeds a TLS record. With such a buffer, OpenSSL keeps no bytes that a poll of the
+    // socket would miss.
+    static constexpr std::size_t kBufferBytes = 64 << 10;
+
+    // Takes the socket. `tls` is null for a port without TLS.
+    Stream(int socket, SSL_CTX* tls);
+    Stream(Stream&&) = delete;
+    ~Stream();
+
+    // These two methods return the number of bytes, 0 if the socket would block, or -1 at its end.
+    std::ptrdiff_t receive(std::span<char> buffer);
+    std::ptrdiff_t send(std::string_view bytes);
+
+    // True if the last call has blocked because the socket was not writable. With TLS, receive()
+    // can block for that reason too.
+    bool awaits_writable() const { return awaits_writable_; }
+    // Returns why the TLS handshake has failed, or the empty string.
+    const std::string& handshake_error() const { return handshake_error_; }
+    int socket() const { return socket_; }
+    // Returns null without TLS.
+    const SSL* tls() const { return tls_; }
+
+private:
+    std::ptrdiff_t after_tls_call(int result);
+
+    const int socket_;
+    SSL* const tls_;
+    bool awaits_writable_ = false;
+    bool has_transferred_ = false;  // The stream has carried bytes of the application.
+    std::string handshake_error_;
+};
+
+}  // namespace raftbus::net

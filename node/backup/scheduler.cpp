@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/backup/scheduler.hpp"
+
+#include <poll.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "messages/protocol/value_codec.hpp"
+#include "node/backup/backup_directory.hpp"
+#include "os/clock.hpp"
+#include "os/thread.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/progress.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+// A large state takes time to flush.
+constexpr Duration kBackupRequestTimeout = 60s;
+// The scheduler reads the wall clock and the directory again after this time.
+constexpr Duration kScheduleCheckEvery = 1min;
+constexpr Duration kBackupRetryMax = 10min;
+
+struct BackupAbandoned {};
+
+std::int64_t unix_seconds() {
+    return wall_now().value / 1'000'000;
+}
+
+}  // namespace
+
+BackupScheduler::BackupScheduler(BackupSettings settings, spdlog::logger& log)
+    : settings_(std::move(settings)), log_(log) {
+    meters_.started_seconds = unix_seconds();
+    std::error_code error;
+    std::filesystem::create_directories(settings_.directory, error);
+    errno = error.value();
+    if (error || ::access(settings_.directory.c_str(), W_OK | X_OK) != 0)
+        throw Failure(Exit::refused, with_reason("cannot write backups to " + settings_.directory),
+                      "give this user access, or change --backup-dir");
+}
+
+std::jthread BackupScheduler::start() {
+    return std::jthread([this](const std::stop_token& stop) {
+        constexpr int kLowPriority = 10;
+        enter_thread("raftbus-backup");
+        ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), kLowPriority);
+        stop_ = stop;
+        const std::stop_callback wake(stop, [this] { gateway_.wake_receiver(); });
+        run();
+    });
+}
+
+void BackupScheduler::run() try {
+    for (Duration retry = 5s;;) {
+        std::string fault;
+        try {
+            pause(std::min(back_up_if_due(), kScheduleCheckEvery));
+            retry = 5s;
+            continue;
+        } catch (const Failure& failure) {
+            fault = failure.text("; ");
+        } catch (const std::exception& error) {
+            fault = error.what();
+        }
+        ++meters_.failures;
+        retry = std::min({2 * retry, kBackupRetryMax, settings_.interval});
+        log_.error("the scheduled backup failed: {}. The next attempt is in {} s", fault,
+                   retry / 1s);
+        pause(retry);
+    }
+} catch (const BackupAbandoned&) {
+    log_.debug("the backup scheduler has stopped");
+}
+
+// Returns the time until the next backup is due.
+Duration BackupScheduler::back_up_if_due() {
+    const auto open_directory = [this](const Value& status) {
+        return BackupDirectory(settings_.directory, status["cluster"].text(),
+                               NodeId(static_cast<std::uint32_t>(status["node"].number())));
+    };
+    const auto note = [this](const BackupDirectory::File& newest) {
+        meters_.bytes = newest.bytes;
+        meters_.made_seconds = newest.made_seconds;
+        return std::chrono::seconds(newest.made_seconds) + settings_.interval -
+               Duration(wall_now().value);
+    };
+    const auto files = open_directory(ask({{"op", "STATUS"}})).list(unix_seconds());
+    if (const Duration left = files.empty() ? 0s : note(files.back()); left > 0s) return left;
+
+    // After a linearizable read, this node has applied every acknowledged write.
+    ask_patiently({{"op", "SCAN"}, {"start", ""}, {"end", ""}});
+    const Value status = ask({{"op", "STATUS"}});
+    // A new cluster receives its id, which is part of the files' names, just after its election.
+    if (status["cluster"] == status["cluster_name"] && status["uptime_ms"].number() < 10'000)
+        return 200ms;
+    const BackupDirectory directory = open_directory(status);
+    Value piece = ask_patiently({{"op", "BACKUP"}});
+    const BackupHead head = head_of(piece, status, false);
+    const std::uint64_t backup = piece["backup"].number();
+    std::uint64_t offset = 0;
+    const auto next_piece = [&] {
+        if (offset > 0)
+            piece = ask_patiently({{"op", "BACKUP"}, {"backup", backup}, {"offset", offset}});
+        std::string bytes(checked_bytes(piece, offset, head.size));
+        offset += bytes.size();
+        return bytes;
+    };
+    const BackupDirectory::File file = directory.add(head, next_piece, [this] { pause(0s); });
+    const Duration left = note(file);
+    log_.info("wrote and verified the backup {} of revision {} ({})", file.path.string(),
+              head.revision, bytes_text(file.bytes));
+    directory.keep_newest(settings_.keep, unix_seconds());
+    return left;
+}
+
+// Throws Failure for a refusal. The gateway answers every request by its deadline.
+Value BackupScheduler::ask(Value::Map request) {
+    request.insert(request.end(), {{"id", ++last_id_},
+                                   {"timeout_ms", std::uint64_t(kBackupRequestTimeout / 1ms)}});
+    gateway_.send({}, pack(Value(std::move(request))));
+    gateway_.flush();
+    for (;;) {
+        for (const SharedBytes& body : gateway_.take_replies()) {
+            Value reply = unpack(body.view()).value();
+            if (reply["ok"].is_true()) return reply;
+            const bool passes =
+                reply["error"].text() == "BUSY" || reply["error"].text() == "NO_LEADER";
+            throw Failure(passes ? Exit::not_executed : Exit::refused,
+                          std::string(reply["message"].text()));
+        }
+        if (stop_.stop_requested()) throw BackupAbandoned();
+        pollfd replies{gateway_.reply_descriptor(), POLLIN};
+        ::poll(&replies, 1, -1);
+    }
+}
+
+// Repeats the request while the node has no leader or is busy, for example with another backup.
+Value BackupScheduler::ask_patiently(const Value::Map& request) {
+    for (const Moment end = steady_now() + kBackupRequestTimeout;; pause(500ms)) {
+        try {
+            return ask(request);
+        } catch (const Failure& failure) {
+            if (!failure.transient() || steady_now() >= end) throw;
+        }
+    }
+}
+
+// Throws BackupAbandoned once the thread is to stop.
+void BackupScheduler::pause(Duration longest) {
+    pollfd woken{gateway_.reply_descriptor(), POLLIN};
+    gateway_.take_replies();  // This resets the descriptor; no request is in flight.
+    if (longest > 0s && !stop_.stop_requested())
+        ::poll(&woken, 1, static_cast<int>(milliseconds_of(longest + 999us)));
+    if (stop_.stop_requested()) throw BackupAbandoned();
+}
+
+}  // namespace raftbus::cli

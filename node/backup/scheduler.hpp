@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: MPL-2.0
+// scheduler: the thread that backs up this node at regular intervals (docs/operations/backup.md).
+//
+// It is a client of the node's gateway, so the actors treat it like `raftbus backup`. A failed
+// backup is logged, counted and retried; it never stops the node.
+#pragma once
+
+#include <spdlog/logger.h>
+
+#include <atomic>
+#include <thread>
+
+#include "bus/client_port/local_clients.hpp"
+#include "messages/protocol/value.hpp"
+#include "node/options.hpp"
+
+namespace raftbus::cli {
+
+class BackupScheduler {
+public:
+    // The number of files that a backup and its verification may open.
+    static constexpr std::uint64_t kFilesMax = 288;
+
+    // Any thread may read these figures.
+    struct Meters {
+        // The Unix time of the newest verified backup; 0 if there is no such backup.
+        std::atomic<std::int64_t> made_seconds{0};
+        std::atomic<std::uint64_t> bytes{0}, failures{0};
+        std::int64_t started_seconds = 0;
+    };
+
+    // The scheduler must outlive the node, and `log` the scheduler. Throws Failure{refused} if the
+    // directory cannot be written.
+    BackupScheduler(BackupSettings settings, spdlog::logger& log);
+
+    LocalClients& clients() { return gateway_; }
+    const Meters& meters() const { return meters_; }
+    // Works until the result is destroyed, which abandons a backup in progress.
+    [[nodiscard]] std::jthread start();
+
+private:
+    void run();
+    Duration back_up_if_due();
+    Value ask(Value::Map request);
+    Value ask_patiently(const Value::Map& request);
+    void pause(Duration longest);
+
+    const BackupSettings settings_;
+    spdlog::logger& log_;
+    LocalClients gateway_;
+    Meters meters_;
+    std::stop_token stop_;
+    std::uint64_t last_id_ = 0;
+};
+
+}  // namespace raftbus::cli
