@@ -2,6 +2,7 @@
 #include "bus/bus.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -28,6 +29,10 @@ constexpr Duration kTellTakenEvery = std::chrono::milliseconds(10);
 
 PortLimit::Marks marks_at(std::size_t connections_max) {
     return {connections_max, connections_max - 1};
+}
+
+std::string listed(const Listener& listener) {
+    return fmt::format("{}", fmt::join(listener.endpoints(), " and "));
 }
 
 // At the ports for peers and for tracers, which have few visitors.
@@ -84,6 +89,9 @@ Status Bus::open() {
         worker_.add(trace_limit_.source(), Rank::control);
         worker_.add(trace_inbox_, Rank::rest);
     }
+    for (const Listener* listener : {&peers_at_, &clients_at_, &traces_at_})
+        for (const std::string& warning : listener->warnings())
+            context_.log(LogLevel::warning, warning);
     warn_of_ephemeral_ports();
     warn_of_plain_ports();
 
@@ -97,7 +105,7 @@ Status Bus::open() {
     for (EventSource* source : zap_.sources()) worker_.add(*source, Rank::clients);
     worker_.add(client_port_.gate().source(), Rank::clients);
     worker_.add(peer_inbox_, Rank::rest);
-    if (LocalClients* local = shared_.config.local_clients) {
+    for (LocalClients* local : shared_.config.local_clients) {
         local->attach({std::bind_front(&KnownKeys::key_of_user, &keys_),
                        [this](ClientRequests requests) {
                            context_.send(shared_.address(ActorName::gateway), std::move(requests));
@@ -113,7 +121,7 @@ Status Bus::bind() {
     const NodeConfig& config = shared_.config;
     const bool insecure = config.insecure_bind;
     Status bound = peers_at_.bind(config.peer_bind, keys_.peer_secret(), insecure);
-    Listener plain(client_port_.socket(), "unauthenticated clients");
+    Listener plain(client_port_.socket(), kPlainClientsRole);
     if (bound && !config.plain_client_bind.empty())
         bound = client_port_.bind(plain, config.plain_client_bind, {});
     if (bound) bound = client_port_.bind(clients_at_, config.client_bind, keys_.server_secret());
@@ -196,11 +204,12 @@ void Bus::start() {
     if (keys_) check_keys();
     context_.set_timer(kCheckLinks, kCheckInterval);
     clocks_.emplace(context_, kCheckInterval);
-    context_.report(LogLevel::info, {Incident::started},
-                    fmt::format("node {} of cluster \"{}\" serves clients at {}, peers at {}{}",
-                                shared_.config.id.value, shared_.config.cluster, client_endpoint(),
-                                peer_endpoint(),
-                                trace_endpoint().empty() ? "" : ", traces at " + trace_endpoint()));
+    context_.report(
+        LogLevel::info, {Incident::started},
+        fmt::format("node {} of cluster \"{}\" serves clients at {}, peers at {}{}",
+                    shared_.config.id.value, shared_.config.cluster, listed(clients_at_),
+                    listed(peers_at_),
+                    trace_endpoint().empty() ? "" : ", traces at " + listed(traces_at_)));
 }
 
 void Bus::on_timer(TimerId id) {
@@ -233,10 +242,10 @@ void Bus::on_timer(TimerId id) {
 }
 
 void Bus::on(const ClientReplies& replies, const Envelope&) {
-    if (LocalClients* local = shared_.config.local_clients)
-        client_port_.reply(local->divert(replies));
-    else
-        client_port_.reply(replies);
+    std::optional<ClientReplies> remote;
+    for (LocalClients* local : shared_.config.local_clients)
+        remote = local->divert(remote ? *remote : replies);
+    client_port_.reply(remote ? *remote : replies);
     if (client_port_.waits_for_readers() && !telling_taken_) {
         telling_taken_ = true;
         context_.set_timer(kTellTaken, kTellTakenEvery);
@@ -294,10 +303,11 @@ void Bus::tell_unreachable() {
 }
 
 void Bus::on(const StreamReplies& replies, const Envelope& envelope) {
-    LocalClients* const local = shared_.config.local_clients;
     std::vector<StreamStop> stopped;
-    StreamsTaken taken = local ? client_port_.send_streams(local->divert(replies, stopped))
-                               : client_port_.send_streams(replies);
+    std::optional<StreamReplies> remote;
+    for (LocalClients* local : shared_.config.local_clients)
+        remote = local->divert(remote ? *remote : replies, stopped);
+    StreamsTaken taken = client_port_.send_streams(remote ? *remote : replies);
     taken.stopped.insert(taken.stopped.end(), stopped.begin(), stopped.end());
     context_.send(envelope.from, std::move(taken));
 }

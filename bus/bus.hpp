@@ -108,9 +108,9 @@ private:
     ClientPort client_port_;
     PortLimit peer_limit_;
     PortLimit trace_limit_;
-    Listener peers_at_{peer_port_.socket(), "peers"};
-    Listener clients_at_{client_port_.socket(), "clients"};
-    Listener traces_at_{trace_port_.socket(), "traces"};
+    Listener peers_at_{peer_port_.socket(), kPeersRole};
+    Listener clients_at_{client_port_.socket(), kClientsRole};
+    Listener traces_at_{trace_port_.socket(), kTracesRole};
     Phase phase_ = Phase::running;
     LinkTargets targets_;
     bool telling_taken_ = false;  // the timer for RepliesTaken runs

@@ -4,6 +4,7 @@
 // Owns: binding again, which is the one way to give a port another key, and ends its connections.
 #pragma once
 
+#include <vector>
 #include <zmq.hpp>
 
 #include "bus/peers/endpoint.hpp"
@@ -13,39 +14,28 @@ namespace raftbus {
 
 class Listener {
 public:
-    // `purpose`: "peers", for errors.
-    Listener(zmq::socket_t& socket, std::string_view purpose)
-        : socket_(socket), purpose_(purpose) {}
+    Listener(zmq::socket_t& socket, PortRole role) : socket_(socket), role_(role) {}
 
+    // Listens on every address of the endpoint's host, and blocks while a name is resolved.
     // Without a secret key the port is plain, and then only `insecure` lets it leave loopback.
-    Status bind(const std::string& endpoint, std::string secret, bool insecure) {
-        secret_ = std::move(secret);
-        listen_with(socket_, secret_);
-        const auto bound = bind_endpoint(socket_, endpoint, purpose_, insecure || !secret_.empty());
-        if (!bound) return bound.error();
-        endpoint_ = *bound;
-        bound_ = true;
-        return Done{};
-    }
-    // As bound; empty before that.
-    const std::string& endpoint() const { return endpoint_; }
+    Status bind(const std::string& endpoint, std::string secret, bool insecure);
+    // The numeric endpoints as bound, the preferred one first.
+    const std::vector<std::string>& endpoints() const { return endpoints_; }
+    // The first of endpoints(); empty before bind().
+    const std::string& endpoint() const;
+    // Reasons why other machines may be unable to reach the port.
+    const std::vector<std::string>& warnings() const { return warnings_; }
 
     // libzmq closes the port a moment later: call resume() until it succeeds.
-    void restart(std::string secret) {
-        CHECK(!secret.empty(), "an encrypted port never becomes plain");
-        secret_ = std::move(secret);
-        if (std::exchange(bound_, false)) socket_.unbind(endpoint_);
-    }
-    Status resume() {
-        if (bound_ || endpoint_.empty()) return Done{};
-        return bind(endpoint_, secret_, false);
-    }
+    void restart(std::string secret);
+    Status resume();
 
 private:
     zmq::socket_t& socket_;
-    const std::string_view purpose_;
-    std::string endpoint_, secret_;
-    bool bound_ = false;
+    const PortRole role_;
+    std::vector<std::string> endpoints_, warnings_;
+    std::vector<std::string> closed_;  // those of endpoints_ that resume() has yet to bind
+    std::string secret_;
 };
 
 }  // namespace raftbus

@@ -73,7 +73,7 @@ Status ClientPort::bind(Listener& listener, const std::string& endpoint, std::st
     Status bound = Done{};
     bind_with_budget(budget_, [&] {
         bound = listener.bind(endpoint, std::move(secret), shared_.config.insecure_bind);
-        return listener.endpoint();
+        return listener.endpoints();
     });
     return bound;
 }

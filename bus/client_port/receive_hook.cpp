@@ -49,13 +49,14 @@ void on_greeting(int fd) {
 }  // namespace
 
 void bind_with_budget(const std::shared_ptr<ReceiveBudget>& budget,
-                      const std::function<std::string()>& bind) {
+                      const std::function<std::vector<std::string>()>& bind) {
     const std::lock_guard lock(budgeted_mutex);
-    const std::string endpoint = bind();
-    std::erase_if(budgeted_endpoints, [&](const BudgetedEndpoint& old) {
-        return old.budget.expired() || old.endpoint == endpoint;
-    });
-    if (!endpoint.empty()) budgeted_endpoints.push_back({endpoint, budget});
+    for (const std::string& endpoint : bind()) {
+        std::erase_if(budgeted_endpoints, [&](const BudgetedEndpoint& old) {
+            return old.budget.expired() || old.endpoint == endpoint;
+        });
+        budgeted_endpoints.push_back({endpoint, budget});
+    }
 }
 
 // The C++ name differs from the symbol, because <sys/socket.h> may define recv() inline.

@@ -11,14 +11,15 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "bus/client_port/receive_budget.hpp"
 
 namespace raftbus {
 
-// Calls `bind`, which returns the endpoint on which libzmq now listens, or an empty string. All
-// connections to that endpoint, from the first one on, are read through the budget while it exists.
+// Calls `bind`, which returns the endpoints on which libzmq now listens. All connections to
+// those endpoints, from the first one on, are read through the budget while it exists.
 void bind_with_budget(const std::shared_ptr<ReceiveBudget>& budget,
-                      const std::function<std::string()>& bind);
+                      const std::function<std::vector<std::string>()>& bind);
 
 }  // namespace raftbus

@@ -2,14 +2,18 @@
 #include "bus/peers/endpoint.hpp"
 
 #include <fmt/format.h>
+#include <ifaddrs.h>
 #include <net/if.h>
+#include <netdb.h>
 
+#include <algorithm>
 #include <charconv>
 #include <filesystem>
 #include <fstream>
 
 #include "messages/endpoint.hpp"
 #include "os/resolver.hpp"
+#include "os/tcp_probe.hpp"
 
 namespace raftbus {
 namespace {
@@ -43,23 +47,67 @@ bool is_interface(const std::string& name) {
     return if_nametoindex(name.c_str()) != 0;
 }
 
-// libzmq binds numeric addresses and interfaces; a host name is resolved here. Of several addresses
-// the first is used: as a rule the one in this machine's hosts file.
-Result<std::string> numeric_bind(const std::string& text) {
-    const bool any_port = text.starts_with(kTcp) && text.ends_with(":*");
-    const std::string parsed = any_port ? text.substr(0, text.size() - 1) + "1" : text;
-    if (!text.starts_with(kTcp)) return text;
-    const auto endpoint = parse_endpoint(parsed);
+Error bind_failure(std::string_view endpoint, std::string_view purpose, int error) {
+    return Error{fmt::format("cannot bind {} for {}: {}; {}", endpoint, purpose,
+                             zmq_strerror(error), next_step(error, endpoint))};
+}
+
+// The address that libzmq binds for an interface's name; empty if the interface has none yet.
+std::string interface_address(const std::string& name) {
+    char host[NI_MAXHOST] = {};
+    ifaddrs* list = nullptr;
+    if (getifaddrs(&list) != 0) return {};
+    for (const ifaddrs* one = list; one != nullptr && host[0] == 0; one = one->ifa_next)
+        if (one->ifa_addr != nullptr && one->ifa_addr->sa_family == AF_INET &&
+            name == one->ifa_name)
+            getnameinfo(one->ifa_addr, sizeof(sockaddr_in), host, sizeof host, nullptr, 0,
+                        NI_NUMERICHOST);
+    freeifaddrs(list);
+    return host;
+}
+
+// These names mean loopback on purpose.
+bool is_loopback_name(std::string_view host) {
+    return host.starts_with("localhost") || host.ends_with("localhost") || host == "ip6-loopback";
+}
+
+// libzmq binds numeric addresses and interfaces, so a host name is resolved here.
+Result<BindPlan> numeric_binds(const std::string& text, PortRole role) {
+    if (!text.starts_with(kTcp)) return BindPlan{{text}, {}};
+    const std::string port = text.substr(text.rfind(':') + 1);
+    const auto endpoint =
+        parse_endpoint(port == "*" ? text.substr(0, text.size() - 1) + "1" : text);
     if (!endpoint) return endpoint.error();
-    if (endpoint->kind != HostKind::name || is_interface(endpoint->host)) return text;
-    const Resolved resolved = resolve_host(endpoint->host);
+    const std::string& host = endpoint->host;
+    if (endpoint->kind != HostKind::name || is_interface(host)) return BindPlan{{text}, {}};
+    const Resolved resolved = resolve_host(host);
     if (resolved.addresses.empty())
         return Error{
-            fmt::format("cannot resolve {}: {}; use an address of this machine, or set a separate "
-                        "listen address with --peer-bind or --client-bind",
-                        endpoint->host, resolved.fault)};
-    const std::string numeric = Endpoint{resolved.addresses.front(), endpoint->port}.text();
-    return any_port ? numeric.substr(0, numeric.rfind(':')) + ":*" : numeric;
+            fmt::format("cannot resolve {}: {}; use an address of this machine, or set the listen "
+                        "address with {}",
+                        host, resolved.fault, role.option)};
+    const auto at = [&](const std::string& address) {
+        return fmt::format("{}{}:{}", kTcp, address, port);
+    };
+    BindPlan plan;
+    for (const std::string& address : resolved.addresses) {
+        if (bind_error(address, 0) == 0)
+            plan.endpoints.push_back(at(address));
+        else if (!is_loopback(at(address)))  // Hosts files list ::1 even where IPv6 is disabled.
+            plan.warnings.push_back(fmt::format(
+                "{} also resolves to {}, but this machine does not have that address, so {} cannot "
+                "connect there; correct the name's addresses, or set the listen address with {}",
+                host, address, role.purpose, role.option));
+    }
+    // The bind of this address fails, and reports the reason.
+    if (plan.endpoints.empty()) return BindPlan{{at(resolved.addresses.front())}, {}};
+    if (!is_loopback_name(host) && std::ranges::all_of(plan.endpoints, is_loopback))
+        plan.warnings.push_back(fmt::format(
+            "the port for {} listens only on loopback ({}), because {} resolves to that address on "
+            "this machine, so other machines cannot connect; set {} tcp://0.0.0.0:{}, or give {} "
+            "this machine's network address in /etc/hosts",
+            role.purpose, plan.endpoints.front(), host, role.option, port, host));
+    return plan;
 }
 
 }  // namespace
@@ -92,19 +140,47 @@ std::optional<std::pair<std::uint16_t, std::uint16_t>> ephemeral_ports() {
     return std::pair(first, last);
 }
 
+Result<BindPlan> plan_bind(const std::string& endpoint, PortRole role, bool beyond_loopback) {
+    constexpr std::string_view kRisk =
+        "without authentication, anyone who can reach this address could read and write; create "
+        "key files with `raftbus keys init DIR` and start the node with --keys, or bind 127.0.0.1, "
+        "or pass --insecure-bind if the network is trusted";
+    auto plan = numeric_binds(endpoint, role);
+    if (!plan)
+        return Error{
+            fmt::format("cannot bind {} for {}: {}", endpoint, role.purpose, plan.error().message)};
+    if (beyond_loopback) return plan;
+    if (std::ranges::none_of(plan->endpoints, is_loopback))
+        return Error{fmt::format("refused to bind {} for {}: {}", endpoint, role.purpose, kRisk)};
+    for (const std::string& numeric : std::exchange(plan->endpoints, {})) {
+        if (is_loopback(numeric))
+            plan->endpoints.push_back(numeric);
+        else
+            plan->warnings.push_back(
+                fmt::format("the port for {} listens only on loopback, and not on {}: {}",
+                            role.purpose, numeric, kRisk));
+    }
+    return plan;
+}
+
+Status check_bindable(const std::string& endpoint, PortRole role) {
+    if (!parse_endpoint(endpoint)) return Done{};
+    const auto plan = plan_bind(endpoint, role, true);
+    if (!plan) return plan.error();
+    for (const std::string& numeric : plan->endpoints) {
+        auto address = parse_endpoint(numeric);
+        if (!address) continue;
+        if (address->host == "*") address->host = "0.0.0.0";
+        if (address->kind == HostKind::name) address->host = interface_address(address->host);
+        const int error = bind_error(address->host, address->port);
+        if (error == EADDRINUSE || error == EADDRNOTAVAIL)
+            return bind_failure(numeric, role.purpose, error);
+    }
+    return Done{};
+}
+
 Result<std::string> bind_endpoint(zmq::socket_t& socket, const std::string& endpoint,
-                                  std::string_view purpose, bool insecure) {
-    const auto numeric = numeric_bind(endpoint);
-    if (!numeric)
-        return Error{
-            fmt::format("cannot bind {} for {}: {}", endpoint, purpose, numeric.error().message)};
-    if (!insecure && !is_loopback(*numeric))
-        return Error{
-            fmt::format("refused to bind {} for {}: without authentication, anyone who can reach "
-                        "this address could read and write; create key files with `raftbus keys "
-                        "init DIR` and start the node with --keys, or bind 127.0.0.1, or pass "
-                        "--insecure-bind if the network is trusted",
-                        endpoint, purpose)};
+                                  std::string_view purpose) {
     std::error_code unknown;
     const std::filesystem::path file =
         endpoint.starts_with(kIpc) ? endpoint.substr(kIpc.size()) : "";
@@ -112,11 +188,10 @@ Result<std::string> bind_endpoint(zmq::socket_t& socket, const std::string& endp
         return Error{fmt::format("cannot bind {} for {}: that file exists; choose another path",
                                  endpoint, purpose)};
     try {
-        socket.set(zmq::sockopt::ipv6, numeric->find('[') != std::string::npos);
-        socket.bind(*numeric);
+        socket.set(zmq::sockopt::ipv6, endpoint.find('[') != std::string::npos);
+        socket.bind(endpoint);
     } catch (const zmq::error_t& error) {
-        return Error{fmt::format("cannot bind {} for {}: {}; {}", endpoint, purpose, error.what(),
-                                 next_step(error.num(), endpoint))};
+        return bind_failure(endpoint, purpose, error.num());
     }
     if (!file.empty()) permissions(file, std::filesystem::perms(0660), unknown);
     return socket.get(zmq::sockopt::last_endpoint);

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 #include <zmq.hpp>
 
 #include "messages/result.hpp"
@@ -23,10 +24,33 @@ bool is_loopback(std::string_view endpoint);
 // Ports that the kernel gives to outgoing connections, [first, last]; nullopt if it does not say.
 std::optional<std::pair<std::uint16_t, std::uint16_t>> ephemeral_ports();
 
-// Binds `socket`, and blocks while a host name is resolved. `purpose` is for the error: "peers".
-// Without `insecure` only loopback is allowed, judged by the resolved address. Returns the endpoint
-// as bound, with the actual port in place of "*".
+// How errors and warnings refer to a port.
+struct PortRole {
+    std::string_view purpose;  // "peers"
+    std::string_view option;   // sets the listen address: "--peer-bind"
+};
+inline constexpr PortRole kPeersRole{"peers", "--peer-bind"};
+inline constexpr PortRole kClientsRole{"clients", "--client-bind"};
+inline constexpr PortRole kPlainClientsRole{"unauthenticated clients", "--plain-client"};
+inline constexpr PortRole kTracesRole{"traces", "--trace-bind"};
+
+struct BindPlan {
+    std::vector<std::string> endpoints;  // without host names; never empty
+    std::vector<std::string> warnings;   // why other machines may be unable to connect
+};
+
+// Selects where to listen for `endpoint`: a host name stands for all of its addresses that this
+// machine has. Blocks while the name is resolved. Without `beyond_loopback`, the plan has only
+// loopback addresses.
+Result<BindPlan> plan_bind(const std::string& endpoint, PortRole role, bool beyond_loopback);
+
+// Binds an endpoint of a BindPlan. Returns the endpoint as bound, with the actual port in place of
+// "*".
 Result<std::string> bind_endpoint(zmq::socket_t& socket, const std::string& endpoint,
-                                  std::string_view purpose, bool insecure);
+                                  std::string_view purpose);
+
+// Fails if a bind would fail for a reason that can pass: the port is in use, the machine lacks the
+// address, or the name does not resolve. Ignores all other faults.
+Status check_bindable(const std::string& endpoint, PortRole role);
 
 }  // namespace raftbus

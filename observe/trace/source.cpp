@@ -4,6 +4,7 @@
 #include "messages/endpoint.hpp"
 #include "os/curve.hpp"
 #include "os/monitor.hpp"
+#include "os/tcp_probe.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/ids.hpp"
 
@@ -25,7 +26,6 @@ TraceSource::TraceSource(const Client& like, TraceQuery query)
     connect_with(subscriber_, like.key());
     monitor_socket(subscriber_, ZMQ_EVENT_HANDSHAKE_FAILED_AUTH, refusals_);
     subscriber_.set(zmq::sockopt::linger, 0);
-    subscriber_.set(zmq::sockopt::ipv6, true);
     subscriber_.set(zmq::sockopt::rcvhwm, kEventsWaitingMax);
     // No heartbeats: with a full queue libzmq ends the process at the next one (its issue 4767).
     subscriber_.set(zmq::sockopt::tcp_keepalive, 1);
@@ -39,6 +39,7 @@ TraceSource::TraceSource(const Client& like, TraceQuery query)
 
 void TraceSource::connect(const std::string& endpoint) {
     if (!parse_reachable(endpoint) || !endpoints_.insert(endpoint).second) return;
+    subscriber_.set(zmq::sockopt::ipv6, connects_over_ipv6(endpoint));
     subscriber_.connect(endpoint);
 }
 

@@ -20,6 +20,8 @@ import unittest
 from cluster import ROOT, Cluster
 from long_count_proxy import long_count_proxy
 from lossy_proxy import lossy_proxy
+from names_test import machines
+from namespaces import WORKSTATION
 from recipes_test import LIMIT, NO_REGISTRY
 from secure import SecureCluster
 from shrinking_proxy import shrinking_proxy
@@ -106,6 +108,15 @@ class Package:
             cluster.cli("keys", "revoke", "app")
             with self.assertRaisesRegex(AssertionError, "the credential of app was revoked"):
                 self.call(*self.command(first), RAFTBUS_ENDPOINTS=endpoint, RAFTBUS_KEY=usual)
+
+    def test_it_tries_each_address_of_a_name(self):
+        with machines() as site:
+            network, program = site.network, self.command(f"example0.{self.SUFFIX}")
+            network.publish("six", network.ipv6("db1"))
+            site.start("six")
+            for name in "six", "db1":  # The node does not listen on the IPv4 address of db1.
+                self.call(*network.on(WORKSTATION), "env", "-C", self.app, *program,
+                          RAFTBUS_ENDPOINTS=f"{name}:7238", RAFTBUS_KEY="none")
 
     def test_torture(self):
         print(torture(self.command(f"torture.{self.SUFFIX}"), cwd=self.app, env=self.environment))

@@ -13,6 +13,7 @@
 
 #include "messages/random.hpp"
 #include "os/curve.hpp"
+#include "os/tcp_probe.hpp"
 
 namespace raftbus::bench {
 namespace {
@@ -43,7 +44,10 @@ public:
           random_(options.seed),
           epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
         context_.set(zmq::ctxopt::max_sockets, static_cast<int>(options.clients + 16));
-        for (std::size_t c = 0; c < options.clients; ++c) connect(c);
+        std::vector<bool> ipv6;
+        for (const std::string& endpoint : options.endpoints)
+            ipv6.push_back(connects_over_ipv6(endpoint));
+        for (std::size_t c = 0; c < options.clients; ++c) connect(c, ipv6[c % ipv6.size()]);
         slots_.resize(options.clients * options.in_flight);
         for (std::size_t i = slots_.size(); i-- > 0;) {
             slots_[i].client = i % options.clients;
@@ -91,7 +95,7 @@ private:
         Clock::time_point sent;
     };
 
-    void connect(std::size_t number) {
+    void connect(std::size_t number, bool ipv6) {
         Connection& made = connections_.emplace_back();
         made.socket = zmq::socket_t(context_, ZMQ_DEALER);
         made.socket.set(zmq::sockopt::linger, 0);
@@ -99,6 +103,7 @@ private:
         made.socket.set(zmq::sockopt::rcvhwm, 0);
         const std::string& endpoint = options_.endpoints[number % options_.endpoints.size()];
         if (endpoint.starts_with("tcp://")) connect_with(made.socket, options_.key);
+        made.socket.set(zmq::sockopt::ipv6, ipv6);
         made.socket.connect(endpoint);
         made.fd = made.socket.get(zmq::sockopt::fd);
         epoll_event event{};

@@ -15,8 +15,9 @@ namespace {
 
 constexpr Duration kStatusEvery = 1s;  // it also keeps the link's watches alive
 constexpr Duration kReconnectAfter = 100ms, kResolveAfter = 500ms;
-constexpr Duration kConnectPatience = 2s;    // of a standing link; others wait for their callers
-constexpr Duration kHandshakePatience = 1s;  // of those others
+constexpr Duration kConnectPatience = 2s;      // of a standing link; others wait for their callers
+constexpr Duration kHandshakePatience = 1s;    // of those others
+constexpr Duration kNextAddressAfter = 500ms;  // if the name has another address to try
 constexpr int kPingMs = 500, kPingTimeoutMs = 2000;
 constexpr int kReconnectMs = 600'000;  // of libzmq, in effect never: a failed socket is replaced
 // After the replies of a turn the requests that they have led to are sent. A node can work on some
@@ -216,7 +217,9 @@ void Link::open_socket() {
         socket_.set(zmq::sockopt::heartbeat_ivl, kPingMs);
         socket_.set(zmq::sockopt::heartbeat_timeout, kPingTimeoutMs);
     }
-    if (rules_.standing)
+    if (!addresses_.empty())  // A firewall may drop one address family of a name silently.
+        socket_.set(zmq::sockopt::connect_timeout, milliseconds_of(kNextAddressAfter));
+    else if (rules_.standing)
         socket_.set(zmq::sockopt::connect_timeout, milliseconds_of(kConnectPatience));
     socket_.set(zmq::sockopt::handshake_ivl,
                 milliseconds_of(rules_.standing ? kSilence : kHandshakePatience));

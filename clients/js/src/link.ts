@@ -4,6 +4,7 @@
 
 import { isMainThread } from "node:worker_threads";
 import { Decoder, Encoder } from "@msgpack/msgpack";
+import { hasName, lookUp } from "./names.js";
 import { connectNative } from "./native_transport.js";
 import type { Key } from "./settings.js";
 import type { Transport, TransportEvents } from "./transport.js";
@@ -14,6 +15,7 @@ import { ZmtpTransport } from "./zmtp_transport.js";
 export const SILENCE_MS = 5000; // a node that owes a reply for this long counts as gone
 const STATUS_EVERY_MS = 1000; // it also keeps this connection's watches alive
 const RECONNECT_AFTER_MS = 100;
+const LOOK_UP_AFTER_MS = 500; // when no address of a host name has accepted a connection
 const UNREAD_BYTES_MAX = 8 << 20; // of one exchange
 const REPLY_OVERHEAD = 1024; // about what a decoded reply takes beyond its bytes
 const PARCEL_BODIES_MAX = 64;
@@ -87,6 +89,7 @@ export class Link {
   #transport?: Transport; // absent between two connections
   #unsent: Buffer[] = [];
   #next?: NodeJS.Timeout;
+  #lookup?: Promise<string[]>; // the lookup of the host name that this link is waiting for
 
   constructor(
     readonly endpoint: string, private key: Key | undefined, private onStatus: (link: Link) => void,
@@ -118,6 +121,7 @@ export class Link {
     this.up = false;
     this.status = {};
     this.#unsent = [];
+    this.#lookup = undefined;
     clearTimeout(this.#next);
     for (const exchange of this.exchanges.values()) exchange.close();
     this.#transport?.close();
@@ -125,7 +129,20 @@ export class Link {
   }
 
   #connect(): void {
-    const { endpoint } = this;
+    if (!hasName(this.endpoint)) return this.#connectTo(this.endpoint);
+    const lookup = this.#lookup = lookUp(this.endpoint);
+    void lookup.then((found) => {
+      if (lookup === this.#lookup) this.#tryInTurn(found, "the host name cannot be resolved");
+    });
+  }
+
+  #tryInTurn([first, ...others]: string[], trouble: string): void {
+    if (!first) return this.#reconnect(trouble, LOOK_UP_AFTER_MS);
+    this.close();
+    this.#connectTo(first, (reason) => this.#tryInTurn(others, reason));
+  }
+
+  #connectTo(endpoint: string, unreachable?: TransportEvents["unreachable"]): void {
     const key = endpoint.startsWith("tcp://") ? this.key : undefined;
     const events: TransportEvents = {
       up: () => {
@@ -135,6 +152,7 @@ export class Link {
       body: (body) => this.#onBody(body),
       down: (reason) => this.#reconnect(reason ?? (this.up
         ? "the connection broke" : "the handshake failed: the key may be missing or wrong")),
+      unreachable,
     };
     try {
       this.#transport = isMainThread
@@ -144,10 +162,10 @@ export class Link {
     }
   }
 
-  #reconnect(trouble: string): void {
+  #reconnect(trouble: string, afterMs = RECONNECT_AFTER_MS): void {
     this.close();
     this.trouble = trouble;
-    this.#next = setTimeout(() => this.#connect(), RECONNECT_AFTER_MS);
+    this.#next = setTimeout(() => this.#connect(), afterMs);
   }
 
   #onBody(body: Buffer): void {

@@ -14,6 +14,8 @@ export interface TransportEvents {
   body(body: Buffer): void;
   /** The connection has ended. Without a reason, the other side has closed it. */
   down(reason?: string): void;
+  /** No TCP connection was made. Without this handler, a transport retries or reports `down`. */
+  unreachable?(reason: string): void;
 }
 
 export interface Transport {

@@ -32,6 +32,7 @@ export class ZmtpTransport implements Transport {
   #needed = GREETING_BYTES;
   #chunks: Buffer[] = [];
   #buffered = 0; // the bytes in #chunks
+  #connected = false;
   #up = false;
   // Counted in timer ticks, so that a blocked event loop is not mistaken for a silent node.
   #silentMs = 0;
@@ -43,6 +44,7 @@ export class ZmtpTransport implements Transport {
     this.#socket = connect(host
       ? { host, port: Number(port), family: endpoint.includes("[") ? 6 : 4, noDelay: true }
       : { path: endpoint.replace("ipc://", "").replace(/^@/, "\0") });
+    this.#socket.on("connect", () => (this.#connected = true));
     this.#socket.on("data", (chunk) => this.#onData(chunk));
     this.#socket.on("error", (error: NodeJS.ErrnoException) =>
       this.#fail(error.syscall === "read" || error.syscall === "write" ? undefined : error.message));
@@ -68,7 +70,8 @@ export class ZmtpTransport implements Transport {
 
   #fail(reason?: string): void {
     this.close();
-    this.events.down(reason);
+    if (!this.#connected && this.events.unreachable) this.events.unreachable(reason ?? "no connection");
+    else this.events.down(reason);
   }
 
   #onHeartbeat(): void {

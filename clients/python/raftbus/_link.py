@@ -14,12 +14,14 @@ import msgpack
 import zmq
 from zmq.utils.monitor import parse_monitor_message
 
+from ._names import has_name, look_up
 from ._settings import Key
 from ._values import Fields, failure
 
 STATUS_EVERY = 1.0  # seconds; it also keeps this connection's watches alive
 SILENCE = 5.0  # a node that owes a reply for this long counts as gone
 RECONNECT_AFTER = 0.1
+LOOK_UP_AFTER = 0.5  # when no address of a host name has accepted a connection
 UNREAD_BYTES_MAX = 8 << 20  # of one exchange
 REPLY_OVERHEAD = 512  # about what a decoded reply takes beyond its bytes
 PARCEL_BODIES_MAX, PARCEL_BODY_BYTES_MAX = 64, 1024  # longer requests gain nothing in a parcel
@@ -103,6 +105,8 @@ class Link:
         self.exchanges: dict[int, Exchange] = {}
         self._next: asyncio.Task[None] | asyncio.TimerHandle | None = None
         self._unsent: list[bytes] = []
+        self._named = has_name(endpoint)
+        self._untried: list[str] = []  # numeric endpoints from the last lookup of the name
         self._connect()
 
     async def ask(self, request: Fields, seconds: float) -> Fields:
@@ -144,32 +148,57 @@ class Link:
         # A full queue would hold up heartbeats. Windows and exchanges set the limits instead.
         socket.sndhwm = socket.rcvhwm = socket.sndtimeo = socket.linger = 0
         socket.heartbeat_ivl, socket.heartbeat_timeout, socket.connect_timeout = 500, 2000, 2000
-        socket.ipv6 = "[" in self.endpoint
         if self._key and self.endpoint.startswith("tcp://"):
             socket.curve_serverkey = self._key.server
             socket.curve_publickey, socket.curve_secretkey = self._key.public, self._key.secret
         self._socket: zmq.Socket[bytes] = socket
         self._monitor: zmq.Socket[bytes] = socket.get_monitor_socket(
-            zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED,
+            zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED
+            | (zmq.EVENT_CONNECT_RETRIED if self._named else 0),
             f"inproc://raftbus-monitor-{next(_ids)}")
         self.loop.add_reader(socket.fileno(), self._read_replies)
         self.loop.add_reader(self._monitor.fileno(), self._read_events)
         self._read_events()  # a socket signals only after it was found empty
+        if not self._named:
+            self._connect_to(self.endpoint)
+        elif self._untried:
+            self._connect_to(self._untried.pop(0))
+        else:
+            look_up(self.endpoint, self.loop, lambda found: None if socket.closed else self._on_lookup(found))
+
+    def _on_lookup(self, endpoints: list[str]) -> None:
+        if not endpoints:
+            return self._try_next_address("the host name cannot be resolved")
+        self._untried = endpoints[1:]
+        self._connect_to(endpoints[0])
+
+    def _connect_to(self, address: str) -> None:
+        self._socket.ipv6 = "[" in address
         try:
-            socket.connect(self.endpoint)
+            self._socket.connect(address)
         except zmq.ZMQError as error:
             self.trouble = str(error)
+            if self._named:
+                self._try_next_address(self.trouble)
+
+    def _try_next_address(self, trouble: str) -> None:
+        self.close()
+        self.trouble = trouble
+        self._next = self.loop.call_later(0 if self._untried else LOOK_UP_AFTER, self._connect)
 
     def _reconnect(self, trouble: str) -> None:
         self.close()
-        self.trouble = trouble
+        self.trouble, self._untried = trouble, []
         self._next = self.loop.call_later(RECONNECT_AFTER, self._connect)
 
     def _read_events(self) -> None:
         for frames in _arrived(self._monitor):
-            if parse_monitor_message(frames)["event"] == zmq.EVENT_HANDSHAKE_SUCCEEDED:
+            event = parse_monitor_message(frames)["event"]
+            if event == zmq.EVENT_HANDSHAKE_SUCCEEDED:
                 self.up = True
                 self._next = self.loop.create_task(self._keep_asking())
+            elif event == zmq.EVENT_CONNECT_RETRIED:
+                self._try_next_address("no connection")
             elif self.up:
                 self._read_replies()
                 self._reconnect("the connection broke")

@@ -6,6 +6,7 @@ Owns: all knowledge of gevent. Must not know: the client.
 
 import _thread
 import selectors
+import socket
 import sys
 import threading
 from collections.abc import Callable
@@ -24,6 +25,14 @@ def native_selector() -> selectors.BaseSelector:
             "selectors", "DefaultSelector")
         return original()
     return selectors.DefaultSelector()
+
+
+def native_getaddrinfo() -> Callable[..., Any]:
+    """gevent's version would create a hub and a thread pool in each calling thread."""
+    gevent = _gevent()
+    original: Callable[..., Any] = (gevent.monkey.get_original("socket", "getaddrinfo") if gevent
+                                    else socket.getaddrinfo)
+    return original
 
 
 def start_native_thread(work: Callable[[], None]) -> None:
