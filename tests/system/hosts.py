@@ -3,6 +3,7 @@
 
 The runbooks are typed unchanged. This file is the `ssh`, `scp`, `systemctl`, `chown` and `raftbus` that
 they find: each maps a host's paths and addresses, and then runs the real shell, copy or node.
+With a Network, the addresses stay unchanged and each host's programs run in its namespaces.
 Owns: that mapping, and what systemd does with launch/raftbus.service. Must not know: any runbook.
 """
 
@@ -20,7 +21,7 @@ import subprocess
 import sys
 
 NAMES = ["db1", "db2", "db3", "db4"]
-PORTS_PER_HOST = 4
+PORTS_PER_HOST = 5
 CLIENT_PORT = 7238
 UNIT = pathlib.Path(__file__).resolve().parents[2] / "launch/raftbus.service"
 SMALL_FILES = {"RAFTBUS_DISK_RESERVE": "0", "RAFTBUS_SEGMENT_BYTES": "1MiB"}
@@ -29,7 +30,7 @@ SMALL_FILES = {"RAFTBUS_DISK_RESERVE": "0", "RAFTBUS_SEGMENT_BYTES": "1MiB"}
 @dataclasses.dataclass(frozen=True)
 class Host:
     top: pathlib.Path  # contains a directory for each host
-    first_port: int  # db1's port for clients
+    first_port: int  # db1's port for clients; 0: each host has its own namespaces
     name: str  # empty: the workstation
 
     def other(self, name: str) -> "Host":
@@ -47,7 +48,19 @@ class Host:
         def loopback(address: re.Match[str]) -> str:
             index = NAMES.index(address[1] if address[1] in NAMES else self.name)
             return f"127.0.0.1:{self.first_port + PORTS_PER_HOST * index + int(address[2]) - CLIENT_PORT}"
-        return re.sub(r"\b(db\d|0\.0\.0\.0|127\.0\.0\.1):(72(?:38|39|40|41))\b", loopback, text)
+        if not self.first_port:
+            return text
+        return re.sub(r"\b(db\d|0\.0\.0\.0|127\.0\.0\.1):(72(?:38|39|40|41|42))\b", loopback, text)
+
+    def program(self) -> list[str]:
+        """The command that runs the real raftbus on this host, in the current directory."""
+        entry = self.top / self.name / "entry"
+        prefix = [*shlex.split(entry.read_text()), "env", "-C", os.getcwd()] if entry.exists() else []
+        return [*prefix, str(self.top / "raftbus")]
+
+    def move_into(self, entry: list[str]) -> None:
+        """`entry` is the prefix of a command that runs in this host's namespaces."""
+        (self.top / self.name / "entry").write_text(shlex.join(entry))
 
     def environment(self) -> dict[str, str]:
         return {"PATH": os.environ["PATH"], "HOME": str(self.path("")), "TMPDIR": str(self.top),
@@ -70,7 +83,7 @@ class Host:
 def install(top: pathlib.Path, first_port: int, program: str) -> pathlib.Path:
     """Creates the hosts as the package leaves them. Returns the directory to put first in PATH."""
     for name in NAMES:
-        for directory in "/root", "/run", "/etc/raftbus", "/etc/systemd/system", "/var/lib/raftbus", "/var/log":
+        for directory in "/root", "/run", "/etc/raftbus", "/var/lib/raftbus", "/var/log":
             Host(top, first_port, name).path(directory).mkdir(parents=True)
     commands = top / "bin"
     commands.mkdir()
@@ -102,7 +115,8 @@ def chown(_: Host, owner: str, *files: str) -> None:
 
 def raftbus(here: Host, *words: str) -> None:
     environment = {name: here.with_addresses(value) for name, value in os.environ.items()}
-    os.execve(here.top / "raftbus", ["raftbus", *map(here.with_addresses, words)], environment)
+    command = [*here.program(), *map(here.with_addresses, words)]
+    os.execvpe(command[0], command, environment)
 
 
 def assignments(*files: pathlib.Path) -> dict[str, list[str]]:
@@ -116,26 +130,33 @@ def assignments(*files: pathlib.Path) -> dict[str, list[str]]:
 
 def start(host: Host) -> None:
     """Starts the node as its unit describes, and waits for its readiness notification."""
-    unit = assignments(UNIT, *host.path("/etc/systemd/system/raftbus.service.d").glob("*.conf"))
+    unit = assignments(UNIT)
     writable = [f"/var/lib/{name}" for name in " ".join(unit["StateDirectory"]).split()]
     for directory in *writable, f"/run/{unit['RuntimeDirectory'][0]}":
         host.path(directory).mkdir(exist_ok=True)
     words = unit["ExecStart"][0].split()[1:]
     config = host.path(words[words.index("--config") + 1])
-    for option in "audit", "archive":
+    for option in "audit", "archive", "backup-dir":
         assert set(assignments(config)[option]) <= set(writable), f"{option} is read-only under the unit"
     host.path("/run/raftbus.conf").write_text(host.with_paths(host.with_addresses(config.read_text())))
     words[words.index("--config") + 1] = "/run/raftbus.conf"
     variables = assignments(*(host.path(file.lstrip("-")) for file in unit["EnvironmentFile"]))
+    for name, _, value in (assignment.partition("=") for assignment in unit["Environment"]):
+        variables[name].insert(0, host.with_paths(value))
 
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as notifications, host.log().open("ab") as log:
-        notifications.bind("")  # The kernel chooses an abstract address.
+        host.path("/run/notify").unlink(missing_ok=True)
+        notifications.bind(str(host.path("/run/notify")))
         environment = {**SMALL_FILES, **{name: values[-1] for name, values in variables.items()},
-                       "NOTIFY_SOCKET": "@" + notifications.getsockname()[1:].decode()}
-        node = subprocess.Popen([host.top / "raftbus", *map(host.with_paths, words)], env=environment,
+                       "NOTIFY_SOCKET": notifications.getsockname(), "PATH": os.environ["PATH"]}
+        node = subprocess.Popen([*host.program(), *map(host.with_paths, words)], env=environment,
                                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         host.path("/run/raftbus.pid").write_text(str(node.pid))
-        if notifications not in select.select([notifications, os.pidfd_open(node.pid)], [], [])[0]:
+        exited = os.pidfd_open(node.pid)
+        while notifications in select.select([notifications, exited], [], [])[0]:
+            if b"READY=1" in notifications.recv(4096):
+                break
+        else:
             sys.exit(f"raftbus.service on {host.name} failed with exit code {node.wait()}")
     for command in unit["ExecStartPost"]:
         subprocess.run(host.with_paths(command.lstrip("+")), shell=True, check=True)
@@ -143,8 +164,6 @@ def start(host: Host) -> None:
 
 def systemctl(here: Host, *words: str) -> None:
     match words:
-        case ["daemon-reload"]:
-            pass  # `start` reads the unit each time.
         case ["start", "raftbus"] | ["enable", "--now", "raftbus"]:
             start(here)
         case ["stop", "raftbus"] | ["disable", "--now", "raftbus"]:

@@ -6,13 +6,16 @@ Must not know: how hosts are mapped to loopback (hosts.py).
 """
 
 import json
+import shlex
 import shutil
 import signal
+import sys
 import unittest
 from collections.abc import Callable
 
 import hosts
 from cluster import PATIENCE, PROGRAM, ROOT, Cluster, eventually, free_ports
+from namespaces import WORKSTATION, Network
 from pages import Block, blocks_of
 from reader import Reader
 
@@ -51,14 +54,18 @@ class Coverage(unittest.TestCase):
         self.assertEqual(set(PROCEDURES), tested)
 
 
-class Runbooks(unittest.TestCase):
-    def setUp(self) -> None:
+class Deployment(unittest.TestCase):
+    def deploy(self, separate_machines: bool) -> None:
         place = Cluster(size=0)
         self.addCleanup(place.close)
-        first_port = free_ports(hosts.PORTS_PER_HOST * len(hosts.NAMES))
+        first_port = 0 if separate_machines else free_ports(hosts.PORTS_PER_HOST * len(hosts.NAMES))
         top = place.directory / "hosts"
         commands = hosts.install(top, first_port, PROGRAM)
         self.hosts = {name: hosts.Host(top, first_port, name) for name in hosts.NAMES}
+        if separate_machines:
+            self.network = self.enterContext(Network(place.directory, *hosts.NAMES[:3]))
+            for name in self.network.pids:
+                hosts.Host(top, 0, "" if name == WORKSTATION else name).move_into(self.network.on(name))
         self.shell = self.enterContext(Reader(place))  # Its end also ends the nodes.
         self.shell.succeed(f"PATH={commands}:$PATH\n{SHELL_SETUP}")
         self.follow("Set up three hosts")
@@ -109,6 +116,24 @@ class Runbooks(unittest.TestCase):
     def node_credentials(self) -> dict[int, str]:
         return {node["node"]: node["public_key"]
                 for node in json.loads(self.output("raftbus keys list -o json"))["nodes"]}
+
+
+class SeparateMachines(Deployment):
+    """Each host resolves its own name to 127.0.1.1, and the other names to an IPv4 and an IPv6 address."""
+
+    def test_the_deployment_page(self) -> None:
+        self.deploy(separate_machines=True)
+        self.assert_serves(1, 2, 3)
+        self.output("raftbus log-level info --key-file ops.key")  # It needs the trace ports.
+        fetch = ("import http.client; probe = http.client.HTTPConnection('db2', 7242); "
+                 "probe.request('GET', '/livez'); print(probe.getresponse().status)")
+        self.assertEqual(self.output(shlex.join([*self.network.on(WORKSTATION), sys.executable, "-c", fetch])), "200")
+        self.assertNotIn("only on loopback", self.hosts["db1"].log().read_text())
+
+
+class Runbooks(Deployment):
+    def setUp(self) -> None:
+        self.deploy(separate_machines=False)
 
     @covers("Set up three hosts", "Manage users", "Rotate a user's credential")
     def test_users(self) -> None:
