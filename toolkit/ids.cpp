@@ -2,6 +2,7 @@
 #include "toolkit/ids.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <link.h>
 
 #include <random>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // status, heartbeat, elect, snapshot: the cluster as seen from outside.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>

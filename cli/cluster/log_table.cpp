@@ -2,6 +2,7 @@
 #include "cli/cluster/log_table.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // members: lists the cluster's members, and changes them.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

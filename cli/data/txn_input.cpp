@@ -2,6 +2,7 @@
 #include "cli/data/txn_input.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

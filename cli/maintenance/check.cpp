@@ -2,6 +2,7 @@
 // check: what is in a node's data directory, and what is wrong with it, while the node is down;
 // or whether running nodes are healthy.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cli/maintenance/offline.hpp"
 #include "cli/verb.hpp"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // quota, config: the limits that are changed while a cluster runs.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>

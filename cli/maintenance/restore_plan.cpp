@@ -2,6 +2,7 @@
 #include "cli/maintenance/restore_plan.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <set>
 

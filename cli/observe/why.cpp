@@ -2,6 +2,7 @@
 #include "cli/observe/why.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <thread>
 

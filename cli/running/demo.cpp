@@ -2,6 +2,7 @@
 // demo: a cluster to throw away, with the page, and a prompt to break it.
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <csignal>
 #include <filesystem>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // commands: the commands of the simulator's prompt (console.hpp).
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -2,6 +2,7 @@
 #include "cli/sim/replay.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace raftbus::cli {
 namespace {
