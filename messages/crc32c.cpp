@@ -6,6 +6,11 @@
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#define RAFTBUS_CRC_TARGET __attribute__((target("sse4.2")))
+#elif defined(__aarch64__)
+#include <arm_acle.h>
+#include <sys/auxv.h>
+#define RAFTBUS_CRC_TARGET __attribute__((target("+crc")))
 #endif
 
 namespace raftbus {
@@ -43,6 +48,29 @@ constexpr std::array<std::uint32_t, 256> make_table() {
 constexpr auto kTable = make_table();
 
 #if defined(__x86_64__)
+bool has_crc_instructions() {
+    return __builtin_cpu_supports("sse4.2");
+}
+RAFTBUS_CRC_TARGET inline std::uint64_t add_word(std::uint64_t crc, std::uint64_t word) {
+    return _mm_crc32_u64(crc, word);
+}
+RAFTBUS_CRC_TARGET inline std::uint32_t add_byte(std::uint32_t crc, std::uint8_t byte) {
+    return _mm_crc32_u8(crc, byte);
+}
+#elif defined(__aarch64__)
+// The instructions are optional in ARMv8.0.
+bool has_crc_instructions() {
+    return (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+}
+RAFTBUS_CRC_TARGET inline std::uint64_t add_word(std::uint64_t crc, std::uint64_t word) {
+    return __crc32cd(static_cast<std::uint32_t>(crc), word);
+}
+RAFTBUS_CRC_TARGET inline std::uint32_t add_byte(std::uint32_t crc, std::uint8_t byte) {
+    return __crc32cb(crc, byte);
+}
+#endif
+
+#if defined(RAFTBUS_CRC_TARGET)
 // The instruction takes three cycles, and one can begin in each: so three strides are computed side
 // by side, and combined as if zeros had followed the first.
 constexpr std::size_t kStride = 512;
@@ -77,8 +105,7 @@ std::uint64_t word_at(const char* p) {
     return word;
 }
 
-__attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(std::string_view bytes,
-                                                             std::uint32_t seed) {
+RAFTBUS_CRC_TARGET std::uint32_t crc32c_hardware(std::string_view bytes, std::uint32_t seed) {
     std::uint64_t crc = ~seed & 0xffffffffU;
     const char* p = bytes.data();
     std::size_t left = bytes.size();
@@ -91,17 +118,17 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(std::string_view by
 #pragma GCC unroll 8
             for (std::size_t at = 0; at < kStride; at += 8) {
                 __builtin_prefetch(ahead + 3 * at);
-                crc = _mm_crc32_u64(crc, word_at(p + at));
-                second = _mm_crc32_u64(second, word_at(p + kStride + at));
-                third = _mm_crc32_u64(third, word_at(p + 2 * kStride + at));
+                crc = add_word(crc, word_at(p + at));
+                second = add_word(second, word_at(p + kStride + at));
+                third = add_word(third, word_at(p + 2 * kStride + at));
             }
             crc = behind_stride(behind_stride(crc) ^ second) ^ third;
         }
     }
 #pragma GCC unroll 8
-    for (; left >= 8; p += 8, left -= 8) crc = _mm_crc32_u64(crc, word_at(p));
+    for (; left >= 8; p += 8, left -= 8) crc = add_word(crc, word_at(p));
     auto narrow = static_cast<std::uint32_t>(crc);
-    for (; left > 0; ++p, --left) narrow = _mm_crc32_u8(narrow, static_cast<std::uint8_t>(*p));
+    for (; left > 0; ++p, --left) narrow = add_byte(narrow, static_cast<std::uint8_t>(*p));
     return ~narrow;
 }
 #endif
@@ -122,9 +149,9 @@ std::uint32_t crc32c_portable(std::string_view bytes, std::uint32_t seed) {
 }
 
 std::uint32_t crc32c(std::string_view bytes, std::uint32_t seed) {
-#if defined(__x86_64__)
-    static const bool has_sse42 = __builtin_cpu_supports("sse4.2");
-    if (has_sse42) return crc32c_sse42(bytes, seed);
+#if defined(RAFTBUS_CRC_TARGET)
+    static const bool in_hardware = has_crc_instructions();
+    if (in_hardware) return crc32c_hardware(bytes, seed);
 #endif
     return crc32c_portable(bytes, seed);
 }
