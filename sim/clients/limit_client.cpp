@@ -72,11 +72,13 @@ Value::Map LimitClient::draw_on_sessions() {
         return {{"op", "RENEW"}, {"leases", leases}};
     }
     Value::List sets;
-    for (std::uint64_t left = 1 + random_.below(5); left > 0; --left)
+    for (std::uint64_t left = 1 + random_.below(5); left > 0; --left) {
+        const std::uint64_t number = random_.below(4);
         sets.push_back(Value::Map{{"op", "SET"},
-                                  {"key", some_prefix() + std::to_string(random_.below(4))},
+                                  {"key", some_prefix() + std::to_string(number)},
                                   {"value", "held"},
                                   {"ephemeral", true}});
+    }
     return {{"op", "TXN"},
             {"then", sets},
             {"session", sessions_[random_.below(sessions_.size())]},
