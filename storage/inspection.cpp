@@ -168,8 +168,9 @@ private:
         }
         found_.installed = fs::exists(path + "/INSTALLED", error);
         auto archive = KvArchive::open(path);
-        if (!archive) return add_damage({"state", 0, archive.error().message});
-        read_state(**archive);
+        if (archive) return read_state(**archive);
+        found_.newer_format = KvArchive::newer_format(path);
+        if (!found_.newer_format) add_damage({"state", 0, archive.error().message});
     }
 
     void read_state(KvArchive& archive) {

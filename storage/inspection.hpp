@@ -33,9 +33,11 @@ struct Inspection {
     ArchiveCounts counts;             // of the state, as far as it could be read
     std::vector<Damage> damages;      // these keep the node from starting, or stop it later
     std::vector<Damage> harmless;     // the next start cleans these up
+    // The error message if the state is too new for this program. Such a state is not examined.
+    std::optional<std::string> newer_format;
 
     bool empty() const { return !identity && segments == 0 && !has_state; }
-    bool sound() const { return damages.empty(); }
+    bool sound() const { return damages.empty() && !newer_format; }
     // The configuration that a start would use; nullopt if it would use the identity's members.
     std::optional<Configuration> configuration() const;
 };

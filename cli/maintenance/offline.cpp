@@ -74,6 +74,7 @@ Inspection inspect_directory(const Session& session, Disk& disk, const std::stri
             disk, directory,
             [&](std::string_view what, auto done, auto all) { progress.bytes(what, done, all); });
         progress.clear();
+        if (found.newer_format) throw Failure(Exit::refused, *found.newer_format);
         if (found.empty())
             throw Failure(Exit::refused,
                           fmt::format("{} is not the data directory of a node", directory),

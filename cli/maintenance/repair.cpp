@@ -58,6 +58,11 @@ private:
         const auto disk = or_refuse(open_disk_to_read(directory_));
         found_ = inspect(*disk, directory_, [](auto, auto, auto) {});
         if (found_.empty()) return;
+        if (found_.newer_format) {
+            if (session_.options.on("force")) return;
+            throw Failure(Exit::refused, *found_.newer_format,
+                          "use --force to rebuild the node from its peers anyway");
+        }
         if (session_.output.format != Format::json)
             print_inspection(session_.output, directory_, found_);
         if (!found_.sound() || session_.options.on("force")) return;

@@ -7,6 +7,7 @@
 
 #include <fstream>
 
+#include "storage/kv/rocksdb/file_format.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/temp_directory.hpp"
@@ -35,9 +36,8 @@ protected:
         rocksdb::Options options;
         options.compression = rocksdb::kNoCompression;
         options.target_file_size_base = 40'000;
-        rocksdb::DB* opened = nullptr;
-        ASSERT_TRUE(rocksdb::DB::Open(options, directory.path(), &opened).ok());
-        const std::unique_ptr<rocksdb::DB> db(opened);
+        std::unique_ptr<rocksdb::DB> db;
+        ASSERT_TRUE(file_format::open(options, directory.path(), db).ok());
         ASSERT_TRUE(db->CompactRange({}, nullptr, nullptr).ok());
         db->GetLiveFilesMetaData(&files);
         ASSERT_GT(files.size(), 3U);

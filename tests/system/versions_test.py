@@ -4,6 +4,7 @@ release to come."""
 
 import pathlib
 import struct
+import subprocess
 import unittest
 
 from client import NO
@@ -134,6 +135,39 @@ class FilesOfAReleaseToCome(unittest.TestCase):
             cluster.start(1)
             cluster.wait_until_ready()
             self.assertEqual(cluster.ask(1, "GET", key=b"k")["value"], b"v")
+
+    def offline(self, cluster, command):
+        done = subprocess.run([PROGRAM, command, cluster.node(1).data], capture_output=True, text=True,
+                              env={"RAFTBUS_KEY": "none", "RAFTBUS_ENDPOINTS": cluster.node(1).client}, check=False)
+        return done.returncode, done.stdout + done.stderr
+
+    def test_a_newer_rocksdb_format_is_told_from_damage(self):
+        with Cluster(size=1) as cluster:
+            cluster.wait_until_ready()
+            self.assertTrue(cluster.ask(1, "SET", key=b"k", value=b"v")["ok"])
+            self.assertTrue(cluster.ask(1, "SNAPSHOT")["ok"])
+            cluster.node(1).kill()
+            table, manifest = (max(cluster.node(1).data.glob(name)) for name in ("state/*.sst", "state/MANIFEST-*"))
+
+            # From version 6 on, a footer has a marker after its checksum type.
+            unmarked = table.read_bytes()[:-12] + struct.pack("<I", 69) + table.read_bytes()[-8:]
+            marked = unmarked[:-52] + b"\x3e\x00\x7a\x00" + unmarked[-48:]
+            record = b"\x01\x63"  # A complete record (1) with the unknown tag 99.
+            crc = crc32c(record)
+            record = struct.pack("<IH", ((crc >> 15 | crc << 17) + 0xA282EAD8) % 2**32, 1) + record
+            for path, content, evidence in ((table, marked, "table format version 69"),
+                                            (manifest, manifest.read_bytes() + record, "MANIFEST has a record")):
+                before = path.read_bytes()
+                self.refused(cluster, path, content, "newer format", evidence)
+                self.assertFalse(says(cluster, 1, "damaged"))
+                for command in "check", "repair":
+                    code, text = self.offline(cluster, command)
+                    self.assertEqual((code, evidence in text, "damaged" in text), (2, True, False), text)
+                path.write_bytes(before)
+
+            table.write_bytes(unmarked)  # One bit of the version has flipped.
+            code, text = self.offline(cluster, "check")
+            self.assertEqual((code, "damaged" in text), (1, True), text)
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@
 #include "storage/kv/metadata/expiries.hpp"
 #include "storage/kv/metadata/sessions.hpp"
 #include "storage/kv/records.hpp"
+#include "storage/kv/rocksdb/file_format.hpp"
 #include "storage/kv/rocksdb/segment_files.hpp"
 #include "storage/kv/rocksdb/state_files.hpp"
 #include "storage/values/transfer.hpp"
@@ -278,10 +279,21 @@ private:
 
 }  // namespace
 
+std::optional<std::string> KvArchive::newer_format(const std::string& directory) {
+    if (auto newer = file_format::newer_tables(directory)) return newer;
+    std::unique_ptr<rocksdb::DB> db;
+    const auto opened = file_format::open_read_only(options_to_read(), directory, db);
+    if (!opened.ok()) return file_format::newer_manifest(directory, opened);
+    std::string progress;
+    if (!db->Get(rocksdb::ReadOptions(), slice(kv::kProgressKey), &progress).ok())
+        return std::nullopt;
+    return file_format::newer_records(directory, progress);
+}
+
 Result<std::unique_ptr<KvArchive>> KvArchive::open(const std::string& directory) {
-    rocksdb::DB* raw = nullptr;
-    const auto status = rocksdb::DB::OpenForReadOnly(options_to_read(), directory, &raw);
-    std::unique_ptr<rocksdb::DB> db(raw);
+    if (const auto newer = newer_format(directory)) return Error{*newer};
+    std::unique_ptr<rocksdb::DB> db;
+    const auto status = file_format::open_read_only(options_to_read(), directory, db);
     if (!status.ok()) return Error{kv::damaged(directory, status.ToString())};
     auto archive = std::make_unique<RocksdbArchive>(directory, std::move(db));
     if (const Status loaded = archive->load(); !loaded) return loaded.error();

@@ -30,6 +30,8 @@ class KvArchive : public SegmentSource {
 public:
     // The error names the directory and the cause.
     static Result<std::unique_ptr<KvArchive>> open(const std::string& directory);
+    // Returns the error of open() if its cause is a format that is too new for this program.
+    static std::optional<std::string> newer_format(const std::string& directory);
 
     virtual const KvProgress& progress() const = 0;
     // The size of its tables and its large values.

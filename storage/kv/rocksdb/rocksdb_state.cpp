@@ -3,13 +3,13 @@
 // (storage/kv/records.hpp says what it holds).
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 
-#include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/sst_file_reader.h>
 #include <rocksdb/sst_file_writer.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
+#include <rocksdb/version.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -20,6 +20,7 @@
 #include "storage/kv/records.hpp"
 #include "storage/kv/rocksdb/cursor.hpp"
 #include "storage/kv/rocksdb/failures.hpp"
+#include "storage/kv/rocksdb/file_format.hpp"
 #include "storage/kv/rocksdb/room_merge.hpp"
 #include "storage/kv/rocksdb/segment_files.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
@@ -49,19 +50,8 @@ static_assert(kUserPrefix < kConfigurationKey[0] && kConfigurationKey < kProgres
                   ValueRef::kSpace < Expiries::kSpace,
               "a flush writes its parts in this order");
 
-rocksdb::CompressionType compression() {
-    const std::vector<rocksdb::CompressionType> built_in = rocksdb::GetSupportedCompressions();
-    const bool lz4 =
-        std::find(built_in.begin(), built_in.end(), rocksdb::kLZ4Compression) != built_in.end();
-    return lz4 ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
-}
-
 rocksdb::BlockBasedTableOptions table_options(const StateMemory& memory) {
     rocksdb::BlockBasedTableOptions table;
-    // Earlier releases read these files as snapshots and after a downgrade, with RocksDB 7.8. The
-    // defaults of a newer RocksDB must not change the format.
-    table.format_version = 5;
-    table.checksum = rocksdb::kXXH3;
     table.filter_policy.reset(
         rocksdb::NewBloomFilterPolicy(10));  // bits per key: 1 % false positives
     // Indexes and filters count towards the cache's size. They are partitioned, so that a miss
@@ -79,14 +69,16 @@ rocksdb::Options make_options(const KvRocksdbOptions& ours, const StateMemory& m
     rocksdb::Options options;
     options.env = &env;
     options.create_if_missing = true;
-    options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table_options(memory)));
+    file_format::pin(options, table_options(memory));
     options.statistics = memory.statistics();
-    options.compression = compression();
     options.level_compaction_dynamic_level_bytes = true;
     options.max_open_files = ours.open_files_max;
     options.write_buffer_size = 64 << 10;                    // never filled
     options.manifest_preallocation_size = kRoomBesides / 2;  // a start has no more
     options.max_manifest_file_size = kRoomBesides / 2;  // each flush adds to it, on a full disk too
+#if ROCKSDB_MAJOR >= 11
+    options.max_manifest_space_amp_pct = 0;  // RocksDB would otherwise raise that limit.
+#endif
     // Merging many flushes at once rewrites large values less often.
     options.level0_file_num_compaction_trigger = 8;
     options.max_bytes_for_level_base = 512 << 20;
@@ -356,10 +348,12 @@ private:
             return Error{inaccessible(directory, "no disk space")};
         if (const std::string missing = state_directory::missing_list(directory); !missing.empty())
             return Error{damaged(directory, missing)};
-        rocksdb::DB* db = nullptr;
-        const rocksdb::Status status = rocksdb::DB::Open(options, directory, &db);
+        if (const auto newer = file_format::newer_tables(directory)) return Error{*newer};
+        std::unique_ptr<rocksdb::DB> db;
+        const rocksdb::Status status = file_format::open(options, directory, db);
+        if (const auto newer = file_format::newer_manifest(directory, status)) return Error{*newer};
         if (!status.ok()) return Error{explain(directory, status)};
-        return std::unique_ptr<rocksdb::DB>(db);
+        return db;
     }
 
     static Result<KvProgress> read_progress(rocksdb::DB& db, const std::string& directory) {
@@ -368,12 +362,7 @@ private:
         if (!status.ok() && !status.IsNotFound()) return Error{explain(directory, status)};
         std::optional<KvProgress> found =
             status.IsNotFound() ? KvProgress{} : kv::decode_progress(bytes);
-        if (!bytes.empty() && bytes[0] > kv::kProgressVersion)
-            return Error{"the state in " + directory + " has format version " +
-                         std::to_string(static_cast<int>(bytes[0])) +
-                         ", this program reads versions 1 to " +
-                         std::to_string(static_cast<int>(kv::kProgressVersion)) +
-                         ": it was written by a newer release, so run that one"};
+        if (const auto newer = file_format::newer_records(directory, bytes)) return Error{*newer};
         if (!found) return Error{damaged(directory, "its applied index cannot be read")};
         return with_configuration(db, directory, std::move(*found));
     }
@@ -394,9 +383,9 @@ private:
     // Opens a copy of a state, or another node's. Verifies the checksums of its blocks into
     // `whole`, unless that is null.
     Result<KvProgress> read_copy(const std::string& copy, rocksdb::Status* whole) {
-        rocksdb::DB* raw = nullptr;
-        const rocksdb::Status opened = rocksdb::DB::OpenForReadOnly(options_, copy, &raw);
-        const std::unique_ptr<rocksdb::DB> db(raw);
+        std::unique_ptr<rocksdb::DB> db;
+        const rocksdb::Status opened = file_format::open_read_only(options_, copy, db);
+        if (const auto newer = file_format::newer_manifest(copy, opened)) return Error{*newer};
         if (!opened.ok()) return Error{opened.ToString()};
         if (whole) *whole = db->VerifyChecksum();
         return read_progress(*db, copy);
@@ -415,6 +404,7 @@ private:
     // Reads all of it: a snapshot may have been damaged on the other node, or on its way here.
     Result<KvProgress> check_incoming(const std::string& incoming, EntryId last,
                                       std::optional<std::uint64_t> digest) {
+        if (const auto newer = file_format::newer_tables(incoming)) return Error{*newer};
         rocksdb::Status whole;
         const Result<KvProgress> progress = read_copy(incoming, &whole);
         if (!progress) return progress.error();

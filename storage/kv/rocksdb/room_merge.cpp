@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "storage/kv/records.hpp"
+#include "storage/kv/rocksdb/file_format.hpp"
 
 namespace raftbus {
 namespace {
@@ -65,7 +66,8 @@ void RoomMerge::merge_newest(rocksdb::DB& db, const FindRoom& find_room) const {
     }
     if (names.size() < kSmallFilesMax || !find_room(bytes)) return;
     room_->found = true;
-    db.CompactFiles({}, names, /*output_level=*/0).PermitUncheckedError();
+    db.CompactFiles(file_format::compaction_options(), names, /*output_level=*/0)
+        .PermitUncheckedError();
     room_->found = false;
 }
 

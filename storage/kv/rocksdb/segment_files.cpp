@@ -8,6 +8,7 @@
 
 #include "storage/kv/records.hpp"
 #include "storage/kv/rocksdb/failures.hpp"
+#include "storage/kv/rocksdb/file_format.hpp"
 #include "storage/kv/rocksdb/state_files.hpp"
 
 namespace raftbus::segment_files {
@@ -22,11 +23,7 @@ public:
     }
 
     std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
-        if (!db_) {
-            rocksdb::DB* opened = nullptr;
-            require_read(directory_, rocksdb::DB::OpenForReadOnly(options_, directory_, &opened));
-            db_.reset(opened);
-        }
+        if (!db_) require_read(directory_, file_format::open_read_only(options_, directory_, db_));
         return segment_files::read_block(*db_, directory_, segment, block);
     }
 

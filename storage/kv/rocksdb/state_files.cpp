@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/rocksdb/state_files.hpp"
 
+#include <rocksdb/version.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -137,6 +138,13 @@ public:
                         IODebugContext* debug) override {
         return reported(FileSystemWrapper::RenameFile(from, to, options, debug), failed_);
     }
+#if ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 1108
+    IOStatus SyncFile(const std::string& name, const rocksdb::FileOptions& file,
+                      const IOOptions& options, bool use_fsync, IODebugContext* debug) override {
+        return reported(FileSystemWrapper::SyncFile(name, file, options, use_fsync, debug),
+                        failed_);
+    }
+#endif
     // By itself RocksDB copies only after EXDEV.
     IOStatus LinkFile(const std::string& from, const std::string& to, const IOOptions&,
                       IODebugContext*) override {

@@ -3,6 +3,9 @@
 
 #include <rocksdb/cache.h>
 #include <rocksdb/statistics.h>
+#if __has_include(<rocksdb/advanced_cache.h>)
+#include <rocksdb/advanced_cache.h>  // This header defines the class Cache from RocksDB 8 on.
+#endif
 
 #include <algorithm>
 
