@@ -32,6 +32,9 @@ include(cmake/library.cmake)
 include(cmake/unity.cmake)
 
 add_compile_options(-Wall -Wextra -Wpedantic -Werror=switch -Wno-missing-field-initializers)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    add_compile_options(-Wno-inline-namespace-reopened-noninline)  # C++ allows that reopening.
+endif()
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     add_compile_options(-fsigned-char)  # Nodes on arm64 and x86-64 must interpret bytes alike.
 endif()

@@ -1,6 +1,10 @@
 # Finds msgpack for C++ and sets MSGPACK_TARGET. Debian's package for C may be installed as well,
 # and the name of its folder is a prefix of the other one's. It must not be found instead.
+include(${CMAKE_CURRENT_LIST_DIR}/require.cmake)
 set(MSGPACK_TARGET "")
+if(POLICY CMP0167)
+    cmake_policy(SET CMP0167 NEW)  # msgpack finds Boost by Boost's own package, not by FindBoost.
+endif()
 # Debian 12 keeps the C++ package's msgpack-config.cmake in a folder msgpackc-cxx.
 find_package(msgpack CONFIG QUIET
              NAMES msgpack-cxx msgpackc-cxx
@@ -11,6 +15,5 @@ foreach(target msgpack-cxx msgpackc-cxx)
     endif()
 endforeach()
 if(NOT MSGPACK_TARGET)
-    message(FATAL_ERROR "msgpack for C++ is not installed (a package for C alone does not do): "
-                        "install libmsgpack-cxx-dev, see cmake/packages.txt")
+    note_missing("msgpack for C++" libmsgpack-cxx-dev)
 endif()

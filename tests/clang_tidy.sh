@@ -12,7 +12,8 @@ usage: tests/clang_tidy.sh [REVISION | --all | --record]
 Checks the sources that have changed since REVISION, committed or not. By default it checks those
 that have changed since the last recorded pass, so that no commit escapes the check.
 --record does the same, and then records the pass in tests/lint/clang_tidy_passed.txt: commit that file.
-Exit code 1 if anything is found.
+Exit code 1 if anything is found. .clang-tidy is written for version 14. Other versions have other
+checks, so their findings are only warnings, and they cannot record a pass.
 END
 }
 
@@ -35,6 +36,15 @@ case ${1:-} in
 *) sources=$(changed_since "$1") ;;
 esac
 
+tidy=(clang-tidy-14)
+if ! command -v clang-tidy-14 >/dev/null; then
+    if [[ ${1:-} == --record ]]; then
+        echo "tests/clang_tidy.sh: --record needs clang-tidy-14, which is not installed" >&2
+        exit 2
+    fi
+    tidy=(clang-tidy '--warnings-as-errors=-*')
+fi
+
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 for source in $sources; do
@@ -45,7 +55,7 @@ for source in $sources; do
 done
 echo "clang-tidy: $(wc -w <<<"$sources") sources"
 find "$scratch" -name '*.cpp' -print0 | xargs -0 -P "$(nproc)" -I {} \
-    clang-tidy-14 --quiet --config-file=.clang-tidy {} -- -std=c++20 -I. -fno-caret-diagnostics \
+    "${tidy[@]}" --quiet --config-file=.clang-tidy {} -- -std=c++20 -I. -fno-caret-diagnostics \
     -I./clients/cpp/include -DMSGPACK_NO_BOOST -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
     -DRAFTBUS_SIM -DRAFTBUS_VERSION='"0"' -DRAFTBUS_SOURCE_DIR='"."' -DSCENARIOS='"."' || exit 1
 [[ ${1:-} != --record ]] || git rev-parse HEAD >"$record"

@@ -15,6 +15,7 @@ if(ALONE)  # hides the system's packages
     set(CMAKE_FIND_USE_SYSTEM_ENVIRONMENT_PATH OFF)
 endif()
 include("$BATS_TEST_DIRNAME/../../cmake/msgpack.cmake")
+report_missing()
 message(STATUS "took \${MSGPACK_TARGET} from \${msgpack_DIR}")
 EOF
 }
@@ -30,6 +31,13 @@ EOF
     run cmake -G Ninja -S "$project" -B "$project/build" -DCMAKE_PREFIX_PATH="$BATS_TEST_TMPDIR/c" -DALONE=ON
     [ "$status" -ne 0 ]
     [[ $output == *"install libmsgpack-cxx-dev"* ]]
+}
+
+@test "one error names all missing libraries, and no others" {
+    run cmake -G Ninja -S "$BATS_TEST_DIRNAME/../.." -B "$BATS_TEST_TMPDIR/build" \
+        -DCMAKE_DISABLE_FIND_PACKAGE_RocksDB=ON -DCMAKE_DISABLE_FIND_PACKAGE_spdlog=ON
+    [ "$status" -ne 0 ]
+    [ "$(grep -o 'install [a-z0-9-]*-dev' <<<"$output" | xargs)" = "install libspdlog-dev install librocksdb-dev" ]
 }
 
 @test "without the simulator the project can be configured, and has no tests" {
