@@ -1,2 +1,2 @@
 raftbus_library(sim)
-target_link_libraries(raftbus_sim PUBLIC raftbus_recording absl::btree)
+target_link_libraries(raftbus_sim PUBLIC raftbus_recording raftbus_translator absl::btree)

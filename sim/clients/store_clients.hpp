@@ -35,6 +35,8 @@ public:
     void start();
     void stop() { stopped_ = true; }
     bool idle() const;
+    // True if the clients turn key versions on.
+    bool versioned() const { return versioned_; }
     // A reply, or a message of a watch. Throws RuleBroken.
     void on_reply(const Value& reply);
 

@@ -68,6 +68,7 @@ void Workload::start() {
     lockers_.start();
     if (options_.named) named_.start();
     if (options_.store) store_.start();
+    if (options_.store && store_.versioned()) etcd_.start();
     if (options_.store) limits_.start(options_.bulky);
     for (std::size_t c = 0; c < clients_.size(); ++c) later(c, options_.think_max);
 }
@@ -203,6 +204,7 @@ void Workload::send(std::size_t number) {
 }
 
 ClientEvents::Heard Workload::on_stream(const StreamFrame& frame) {
+    if (EtcdPorts::own(frame.route.view())) return etcd_.ports.on_stream(frame);
     if (WatchClients::own(frame.route)) return watchers_.on_stream(frame);
     if (LockClients::own(frame.route)) return lockers_.on_stream(frame);
     on_reply({frame.route, frame.body});
@@ -210,6 +212,7 @@ ClientEvents::Heard Workload::on_stream(const StreamFrame& frame) {
 }
 
 void Workload::on_reply(const ClientFrame& frame) {
+    if (EtcdPorts::own(frame.route.view())) return etcd_.ports.on_reply(frame);
     if (WatchClients::own(frame.route)) return watchers_.on_reply(frame);
     if (LockClients::own(frame.route)) return lockers_.on_reply(frame);
     const std::string_view route = frame.route.view();

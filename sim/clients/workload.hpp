@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "sim/clients/client_frames.hpp"
+#include "sim/clients/etcd_client.hpp"
 #include "sim/clients/key_clients.hpp"
 #include "sim/clients/limit_client.hpp"
 #include "sim/clients/lock_clients.hpp"
@@ -62,6 +63,7 @@ public:
         named_.stop();
         store_.stop();
         limits_.stop();
+        etcd_.stop();
     }
     // No operation is under way.
     bool idle() const;
@@ -144,6 +146,7 @@ private:
     KeyClients named_{cluster_, ~options_.seed};
     StoreClients store_{cluster_, options_.seed / 2, options_.fastest_clock, options_.limits};
     LimitClient limits_{cluster_, options_.seed / 5};
+    EtcdClient etcd_{cluster_, options_.seed / 7, options_.fastest_clock};
     bool stopping_ = false;
     std::uint64_t last_id_ = 0;
     std::size_t answered_ = 0;
