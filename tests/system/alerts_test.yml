@@ -116,3 +116,112 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               summary: The node's clock differs from Prometheus's. Check NTP on both.
+  - interval: 1m
+    input_series:
+      - {series: 'raftbus_quota_used_ratio{quota="bytes", instance="db1"}', values: 0.9x10 0.91x15}
+      - {series: 'raftbus_quota_used_ratio{quota="bytes", instance="db2"}', values: 0.9x10 0.91x15}
+    alert_rule_test:
+      - {alertname: RaftbusQuotaNearlyUsed, eval_time: 10m, exp_alerts: []}
+      - alertname: RaftbusQuotaNearlyUsed
+        eval_time: 24m
+        exp_alerts:
+          - exp_labels: {severity: warning, quota: bytes}
+            exp_annotations:
+              summary: A quota is more than 90% used. Find it with raftbus quota list, and raise it or delete keys.
+  - interval: 1m
+    input_series:
+      - {series: 'raftbus_leases', values: 90x10 91x15}
+      - {series: 'raftbus_leases_max', values: 100x26}
+    alert_rule_test:
+      - {alertname: RaftbusLeasesNearLimit, eval_time: 10m, exp_alerts: []}
+      - alertname: RaftbusLeasesNearLimit
+        eval_time: 24m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: More than 90% of the allowed leases exist. Find the client that does not revoke its leases.
+  - interval: 1m
+    input_series:
+      - {series: 'raftbus_archive_gaps_total', values: 0x10 1x15}
+    alert_rule_test:
+      - {alertname: RaftbusArchiveGap, eval_time: 10m, exp_alerts: []}
+      - alertname: RaftbusArchiveGap
+        eval_time: 24m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: The node's archive has a new gap, which a point-in-time restore cannot cross. Take a backup.
+  - interval: 1m
+    input_series:
+      - {series: 'raftbus_archive_lag_entries', values: 900x10 50000x15}
+    alert_rule_test:
+      - {alertname: RaftbusArchiveLags, eval_time: 10m, exp_alerts: []}
+      - alertname: RaftbusArchiveLags
+        eval_time: 24m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: The node cannot write its archive fast enough. Check the archive's disk.
+  - interval: 1m
+    input_series:
+      - {series: 'raftbus_backup_age_seconds', values: 6600+60x26}
+      - {series: 'raftbus_backup_interval_seconds', values: 3600x26}
+    alert_rule_test:
+      - {alertname: RaftbusBackupOverdue, eval_time: 10m, exp_alerts: []}
+      - alertname: RaftbusBackupOverdue
+        eval_time: 24m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: The node has written no good backup for two intervals. Read its log, and check the backup disk.
+  - interval: 1m
+    input_series:
+      - {series: 'raftbus_backup_failures_total', values: 2x10 3x15}
+    alert_rule_test:
+      - {alertname: RaftbusBackupFailed, eval_time: 10m, exp_alerts: []}
+      - alertname: RaftbusBackupFailed
+        eval_time: 24m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: A scheduled backup failed in the last hour. The node's log gives the reason.
+  - interval: 1m
+    input_series:
+      - {series: 'raftbus_credential_expiry_timestamp_seconds', values: 1210260x26}
+    alert_rule_test:
+      - {alertname: RaftbusCredentialExpiresSoon, eval_time: 10m, exp_alerts: []}
+      - alertname: RaftbusCredentialExpiresSoon
+        eval_time: 24m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: A credential expires within 14 days. Find it with raftbus keys list, and rotate or extend it.
+  - interval: 1m
+    input_series:
+      - {series: 'raftbus_certificate_expiry_timestamp_seconds{port="etcd"}', values: 1210260x26}
+    alert_rule_test:
+      - {alertname: RaftbusCertificateExpiresSoon, eval_time: 10m, exp_alerts: []}
+      - alertname: RaftbusCertificateExpiresSoon
+        eval_time: 24m
+        exp_alerts:
+          - exp_labels: {severity: warning, port: etcd}
+            exp_annotations:
+              summary: The port's TLS certificate expires within 14 days, or has expired. Replace its files.
+  - name: A node's alert lasts as long as its outage, and other targets raise none
+    interval: 5m
+    input_series:
+      - {series: 'up{instance="db1"}', values: 1x2 0x310 1x5}
+      - {series: 'raftbus_live{instance="db1"}', values: 1x2 stale _x310 1x5}
+      - {series: 'up{instance="web1"}', values: 1x2 0x316}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing"})
+        eval_time: 26h
+        exp_samples: [{labels: '{instance="db1"}', value: 1}]
+      - {expr: ALERTS, eval_time: 26h20m, exp_samples: []}
+  - name: A gap that precedes the first scrape raises an alert for an hour
+    interval: 1m
+    input_series:
+      - {series: 'raftbus_archive_gaps_total', values: _x10 1x70}
+    promql_expr_test:
+      - {expr: count(ALERTS), eval_time: 15m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: ALERTS, eval_time: 75m, exp_samples: []}
