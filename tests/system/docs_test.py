@@ -30,6 +30,7 @@ RUN_ELSEWHERE = [
     ("docs/reference/formats.md", "system/trace_test.py", "python", True),
     *((f"docs/operations/{page}.md", "system/runbooks_test.py", "sh", False)
       for page in ("deploy", "membership", "recovery", "credentials", "backup")),
+    ("docs/operations/kubernetes.md", "system/kubernetes_soak.py", "sh", False),
     ("docs/reference/protocol.md", "messages/protocol_page_test.cpp", "hex", False),
     ("docs/reference/formats.md", "storage/log_format_test.cpp", "hex", True),
 ]
