@@ -132,11 +132,13 @@ class Recipes(unittest.TestCase):
             "python", lambda key: [sys.executable, self.write("python", f"recipe{key}.py", key)])
 
     def test_c(self):
-        self.needs(works("pkg-config", "libczmq", "msgpack"), "libczmq-dev, libmsgpack-dev")
+        msgpack = "msgpack-c" if works("pkg-config", "msgpack-c") else "msgpack"  # Version 6 renamed it.
+        self.needs(works("pkg-config", "libczmq", msgpack), "libczmq-dev, libmsgpack-dev")
+        libraries = run("pkg-config", "--libs", "libczmq", msgpack).stdout.split()
 
         def built(key):
             source = self.write("c", f"recipe{key}.c", key)
-            self.build("gcc", source, "-lczmq", "-lmsgpackc", "-o", source[:-2])
+            self.build("gcc", source, *libraries, "-o", source[:-2])
             return [source[:-2]]
         self.check_with_all_keys("c", built)
 

@@ -147,7 +147,8 @@ class Claims(WithClient):
 class Processes(WithClient):
     def test_the_children_of_a_fork_have_sessions_of_their_own(self):
         self.assertEqual(self.run_program("""
-            import os, sys, raftbus
+            import os, sys, warnings, raftbus
+            warnings.filterwarnings("ignore", "This process .* is multi-threaded")  # Python 3.12 and later
             client = raftbus.SyncClient(timeout=30)
             with client.lock("forked") as lock:
                 for _ in range(2):
