@@ -138,7 +138,11 @@ Value list_keys(const Read& read, const Value& request, const ListingLimits& lim
 
 Value count_keys(const Read& read, const Value& request, const ListingLimits& limits) {
     KeyCursor cursor(read, request);
-    const std::uint64_t count = cursor.scan(limits.sweep_keys).size();
+    const Moment deadline = steady_now() + limits.time;
+    std::uint64_t count = 0;
+    do {  // A node may end a SCAN before its limit.
+        count += cursor.scan(limits.sweep_keys - count).size();
+    } while (!cursor.done() && count < limits.sweep_keys && steady_now() < deadline);
     return Value::Map{{"ok", true}, {"count", count}, {"next", cursor.next()}};
 }
 

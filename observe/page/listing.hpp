@@ -31,7 +31,8 @@ struct ListingLimits {
 // `ttl_ms` and `lease`.
 Value list_keys(const Read& read, const Value& request, const ListingLimits& limits = {});
 
-// Counts the keys with `prefix`, from `start` on, in one SCAN. The reply has `count` and `next`.
+// Counts at most `sweep_keys` keys with `prefix`, from `start` on. The reply has `count` and
+// `next`.
 Value count_keys(const Read& read, const Value& request, const ListingLimits& limits = {});
 
 // Returns at most `bytes` bytes from the start of the value, without splitting a UTF-8 character.

@@ -12,7 +12,7 @@ namespace page_listing_test {
 using namespace std::chrono_literals;
 using Names = std::vector<std::string>;
 
-// The value of each key is the key itself.
+// The value of each key is the key itself. Like a node, the store ends a long SCAN early.
 struct Store {
     std::set<std::string> keys;
     std::size_t keys_read = 0;
@@ -26,7 +26,7 @@ struct Store {
             if (!key.starts_with(request["prefix"].text()) || key < request["start"].text() ||
                 (!request["end"].empty() && key >= request["end"].text()))
                 continue;
-            if (items.size() == request["limit"].number())
+            if (items.size() == std::min<std::uint64_t>(request["limit"].number(), 25))
                 return Value::Map{{"items", items}, {"more", true}};
             items.emplace_back(Value::List{Blob{key}, Blob{}, 1});
             ++keys_read;

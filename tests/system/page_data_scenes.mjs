@@ -72,7 +72,7 @@ export async function editing() {
   await sees("#value-note", "unsaved edit");
   await press("Save …");
   await sees("#compare", `stays attached to lease ${lease}`);
-  await examine("save");
+  if (process.env.RAFTBUS_SCREENSHOTS) await examine("save");
   await confirm();
   await sees("#keys", "lease");
   await sees("#notice", "Done, at revision");

@@ -56,6 +56,11 @@ async function election() {
   await sees("#node-2", "does not respond");
   await sees("#totals", "2 of 3");
   await examine("overview");
+  await follow("Leases and locks");
+  await sees("#leases", "There are no leases");
+  await openKey("demo/count");
+  await sees("#revision", "Revision");
+  await follow("Overview");
   await fault("Start", "start 2");
 }
 
@@ -65,11 +70,11 @@ async function recording() {
   await page.setInputFiles("#file", "live.rbt");
   await sees("#sentence", /live.rbt: .* of 3 nodes/);
   await sees("#logs .applied");
-  const drop = (name, bytes) => page.evaluate(([name, bytes]) => {
+  const drop = (name, bytes) => page.evaluate(([name, base64]) => {
     const { DataTransfer, DragEvent, File, dispatchEvent } = globalThis, dataTransfer = new DataTransfer();
-    dataTransfer.items.add(new File([new Uint8Array(bytes)], name));
+    dataTransfer.items.add(new File([Uint8Array.from(atob(base64), c => c.charCodeAt(0))], name));
     dispatchEvent(new DragEvent("drop", { dataTransfer }));
-  }, [name, [...bytes]]);
+  }, [name, bytes.toString("base64")]);
   await follow("Overview");
   await sees("#sentence", "The cluster");
   await drop("cut.rbt", readFileSync("live.rbt").subarray(0, -3));
@@ -131,7 +136,7 @@ const scenes = {
     await fault("Kill", "kill 1", "1", controls);
     await sees("#health", "stale");
     await sees("#node-1 .tag", "unknown");
-    await examine("stale");
+    if (process.env.RAFTBUS_SCREENSHOTS) await examine("stale");
     const opened = 1e3 * Date.now();
     await follow("Open n2");
     await sees("#findings", "n1 does not respond");

@@ -17,6 +17,7 @@ const CHART_KINDS = [
 /** @type {Record<string, {span: number, tick: number}>} In microseconds. */
 const CHART_RANGES = {
   "1 min": { span: 60e6, tick: 20e6 },
+  "5 min": { span: 300e6, tick: 60e6 },
   "15 min": { span: 900e6, tick: 300e6 },
   "1 h": { span: 3600e6, tick: 900e6 },
   "3 h": { span: 10_800e6, tick: 1800e6 },
@@ -63,7 +64,7 @@ class Charts {
     const newest = this.#fine.at(-1);
     if (!newest) return;
     const known = newest.at - (this.#coarse[0] ?? newest).at, names = Object.keys(CHART_RANGES);
-    const range = names.find(name => name === wanted) ?? names.slice(0, 2).find(name => known <= CHART_RANGES[name].span) ?? "1 h";
+    const range = names.find(name => name === wanted) ?? names.slice(0, 3).find(name => known <= CHART_RANGES[name].span) ?? "1 h";
     const { span, tick } = CHART_RANGES[range], live = range === "1 min";
     const nodes = newest.nodes.map(({ node }) => node), width = this.#charts[0].plotWidth;
     const state = [range, width, nodes, live ? Math.floor(newest.at / 1e6) : [this.#coarse.at(-1)?.at, Math.floor(newest.at / 1e7)]].join();

@@ -49,7 +49,9 @@ class ClusterState {
     const state = this.trouble ? "stale" : this.frame?.diagnosis.state ?? "";
     $("health").className = `tag ${this.trouble ? "down" : state}`;
     show("health", state);
-    document.title = `raftbus: ${state}`;
+    const name = this.frame?.nodes.find(node => node.cluster_name)?.cluster_name ?? "";
+    show("cluster-name", name);
+    document.title = `raftbus${name && ` ${name}`}: ${state}`;
     document.body.classList.toggle("stale", !!this.trouble);
     $("stale").hidden = !this.trouble;
     if (this.trouble) patch($("stale"), ...this.#explanation());

@@ -87,10 +87,11 @@ class LeasesView {
     const { lease, start } = this.#place;
     /** @type {LeaseRow | undefined} */
     const row = (await call({ op: "LEASES", lease }, signal)).leases[0];
-    const title = html("div", { class: "row" }, html("h2", {}, `Lease ${lease}`), html("span", { class: "end" }),
-      row ? this.#button("Revoke …", () => this.#revoke(row)) : "", html("a", { class: "button", href: this.#address({ lease: "", start: "" }) }, "Close"));
+    const title = html("div", { class: "row title" }, html("h2", {}, `Lease ${lease}`),
+      html("a", { class: "button end", href: this.#address({ lease: "", start: "" }) }, "Close"));
     if (!row) return [title, html("p", {}, "This lease has ended, or your role may not see it.")];
-    const facts = html("p", { class: "hint" }, `${plural(row.keys, "key")}, a TTL of ${durationText(row.ttl_ms)}. Expires in `, countdown(row.left_ms), ".");
+    const facts = html("p", { class: "row" }, hint(`The lease has ${plural(row.keys, "key")} and a TTL of ${durationText(row.ttl_ms)}. `,
+      "It expires in ", countdown(row.left_ms), "."), this.#button("Revoke …", () => this.#revoke(row)));
     try {
       /** @type {{keys?: Bytes[], more: boolean}} */
       const { keys = [], more } = await call({ op: "LEASES", lease, start: keyOf(start) }, signal), labels = keys.map(labelOf);

@@ -37,7 +37,7 @@ function nodeCard(node, position, diagnosis, stale) {
     html("dl", {}, fact("Uptime", durationText(node.uptime_ms ?? 0)), fact("Commit", figure(node.commit)),
       fact("Lag", figure(node.lag)), fact("Clients", figure(node.clients))),
     ...size ? [gauge("Disk", `${sizeText(free)} free of ${sizeText(size)}`, 1 - free / size)] : [],
-    ...memory && budget ? [gauge("Memory", `${sizeText(memory)} of ${sizeText(budget)}`, memory / budget)] : [],
+    ...memory && budget ? [gauge("Memory", `${sizeText(memory)}, budget ${sizeText(budget)}`, memory / budget)] : [],
   ];
   return html("div", { class: `card ${down ? "down" : ""}`, id: `node-${node.node}` },
     html("div", { class: "row" }, html("h2", {}, swatch(position), `n${node.node}`),
@@ -48,15 +48,18 @@ function nodeCard(node, position, diagnosis, stale) {
     ...parts);
 }
 
-/** @param {NodeState[]} nodes */
-function totalsOf(nodes) {
+/**
+ * @param {NodeState[]} nodes
+ * @param {boolean} stale
+ */
+function totalsOf(nodes, stale) {
   const up = nodes.filter(node => node.role !== "down");
   const leader = up.filter(node => node.role === "leader").sort((a, b) => (b.term ?? 0) - (a.term ?? 0))[0], best = leader ?? up[0];
   const rate = up.some(node => node.rate != null) ? up.reduce((sum, node) => sum + (node.rate ?? 0), 0) : null;
   // STATUS estimates the number of keys in a large store, and reports 0 to a user who may not read all keys.
   const keys = best?.keys ?? 0, hidden = !keys && best?.memory == null;
-  return [fact("Nodes up", `${up.length} of ${nodes.length}`),
-    fact(leader ? `Leader, term ${leader.term}` : "Leader", leader ? `n${leader.node}` : "none"),
+  return [fact("Nodes up", stale ? "unknown" : `${up.length} of ${nodes.length}`),
+    fact(leader ? `Leader, term ${leader.term}` : "Leader", stale ? "unknown" : leader ? `n${leader.node}` : "none"),
     fact("Requests/s", figure(rate)), fact("Keys", hidden ? "–" : keys > 65_536 ? `≈ ${compactText(Number(keys.toPrecision(3)))}` : figure(keys)),
     fact("Leases", figure(best?.leases)), fact("Sessions", figure(best?.sessions))].map(each => fill(each, { class: "card" }, []));
 }
@@ -88,7 +91,7 @@ class Overview {
     const { frame, trouble } = this.#cluster;
     if (router.current !== "overview" || !frame) return;
     drawClusterVerdict(this.#cluster);
-    patch($("totals"), ...totalsOf(frame.nodes));
+    patch($("totals"), ...totalsOf(frame.nodes, !!trouble));
     patch($("nodes"), ...frame.nodes.map((node, position) => nodeCard(node, position, frame.diagnosis, !!trouble)));
     this.#charts.draw(this.#range);
   }
