@@ -49,7 +49,7 @@ export async function browsing() {
   await sees("#keys tr:nth-child(2)", "1050");
   await follow("All keys");
   await sees("#keys", "shop/");
-  await enter("#contains", "s/117");
+  await enter("#name-part", "s/117");
   await sees("#keys-pager", /10 found in 20\d keys/);
 }
 

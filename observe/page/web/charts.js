@@ -77,6 +77,8 @@ class Charts {
       patch($("ranges"), ...segments(names, range, name => router.go(addressOf("overview", { range: name }))));
       patch($("legend"), ...nodes.map((node, position) => html("span", {}, swatch(position), `n${node}`)));
     }
+    const measured = this.#fine.some(sample => sample.nodes.some(node => node.memory != null));
+    show("charts-note", ...measured ? [] : withCode("Most charts need `--trace` on the nodes, and a role that may trace."));
     this.#point();
   }
 

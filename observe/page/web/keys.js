@@ -73,7 +73,7 @@ class KeysView {
     });
     $("search").onsubmit = guarded(() => {
       this.#listed = false;
-      router.go(addressOf("keys", { prefix: control("prefix").value, contains: control("contains").value }));
+      router.go(addressOf("keys", { prefix: control("prefix").value, contains: control("name-part").value }));
     });
     $("new-key").onclick = () => router.go(addressOf("keys", { ...this.#place, create: "1" }));
     $("create").onsubmit = guarded(() => router.go(addressOfKey(control("new-name").value)));
@@ -109,7 +109,7 @@ class KeysView {
     const signal = this.#listing.renew(), { prefix, contains, start } = this.#place;
     this.#listed = true;
     control("prefix").value = prefix;
-    control("contains").value = contains;
+    control("name-part").value = contains;
     this.#drawCrumbs();
     $("keys").setAttribute("aria-busy", "true");
     try {
