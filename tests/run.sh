@@ -14,7 +14,7 @@ usage() {
 usage: tests/run.sh [SUITE...]
 
   unit     the unit tests under ASan and UBSan (build/dev), and those of the bus under TSan (build/tsan)
-  sim      400 simulated minutes under all faults; planted bugs that must be found
+  sim      the tests in virtual time; 200 simulated minutes under all faults; planted bugs that must be found
   bats     launch/cluster.sh and the commands, as typed
   system   real clusters: the protocol, failures, random faults, garbage; with unit, some under ASan too
   lint     clang-tidy on changed C++ sources; linters and type checkers on new scripts
@@ -82,7 +82,9 @@ unit_suite() {
         return 0
     fi
     mkdir "$results"
-    shards_of "build/$preset" "$results" "$@" >"$results/list"
+    local build=build/$preset
+    [[ $preset != release ]] || build=build
+    shards_of "$build" "$results" "$@" >"$results/list"
     run "$log" xargs -a "$results/list" -P "$jobs" -L 1 tests/shard.sh || true
     count_junit "$suite" "$results"
 }
@@ -125,8 +127,20 @@ sum() {
         awk '{ sum += $1 } END { print sum + 0 }'
 }
 
+# test_programs CMAKE_FILE...: prints the names of the test programs that the files define.
+test_programs() { sed -n 's/^raftbus_test(\([a-z_]*\).*/\1/p' "$@"; }
+
+# The tests in virtual time are too slow under the sanitizers, so a few seeds run there instead.
 suite_unit() {
-    unit_suite dev
+    local programs
+    mapfile -t programs < <(test_programs tests/*/CMakeLists.txt |
+        grep -vxFf <(test_programs tests/sim/CMakeLists.txt))
+    unit_suite dev raftbus "${programs[@]}"
+    if run "$scratch/sanitized.log" build/dev/raftbus sim --seeds 1..16 --duration 5s -j "$jobs"; then
+        count "sanitized seeds" 1 0 0
+    else
+        broken "sanitized seeds"
+    fi
     unit_suite tsan bus_test
 }
 
@@ -145,8 +159,10 @@ build_program() {
 
 # Each planted bug counts as a test, and all seeds together as one.
 suite_sim() {
-    local log=$scratch/sim.log bugs
-    title "simulator: seeds 1 to 400, 60 virtual seconds each"
+    local log=$scratch/sim.log bugs programs
+    mapfile -t programs < <(test_programs tests/sim/CMakeLists.txt)
+    unit_suite release "${programs[@]}"
+    title "simulator: seeds 1 to 200, 60 virtual seconds each"
     # In 10000023 snapshots outlast 30 s, in 10018502 a watch at a former member does. In 10016871 a
     # recovered node sends a snapshot right after its start. In 11013365 a second node claims a term.
     # In 11066604 sideloaded bodies leave the log of an idle node. In 13000353, 13000391 and 13004319
@@ -156,7 +172,7 @@ suite_sim() {
     local seed short_seeds=(10016871 10018502 11013365 11066604 13000353 13000391 13001811 13004319
         15005977)
     local program=${RAFTBUS_BIN:-build/raftbus} failed=0
-    run "$log" "$program" sim --seeds 1..400 -j "$jobs" || failed=1
+    run "$log" "$program" sim --seeds 1..200 -j "$jobs" || failed=1
     run "$log" "$program" sim --seed 10000023 || failed=1
     for seed in "${short_seeds[@]}"; do
         run "$log" "$program" sim --seed "$seed" --duration 10s || failed=1

@@ -27,6 +27,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh upgrade [SECONDS [REVISION...]]
        tests/soak.sh fuzz [MINUTES]
        tests/soak.sh clang-tidy
+       tests/soak.sh sanitized
        tests/soak.sh strict
 
   power-cuts  cuts the power of real nodes' disks, ROUNDS times for each file system (default 20)
@@ -62,6 +63,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5); does nothing if
               clang is not installed
   clang-tidy  looks for suspicious code in all sources (.clang-tidy)
+  sanitized   runs the tests in virtual time under ASan and UBSan
   strict      compiles each source of the program alone, and treats warnings as errors
 
   TIME    how long: 30m, 8h (default 1h)
@@ -249,6 +251,16 @@ fi
 
 if [[ ${1:-} == clang-tidy ]]; then
     exec "$(dirname "${BASH_SOURCE[0]}")/clang_tidy.sh" --all
+fi
+
+if [[ ${1:-} == sanitized ]]; then
+    cd "$(dirname "${BASH_SOURCE[0]}")/.."
+    # shellcheck source=launch/jobs.sh
+    source launch/jobs.sh
+    cmake --preset dev >/dev/null
+    cmake --build --preset dev --target sim_test scenes_test -j "$(build_jobs)"
+    build/dev/tests/sim/sim_test
+    exec build/dev/tests/sim/scenes_test
 fi
 
 if [[ ${1:-} == strict ]]; then
