@@ -115,7 +115,10 @@ public:
     }
 
     bool stalled() {
-        return (!input_.empty() || !output_.empty()) &&
+        // A stream in both directions may stay open without any request.
+        const bool awaits_request =
+            !has_request_ && !status_ && !(exchange_ && call_.method->shape == Shape::both_stream);
+        return (awaits_request || !input_.empty() || !output_.empty()) &&
                translator().now() - progress_at_ >= kStallMax;
     }
 
@@ -136,6 +139,7 @@ private:
                                    fmt::format("grpc: received message larger than max ({} vs. {})",
                                                size, kMessageBytesMax)});
             if (status_ || bytes.size() < kPrefixBytes + size) break;
+            has_request_ = true;
             exchange_->receive(bytes.substr(kPrefixBytes, size));
             bytes.remove_prefix(kPrefixBytes + size);
         }
@@ -211,6 +215,7 @@ private:
     Charge input_bytes_;
     OutputQueue output_;
     std::optional<RpcStatus> status_;  // It is set once the call has finished.
+    bool has_request_ = false;         // A complete message has arrived.
     bool responding_ = false;          // The response's headers were submitted.
     bool deferred_ = false;            // libnghttp2 waits to be told of new output.
     Moment progress_at_;
