@@ -64,7 +64,8 @@ std::vector<BackupDirectory::File> BackupDirectory::list(std::int64_t now_second
         if (!name.starts_with(prefix_) || !::strptime(&name[prefix_.size()], kTimeInName, &date))
             continue;
         const std::int64_t made = ::timegm(&date);
-        if (name == name_at(made) && made <= now_seconds && entry.is_regular_file())
+        if (name == name_at(made) && made <= now_seconds && entry.is_regular_file() &&
+            ends_like_backup(entry.path()))
             files.push_back({made, entry.file_size(), entry.path()});
     }
     std::ranges::sort(files, {}, &File::made_seconds);

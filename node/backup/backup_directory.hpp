@@ -27,7 +27,8 @@ public:
     BackupDirectory(std::filesystem::path path, std::string_view cluster, NodeId node);
 
     // Returns this node's backups, the oldest first. Files that are dated after `now_seconds` are
-    // left out, so a clock that was once wrong neither stops nor displaces new backups.
+    // left out, so a clock that was once wrong neither stops nor displaces new backups. Truncated
+    // files are left out too.
     std::vector<File> list(std::int64_t now_seconds) const;
     // Writes and verifies a backup. `next_piece` returns the state's bytes in order.
     File add(const BackupHead& head, const std::function<std::string()>& next_piece,

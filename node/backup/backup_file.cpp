@@ -201,6 +201,13 @@ void BackupWriter::finish() {
 
 // ---- reading
 
+bool ends_like_backup(const std::string& path) {
+    std::ifstream file(path, std::ios::binary);
+    std::string end(kEndMagic.size(), '\0');
+    file.seekg(-std::ssize(end), std::ios::end).read(end.data(), std::ssize(end));
+    return end == kEndMagic;
+}
+
 Result<BackupHead> unpack_backup(const std::string& path, DirectoryIntake& into,
                                  const std::function<void(std::uint64_t, std::uint64_t)>& done) {
     Reader reader(path);

@@ -74,6 +74,9 @@ private:
     std::uint32_t crc_ = 0;
 };
 
+// True if the file ends as a complete backup does. Nothing else is checked.
+bool ends_like_backup(const std::string& path);
+
 // Unpacks the state's files into an empty directory, and checks everything that can be checked
 // without opening the state. Calls `done` with the bytes unpacked so far and their total.
 // The path "-" means stdin. Throws Failure if the file cannot be read, or is of another kind.

@@ -125,8 +125,11 @@ TEST_F(Backups, OneIsReadAtATimeUntilItsEndOrAbandoned) {
     EXPECT_NE(second.snapshot.id, first.snapshot.id);
     give(ReadBackup{5, first.snapshot.id, 0, 16});
     EXPECT_EQ(fault(), BackupFault::gone);
-    context.run(actor, 6s);
+    context.run(actor, 15s);
     give(ReadBackup{6, 0, 0, 16});
+    EXPECT_EQ(fault(), BackupFault::busy) << "a slow reader keeps its backup";
+    context.run(actor, 6s);
+    give(ReadBackup{7, 0, 0, 16});
     run_jobs();
     EXPECT_NE(piece().snapshot.id, second.snapshot.id) << "the second was abandoned";
 }

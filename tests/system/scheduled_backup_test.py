@@ -22,10 +22,11 @@ class ScheduledBackups(unittest.TestCase):
     def test_a_secured_node_keeps_its_newest_backups_and_they_restore(self):
         first = self.start(SecureCluster(1), "1s")
         self.assertTrue(first.name.startswith(self.cluster.status(1)["cluster"] + "-n1-"))
+        content = first.read_bytes()
         kept = [self.folder / name for name in (first.name.replace("-n1-", "-n2-"), first.name + ".copy",
                                                 first.name.replace("-n1-2", "-n1-9"), "0" * 16 + first.name[16:])]
         for file in kept:
-            file.touch()
+            file.write_bytes(content)
         large = b"x" * 900_000
         for key in "abc":
             revision = self.cluster.done(1, "SET", key=key, value=large)["revision"]
@@ -48,6 +49,10 @@ class ScheduledBackups(unittest.TestCase):
         eventually(lambda: figure(self.node, "backup_last_success_timestamp_seconds") == made, "the file is found")
         self.assertEqual(figure(self.node, "backup_size_bytes"), first.stat().st_size)
         self.assertEqual(self.node.log.read_text().count("wrote and verified"), 1)
+        self.node.kill()
+        first.write_bytes(b"")
+        self.cluster.start()
+        eventually(lambda: self.node.log.read_text().count("wrote and verified") == 2, "the empty file does not count")
 
     def test_a_failure_is_counted_and_retried_while_the_node_serves(self):
         self.start(Cluster(1), "1s")

@@ -12,7 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // A client that has been silent for this long makes room for another one.
-constexpr Duration kAbandonedAfter = 5s;
+constexpr Duration kAbandonedAfter = 20s;
 static_assert(kAbandonedAfter < OpenSnapshot::kClosedAfter,
               "a backup outlives the claim of its reader");
 
