@@ -62,6 +62,10 @@ Result<bool> TlsContext::reload() {
         return Error{
             files_.certificate +
             " is not a server's certificate: create one with raftbus keys certificate --host"};
+    // At the start there is no better certificate, and the node's other ports must still open.
+    if (context_ &&
+        X509_cmp_current_time(X509_get0_notAfter(SSL_CTX_get0_certificate(context))) < 0)
+        return Error{files_.certificate + " has expired"};
     if (SSL_CTX_use_PrivateKey_file(context, files_.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
         SSL_CTX_check_private_key(context) != 1)
         return unusable(files_.key, "the unencrypted private key of " + files_.certificate);

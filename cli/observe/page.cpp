@@ -50,17 +50,16 @@ Verb page_verb() {
             "the cluster through this command, and has the permissions of the command's "
             "credential. Nodes do not need --http, but messages and charts require --trace "
             "(docs/operations/web-ui.md).",
-        .options =
-            {{.name = "write",
-              .help =
-                  "allow the web UI to set and delete keys, start elections and take snapshots"},
-             {.name = "http",
-              .value = "HOST:PORT",
-              .help = "loopback address to listen on (default: a free port)"},
-             {.name = "control",
-              .value = "PROGRAM",
-              .help = "allow the web UI to inject faults by running PROGRAM "
-                      "kill|start|pause|resume NODE; requires --write"}},
+        .options = {{.name = "write",
+                     .help = "allow the web UI to set and delete keys, revoke leases, start "
+                             "elections and take snapshots"},
+                    {.name = "http",
+                     .value = "HOST:PORT",
+                     .help = "loopback address to listen on (default: a free port)"},
+                    {.name = "control",
+                     .value = "PROGRAM",
+                     .help = "allow the web UI to inject faults by running PROGRAM "
+                             "kill|start|pause|resume NODE; requires --write"}},
         .examples =
             {{{"raftbus page", "serve a read-only web UI"},
               {"raftbus page --write -e db1 --key-file admin.key", "manage a remote cluster"},

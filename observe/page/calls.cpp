@@ -39,7 +39,7 @@ std::uint64_t lease_from_text(const Value& text) {
 constexpr std::pair<std::string_view, Effect> kForwarded[] = {
     {"GET", Effect::reads},          {"LEASES", Effect::reads},       {"SET", Effect::writes_once},
     {"DELETE", Effect::writes_once}, {"REVOKE", Effect::writes_once}, {"ELECT", Effect::writes},
-    {"SNAPSHOT", Effect::writes}};
+    {"SNAPSHOT", Effect::writes},    {"SCAN", Effect::reads}};
 
 Value::Map forwarded_fields(const Value& request) {
     Value::Map fields;
@@ -47,6 +47,8 @@ Value::Map forwarded_fields(const Value& request) {
                              "keep_ttl", "ttl_ms"})
         if (!request[name].empty()) fields.emplace_back(name, request[name]);
     const std::string_view op = request["op"].text();
+    for (const char* name : {"prefix", "limit", "keys_only"})
+        if (op == "SCAN" && !request[name].empty()) fields.emplace_back(name, request[name]);
     if (op != "LEASES" && op != "REVOKE") return fields;
     for (const char* name : {"lease", "after"})
         if (!request[name].empty()) fields.emplace_back(name, lease_from_text(request[name]));

@@ -118,9 +118,9 @@ includes() {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" --exclude-dir=cpp |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} os/resolver.cpp bus/client_port/receive_hook.cpp \
             bus/client_port/local_clients.hpp etcd/server.?pp \
-            storage/values/files.hpp bus/metrics/{journal,vitals}.hpp node/http/metrics.cpp observe/page/{server,login}.?pp node/backup/scheduler.?pp \
+            storage/values/files.hpp bus/metrics/{journal,vitals}.hpp node/http/metrics.cpp observe/page/{server,login,sampler}.?pp node/backup/scheduler.?pp \
             storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,inspector.?pp,process.cpp,value_recording.?pp} \
-            observe/page/{calls,faults,feed,gatherer,site}.hpp cli/running/demo.cpp
+            observe/page/{calls,faults,feed,gatherer,site,trends}.hpp cli/running/demo.cpp
 }
 
 # ---- sizes

@@ -120,6 +120,7 @@ class Login(unittest.TestCase):
         token = self.log_in("shop", "--write", "shop/")
         self.assertEqual(json.loads(self.ask(f"/offer?{token}")[1])["user"], "shop")
         self.assertTrue(self.call(token, op="SET", key="shop/a", value="v")["ok"])
+        self.assertEqual(len(self.call(token, op="SCAN", prefix="shop/")["items"]), 1)
         self.assertEqual(self.call(token, op="GET", key="bank/a")["error"], "UNAUTHORIZED")
         self.assertEqual(self.ask(f"/call?{token}", "{}", Origin="https://example.org")[0], 403)
         self.cluster.cli("keys", "revoke", "shop")
@@ -152,6 +153,12 @@ class Login(unittest.TestCase):
         self.assertEqual(self.days_until("raftbus_certificate_expiry"), [30, 30])
         self.issue("60d")
         eventually(lambda: self.days_until("raftbus_certificate_expiry") == [60, 60], "both ports have reloaded")
+        expired = run("openssl", "x509", "-in", "node.pem", "-CA", "ca.pem", "-CAkey", "ca-key.pem", "-days", "-1",
+                      "-out", "expired.pem", cwd=self.files)
+        self.assertEqual(expired[0], 0, expired[1])
+        (self.files / "expired.pem").rename(self.files / "node.pem")
+        self.cluster.wait_for_line(1, "has expired; the earlier certificate stays in use")
+        self.assertEqual(self.days_until("raftbus_certificate_expiry"), [60, 60])
 
 
 if __name__ == "__main__":

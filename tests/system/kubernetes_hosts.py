@@ -406,7 +406,7 @@ class Hosts(threading.Thread):
 
 @contextlib.contextmanager
 def forwarded_port(hosts, port):
-    """Stands in for a `kubectl port-forward` to a Service that is repeated whenever its pod ends."""
+    """Replaces a `kubectl port-forward` to a Service that is repeated whenever its pod ends."""
     class Relay(socketserver.BaseRequestHandler):
         def handle(self):
             ready = [pod for _, pod in sorted(hosts.current().items()) if pod.ready]
