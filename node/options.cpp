@@ -141,6 +141,9 @@ void check_discovery(const Options& options, const NodeSettings& settings) {
         refuse_option(options, "discover", "cannot be used together with --peers, --join or --peer",
                       "the SRV records give the peer addresses; use --peer-bind to choose where "
                       "the node listens");
+    } else if (settings.learner && settings.id.value <= settings.discovery.initial_nodes) {
+        refuse_option(options, "learner", "does not apply to the nodes that form the cluster",
+                      "use it only on nodes whose ID is above --initial-nodes");
     }
 }
 

@@ -48,7 +48,8 @@ inline constexpr Row kRows[] = {
      .example = "_peer._tcp.raftbus.example.org"},
     {.name = "initial-nodes",
      .kind = Count{RAFTBUS_AT(discovery.initial_nodes), 1, 64},
-     .help = "with --discover: the nodes up to this ID form the cluster, and the others join it"},
+     .help = "with --discover: the nodes up to this ID form the cluster, and the others join it; "
+             "use the same number on every node, and never change it"},
     {.name = "learner",
      .kind = Switch{RAFTBUS_AT(learner)},
      .help = "with --join: remain a non-voting learner"},

@@ -258,6 +258,7 @@ std::string advice_for(const Value& reply) {
     if (error == "DAMAGED")
         return "nothing was executed; choose another node from `raftbus status`";
     if (error == "NO_SPACE") return "nothing was executed; delete keys, or free space on the disks";
+    if (error == "TIMEOUT" && reply["message"].text().ends_with("safe to retry")) return kMoreTime;
     if (error == "TIMEOUT")
         return "the request may still be executed: read the key before writing again";
     if (error == "SESSION_EXPIRED") return "nothing was executed; try again";
