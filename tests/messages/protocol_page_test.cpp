@@ -166,7 +166,7 @@ std::string reply_of(const nlohmann::json& vector) {
         append_reply(bytes, head, TxnReply{writer.finish()});
     } else if (kind == "failure") {
         Failure failure{ErrorCode::bad_request, reply.at("message"), {}};
-        for (int code = 0; to_string(failure.code) != reply.at("error");)
+        for (int code = 0; to_string(failure.code) != reply.at("error").get<std::string>();)
             failure.code = static_cast<ErrorCode>(++code);
         if (reply.contains("revision"))
             failure.current = ConditionFailed{reply.at("found"), reply.at("revision")};
