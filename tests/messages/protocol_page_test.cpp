@@ -111,7 +111,8 @@ TEST(ProtocolVectors, RequestsAreReadAsWritten) {
         } else {
             const auto* request = std::get_if<Request>(&decoded.outcome);
             ASSERT_NE(request, nullptr) << vector;
-            EXPECT_EQ(to_text(request->operation), vector.at("reads")) << vector;
+            EXPECT_EQ(to_text(request->operation), vector.at("reads").get<std::string>())
+                << vector;
         }
     }
 }
