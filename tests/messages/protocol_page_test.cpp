@@ -111,8 +111,7 @@ TEST(ProtocolVectors, RequestsAreReadAsWritten) {
         } else {
             const auto* request = std::get_if<Request>(&decoded.outcome);
             ASSERT_NE(request, nullptr) << vector;
-            EXPECT_EQ(to_text(request->operation), vector.at("reads").get<std::string>())
-                << vector;
+            EXPECT_EQ(to_text(request->operation), vector.at("reads").get<std::string>()) << vector;
         }
     }
 }
