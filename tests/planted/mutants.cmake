@@ -336,3 +336,9 @@ mutate(past_forgets_origin storage/kv/past_reads.cpp
     AFTER [[SharedBytes::copy(value), image.revision,]] REPLACE image.origin BY [[KeyOrigin()]])
 mutate(nested_fails_outer storage/kv/commands/transaction_execution.cpp
     REPLACE [[verdicts_[condition.group] = '0';]] BY [[verdicts_[0] = '0';]])
+mutate(sort_keeps_first_keys storage/kv/past_reads.cpp
+    REPLACE [[sorted.cut && place == first.end()]] BY sorted.cut)
+mutate(floor_ignored storage/kv/past_reads.cpp
+    REPLACE [[state.parts().floor]] BY [[LogIndex()]])
+mutate(lease_id_reused storage/kv/commands/store_commands.cpp
+    AFTER [[grant_chosen(std::uint64_t id) { if (]] REPLACE [[parts_.leases.find(id)]] BY nullptr)

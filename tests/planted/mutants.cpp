@@ -378,6 +378,12 @@ std::vector<Bug> mutants() {
          400, with_store},
         {"nested_fails_outer", "a nested condition decides the outermost transaction", kTransaction,
          400, with_store},
+        {"sort_keeps_first_keys", "a sorted scan ignores the keys that follow its limit",
+         "past_reads.cpp", 1000, with_store},
+        {"floor_ignored", "a read reaches below the compaction floor", "past_reads.cpp", 1000,
+         with_store},
+        {"lease_id_reused", "a chosen lease id is granted while it is in use", "store_commands.cpp",
+         400, with_store},
     };
 }
 
