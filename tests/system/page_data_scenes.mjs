@@ -47,6 +47,8 @@ export async function browsing() {
   await page.goBack();
   await page.reload();
   await sees("#keys tr:nth-child(2)", "1050");
+  await press("Previous");
+  await sees("#keys", "1000");
   await follow("All keys");
   await sees("#keys", "shop/");
   await enter("#name-part", "s/117");
@@ -100,6 +102,47 @@ export async function editing() {
   await confirm();
   await sees("#revision", "no such key");
   return { key, lease };
+}
+
+export async function keepingTheExpiry() {
+  raftbus("set", "edit/ttl", "first");
+  await openKey("edit/ttl");
+  await sees("#revision", "5 B");
+  await page.selectOption("#expiry", "ttl");
+  await page.fill("#ttl", "600");
+  raftbus("set", "edit/ttl", "second");
+  await save("mine");
+  await sees("#key-problem", "somebody else has written");
+  assert.equal(await page.inputValue("#expiry"), "ttl");
+  await page.fill("#value", "second");  // Only the expiry now differs from the stored key.
+  await follow("Overview");
+  await page.goBack();
+  await sees("#value-note", "unsaved edit");
+  await press("Save …");
+  await sees("#compare", "expires 10m after");
+  await confirm();
+  await sees("#revision", "Expires in");
+}
+
+export async function keepingTheBytes() {
+  const json = name => `{"pad": "${"x".repeat(2100)}", "${name}": 1, "b": [1, 2]}\n`;
+  raftbus("set", "edit/json", json("y"));
+  await openKey("edit/json");
+  await sees("#revision", "KiB");
+  await page.fill("#value", (await page.inputValue("#value")).replace('"y"', '"z"'));
+  await press("Save …");
+  const marks = await page.locator("#compare mark").allTextContents();
+  await Promise.all([page.waitForResponse(response => response.request().postData()?.includes('"SET"')), confirm()]);
+  assert.equal(raftbus("get", "edit/json"), json("z"));
+  assert.deepEqual(marks, ["y", "z"]);
+}
+
+export async function longValues() {
+  for (const end of "ab") importKeys([{ key: "edit/long", value: "123456789\n".repeat(14_000) + end }]);
+  await openKey("edit/long");
+  await press("Load the history");
+  await sees("#changes details[open]", "may differ after");
+  await sees("#value-note", "too large to edit");
 }
 
 /** `key` was edited while it belonged to `lease`. */

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import {
   browser, complaints, confirm, enter, examine, follow, more, open, page, press, raftbus, scene, sees, until,
 } from "./page_browser.mjs";
-import { browsing, editing, leasesAndLocks, openKey, save } from "./page_data_scenes.mjs";
+import { browsing, editing, keepingTheBytes, keepingTheExpiry, leasesAndLocks, longValues, openKey, save } from "./page_data_scenes.mjs";
 
 async function fault(name, command, node, tab = page) {
   if (node) await tab.selectOption("#target", node);
@@ -57,7 +57,7 @@ async function election() {
   await sees("#totals", "2 of 3");
   await examine("overview");
   await follow("Leases and locks");
-  await sees("#leases", "There are no leases");
+  await sees("#leases", "No lease is visible");
   await openKey("demo/count");
   await sees("#revision", "Revision");
   await follow("Overview");
@@ -94,6 +94,9 @@ const scenes = {
     await page.click("#theme");
     await browsing();
     await leasesAndLocks(await editing());
+    await keepingTheExpiry();
+    await keepingTheBytes();
+    await longValues();
     await recording();
     await election();
     await fault("Cut off", "cut 2");
@@ -128,7 +131,7 @@ const scenes = {
     await follow("Overview");
     await untilSampled();
 
-    const controls = await open(more[0]);
+    const [linkOfControls, processOfControls] = more, controls = await open(linkOfControls);
     await fault("Pause it", "pause 1", "1", controls);
     await sees("#stale", "server of this web UI does not respond");
     await fault("Resume", "resume 1", "1", controls);
@@ -142,6 +145,12 @@ const scenes = {
     await sees("#findings", "n1 does not respond");
     assert((await samples())[0].at < opened, "n2 took samples while nobody watched");
     await fault("Heal all", "heal", null, controls);
+
+    await controls.click("#to-keys");
+    process.kill(Number(processOfControls), "SIGTERM");
+    await controls.locator("#stale", { hasText: "run raftbus page" }).waitFor();
+    await controls.click("#stale a:text-is('Open n2')");
+    await controls.locator("#totals", { hasText: "Nodes up" }).waitFor();
   },
 
   async login() {
@@ -153,6 +162,8 @@ const scenes = {
     await page.fill("#key-text", readFileSync(appKey, "utf8"));
     await press("Log in");
     await sees("#mode", "shop");
+    await sees("#totals", "Keys–Leases–");
+    await sees("#chart-keys", "No measurements");
     await follow("Keys");
     await sees("#keys", /Permission denied.*Enter a prefix/);
     await enter("#prefix", "shop/");
@@ -169,6 +180,7 @@ const scenes = {
     await sees("#changes", /value 24.*value 0.*The history begins/);
     await follow("Leases and locks");
     await sees("#locks", "Permission denied");
+    await sees("#leases", "No lease is visible");
 
     page.on("dialog", dialog => dialog.accept());  // The refused edit is still unsaved.
     raftbus("keys", "revoke", "shop", "--key-file", adminKey);

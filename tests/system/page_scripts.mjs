@@ -6,7 +6,8 @@ import { test } from "node:test";
 import { runInThisContext } from "node:vm";
 
 const source = ["bytes", "diff"].map(name => readFileSync(new URL(`../../observe/page/web/${name}.js`, import.meta.url), "utf8")).join("");
-const { labelOf, keyOf, fromBinary, layOutJson, diffLines } = runInThisContext(`${source}; ({ labelOf, keyOf, fromBinary, layOutJson, diffLines })`);
+const { labelOf, keyOf, fromBinary, layOutJson, formOf, textOf, dataOf, diffLines, comparableLines, splitAtChange } = runInThisContext(
+  `${source}; ({ labelOf, keyOf, fromBinary, layOutJson, formOf, textOf, dataOf, diffLines, comparableLines, splitAtChange })`);
 
 /** Returns all sequences of at most `length` parts. */
 const sequences = (parts, length) => length ? [[], ...sequences(parts, length - 1).flatMap(rest => parts.map(part => [part, ...rest]))] : [[]];
@@ -28,6 +29,28 @@ test("indenting JSON changes no token", () => {
   const json = '{"a, b":[1.0,12345678901234567890,{}],"c":"\\" {: "}';
   assert.deepEqual(JSON.parse(layOutJson(json, true)), JSON.parse(json));
   assert.equal(layOutJson(layOutJson(json, true), false), json);
+});
+
+const layouts = sequences(["[", "1", "]", " ", "\n", "\r\n", "\r"], 4).map(parts => parts.join(""));
+
+test("the form in which a value opens preserves its bytes", () => {
+  for (const value of [...layouts, "[\n\t1\n]", "[\r\n  1\r\n]\r\n", "[\n  1\n]\n"]) {
+    const form = formOf(value), text = textOf(value, form);
+    assert(!text.includes("\r"));
+    assert.equal(dataOf(text, form, value), value);
+  }
+  assert.equal(formOf(`[${"1,".repeat(10_000)}1]`), "Text");
+});
+
+test("a diff hides no change of white space", () => {
+  const values = ["[1]", "[1]\n", "[1]\r\n", "[ 1]", " [1]", "[\n  1\n]", "[\n\t1\n]"];
+  for (const before of values)
+    for (const after of values.filter(value => value !== before)) assert.notDeepEqual(...comparableLines(before, after));
+});
+
+test("the marked part of a line consists of whole characters", () => {
+  assert.deepEqual(splitAtChange("a😀b", "a😁b"), ["a", "😀", "b"]);
+  assert.deepEqual(splitAtChange("aa", "aaa"), ["aa", "", ""]);
 });
 
 test("a diff contains both values", () => {

@@ -75,8 +75,8 @@ class Page(unittest.TestCase):
                        "RAFTBUS_BIN": PROGRAM}
         self.addCleanup(run, launcher, "down", env=environment)
         self.assertEqual(run(launcher, "up", env=environment)[0], 0)
-        _, controls = self.serve(launcher, "page", env=environment)
-        self.play("node", f"http://127.0.0.1:{port + 2}/", f":{port}", controls)
+        controls, link = self.serve(launcher, "page", env=environment)
+        self.play("node", f"http://127.0.0.1:{port + 2}/", f":{port}", link, str(controls.pid))
 
     def test_the_login_of_a_secured_node(self):
         cluster = SecureCluster(options=["--history", "1h"])

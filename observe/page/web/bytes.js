@@ -51,10 +51,19 @@ const keyOf = label => fromBinary(binaryOf(label).replace(/\\x([0-9a-f]{2})/g, (
 const folderOf = label => label.slice(0, label.lastIndexOf("/") + 1);
 
 /**
- * A text area would turn a carriage return into a line feed, so such a value is no text.
+ * Returns the first characters of a string, or the first bytes of binary data.
+ * @type {(data: Bytes, length: number) => Bytes}
+ */
+const startOf = (data, length) => typeof data !== "string" ? { base64: data.base64.slice(0, 4 * Math.floor(length / 3)) } :
+  data.slice(0, data[length - 1] === "\r" ? length + 1 : length);
+
+/** @param {Bytes} data */
+const usesCrlf = data => typeof data === "string" && data.includes("\r\n") && !/\r(?!\n)|(?<!\r)\n/.test(data);
+/**
+ * A text area turns each line ending into a line feed. That is reversible only if all lines end alike.
  * @param {Bytes} data
  */
-const isText = data => typeof data === "string" && !/[^\P{Cc}\t\n]/u.test(data);
+const isText = data => typeof data === "string" && !/[^\P{Cc}\t\n\r]/u.test(data) && (!data.includes("\r") || usesCrlf(data));
 /** @param {Bytes} data */
 const previewOf = data => isText(data) ? String(data) : labelOf(data);
 
@@ -69,26 +78,44 @@ function isJson(data) {
 }
 
 /**
- * Lays out JSON token by token, because parsing would round large numbers.
+ * Lays out JSON token by token, because parsing would round large numbers. White space at the end is kept.
  * @param {string} text
  * @param {boolean} indented Otherwise all white space between tokens is removed.
  */
 function layOutJson(text, indented) {
   let depth = 0;
   const line = (/** @type {number} */ change) => indented ? "\n" + "  ".repeat(Math.min(depth += change, 20)) : "";
-  return text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\s+|\{\s*\}|\[\s*\]|[{}[\],:]/g, token =>
+  return text.trimEnd().replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\s+|\{\s*\}|\[\s*\]|[{}[\],:]/g, token =>
     token === "{" || token === "[" ? token + line(1) : token === "}" || token === "]" ? line(-1) + token :
-      token === "," ? token + line(0) : token === ":" && indented ? ": " : token.trim());
+      token === "," ? token + line(0) : token === ":" && indented ? ": " : token.trim()) + endOf(text);
 }
+
+/**
+ * Returns the white space at the end.
+ * @param {string} text
+ */
+const endOf = text => text.slice(text.trimEnd().length);
+/** @param {Bytes} data */
+const isCompactJson = data => isJson(data) && layOutJson(String(data), false) === data;
+
+/** A text area blocks the browser for about 30 ms per 1,000 lines. */
+const EDITABLE_LINES_MAX = 10_000;
+/** @param {string} text */
+const hasTooManyLines = text => text.split("\n", EDITABLE_LINES_MAX + 1).length > EDITABLE_LINES_MAX;
 
 /** @typedef {"Text" | "JSON" | "Hex"} ValueForm */
 
 /**
- * Returns the form that shows the value best.
+ * Returns the form that shows the value best, among those in which an edit changes no other byte.
  * @param {Bytes} data
  * @returns {ValueForm}
  */
-const formOf = data => !isText(data) ? "Hex" : /^\s*[[{]/.test(String(data)) && isJson(data) ? "JSON" : "Text";
+function formOf(data) {
+  if (!isText(data)) return "Hex";
+  if (!/^[[{]/.test(String(data)) || !isJson(data)) return "Text";
+  const indented = layOutJson(String(data), true);
+  return (indented === data || isCompactJson(data)) && !hasTooManyLines(indented) ? "JSON" : "Text";
+}
 
 /**
  * @param {Bytes} data
@@ -97,18 +124,23 @@ const formOf = data => !isText(data) ? "Hex" : /^\s*[[{]/.test(String(data)) && 
 function textOf(data, form) {
   if (form === "Hex") return Array.from(bytesOf(data), (byte, i) => (i % 16 ? " " : i ? "\n" : "") + hexDigits(byte)).join("");
   if (!isText(data)) throw new Error("This value is not plain text, so only Hex can show all of it.");
-  if (form === "Text" || data === "") return String(data);
+  const text = String(data).replaceAll("\r\n", "\n");
+  if (form === "Text" || text === "") return text;
   if (!isJson(data)) throw new Error("This value is not valid JSON.");
-  return layOutJson(String(data), true);
+  return layOutJson(text, true);
 }
 
 /**
  * The reverse of textOf().
  * @param {string} text
  * @param {ValueForm} form
+ * @param {Bytes} original The value from which the text was made. Its line endings are restored, and compact JSON stays compact.
  */
-function dataOf(text, form) {
-  if (form !== "Hex") return text;
+function dataOf(text, form, original) {
+  if (form !== "Hex") {
+    const laidOut = form === "JSON" && isCompactJson(original) && isJson(text) ? layOutJson(text, false) : text;
+    return usesCrlf(original) ? laidOut.replaceAll("\n", "\r\n") : laidOut;
+  }
   const digits = text.replace(/\s/g, "");
   if (digits.length % 2 || /[^0-9a-f]/i.test(digits)) throw new Error("Hex needs two digits for each byte, such as 00 ff.");
   return fromBinary(digits.replace(/../g, pair => String.fromCharCode(parseInt(pair, 16))));

@@ -35,6 +35,9 @@ function extended(series, fresh, span) {
   return all.filter(sample => sample.at >= end - span && sample.at <= end);
 }
 
+/** @type {(sample: Sample) => Sample} */
+const withoutHiddenCounts = ({ at, nodes }) => ({ at, nodes: nodes.map(node => mayHideCounts(node) ? { ...node, keys: undefined } : node) });
+
 class Charts {
   /** @type {Sample[]} Two per second, from the frames. */
   #fine = [];
@@ -55,8 +58,8 @@ class Charts {
    * @param {Sample[]} samples
    */
   add(frames, samples) {
-    this.#fine = extended(this.#fine, frames.map(({ at, nodes }) => ({ at, nodes })), CHART_RANGES["1 min"].span);
-    this.#coarse = extended(this.#coarse, samples, CHART_RANGES["3 h"].span);
+    this.#fine = extended(this.#fine, frames.map(withoutHiddenCounts), CHART_RANGES["1 min"].span);
+    this.#coarse = extended(this.#coarse, samples.map(withoutHiddenCounts), CHART_RANGES["3 h"].span);
   }
 
   /** @param {string | null} wanted The name of a range. The default is an hour, or less while there is little data. */

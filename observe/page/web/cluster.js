@@ -4,6 +4,12 @@
 /** A live server produces a frame at least this often, even while nodes hang. */
 const FRAME_PATIENCE_MS = 10_000;
 
+/**
+ * STATUS reports 0 keys and 0 leases to a user who may not trace, so zeros without a trace's figures mean "unknown".
+ * @param {NodeSample & {leases?: number}} node
+ */
+const mayHideCounts = node => !node.keys && !node.leases && node.memory == null;
+
 class ClusterState {
   /** @type {Frame | null} */
   frame = null;
@@ -11,6 +17,8 @@ class ClusterState {
   trouble = "";
   /** A simulation ends, and then produces no further frames. */
   simulated = false;
+  /** Whether a command such as `raftbus page` serves this page, and not a node. */
+  servedByCommand = false;
   #receivedAt = Date.now();
   /** @type {Map<number, string>} The last known web UI of each node. */
   #pages = new Map();
@@ -65,7 +73,9 @@ class ClusterState {
     });
     return [html("b", {}, ...withCode(this.trouble)),
       this.frame ? ` The data below is from ${clockText(this.#receivedAt)} and may be wrong.` : "",
-      ...links.length ? [html("p", { class: "row" }, "Other nodes serve this web UI too:", ...links)] : []];
+      this.servedByCommand && this.trouble === SERVER_GONE ?
+        html("p", {}, ...withCode("To browse keys again, run `raftbus page` and open the link that it prints.")) : "",
+      ...links.length ? [html("p", { class: "row" }, "These nodes serve a web UI too, but show keys only if they have a login:", ...links)] : []];
   }
 }
 

@@ -2,6 +2,8 @@
 // diff: the lines in which two values differ.
 
 const DIFF_CELLS_MAX = 1e6, DIFF_ROWS_MAX = 400, DIFF_CONTEXT = 3, DIFF_LINE_MAX = 2000;
+/** The number of characters that are shown on each side of a change within a line. */
+const DIFF_LINE_CONTEXT = 120;
 
 /**
  * Returns all lines, each after "-", "+" or " ". If the changed parts are too long to compare, they are replaced as a whole.
@@ -32,32 +34,81 @@ function diffLines(before, after) {
 }
 
 /**
- * Shows the changed lines and their context. JSON is compared in its indented form, and binary data in hex.
+ * Splits a line into the start that it shares with another line, the part that differs, and the shared end.
+ * @param {string} line
+ * @param {string} other
+ */
+function splitAtChange(line, other) {
+  const shorter = Math.min(line.length, other.length);
+  let head = 0, tail = 0;
+  while (head < shorter && line[head] === other[head]) ++head;
+  if (/[\ud800-\udbff]/.test(line.charAt(head - 1))) --head;  // A surrogate pair stays whole.
+  while (head + tail < shorter && line.at(-1 - tail) === other.at(-1 - tail)) ++tail;
+  if (/[\udc00-\udfff]/.test(line.charAt(line.length - tail))) --tail;
+  return [line.slice(0, head), line.slice(head, line.length - tail), line.slice(line.length - tail)];
+}
+
+/**
+ * Pairs the removed lines of each run with the added lines that follow. Returns each line's partner, by index.
+ * @param {string[]} lines The result of diffLines().
+ */
+function partnersOf(lines) {
+  /** @type {Map<number, string>} */
+  const partners = new Map();
+  for (const { index = 0, 1: removed, 2: added = "" } of lines.map(line => line[0]).join("").matchAll(/(-+)(\++)?/g))
+    for (let i = index; i < index + Math.min(removed.length, added.length, DIFF_ROWS_MAX); ++i)
+      partners.set(i, lines[i + removed.length]).set(i + removed.length, lines[i]);
+  return partners;
+}
+
+/**
+ * @param {string} line An element of the result of diffLines().
+ * @param {string | undefined} partner The line that replaces this line, or that this line replaces.
+ */
+function diffRow(line, partner) {
+  const sign = line[0], row = html("div", { class: { "+": "added", "-": "removed" }[sign] }, `${sign} `);
+  if (partner === undefined) return fill(row, {}, [shortened(line.slice(1), DIFF_LINE_MAX)]);
+  const [head, change, tail] = splitAtChange(line.slice(1), partner.slice(1)), half = DIFF_LINE_MAX / 2;
+  const marked = change.length <= DIFF_LINE_MAX ? change :
+    `${change.slice(0, half)}… ${plural(change.length - DIFF_LINE_MAX, "character")} not shown …${change.slice(-half)}`;
+  return fill(row, {}, [head.length > DIFF_LINE_CONTEXT ? `…${head.slice(-DIFF_LINE_CONTEXT)}` : head,
+    marked && html("mark", {}, marked), shortened(tail, DIFF_LINE_CONTEXT)]);
+}
+
+/**
+ * Returns the lines of two values in a form that hides no difference. Only compact JSON is indented; binary data is in hex.
  * @param {Bytes | null} before Null for an absent key.
  * @param {Bytes | null} after
  */
-function diffView(before, after) {
-  const values = [before, after].flatMap(value => value === null ? [] : [value]), forms = values.map(formOf);
-  const linesIn = (/** @type {ValueForm} */ form) => {
-    const [a, b] = [before, after].map(value => value === null ? [] : textOf(value, form).split("\n"));
-    return diffLines(a, b);
-  };
-  const changed = (/** @type {string} */ line) => line[0] !== " ";
-  const form = forms.includes("Hex") ? "Hex" : forms.includes("Text") ? "Text" : "JSON";
-  let lines = linesIn(form);
-  if (form === "JSON" && !lines.some(changed)) lines = linesIn("Text");  // Only white space differs.
-  if (!lines.some(changed)) return html("p", { class: "hint" }, "The value is unchanged.");
+function comparableLines(before, after) {
+  const values = [before, after].flatMap(value => value === null ? [] : [value]);
+  const binary = !values.every(isText), compact = values.every(isCompactJson);
+  return [before, after].map(value => value === null ? [] :
+    (binary ? textOf(value, "Hex") : compact ? layOutJson(String(value), true) : String(value)).replaceAll("\r", "\\r").split("\n"));
+}
 
+/**
+ * Shows the changed lines and their context.
+ * @param {Bytes | null} before Null for an absent key.
+ * @param {Bytes | null} after
+ * @param {string} [ifEqual] The text for equal arguments. A caller that passes only the start of a value must replace it.
+ */
+function diffView(before, after, ifEqual = "The value is unchanged.") {
+  if (JSON.stringify(before) === JSON.stringify(after)) return html("p", { class: "hint" }, ifEqual);
+  const [a, b] = comparableLines(before, after), lines = diffLines(a, b), partners = partnersOf(lines);
+  const changed = (/** @type {string} */ line) => line[0] !== " ";
   const rows = [];
   for (let i = 0, skipping = false; i < lines.length; ++i) {
     if (rows.length === DIFF_ROWS_MAX) {
       rows.push(html("div", { class: "hint" }, `  ${plural(lines.length - i, "more line")} not shown`));
       break;
     }
-    const near = lines.slice(Math.max(0, i - DIFF_CONTEXT), i + DIFF_CONTEXT + 1).some(changed), sign = lines[i][0];
-    if (near) rows.push(html("div", { class: { "+": "added", "-": "removed" }[sign] }, `${sign} ${shortened(lines[i].slice(1), DIFF_LINE_MAX)}`));
+    const near = lines.slice(Math.max(0, i - DIFF_CONTEXT), i + DIFF_CONTEXT + 1).some(changed);
+    if (near) rows.push(diffRow(lines[i], partners.get(i)));
     else if (!skipping) rows.push(html("div", { class: "hint" }, "  ⋯"));
     skipping = !near;
   }
+  if (typeof before === "string" && typeof after === "string" && before.endsWith("\n") !== after.endsWith("\n"))
+    rows.push(html("div", { class: "hint" }, `  The final newline is ${after.endsWith("\n") ? "added" : "removed"}.`));
   return html("div", { class: "diff mono", tabindex: 0, role: "group", "aria-label": "Differences" }, ...rows);
 }

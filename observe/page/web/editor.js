@@ -2,18 +2,24 @@
 // editor: shows and changes one key. Every write is conditional on the revision that the user saw.
 
 /** A text area is too slow for longer values, so the editor shows only their start. */
-const EDITABLE_BYTES_MAX = { text: 1 << 20, binary: 128 << 10 }, SHOWN_BYTES = 16 << 10;
+const EDITABLE_BYTES_MAX = { text: 1 << 20, binary: 128 << 10 }, SHOWN_BYTES = 8 << 10;
 
 /** @param {Bytes} data */
-const isEditable = data => byteCount(data) <= EDITABLE_BYTES_MAX[isText(data) ? "text" : "binary"];
+const isEditable = data =>
+  isText(data) ? byteCount(data) <= EDITABLE_BYTES_MAX.text && !hasTooManyLines(String(data)) : byteCount(data) <= EDITABLE_BYTES_MAX.binary;
 
 /**
- * Returns the value, or its start if the value is too large to edit.
- * @param {Bytes} data
- * @returns {Bytes}
+ * Compares two stored values, or only their starts if one of them is too large to edit.
+ * @param {Bytes | null} before Null for an absent key.
+ * @param {Bytes | null} after
+ * @returns {Child[]}
  */
-const shownPart = data => isEditable(data) ? data :
-  typeof data === "string" ? data.slice(0, SHOWN_BYTES) : { base64: data.base64.slice(0, 4 * Math.floor(SHOWN_BYTES / 3)) };
+function boundedDiff(before, after) {
+  if (JSON.stringify(before) === JSON.stringify(after) || [before, after].every(value => isEditable(value ?? ""))) return [diffView(before, after)];
+  const [a, b] = [before, after].map(value => value === null ? null : startOf(value, SHOWN_BYTES));
+  return [diffView(a, b, "The values begin alike, but differ after the compared part."),
+    html("p", { class: "hint" }, "The value is large, so only its start is compared.")];
+}
 
 /**
  * Returns the fields of a SET for the chosen expiry, and a sentence about their effect.
@@ -32,7 +38,7 @@ function chosenExpiry({ found, ttl_ms, lease }) {
       return [{ keep_ttl: true }, lease ? `The key stays attached to lease ${lease}.` : "The key keeps its time to live."];
     default:
       if (found && ttl_ms === undefined) return [{}, "If the key has a time to live or a lease, this edit removes it. Upgrade the cluster to keep it."];
-      return [{}, ttl_ms ? `${leaves}The key no longer expires.` : ""];
+      return [{}, ttl_ms ? `${leaves}The key no longer expires.` : "The key does not expire."];
   }
 }
 
@@ -48,7 +54,9 @@ class Editor {
   #draft = "";
   /** @type {ValueForm} */
   #form = "Text";
-  /** @type {Map<string, {stored: KeyReply, text: string, draft: Bytes, form: ValueForm}>} Unsaved edits of other keys. */
+  /** The expiry that the user has selected. While it is empty, the key keeps whichever expiry it has. */
+  #expiry = "";
+  /** @type {Map<string, {stored: KeyReply, text: string, draft: Bytes, form: ValueForm, expiry: string, ttl: string}>} Unsaved edits of other keys. */
   #unsaved = new Map();
 
   /**
@@ -64,14 +72,19 @@ class Editor {
     $("reload").onclick = guarded(async () => {
       if (!this.#edited() || await confirmed("Discard your edit?", "Discard", ["The editor then shows the stored value."])) await this.#load();
     });
-    $("expiry").onchange = () => { $("ttl").hidden = control("expiry").value !== "ttl"; };
+    $("expiry").onchange = () => {
+      this.#expiry = control("expiry").value;
+      $("ttl").hidden = this.#expiry !== "ttl";
+    };
     addEventListener("beforeunload", event => { if (this.#edited() || this.#unsaved.size) event.preventDefault(); });
   }
 
   /** @param {string} key A label, or empty to close the editor. */
   open(key) {
     if (this.#stored && this.#edited())
-      this.#unsaved.set(this.#key, { stored: this.#stored, text: control("value").value, draft: this.#draft, form: this.#form });
+      this.#unsaved.set(this.#key, {
+        stored: this.#stored, text: control("value").value, draft: this.#draft, form: this.#form, expiry: this.#expiry, ttl: control("ttl").value,
+      });
     this.#key = key;
     this.#stored = null;
     this.#reading.renew();
@@ -81,6 +94,8 @@ class Editor {
     const unsaved = this.#unsaved.get(key);
     if (unsaved) {
       this.#unsaved.delete(key);
+      this.#expiry = unsaved.expiry;
+      control("ttl").value = unsaved.ttl;
       this.#describe(unsaved.stored);
       this.#showAs(unsaved.form, unsaved.draft);
       control("value").value = unsaved.text;
@@ -93,13 +108,22 @@ class Editor {
 
   async #load() {
     try {
-      const stored = await this.#read(), value = shownPart(stored.value ?? "");
+      this.#showStored(await this.#read());
       show("key-problem");
-      this.#describe(stored);
-      this.#showAs(formOf(value), value);
     } catch (error) {
       if (!wasCancelled(error)) show("key-problem", problem(error));
     }
+  }
+
+  /**
+   * Discards the user's edit.
+   * @param {KeyReply} stored
+   */
+  #showStored(stored) {
+    const value = stored.value ?? "", shown = isEditable(value) ? value : startOf(value, SHOWN_BYTES);
+    this.#expiry = "";
+    this.#describe(stored);
+    this.#showAs(formOf(shown), shown);
   }
 
   /** @param {KeyReply} stored */
@@ -115,22 +139,21 @@ class Editor {
       ...ttl_ms ? [hint("Expires in ", countdown(ttl_ms))] : [], ...lease ? [leaseLink(lease, `Lease ${lease}`)] : []]);
     const choices = [...ttl_ms ? [["keep", lease ? "Keep the lease" : "Keep the TTL"]] : [], ["never", "No expiry"], ["ttl", "TTL in seconds"]];
     $("expiry").replaceChildren(...choices.map(([choice, text]) => html("option", { value: choice }, text)));
-    $("ttl").hidden = true;
+    if (choices.some(([choice]) => choice === this.#expiry)) control("expiry").value = this.#expiry;
+    $("ttl").hidden = this.#expiry !== "ttl";
   }
 
   #edited() {
     const stored = this.#stored?.value ?? "";
     if (!this.#stored || control("value").readOnly) return false;
+    if (control("expiry").value !== (this.#stored.ttl_ms ? "keep" : "never")) return true;
     return control("value").value !== textOf(this.#draft, this.#form) || JSON.stringify(this.#draft) !== JSON.stringify(stored);
   }
 
-  /** Returns the value in the text area. JSON that was stored on one line stays on one line. */
+  /** Returns the value in the text area. */
   #typed() {
     const text = control("value").value;
-    if (text === textOf(this.#draft, this.#form)) return this.#draft;
-    const oneLine = this.#draft !== "" && !String(this.#draft).trim().includes("\n");
-    if (this.#form === "JSON" && oneLine && isJson(text)) return layOutJson(text, false);
-    return dataOf(text, this.#form);
+    return text === textOf(this.#draft, this.#form) ? this.#draft : dataOf(text, this.#form, this.#draft);
   }
 
   /**
@@ -140,7 +163,16 @@ class Editor {
   #showAs(form, data) {
     control("value").value = textOf(data, form);
     [this.#draft, this.#form] = [data, form];
-    patch($("forms"), ...segments(["Text", "JSON", "Hex"], form, other => this.#showAs(other, this.#typed())));
+    patch($("forms"), ...segments(["Text", "JSON", "Hex"], form, other => this.#switchTo(other)));
+  }
+
+  /** @param {ValueForm} form */
+  #switchTo(form) {
+    const data = this.#typed();
+    if (form === "Hex" && byteCount(data) > EDITABLE_BYTES_MAX.binary)
+      throw new Error(`Hex shows at most ${sizeText(EDITABLE_BYTES_MAX.binary)}. Download the value to inspect its bytes.`);
+    if (hasTooManyLines(textOf(data, form))) throw new Error(`As ${form}, this value exceeds the editor's ${plural(EDITABLE_LINES_MAX, "line")}.`);
+    this.#showAs(form, data);
   }
 
   async #save() {
@@ -151,7 +183,7 @@ class Editor {
   }
 
   async #delete() {
-    if (this.#stored) await this.#write("Delete", { op: "DELETE" }, [diffView(shownPart(this.#stored.value ?? ""), null)]);
+    if (this.#stored) await this.#write("Delete", { op: "DELETE" }, boundedDiff(this.#stored.value ?? "", null));
   }
 
   /**
@@ -179,15 +211,17 @@ class Editor {
   }
 
   /**
-   * Keeps the user's text, and makes the next write depend on the change that is shown.
+   * Keeps the user's text and expiry, and makes the next write depend on the change that is shown.
    * @param {KeyReply} seen
    */
   async #showConflict(seen) {
-    const stored = await this.#read(), [before, after] = [seen.value, stored.value].map(value => value === null ? null : shownPart(value));
-    this.#describe(stored);
+    const stored = await this.#read(), keepsText = !control("value").readOnly;
+    if (keepsText) this.#describe(stored);
+    else this.#showStored(stored);  // The start of a large value must not become a draft.
     show("key-problem", html("div", { class: "banner impaired", role: "alert" },
       html("b", {}, `Nothing was changed: ${stored.found ? "somebody else has written this key" : "the key was deleted or has expired"}.`),
-      diffView(before, after), "Your text is still in the editor. Repeat the action to overwrite this change, or reload the key."));
+      ...boundedDiff(seen.value, stored.value), seen.ttl_ms && !stored.ttl_ms ? "The key's earlier TTL or lease no longer applies. " : "",
+      keepsText ? "Your text is still in the editor. " : "", "Repeat the action to overwrite this change, or reload the key."));
   }
 
   #download() {

@@ -43,11 +43,14 @@ class KeyHistory {
     const [before, after] = [older, change].map(each => each?.event === "set" ? each.value : null);
     const entry = html("details", { open: expanded ? "" : undefined }, html("summary", {}, html("b", {}, `Revision ${change.revision} `),
       html("span", { class: `tag ${after === null ? "down" : "entries"}` }, change.event), " ",
-      html("span", { class: "mono hint" }, after === null ? "" : shortened(previewOf(after), 100))));
+      html("span", { class: "mono hint" }, after === null ? "" : shortened(previewOf(startOf(after, 400)), 100))));
     entry.addEventListener("toggle", () => {
       const cut = [older, change].some(each => each && each.size > byteCount(each.value));
-      const note = cut ? "Only the first 128 KiB are compared." : older ? "" : "No earlier value is loaded.";
-      entry.append(before === null && after === null ? "" : diffView(before, after), hint(note));
+      const sizes = older && before !== null && after !== null && older.size !== change.size ?
+        ` The size changed from ${plural(older.size, "byte")} to ${plural(change.size, "byte")}.` : "";
+      const note = cut ? `Only the first 128 KiB are compared.${sizes}` : older ? "" : "No earlier value is loaded.";
+      const ifEqual = cut ? "The values begin alike, but may differ after the compared part." : undefined;
+      entry.append(before === null && after === null ? "" : diffView(before, after, ifEqual), hint(note));
     }, { once: true });
     return entry;
   }

@@ -83,7 +83,6 @@ class KeysView {
   enter(parameters) {
     const [prefix, contains, start, key, create] = ["prefix", "contains", "start", "key", "create"].map(name => parameters.get(name) ?? "");
     const sameList = prefix === this.#place.prefix && contains === this.#place.contains;
-    if (!sameList) this.#pager.reset();
     this.#listed &&= sameList && start === this.#place.start;
     this.#place = { prefix, contains, start };
     this.#key = key;
@@ -163,7 +162,7 @@ class KeysView {
     const found = contains ? `${figure(rows.length)} found in ${plural(examined, "key")}${next === null ? "" : "; Next searches further"}` :
       [counts.length && plural(counts.length, "folder"), plural(rows.length - counts.length, "key")].filter(Boolean).join(" and ");
     this.#pager.draw([`${found}. Read at ${clockText(Date.now())}. `, html("button", { class: "link", onclick: () => this.#list() }, "Refresh")],
-      start, next === null ? null : labelOf(next), at => addressOf("keys", { ...this.#place, start: at }));
+      start, next === null ? null : labelOf(next), at => addressOf("keys", { ...this.#place, start: at }), [prefix, contains]);
     if ($("listing").getBoundingClientRect().top < 0 && !this.#key) $("listing").scrollIntoView();
     this.#countLazily(counts);
   }

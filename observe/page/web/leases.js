@@ -73,7 +73,7 @@ class LeasesView {
     /** @type {{leases: LeaseRow[], more: boolean}} */
     const { leases, more } = await call({ op: "LEASES", after: this.#place.after || undefined }, signal);
     this.#pagers.leases.draw([], this.#place.after, more ? leases[leases.length - 1].lease : null, after => this.#address({ after }));
-    if (!leases.length) return [html("p", { class: "empty" }, "There are no leases.")];
+    if (!leases.length) return [html("p", { class: "empty" }, "No lease is visible to you.")];
     const columns = [["Lease"], ["Owner", "extra"], ["Keys", "number"], ["TTL", "number extra"], ["Expires in", "expiry"], ...this.#writes ? [["Action", "action"]] : []];
     return [table(columns, leases.map(row => ({
       current: row.lease === this.#place.lease,

@@ -16,7 +16,7 @@ function logIn() {
   router.close("login");
   $("login").hidden = false;
   show("login-reason", ...sessionStorage.token ? ["Your session has ended. Log in again."] : []);
-  sessionStorage.removeItem("token");
+  sessionStorage.clear();
   return new Promise(resolve => {
     const submit = async (/** @type {string} */ keyFile) => {
       try {
@@ -43,7 +43,7 @@ async function logOut() {
   try {
     await send("logout", { method: "POST", body: "" });
   } finally {
-    sessionStorage.removeItem("token");
+    sessionStorage.clear();
     location.reload();
   }
 }

@@ -7,6 +7,7 @@ const clusterState = new ClusterState(), player = new Player(clusterState);
 function createViews(offer) {
   const browses = offer.mode === "client" || offer.mode === "login";
   clusterState.simulated = offer.mode === "sim";
+  clusterState.servedByCommand = offer.mode === "client";
   show("mode", offer.user || (clusterState.simulated ? "simulated" : offer.writes ? "may write" : "read-only"));
   $("logout").hidden = offer.mode !== "login";
   document.body.classList.toggle("read-only", !offer.writes);

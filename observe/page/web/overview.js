@@ -2,11 +2,13 @@
 // overview: the view with the cluster's totals, a card for each node, and the charts.
 
 /**
- * Returns the address of a node's web UI with the current view, or null if the node has none or serves this page.
+ * Returns the address of a node's web UI, or null if the node has none or serves this page.
+ * The address keeps the current view, unless that view needs a login and the node has no TLS for one.
  * @param {string | undefined} page
  */
 function linkToPage(page) {
-  return page && /^https?:\/\//.test(page) && !page.startsWith(`${location.origin}/`) ? page + location.hash : null;
+  if (!page || !/^https?:\/\//.test(page) || page.startsWith(`${location.origin}/`)) return null;
+  return page + (page.startsWith("http:") && ["keys", "leases"].includes(router.current) ? addressOf("overview") : location.hash);
 }
 
 /** @type {(name: string, value: string) => HTMLElement} */
@@ -56,12 +58,12 @@ function totalsOf(nodes, stale) {
   const up = nodes.filter(node => node.role !== "down");
   const leader = up.filter(node => node.role === "leader").sort((a, b) => (b.term ?? 0) - (a.term ?? 0))[0], best = leader ?? up[0];
   const rate = up.some(node => node.rate != null) ? up.reduce((sum, node) => sum + (node.rate ?? 0), 0) : null;
-  // STATUS estimates the number of keys in a large store, and reports 0 to a user who may not read all keys.
-  const keys = best?.keys ?? 0, hidden = !keys && best?.memory == null;
+  // STATUS estimates the number of keys in a large store.
+  const keys = best?.keys ?? 0, hidden = !best || mayHideCounts(best);
   return [fact("Nodes up", stale ? "unknown" : `${up.length} of ${nodes.length}`),
     fact(leader ? `Leader, term ${leader.term}` : "Leader", stale ? "unknown" : leader ? `n${leader.node}` : "none"),
     fact("Requests/s", figure(rate)), fact("Keys", hidden ? "–" : keys > 65_536 ? `≈ ${compactText(Number(keys.toPrecision(3)))}` : figure(keys)),
-    fact("Leases", figure(best?.leases)), fact("Sessions", figure(best?.sessions))].map(each => fill(each, { class: "card" }, []));
+    fact("Leases", hidden ? "–" : figure(best.leases)), fact("Sessions", figure(best?.sessions))].map(each => fill(each, { class: "card" }, []));
 }
 
 /** @implements {View} */
