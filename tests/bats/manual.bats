@@ -39,7 +39,7 @@ words() { grep -oE '[[:alnum:]-]+' | sort -u; }
 @test "the unit names the installed program and configuration, which a node accepts" {
     install_to /opt/x
     cd "$BATS_TEST_TMPDIR/opt/x"
-    grep -q '^ExecStart=/opt/x/bin/raftbus node --config /opt/x/etc/raftbus/raftbus.conf ' \
+    grep -q '^ExecStart=/opt/x/bin/raftbus node --config /opt/x/etc/raftbus/raftbus.conf$' \
         lib/systemd/system/raftbus.service
     run -0 raftbus node --config etc/raftbus/raftbus.conf --print-config
     [ -s share/man/man1/raftbus.1 ]

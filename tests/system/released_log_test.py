@@ -109,6 +109,16 @@ def write_log(seed, log):
             request = commands.next()
             commands.answered(request, client.ask(**request))
             time.sleep(0.002)  # Keys and leases expire between the commands.
+
+        def at_rest():
+            """A node replays its log only if it knew at its stop that every entry was committed."""
+            cluster.node(2).resume()
+            client.ask("ELECT", node=2)
+            cluster.wait_until_equal()
+            cluster.node(2).pause()
+            status = client.done("STATUS")
+            return status["role"] != "leader" and status["last"] == status["applied"]
+        eventually(at_rest, "node 1 follows, and has applied its whole log")
         cluster.node(1).terminate()
         cluster.node(1).process.wait()
         shutil.copytree(cluster.node(1).data, log, ignore=shutil.ignore_patterns("state*", "lock", "unfinished-*"))
