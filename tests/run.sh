@@ -14,7 +14,7 @@ usage() {
 usage: tests/run.sh [SUITE...]
 
   unit     the unit tests under ASan and UBSan (build/dev), and those of the bus under TSan (build/tsan)
-  sim      the tests in virtual time; 200 simulated minutes under all faults; planted bugs that must be found
+  sim      the tests in virtual time; 200 simulated minutes under all faults
   bats     launch/cluster.sh and the commands, as typed
   system   real clusters: the protocol, failures, random faults, garbage; with unit, some under ASan too
   lint     clang-tidy on changed C++ sources; linters and type checkers on new scripts
@@ -157,9 +157,9 @@ build_program() {
         -j "$jobs"
 }
 
-# Each planted bug counts as a test, and all seeds together as one.
+# All seeds together count as one test.
 suite_sim() {
-    local log=$scratch/sim.log bugs programs
+    local log=$scratch/sim.log programs
     mapfile -t programs < <(test_programs tests/sim/CMakeLists.txt)
     unit_suite release "${programs[@]}"
     title "simulator: seeds 1 to 200, 60 virtual seconds each"
@@ -183,13 +183,6 @@ suite_sim() {
         count refinement 1 0 0
     else
         count refinement 0 1 0
-    fi
-    title "simulator: planted bugs"
-    if run "$log" tests/planted.sh; then
-        bugs=$(grep -cE '^\| [a-z_+]+ \|' "$log" || true)
-        count "planted bugs" $((bugs - 1)) 0 0 # without the table's head
-    else
-        broken "planted bugs"
     fi
 }
 

@@ -27,6 +27,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh upgrade [SECONDS [REVISION...]]
        tests/soak.sh fuzz [MINUTES]
        tests/soak.sh clang-tidy
+       tests/soak.sh planted
        tests/soak.sh sanitized
        tests/soak.sh strict
 
@@ -63,6 +64,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5); does nothing if
               clang is not installed
   clang-tidy  looks for suspicious code in all sources (.clang-tidy)
+  planted     checks that the simulator finds each deliberate bug of tests/planted
   sanitized   runs the tests in virtual time under ASan and UBSan
   strict      compiles each source of the program alone, and treats warnings as errors
 
@@ -251,6 +253,10 @@ fi
 
 if [[ ${1:-} == clang-tidy ]]; then
     exec "$(dirname "${BASH_SOURCE[0]}")/clang_tidy.sh" --all
+fi
+
+if [[ ${1:-} == planted ]]; then
+    exec "$(dirname "${BASH_SOURCE[0]}")/planted.sh"
 fi
 
 if [[ ${1:-} == sanitized ]]; then

@@ -153,8 +153,8 @@ class Login(unittest.TestCase):
         self.assertEqual(self.days_until("raftbus_certificate_expiry"), [30, 30])
         self.issue("60d")
         eventually(lambda: self.days_until("raftbus_certificate_expiry") == [60, 60], "both ports have reloaded")
-        expired = run("openssl", "x509", "-in", "node.pem", "-key", "node-key.pem", "-days", "-1", "-out", "expired.pem",
-                      cwd=self.files)
+        expired = run("openssl", "x509", "-in", "node.pem", "-key", "node-key.pem", "-days", "-1",
+                      "-out", "expired.pem", cwd=self.files)
         self.assertEqual(expired[0], 0, expired[1])
         (self.files / "expired.pem").rename(self.files / "node.pem")
         self.cluster.wait_for_line(1, "has expired; the earlier certificate stays in use")
