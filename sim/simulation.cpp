@@ -2,6 +2,7 @@
 #include "sim/simulation.hpp"
 
 #include "actors/replicator/replicator.hpp"
+#include "actors/state_machine/state_machine.hpp"
 #include "messages/text.hpp"
 #include "sim/checkers/linearizability.hpp"
 #include "sim/checkers/revision_order.hpp"
@@ -195,8 +196,8 @@ bool Simulation::converged() const {
 }
 
 // True, once, if the recovery has as much time again. At the lowest rate, a large state takes
-// longer to reach several nodes. And a client may wait at a former member, which ends its watches
-// by a timer that was set while its clock was slow.
+// longer to reach the nodes that are behind or damaged. And a client may wait at a former member,
+// which ends its watches by a timer that was set while its clock was slow.
 bool Simulation::recovery_gets_time() {
     const auto leader = cluster_.leader();
     if (!leader || std::exchange(prolonged_, true)) return false;
@@ -207,7 +208,8 @@ bool Simulation::recovery_gets_time() {
         if (cluster_.node(former).runs() && !workload_.idle()) return true;
     return std::ranges::any_of(configuration->members, [&](const Member& member) {
         const SimNode& node = cluster_.node(member.node);
-        return node.runs() && node.kv().applied().index.next() < first;
+        return node.runs() &&
+               (node.kv().applied().index.next() < first || node.state_machine().damage());
     });
 }
 
