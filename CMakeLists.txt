@@ -16,6 +16,7 @@ option(RAFTBUS_SIM "build the simulator, `raftbus sim`; the tests need it" ON)
 option(RAFTBUS_LIBRARY "build libraftbus, the client for C++ and C" ON)
 set(RAFTBUS_SANITIZE "" CACHE STRING "sanitizers, for example address,undefined or thread")
 set(RAFTBUS_SANITIZE_NOT "" CACHE STRING "checks of those sanitizers that are left out")
+option(RAFTBUS_SANITIZE_TESTS "also instrument the simulator and the large test programs" ON)
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)

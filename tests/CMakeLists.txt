@@ -12,6 +12,14 @@ foreach(floor testing messages storage actors bus sim load cli fuzz)
         add_subdirectory(${floor})
     endif()
 endforeach()
+# Instrumentation doubles the time to compile a source. The linker keeps the first copy of an inline
+# function, so the instrumented core layers precede the tests' objects.
+if(RAFTBUS_SANITIZE AND NOT RAFTBUS_SANITIZE_TESTS)
+    set(large actors_test cli_test raft_test storage_test)
+    set(core $<TARGET_FILE:raftbus_actors> $<TARGET_FILE:raftbus_storage> $<TARGET_FILE:raftbus_messages>)
+    set_property(TARGET ${large} raftbus_sim raftbus_testing APPEND PROPERTY COMPILE_OPTIONS -fno-sanitize=all)
+    set_property(TARGET ${large} APPEND PROPERTY LINK_OPTIONS -Wl,--whole-archive ${core} -Wl,--no-whole-archive)
+endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RAFTBUS_SANITIZE)
     add_subdirectory(planted)  # they take many runs, which are slow in any other build
 endif()

@@ -65,7 +65,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
               clang is not installed
   clang-tidy  looks for suspicious code in all sources (.clang-tidy)
   planted     checks that the simulator finds each deliberate bug of tests/planted
-  sanitized   runs the tests in virtual time under ASan and UBSan
+  sanitized   runs all C++ tests with every source instrumented by ASan and all checks of UBSan
   strict      compiles each source of the program alone, and treats warnings as errors
 
   TIME    how long: 30m, 8h (default 1h)
@@ -263,10 +263,9 @@ if [[ ${1:-} == sanitized ]]; then
     cd "$(dirname "${BASH_SOURCE[0]}")/.."
     # shellcheck source=launch/jobs.sh
     source launch/jobs.sh
-    cmake --preset dev >/dev/null
-    cmake --build --preset dev --target sim_test scenes_test -j "$(build_jobs)"
-    build/dev/tests/sim/sim_test
-    exec build/dev/tests/sim/scenes_test
+    cmake --preset sanitized >/dev/null
+    cmake --build --preset sanitized -j "$(build_jobs)"
+    exec ctest --test-dir build/sanitized --output-on-failure -j "$(build_jobs)"
 fi
 
 if [[ ${1:-} == strict ]]; then
