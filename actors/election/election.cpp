@@ -107,12 +107,15 @@ void Election::on(const PreVote& request, const Envelope& envelope) {
     enqueue(HandlePreVote{request, envelope});
 }
 
-// Diss. §9.6 and §4.2.3: not while a leader is heard. Nothing changes here.
+// Diss. §9.6 and §4.2.3: not while a leader is heard. Term and vote do not change here.
 void Election::handle_pre_vote(const HandlePreVote& task, const LogStatus& status) {
     const bool granted = task.request.term > term() && !leader_is_heard(status) &&
                          !status.forgetful &&
                          task.request.last.at_least_as_up_to_date_as(status.last);
     reply(task, granted);
+    const NodeId rival = task.asked.from.node;
+    if (granted && is<PreCandidate>() && yields_to(self_, status.last, rival, task.request.last))
+        become_follower("left the election to " + to_text(rival));
 }
 
 void Election::on(const PreVoteReply& reply, const Envelope& envelope) {

@@ -30,6 +30,13 @@ inline Duration turn_of(NodeId self, std::vector<NodeId> voters, NodeId lost) {
     return kTurn * (std::find(voters.begin(), voters.end(), self) - voters.begin());
 }
 
+// Turns do not separate two campaigns if a message takes longer than a turn. Each node then grants
+// the other's pre-vote, and both would vote for themselves. This order selects the node that
+// withdraws: the one with the older log, or else the one with the higher id.
+inline bool yields_to(NodeId self, EntryId own_last, NodeId rival, EntryId rival_last) {
+    return own_last == rival_last ? rival < self : rival_last.at_least_as_up_to_date_as(own_last);
+}
+
 // Whether this node and the voters that it is connected to are a majority.
 inline bool majority_connected(const std::vector<NodeId>& voters,
                                const std::set<NodeId>& connected) {
