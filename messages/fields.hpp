@@ -4,7 +4,8 @@
 // RAFTBUS_FIELDS(Name, a, b, c) is written once in each struct that travels. From it come the
 // msgpack form (an array in the order written), the one-line text, equality, and the check of docs/
 // against the code. Missing trailing fields keep their defaults when decoded; surplus ones are
-// ignored.
+// ignored. A frequent struct can therefore omit trailing fields that have their defaults, by
+// returning the number of the other fields from fields_in_use().
 //
 // with_fields(use) calls use(a, b, c). It is a template, so that a file that does not look at the
 // fields does not pay for them when it is compiled: there are a hundred such structs.

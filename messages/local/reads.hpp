@@ -37,6 +37,7 @@ struct Item {
     std::uint64_t revision = 0;
     KeyOrigin origin = {};
     std::uint64_t lease = 0;  // 0: none
+    std::size_t fields_in_use() const { return origin == KeyOrigin() && lease == 0 ? 3 : 5; }
     RAFTBUS_FIELDS(Item, key, value, revision, origin, lease);
 };
 
@@ -46,6 +47,7 @@ struct GetQuery {
     SharedBytes key;
     LogIndex as_of = {};  // 0: what is applied
     bool with_version = false;
+    std::size_t fields_in_use() const { return as_of || with_version ? 3 : 1; }
     RAFTBUS_FIELDS(GetQuery, key, as_of, with_version);
 };
 struct ScanQuery {
@@ -120,6 +122,7 @@ struct GetAnswer {
     std::optional<Item> item;  // its key is left empty; nullopt: not found
     LogIndex as_of = {};       // 0: what is applied
     bool with_version = false;
+    std::size_t fields_in_use() const { return as_of || with_version ? 3 : 1; }
     RAFTBUS_FIELDS(GetAnswer, item, as_of, with_version);
 };
 struct KeyTtl {

@@ -125,8 +125,15 @@ private:
     template <Composite T>
     void pack(const T& v) {
         with_parts(v, [&](const auto&... field) {
-            pack_array(sizeof...(field));
-            (pack(field), ...);
+            if constexpr (requires { v.fields_in_use(); }) {
+                const std::size_t count = v.fields_in_use();
+                std::size_t index = 0;
+                pack_array(count);
+                ((index++ < count ? pack(field) : void()), ...);
+            } else {
+                pack_array(sizeof...(field));
+                (pack(field), ...);
+            }
         });
     }
 

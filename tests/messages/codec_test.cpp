@@ -90,6 +90,21 @@ TEST(Codec, FilledMessagesComeBack) {
     for (const AnyMessage& message : messages) EXPECT_EQ(round_trip(message).message, message);
 }
 
+TEST(Codec, ReadsOmitOnlyFieldsThatHaveTheirDefaults) {
+    const auto size_of = [](const AnyMessage& message) {
+        EXPECT_EQ(round_trip(message).message, message) << to_text(message);
+        return encode(kEnvelope, message).head.size();
+    };
+    const auto query = [&](GetQuery get) { return size_of(ReadState{{}, {}, {std::move(get)}}); };
+    const auto answer = [&](GetAnswer get) { return size_of(StateRead{{}, {}, {std::move(get)}}); };
+    EXPECT_LT(query({}), query({.as_of = LogIndex(1)}));
+    EXPECT_LT(query({}), query({.with_version = true}));
+    for (const GetAnswer& longer :
+         {GetAnswer{Item{}, LogIndex(1)}, GetAnswer{Item{}, {}, true}, GetAnswer{Item{.lease = 1}},
+          GetAnswer{Item{.origin = {.created = 1}}}, GetAnswer{Item{.origin = {.version = 1}}}})
+        EXPECT_LT(answer({Item{}}), answer(longer));
+}
+
 TEST(Codec, ALongBodyTravelsByReference) {
     const Batch big = batch(1, 1, 1, std::string(kInlineBytesMax, 'x'));
     const EncodedMessage encoded = encode(kEnvelope, Append{StorageNumber(1), {}, {big}});
