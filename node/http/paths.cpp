@@ -6,6 +6,7 @@
 #include "messages/protocol/value_codec.hpp"
 #include "observe/health/trouble.hpp"
 #include "toolkit/json.hpp"
+#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli::http {
 namespace {
@@ -15,6 +16,7 @@ constexpr const char* kIndex =
     "/metrics         Prometheus metrics\n"
     "/livez           200 if this node's actors respond\n"
     "/readyz?verbose  200 if this node can serve clients; lists each check\n"
+    "                 exclude=CHECK in the query omits a check\n"
     "/status          this node's STATUS reply as JSON\n";
 
 // In the form of Kubernetes's own probes.
@@ -30,6 +32,23 @@ Response verdict_of(const std::vector<HealthCheck>& checks, bool verbose) {
     }
     if (response.status == 200) response.body += "ok\n";
     return response;
+}
+
+// Removes the checks that the query excludes. Returns a warning if it excludes an unknown check.
+std::string exclude_checks(std::vector<HealthCheck>& checks, std::string_view query) {
+    const std::vector<HealthCheck> known = checks;
+    constexpr std::string_view kExclude = "exclude=";
+    std::string warning;
+    for (const std::string& parameter : split(query, '&')) {
+        if (!parameter.starts_with(kExclude)) continue;
+        const auto is_named = [&](const HealthCheck& check) {
+            return check.name == parameter.substr(kExclude.size());
+        };
+        if (std::ranges::none_of(known, is_named))
+            warning = "warning: exclude names an unknown check; ?verbose lists the checks\n";
+        std::erase_if(checks, is_named);
+    }
+    return warning;
 }
 
 }  // namespace
@@ -50,9 +69,15 @@ Response answer_path(const Observed& observed, const Request& request) {
                 "text/plain; version=0.0.4; charset=utf-8"};
     if (vitals && path == "/status") return {200, to_json(status) + "\n", "application/json"};
     std::vector<HealthCheck> checks;
-    if (vitals && path == "/readyz") checks = readiness_of(status);
+    std::string warning;
+    if (vitals && path == "/readyz") {
+        checks = readiness_of(status);
+        warning = exclude_checks(checks, request.query);
+    }
     checks.insert(checks.begin(), {"actors", vitals ? "" : "no answer within a second"});
-    return verdict_of(checks, request.query.starts_with("verbose"));
+    Response response = verdict_of(checks, request.query.find("verbose") != std::string_view::npos);
+    response.body += warning;
+    return response;
 }
 
 }  // namespace raftbus::cli::http

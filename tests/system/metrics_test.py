@@ -178,6 +178,10 @@ class Health(unittest.TestCase):
             other.kill()
             eventually(lambda: get(left.http, "/readyz") == (503, "[-]leader failed: no known leader\n"),
                        "it is not ready")
+            self.assertEqual(get(left.http, "/readyz?exclude=room&exclude=leader"), (200, "ok\n"))
+            status, body = get(left.http, "/readyz?exclude=laeder&exclude=actors&verbose")
+            self.assertEqual(status, 503)
+            self.assertRegex(body, r"(?s)\[\+\]actors ok.*leader failed.*unknown check")
             eventually(lambda: get(left.http, "/livez") == (200, "ok\n"), "it is still live")
             self.assertEqual((check("live")[0], check("ready")[0]), (1, 2))
             left.terminate()

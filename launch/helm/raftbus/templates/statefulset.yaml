@@ -138,7 +138,8 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: metrics, scheme: {{ $scheme }}}
+            # The volumes usually fill together, and full nodes still serve reads and deletions.
+            httpGet: {path: "/readyz?exclude=room", port: metrics, scheme: {{ $scheme }}}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 3
