@@ -6,6 +6,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <array>
+
 #include "net/tls_context.hpp"
 
 namespace raftbus::net {
@@ -36,6 +38,7 @@ std::ptrdiff_t Stream::after_tls_call(int result) {
     if (result > 0) return result;
     if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) return 0;
     if (error == SSL_ERROR_SSL && !has_transferred_) {
+        is_plain_http_ = ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST;
         const long verified = SSL_get_verify_result(tls_);
         handshake_error_ =
             verified == X509_V_OK ? tls_error_text() : X509_verify_cert_error_string(verified);
@@ -62,6 +65,14 @@ std::ptrdiff_t Stream::send(std::string_view bytes) {
     const ssize_t size = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     awaits_writable_ = size < 0;
     return size >= 0 ? size : after_system_error();
+}
+
+void Stream::answer_plain_http(std::string_view response) {
+    if (!is_plain_http_) return;
+    // Closing a socket with unread bytes resets the connection, which can discard the response.
+    std::array<char, kBufferBytes> unread;
+    ::recv(socket_, unread.data(), unread.size(), 0);
+    ::send(socket_, response.data(), response.size(), MSG_NOSIGNAL);
 }
 
 }  // namespace raftbus::net

@@ -27,6 +27,9 @@ public:
     std::ptrdiff_t receive(std::span<char> buffer);
     std::ptrdiff_t send(std::string_view bytes);
 
+    // Sends this text without TLS if the handshake has failed because the peer sent plain HTTP.
+    void answer_plain_http(std::string_view response);
+
     // True if the last call has blocked because the socket was not writable. With TLS, receive()
     // can block for that reason too.
     bool awaits_writable() const { return awaits_writable_; }
@@ -43,6 +46,7 @@ private:
     SSL* const tls_;
     bool awaits_writable_ = false;
     bool has_transferred_ = false;  // The stream has carried bytes of the application.
+    bool is_plain_http_ = false;    // The peer has sent an HTTP request instead of a handshake.
     std::string handshake_error_;
 };
 

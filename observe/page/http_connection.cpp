@@ -29,7 +29,12 @@ bool Connection::transfer() {
 bool Connection::read() {
     std::array<char, net::Stream::kBufferBytes> buffer;
     const std::ptrdiff_t size = stream_.receive(buffer);
-    if (size < 0) phase_ = Phase::ended;
+    if (size < 0) {
+        phase_ = Phase::ended;
+        stream_.answer_plain_http(
+            "HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain\r\n\r\n"
+            "This port requires TLS. Use https:// instead of http://.\n");
+    }
     if (size > 0) parse({buffer.data(), static_cast<std::size_t>(size)});
     return size > 0;
 }
