@@ -48,7 +48,7 @@ Value::Map forwarded_fields(const Value& request) {
         if (!request[name].empty()) fields.emplace_back(name, request[name]);
     const std::string_view op = request["op"].text();
     for (const char* name : {"prefix", "limit", "keys_only"})
-        if (op == "SCAN" && !request[name].empty()) fields.emplace_back(name, request[name]);
+        if (op != "LEASES" && !request[name].empty()) fields.emplace_back(name, request[name]);
     if (op != "LEASES" && op != "REVOKE") return fields;
     for (const char* name : {"lease", "after"})
         if (!request[name].empty()) fields.emplace_back(name, lease_from_text(request[name]));
@@ -82,8 +82,7 @@ Value Calls::ask_cluster(const Value& request) {
     const std::scoped_lock lock(mutex_);
     if (op == "list") return list_keys(read, request);
     if (op == "count") return count_keys(read, request);
-    if (op == "history")
-        return key_history(client_, std::string(request["key"].text()), request["at"].number());
+    if (op == "history") return key_history(client_, request);
     for (const auto& [name, effect] : kForwarded) {
         if (name != op) continue;
         Value::Map fields = forwarded_fields(request);

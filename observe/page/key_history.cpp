@@ -9,7 +9,12 @@ namespace raftbus::cli::page {
 namespace {
 
 constexpr std::uint64_t kChangesOfAPage = 20;
-constexpr std::size_t kChangeBytesMax = 128 << 10;
+
+struct HistoryRequest {
+    std::string key;
+    std::uint64_t at = 0;           // the newest revision wanted; 0: the current one
+    std::uint64_t value_bytes = 0;  // the length at which values are cut; 0: they stay whole
+};
 
 struct ChangesPage {
     std::string_view source;
@@ -23,17 +28,21 @@ struct ChangesPage {
     }
 };
 
-Value change_record(const Value& event) {
+Value change_record(const Value& event, const HistoryRequest& wanted) {
     const std::string_view value = event["value"].text();
-    return Value::Map{{"event", event["event"]},
-                      {"revision", event["revision"]},
-                      {"size", std::uint64_t{value.size()}},
-                      {"value", head_of(value, kChangeBytesMax)}};
+    Value::Map record{
+        {"key", Blob{wanted.key}},
+        {"size", std::uint64_t{value.size()}},
+        {"value", head_of(value, wanted.value_bytes ? wanted.value_bytes : value.size())}};
+    for (const auto& [name, field] : std::get<Value::Map>(event.data))
+        if (name != "key" && name != "value") record.emplace_back(name, field);
+    return record;
 }
 
 // Replays the log with a watch, for at most the client's timeout.
-ChangesPage changes_in_log(Client& client, const std::string& key, std::uint64_t from,
-                           std::uint64_t at) {
+ChangesPage changes_in_log(Client& client, const HistoryRequest& wanted, std::uint64_t from) {
+    const std::string& key = wanted.key;
+    const std::uint64_t at = wanted.at;
     // The replay ends at this revision. It is 0 for an absent key, whose last change is unknown.
     const std::uint64_t last =
         at ? at + 1 : client.ask({{"op", "GET"}, {"key", Blob{key}}})["revision"].number();
@@ -46,7 +55,7 @@ ChangesPage changes_in_log(Client& client, const std::string& key, std::uint64_t
         const std::uint64_t revision = (*change)["revision"].number();
         page.complete = last && revision >= last && !(*change)["more"].is_true();
         if (at && revision > at) continue;
-        page.changes.insert(page.changes.begin(), change_record(*change));
+        page.changes.insert(page.changes.begin(), change_record(*change, wanted));
         if (page.changes.size() <= kChangesOfAPage) continue;
         page.changes.pop_back();
         page.more = true;
@@ -56,16 +65,18 @@ ChangesPage changes_in_log(Client& client, const std::string& key, std::uint64_t
 
 }  // namespace
 
-Value key_history(Client& client, const std::string& key, std::uint64_t at) {
-    Value::Map request{{"op", "HISTORY"}, {"key", Blob{key}}, {"limit", kChangesOfAPage}};
-    if (at) request.emplace_back("at", at);
+Value key_history(Client& client, const Value& call) {
+    const HistoryRequest wanted{std::string(call["key"].text()), call["at"].number(),
+                                call["value_bytes"].number()};
+    Value::Map request{{"op", "HISTORY"}, {"key", Blob{wanted.key}}, {"limit", kChangesOfAPage}};
+    if (wanted.at) request.emplace_back("at", wanted.at);
     const Reply reply = client.call(std::move(request), Effect::reads);
     if (!reply.ok() && exit_of(reply.body) != Exit::refused) succeeded(reply);
     ChangesPage page{.source = "history",
                      .from = reply.body["first"].number(),
                      .more = reply.body["more"].is_true()};
     for (const Value& event : reply.body["events"].list())
-        page.changes.push_back(change_record(event));
+        page.changes.push_back(change_record(event, wanted));
     if (page.more) return page.record();
 
     // Without --history, or shortly after it was enabled, the logs reach further back.
@@ -73,7 +84,7 @@ Value key_history(Client& client, const std::string& key, std::uint64_t at) {
     for (const NodeView& view : survey(client, std::chrono::seconds(1)))
         if (view.status) log_first = std::max(log_first, (*view.status)["first"].number());
     if (reply.ok() && page.from <= log_first) return page.record();
-    ChangesPage logged = changes_in_log(client, key, log_first, at);
+    ChangesPage logged = changes_in_log(client, wanted, log_first);
     // The write of the current value may be older than the logs.
     if (logged.changes.empty()) logged.changes = std::move(page.changes);
     return logged.record();

@@ -8,10 +8,11 @@
 
 namespace raftbus::cli::page {
 
-// Returns a page of the changes up to revision `at`, or of the newest changes if `at` is 0. The
-// reply has `changes`, newest first: maps of `event`, `revision`, `size` and the start of `value`.
+// Returns a page of the changes of the call's `key` up to its revision `at`, or the newest changes
+// without `at`. The reply has `changes`, newest first: events with their `key` and the `size` of
+// their value. If the call has `value_bytes`, the values are cut to that length.
 // `from` is the oldest known revision, `source` is "history" or "log", `more` is true if there are
 // older changes, and `complete` is false if newer changes may be missing. Throws Failure.
-Value key_history(Client& client, const std::string& key, std::uint64_t at);
+Value key_history(Client& client, const Value& call);
 
 }  // namespace raftbus::cli::page

@@ -113,8 +113,21 @@ class Login(unittest.TestCase):
         self.assertEqual([self.ask(path)[0] for path in ("/", "/readyz", "/offer", "/events?0")], [200, 200, 401, 401])
         self.assertEqual(self.ask("/call", '{"op": "GET", "key": "k"}')[0], 401)
         self.assertEqual(self.cluster.status(1)["page"], f"https://{self.node.http}/")
-        with self.assertRaises(OSError):
-            get(self.node.http, "/")
+
+    def test_plain_http_gets_only_the_advice_to_use_tls(self):
+        for address, path in ((self.node.http, "/"), (self.node.etcd, "/metrics")):
+            self.assertEqual(get(address, path), (400, "This port requires TLS. Use https:// instead of http://.\n"))
+
+    def test_the_calls_of_earlier_releases_keep_their_fields(self):
+        token, value = self.log_in("old", "--write", "old/"), "v" * 200_000
+        revision = self.call(token, op="SET", key="old/a", value=value)["revision"]
+        [change] = self.call(token, op="history", key="old/a")["changes"]
+        self.assertEqual([change[name] for name in ("event", "key", "value", "revision")],
+                         ["set", "old/a", value, revision])
+        [head] = self.call(token, op="history", key="old/a", value_bytes=3)["changes"]
+        self.assertEqual((head["value"], head["size"]), ("vvv", len(value)))
+        self.assertTrue(self.call(token, op="DELETE", prefix="old/")["ok"])
+        self.assertFalse(self.call(token, op="GET", key="old/a")["found"])
 
     def test_a_user_has_the_role_of_the_key_file_until_it_is_revoked(self):
         token = self.log_in("shop", "--write", "shop/")

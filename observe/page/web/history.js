@@ -22,7 +22,7 @@ class KeyHistory {
     const signal = this.#reading.renew(), oldest = newer.at(-1);
     $("changes").replaceChildren(html("p", { class: "empty" }, "Reading the history …"));
     try {
-      const { changes, more, complete, source, from } = await call({ op: "history", key: keyOf(this.#key), at: oldest && oldest.revision - 1 }, signal);
+      const { changes, more, complete, source, from } = await call({ op: "history", key: keyOf(this.#key), at: oldest && oldest.revision - 1, value_bytes: 128 << 10 }, signal);
       const all = newer.concat(changes);
       const scope = source === "log" ? `The Raft logs begin at revision ${from}; the node option --history keeps changes for longer.` : `The history begins at revision ${from}.`;
       $("changes").replaceChildren(...all.map((change, i) => this.#entry(change, all[i + 1], i === (newer.length && newer.length - 1))),
