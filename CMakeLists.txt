@@ -42,6 +42,11 @@ endif()
 if(RAFTBUS_SANITIZE)
     add_compile_options(-fsanitize=${RAFTBUS_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
     add_link_options(-fsanitize=${RAFTBUS_SANITIZE})
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND absl_VERSION VERSION_GREATER_EQUAL 20240722)
+        # Abseil compares a function's address with null in a constant expression, which GCC
+        # rejects under these checks.
+        add_compile_options(-fno-sanitize=null,nonnull-attribute,returns-nonnull-attribute)
+    endif()
     find_program(GOLD ld.gold)
     if(GOLD)
         add_link_options(-fuse-ld=gold)  # It links the large instrumented programs faster.

@@ -153,7 +153,10 @@ private:
 
     TxnCondition condition(const MsgpackValue& map) {
         Fields fields(map.raw);
-        if (fields.has(Field::compare)) return comparison(fields);
+        return fields.has(Field::compare) ? comparison(fields) : plain_condition(map, fields);
+    }
+
+    TxnCondition plain_condition(const MsgpackValue& map, Fields& fields) {
         const auto test = [&](std::string_view name, MsgpackKind kind) {
             const MsgpackValue found = find(map.raw, name);
             if (found.raw.empty()) return std::optional<std::uint64_t>();

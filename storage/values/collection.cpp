@@ -33,7 +33,7 @@ Collection::Collection(const ValueIndex& index, std::shared_ptr<ValueFiles> file
     }
     if (victims.empty()) return;
     std::ranges::stable_sort(victims, has_more_garbage);
-    victims.insert(victims.end(), tiny.begin(), tiny.end());
+    for (const ValueIndex::File* file : tiny) victims.push_back(file);
     for (auto file = victims.begin(); file != victims.end() && !full(); ++file) take(**file);
 }
 
