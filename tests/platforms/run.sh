@@ -39,11 +39,16 @@ tree=/root/raftbus # the clone's path inside that system
 reference=$(realpath -m "${RAFTBUS_BIN:-build/raftbus}")
 read -ra builds <<<"${RAFTBUS_BUILDS:-gcc clang arm64}"
 
-# inside SCRIPT: runs the script in the clone. The mounts end with the script.
+# inside SCRIPT: runs the script in the clone. The mounts end with the script. After a chroot
+# instead of pivot_root, the tests could not create their own namespaces.
 inside() {
     # shellcheck disable=SC2016 # The inner shell expands the arguments.
-    unshare --mount bash -ec 'for folder in proc sys dev; do mount --rbind "/$folder" "$0/$folder"; done
-        exec chroot "$0" "$@"' "$root" \
+    unshare --mount bash -ec 'mount --bind "$0" "$0"
+        for folder in proc sys dev; do mount --rbind "/$folder" "$0/$folder"; done
+        cd "$0"
+        pivot_root . mnt
+        umount --lazy /mnt
+        exec "$@"' "$root" \
         env -i -C "$tree" HOME=/root LANG=C.UTF-8 PATH=/usr/sbin:/usr/bin \
         RAFTBUS_JOBS="${RAFTBUS_JOBS:-}" bash -euo pipefail -c "$1"
 }

@@ -27,7 +27,12 @@ def build_clients():
     program = ROOT / "build/go/etcd_clients"
     environment = {"GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "GOFLAGS": "", "CGO_ENABLED": "0",
                    "GOCACHE": str(program.parent / "cache")}
-    subprocess.run(["/usr/bin/go", "build", "-gcflags=all=-N -l", "-o", program, ROOT / "tests/system/etcd_clients.go"],
+    text, source = (ROOT / "tests/system/etcd_clients.go").read_text(), program.with_suffix(".go")
+    if os.path.isdir("/usr/share/gocode/src/go.etcd.io/etcd/client/v3"):  # etcd 3.5 has moved these packages.
+        text = text.replace('etcd/clientv3"', 'etcd/client/v3"').replace('etcd/mvcc/mvccpb"', 'etcd/api/mvccpb"')
+    source.parent.mkdir(parents=True, exist_ok=True)
+    source.write_text(text)
+    subprocess.run(["/usr/bin/go", "build", "-gcflags=all=-N -l", "-o", program, source],
                    env={**os.environ, **environment}, check=True)
     return program
 

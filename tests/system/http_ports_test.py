@@ -166,9 +166,11 @@ class Login(unittest.TestCase):
         self.assertEqual(self.days_until("raftbus_certificate_expiry"), [30, 30])
         self.issue("60d")
         eventually(lambda: self.days_until("raftbus_certificate_expiry") == [60, 60], "both ports have reloaded")
-        expired = run("openssl", "x509", "-in", "node.pem", "-key", "node-key.pem", "-days", "-1",
+        expired = run("openssl", "x509", "-in", "node.pem", "-key", "node-key.pem", "-days", "0",
                       "-out", "expired.pem", cwd=self.files)
         self.assertEqual(expired[0], 0, expired[1])
+        made = time.time()
+        eventually(lambda: time.time() > made + 1, "the certificate has expired")
         (self.files / "expired.pem").rename(self.files / "node.pem")
         self.cluster.wait_for_line(1, "has expired; the earlier certificate stays in use")
         self.assertEqual(self.days_until("raftbus_certificate_expiry"), [60, 60])

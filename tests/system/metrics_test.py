@@ -59,7 +59,9 @@ def of_prometheus(program):
     folder = ROOT / "build/prometheus"
     if not (found := shutil.which(program, path=f"{folder}/usr/bin:{os.environ['PATH']}")):
         folder.mkdir(parents=True, exist_ok=True)
-        code, said = run("sh", "-ec", "apt-get download prometheus; dpkg -x *.deb .; rm *.deb", cwd=folder)
+        # Debian 13 has promtool in a package of its own.
+        fetch = f"apt-get download {program} || apt-get download prometheus"
+        code, said = run("sh", "-ec", f"{fetch}; dpkg -x *.deb .; rm *.deb", cwd=folder)
         if code:
             raise unittest.SkipTest(f"Debian's prometheus cannot be fetched: {said}")
     return found or folder / "usr/bin" / program
