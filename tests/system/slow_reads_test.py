@@ -11,6 +11,7 @@ import urllib.request
 from cluster import Cluster, eventually
 
 KEYS = 3_000
+COLD = 1_050  # RocksDB 9 caches the first and the last block of a new table, so this key is in neither.
 PATIENT = {"timeout_ms": 60_000}
 
 
@@ -68,7 +69,7 @@ class SlowReads(unittest.TestCase):
         return int(found[1]) if found else 0
 
     def test_writes_and_heartbeats_do_not_wait_for_reads(self):
-        with self.held("GET", key=key(7)):
+        with self.held("GET", key=key(COLD)):
             for n in range(100, KEYS, 100):  # These reads occupy every reader thread.
                 self.waiting.send("GET", key=key(n), **PATIENT)
                 self.client.done("SET", key=b"new", value=value(n))
@@ -78,14 +79,14 @@ class SlowReads(unittest.TestCase):
             (self.gate / "hold").unlink()
             self.client.done("SET", key=key(50), value=b"changed", if_value=value(50))
         self.assertCountEqual([self.waiting.receive()["value"] for _ in range(0, KEYS, 100)],
-                              [value(n) for n in (7, *range(100, KEYS, 100))])
+                              [value(n) for n in (COLD, *range(100, KEYS, 100))])
 
     def test_reads_and_heartbeats_do_not_wait_for_the_lookup_of_a_write(self):
-        with self.held("SET", key=key(7), value=b"changed", if_value=value(7)):
+        with self.held("SET", key=key(COLD), value=b"changed", if_value=value(COLD)):
             (self.gate / "hold").unlink()
             self.assertEqual(self.client.done("GET", key=key(2_000), consistency="local")["value"], value(2_000))
             follower = self.cluster.others(self.leader)[0]
-            self.assertEqual(self.cluster.ask(follower, "GET", key=key(7))["value"], b"changed")
+            self.assertEqual(self.cluster.ask(follower, "GET", key=key(COLD))["value"], b"changed")
             self.assertTrue(self.cluster.ask(follower, "SET", key=b"new", value=b"v")["ok"])
         self.assertTrue(self.waiting.receive()["ok"])
         self.cluster.wait_until_equal()
