@@ -42,6 +42,8 @@ endif()
 if(RAFTBUS_SANITIZE)
     add_compile_options(-fsanitize=${RAFTBUS_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
     add_link_options(-fsanitize=${RAFTBUS_SANITIZE})
+    # Otherwise Abseil's hash tables get another layout than its precompiled library expects.
+    add_compile_definitions(NDEBUG_SANITIZER)
     if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND absl_VERSION VERSION_GREATER_EQUAL 20240722)
         # Abseil compares a function's address with null in a constant expression, which GCC
         # rejects under these checks.

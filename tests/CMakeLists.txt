@@ -17,7 +17,9 @@ endforeach()
 if(RAFTBUS_SANITIZE AND NOT RAFTBUS_SANITIZE_TESTS)
     set(large actors_test cli_test raft_test storage_test)
     set(core $<TARGET_FILE:raftbus_actors> $<TARGET_FILE:raftbus_storage> $<TARGET_FILE:raftbus_messages>)
-    set_property(TARGET ${large} raftbus_sim raftbus_testing APPEND PROPERTY COMPILE_OPTIONS -fno-sanitize=all)
+    # The macro keeps Abseil's types equal in instrumented and other sources.
+    set_property(TARGET ${large} raftbus_sim raftbus_testing APPEND PROPERTY COMPILE_OPTIONS
+        -fno-sanitize=all -D__SANITIZE_ADDRESS__=1)
     set_property(TARGET ${large} APPEND PROPERTY LINK_OPTIONS -Wl,--whole-archive ${core} -Wl,--no-whole-archive)
 endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RAFTBUS_SANITIZE)
