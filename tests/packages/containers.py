@@ -73,6 +73,7 @@ def compose():
     nodes = [name for name, service in services.items() if "ports" in service]
     (WORK / "hosts").write_text("".join(f"127.0.0.{i} {name}\n" for i, name in enumerate(nodes, 2)))
     (WORK / "image/volumes").mkdir(exist_ok=True)
+    (WORK / "image/etc/hosts").touch()  # The read-only image needs a mount point, which debootstrap omits.
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
     def cli(*words):
