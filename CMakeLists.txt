@@ -49,6 +49,10 @@ if(RAFTBUS_SANITIZE)
         # rejects under these checks.
         add_compile_options(-fno-sanitize=null,nonnull-attribute,returns-nonnull-attribute)
     endif()
+    if(absl_VERSION VERSION_GREATER_EQUAL 20240722)
+        add_library(raftbus_asan_options OBJECT cmake/asan_options.cpp)
+        link_libraries($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:raftbus_asan_options>)
+    endif()
     find_program(GOLD ld.gold)
     if(GOLD)
         add_link_options(-fuse-ld=gold)  # It links the large instrumented programs faster.
