@@ -195,17 +195,18 @@ bool Simulation::converged() const {
     return true;
 }
 
-// True, once, if the recovery has as much time again. At the lowest rate, a large state takes
-// longer to reach the nodes that are behind or damaged. And a client may wait at a former member,
-// which ends its watches by a timer that was set while its clock was slow.
+// Returns true if the recovery is extended by another period. At the lowest rate, a large state
+// needs several periods to reach the nodes that are behind or damaged. A client at a former member
+// needs one, because that node ends its watches by a timer that was set while its clock was slow.
 bool Simulation::recovery_gets_time() {
+    constexpr unsigned kExtensionsMax = 7;
     const auto leader = cluster_.leader();
-    if (!leader || std::exchange(prolonged_, true)) return false;
+    if (!leader || ++extensions_ > kExtensionsMax) return false;
     const LogIndex first = cluster_.node(*leader).replicator().log().tail().first_on_disk();
     const auto configuration = cluster_.configuration();
     phase_end_ += kRecovery;
     for (const NodeId former : configuration->removed)
-        if (cluster_.node(former).runs() && !workload_.idle()) return true;
+        if (extensions_ == 1 && cluster_.node(former).runs() && !workload_.idle()) return true;
     return std::ranges::any_of(configuration->members, [&](const Member& member) {
         const SimNode& node = cluster_.node(member.node);
         return node.runs() &&

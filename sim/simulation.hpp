@@ -94,7 +94,7 @@ private:
     Moment converged_at_;
     LogIndex converged_commit_;
     Term converged_in_;
-    bool prolonged_ = false;     // the recovery was, for snapshots
+    unsigned extensions_ = 0;    // of the recovery phase
     std::uint64_t watched_ = 0;  // WatchClients::progress when they last got more time
     bool aged_ = false;          // something was due when all was read
     RunResult result_;

@@ -168,9 +168,10 @@ suite_sim() {
     # In 11066604 sideloaded bodies leave the log of an idle node. In 13000353, 13000391 and 13004319
     # a disk fills at once, and the writes in flight exceed their share of the reserve. In 13001811 a
     # node finds its state damaged while the disks are full. In 15005977 a member is demoted while an
-    # old directory of it exists. In 23005893 the snapshot for a damaged node outlasts 30 s.
+    # old directory of it exists. In 23005893 the snapshot for a damaged node outlasts 30 s. In
+    # 31001939 two snapshots share the lowest rate, and outlast 60 s.
     local seed short_seeds=(10016871 10018502 11013365 11066604 13000353 13000391 13001811 13004319
-        15005977 23005893)
+        15005977 23005893 31001939)
     local program=${RAFTBUS_BIN:-build/raftbus} failed=0
     run "$log" "$program" sim --seeds 1..200 -j "$jobs" || failed=1
     run "$log" "$program" sim --seed 10000023 || failed=1
