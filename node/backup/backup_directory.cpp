@@ -2,6 +2,7 @@
 #include "node/backup/backup_directory.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -46,6 +47,8 @@ BackupDirectory::BackupDirectory(std::filesystem::path path, std::string_view cl
     : path_(std::move(path)),
       prefix_(fmt::format("{}-n{}-", cluster_in_name(cluster), node.value)) {
     std::filesystem::create_directories(path_);
+    if (::access(path_.c_str(), W_OK | X_OK) != 0)
+        throw std::filesystem::filesystem_error("access", path_, {errno, std::generic_category()});
 }
 
 std::string BackupDirectory::name_at(std::int64_t seconds) const {

@@ -208,6 +208,18 @@ bool ends_like_backup(const std::string& path) {
     return end == kEndMagic;
 }
 
+Status check_backup_bytes(const std::string& path, const std::function<void()>& checkpoint) try {
+    Reader reader(path);
+    if (const auto head = reader.head(); !head) return head.error();
+    for (;; checkpoint()) {
+        const auto piece = reader.next();
+        if (!piece) return piece.error();
+        if (piece->empty()) return reader.end();
+    }
+} catch (const Failure& failure) {
+    return Error{failure.what()};
+}
+
 Result<BackupHead> unpack_backup(const std::string& path, DirectoryIntake& into,
                                  const std::function<void(std::uint64_t, std::uint64_t)>& done) {
     Reader reader(path);

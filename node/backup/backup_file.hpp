@@ -77,6 +77,10 @@ private:
 // True if the file ends as a complete backup does. Nothing else is checked.
 bool ends_like_backup(const std::string& path);
 
+// Reads the whole file and checks its checksums, without unpacking it. Calls `checkpoint` after
+// each piece. The error also covers a file that cannot be read, or is of another kind.
+Status check_backup_bytes(const std::string& path, const std::function<void()>& checkpoint);
+
 // Unpacks the state's files into an empty directory, and checks everything that can be checked
 // without opening the state. Calls `done` with the bytes unpacked so far and their total.
 // The path "-" means stdin. Throws Failure if the file cannot be read, or is of another kind.

@@ -10,7 +10,6 @@
 #include "os/clock.hpp"
 #include "os/thread.hpp"
 #include "toolkit/failure.hpp"
-#include "toolkit/files.hpp"
 #include "toolkit/progress.hpp"
 
 namespace raftbus::cli {
@@ -35,12 +34,6 @@ std::int64_t unix_seconds() {
 BackupScheduler::BackupScheduler(BackupSettings settings, spdlog::logger& log)
     : settings_(std::move(settings)), log_(log) {
     meters_.started_seconds = unix_seconds();
-    std::error_code error;
-    std::filesystem::create_directories(settings_.directory, error);
-    errno = error.value();
-    if (error || ::access(settings_.directory.c_str(), W_OK | X_OK) != 0)
-        throw Failure(Exit::refused, with_reason("cannot write backups to " + settings_.directory),
-                      "give this user access, or change --backup-dir");
 }
 
 std::jthread BackupScheduler::start() {
@@ -63,6 +56,11 @@ void BackupScheduler::run() try {
             continue;
         } catch (const Failure& failure) {
             fault = failure.text("; ");
+        } catch (const std::filesystem::filesystem_error& error) {
+            fault = fmt::format(
+                "cannot use {}: {}; --backup-dir must be a directory that this user may write",
+                error.path1().empty() ? settings_.directory : error.path1().string(),
+                error.code().message());
         } catch (const std::exception& error) {
             fault = error.what();
         }
@@ -89,7 +87,8 @@ Duration BackupScheduler::back_up_if_due() {
                Duration(wall_now().value);
     };
     const auto files = open_directory(ask({{"op", "STATUS"}})).list(unix_seconds());
-    if (const Duration left = files.empty() ? 0s : note(files.back()); left > 0s) return left;
+    if (!files.empty() && is_intact(files.back().path))
+        if (const Duration left = note(files.back()); left > 0s) return left;
 
     // After a linearizable read, this node has applied every acknowledged write.
     ask_patiently({{"op", "SCAN"}, {"start", ""}, {"end", ""}});
@@ -110,11 +109,23 @@ Duration BackupScheduler::back_up_if_due() {
         return bytes;
     };
     const BackupDirectory::File file = directory.add(head, next_piece, [this] { pause(0s); });
+    checked_ = {file.path, true};
     const Duration left = note(file);
     log_.info("wrote and verified the backup {} of revision {} ({})", file.path.string(),
               head.revision, bytes_text(file.bytes));
     directory.keep_newest(settings_.keep, unix_seconds());
     return left;
+}
+
+// A file that an earlier process wrote may have been damaged since. Each file is read only once.
+bool BackupScheduler::is_intact(const std::filesystem::path& path) {
+    if (checked_.path == path) return checked_.intact;
+    const Status checked = check_backup_bytes(path, [this] { pause(0s); });
+    if (!checked)
+        log_.warn("the newest backup does not count, and a new one is due: {}",
+                  checked.error().message);
+    checked_ = {path, checked.ok()};
+    return checked_.intact;
 }
 
 // Throws Failure for a refusal. The gateway answers every request by its deadline.

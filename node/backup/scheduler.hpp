@@ -8,6 +8,7 @@
 #include <spdlog/logger.h>
 
 #include <atomic>
+#include <filesystem>
 #include <thread>
 
 #include "bus/client_port/local_clients.hpp"
@@ -29,8 +30,7 @@ public:
         std::int64_t started_seconds = 0;
     };
 
-    // The scheduler must outlive the node, and `log` the scheduler. Throws Failure{refused} if the
-    // directory cannot be written.
+    // The scheduler must outlive the node, and `log` the scheduler.
     BackupScheduler(BackupSettings settings, spdlog::logger& log);
 
     LocalClients& clients() { return gateway_; }
@@ -41,6 +41,7 @@ public:
 private:
     void run();
     Duration back_up_if_due();
+    bool is_intact(const std::filesystem::path& path);
     Value ask(Value::Map request);
     Value ask_patiently(const Value::Map& request);
     void pause(Duration longest);
@@ -51,6 +52,10 @@ private:
     Meters meters_;
     std::stop_token stop_;
     std::uint64_t last_id_ = 0;
+    struct {
+        std::filesystem::path path;
+        bool intact = false;
+    } checked_;  // The file that was written or checked last.
 };
 
 }  // namespace raftbus::cli

@@ -54,6 +54,26 @@ class ScheduledBackups(unittest.TestCase):
         self.cluster.start()
         eventually(lambda: self.node.log.read_text().count("wrote and verified") == 2, "the empty file does not count")
 
+    def test_a_backup_that_was_damaged_meanwhile_is_replaced_after_a_restart(self):
+        self.start(Cluster(1), "1h")
+        for done, offset in enumerate((0, 2_000), 1):  # The header and the state have separate checks.
+            eventually(lambda: self.node.log.read_text().count("wrote and verified") == done, "a backup is written")
+            self.node.kill()
+            content = bytearray(self.files()[-1].read_bytes())
+            content[offset] ^= 1
+            self.files()[-1].write_bytes(content)
+            self.cluster.start()
+        eventually(lambda: self.node.log.read_text().count("wrote and verified") == 3, "a backup is written")
+        self.assertEqual(self.node.log.read_text().count("the newest backup does not count"), 2)
+        self.assertEqual(run(PROGRAM, "backup", "--verify", self.files()[-1])[0], 0)
+
+    def test_an_unusable_directory_does_not_keep_a_node_from_starting(self):
+        with with_http(Cluster(1, options=["--backup-dir", "/dev/null/backups"])) as cluster:
+            cluster.wait_until_ready()
+            eventually(lambda: figure(cluster.node(1), "backup_failures_total"), "an attempt has failed")
+            advice = "cannot use /dev/null/backups: Not a directory; --backup-dir must be"
+            eventually(lambda: advice in cluster.node(1).log.read_text(), "the log names the cause")
+
     def test_a_failure_is_counted_and_retried_while_the_node_serves(self):
         self.start(Cluster(1), "1s")
         self.node.pause()
@@ -70,7 +90,6 @@ class ScheduledBackups(unittest.TestCase):
         self.addCleanup(cluster.close)
         usable = ["--backup-dir", cluster.directory]
         for options, says in ((["--backup-every", "1h"], "needs --backup-dir"),
-                              (["--backup-dir", "/dev/null/backups"], "cannot write backups"),
                               ([*usable, "--backup-every", "6"], "has no unit"),
                               ([*usable, "--backup-every", "0s"], "from 1s"),
                               ([*usable, "--backup-keep", "0"], "backup-keep")):
