@@ -73,7 +73,9 @@ void check_identity(const Options& options, const NodeSettings& settings) {
         refuse_option(options, "peers",
                       fmt::format("node {} ({}) is not in the list", settings.id.value,
                                   where_of(options, OptionName("id").text)),
-                      "the list must contain every node, including this one");
+                      options.find("id")->value == "hostname"
+                          ? "the ID is the number at the end of the host's name, plus one"
+                          : "the list must contain every node, including this one");
 }
 
 // An advertised address is also the address to listen on, unless its --…-bind is given.

@@ -66,8 +66,10 @@ void read_id(const Setting& setting, NodeSettings& settings) {
         ::gethostname(host.data(), host.size() - 1);
         settings.id = node_of_host(host.data());
         if (settings.id) return;
-        refuse(setting, fmt::format("the host name {} does not end in a number", host.data()),
-               "give the ID as a number, or use host names such as raftbus-0");
+        refuse(
+            setting,
+            fmt::format("the host name {} does not end in a number below 4294967295", host.data()),
+            "give the ID as a number, or use host names such as raftbus-0");
     }
     const std::uint64_t id = count_of(setting);
     if (id == 0 || id > UINT32_MAX) refuse(setting, "must be from 1 to 4294967295");
