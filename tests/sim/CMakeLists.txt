@@ -38,3 +38,6 @@ raftbus_test(scenes_test
         scenes_watches_test.cpp
     LIBRARIES raftbus_sim
 )
+
+# These tests apply millions of commands, so CI runs them with the programs above, without sanitizers.
+raftbus_test(kv_turns_test SOURCES ../storage/kv_turns_test.cpp LIBRARIES raftbus_sim)
