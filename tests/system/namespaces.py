@@ -23,7 +23,8 @@ ff02::2 ip6-allrouters
 
 def enter(pid: int) -> list[str]:
     """The prefix of a command that runs in the namespaces of that process."""
-    return ["nsenter", f"--target={pid}", "--net", "--mount", "--uts"]
+    # Without --root, entering the mount namespace would leave a chroot.
+    return ["nsenter", f"--target={pid}", "--net", "--mount", "--uts", "--root", "--wd"]
 
 
 class Network(contextlib.ExitStack):
@@ -75,7 +76,7 @@ class Network(contextlib.ExitStack):
                   'echo 0 >/proc/sys/net/ipv6/conf/default/accept_dad && echo ready && exec cat')
         holder = self.enter_context(subprocess.Popen(
             ["unshare", "--net", "--mount", "--uts", "sh", "-c", script, "-", os.fspath(self._hosts_file(name)), name],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, cwd="/"))
         self.callback(holder.kill)
         assert holder.stdout and holder.stdout.readline(), f"cannot create the namespaces of {name}"
         return holder.pid
