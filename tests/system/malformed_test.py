@@ -101,10 +101,13 @@ class Garbage(OnThreeNodes):
         """Sent as the protocol wants, so each of them is answered."""
         client = self.clients[1]
         bodies = [self.garbled() for _ in range(3000)]
-        for body in bodies:
-            client.send_body(body)
-        for _ in bodies:
-            self.assertIn(self.answer(client.receive_frames()[-1])["ok"], (True, False))
+        # One reply answers both a CANCEL and a WATCH that is still unanswered, so CANCELs are sent last.
+        for cancels in False, True:
+            burst = [body for body in bodies if (b"CANCEL" in body) == cancels]
+            for body in burst:
+                client.send_body(body)
+            for _ in burst:
+                self.assertIn(self.answer(client.receive_frames()[-1])["ok"], (True, False))
 
     @staticmethod
     def answer(body):
