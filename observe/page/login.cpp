@@ -17,6 +17,17 @@ using namespace std::chrono_literals;
 constexpr Duration kSessionLifetime = 12h, kSessionIdleMax = 30min;
 constexpr Duration kCredentialCheckEvery = 2s, kUserTimeout = 5s, kLoginWaitMax = 250ms;
 constexpr std::size_t kSessionsPerUserMax = 16;
+constexpr std::uint64_t kHistoryValueBytesMax = 1 << 20;
+
+// A page of a key's history holds many values in the node's memory, so each value is cut.
+Value with_bounded_history(Value request) {
+    auto* fields = std::get_if<Value::Map>(&request.data);
+    const std::uint64_t wanted = request["value_bytes"].number();
+    if (!fields || (wanted > 0 && wanted <= kHistoryValueBytesMax)) return request;
+    fields->emplace(fields->begin(), "value_bytes",
+                    kHistoryValueBytesMax);  // The first one counts.
+    return request;
+}
 
 Result<auth::ClientKey> key_in(std::string text, const std::string& server_key) {
     std::erase(text, '\r');
@@ -44,7 +55,10 @@ public:
           gatherer_(feed_, {endpoint}, key, context),
           site_(feed_, {.mode = "login",
                         .writes = true,
-                        .call = std::bind_front(&Calls::call, &calls_),
+                        .call =
+                            [this](const Value& request) {
+                                return calls_.call(with_bounded_history(request));
+                            },
                         .user = name_}) {}
 
     const auth::ClientKey& key() const { return client_.key(); }

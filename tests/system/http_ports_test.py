@@ -129,6 +129,14 @@ class Login(unittest.TestCase):
         self.assertTrue(self.call(token, op="DELETE", prefix="old/")["ok"])
         self.assertFalse(self.call(token, op="GET", key="old/a")["found"])
 
+    def test_a_history_holds_at_most_one_mib_of_each_value(self):
+        token, value = self.log_in("large", "--read", "large"), b"v" * 1_500_000
+        self.cluster.cli("config", "set", "value-bytes-max", "2MiB")
+        self.cluster.done(1, "SET", key="large", value=value)
+        for wish in {}, {"value_bytes": 2 << 20}:
+            [change] = self.call(token, op="history", key="large", **wish)["changes"]
+            self.assertEqual((len(change["value"]), change["size"]), (1 << 20, len(value)))
+
     def test_a_user_has_the_role_of_the_key_file_until_it_is_revoked(self):
         token = self.log_in("shop", "--write", "shop/")
         self.assertEqual(json.loads(self.ask(f"/offer?{token}")[1])["user"], "shop")
