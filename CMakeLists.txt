@@ -20,8 +20,11 @@ option(RAFTBUS_SANITIZE_TESTS "also instrument the simulator and the large test 
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-    set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+    # Without absolute paths in its keys, all checkouts on a machine share the cache.
+    set(CMAKE_CXX_COMPILER_LAUNCHER
+        env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
 endif()
+add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}=.)
 
 if(RAFTBUS_TESTS AND NOT RAFTBUS_SIM)
     message(STATUS "RAFTBUS_SIM is off: the tests, which need the simulator, are left out")
