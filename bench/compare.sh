@@ -44,7 +44,7 @@ END
 }
 
 self=${BASH_SOURCE[0]}
-top=$(cd "$(dirname "$self")/.." && pwd)
+top=$(cd "$(dirname "$(realpath "$self")")/.." && pwd)
 here=$top/bench
 build=$top/build/bench
 all_contestants=(raftbus floor three-logs etcd redis redis-replicated)

@@ -17,7 +17,7 @@ checks, so their findings are only warnings, and they cannot record a pass.
 END
 }
 
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/.."
 git() { command git -c safe.directory="$PWD" "$@"; }
 paths=('*.?pp' ':!bench' ':!tests/fuzz') # each of those is a program of its own
 

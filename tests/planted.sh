@@ -32,7 +32,7 @@ case ${1:-} in
     ;;
 esac
 
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/.."
 page=tests/planted/results.md
 build=${RAFTBUS_BUILD:-build}
 program=$build/tests/planted/planted

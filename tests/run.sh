@@ -26,7 +26,7 @@ and leaves no node or file behind. tests/soak.sh runs for hours.
 END
 }
 
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/.."
 # shellcheck source=launch/packages.sh
 source launch/packages.sh
 # shellcheck source=launch/jobs.sh

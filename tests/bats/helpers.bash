@@ -3,7 +3,7 @@
 # helpers: a directory, ports and a program for the bats tests. Builds nothing.
 
 bats_require_minimum_version 1.5.0
-top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+top=$(cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.." && pwd)
 
 # For setup_file: sets a home, a free port and a program for `cluster`, and drops the user's
 # settings.

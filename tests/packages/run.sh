@@ -7,7 +7,7 @@
 # Owns: the throwaway systems, and the order of the steps. RAFTBUS_BARE_DEBIAN names a folder that
 # debootstrap has filled already; debian/rules says how to build faster.
 set -euo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=launch/packages.sh
 source launch/packages.sh
 

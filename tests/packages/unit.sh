@@ -5,7 +5,7 @@
 #
 # Owns: the throwaway system, which has no network and sees this machine's /usr through an overlay.
 set -euo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=launch/packages.sh
 source launch/packages.sh
 

@@ -5,7 +5,7 @@
 #
 # Owns: each platform's compiler and libraries. Must not know: what is done with the programs.
 set -euo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=launch/packages.sh
 source launch/packages.sh
 # shellcheck source=launch/jobs.sh

@@ -30,7 +30,7 @@ By default all steps run, in this order.
 END
 }
 
-cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=launch/packages.sh
 source launch/packages.sh
 

@@ -7,7 +7,7 @@
 set -euo pipefail
 port=$2
 file=$3
-here=$(dirname "$0")
+here=$(dirname "$(realpath "$0")")
 
 etcd() {
     local lease
