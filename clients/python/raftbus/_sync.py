@@ -56,12 +56,12 @@ class SyncClient:
         self._runner.close()
 
     def lock(self, name: Data, *, ttl: Duration = 10, wait: Duration | None = None) -> SyncLock:
-        """As Client.lock, for `with`. It is renewed in the background."""
-        return SyncLock(self._runner, self._client.lock(name, ttl=ttl, wait=wait))
+        """As Client.lock, for `with` or as a decorator. It is renewed in the background."""
+        return SyncLock(self._runner, lambda: self._client.lock(name, ttl=ttl, wait=wait))
 
     def lease(self, ttl: Duration = 10) -> SyncLease:
-        """As Client.lease, for `with`. It is renewed in the background."""
-        return SyncLease(self._runner, self._client.lease(ttl))
+        """As Client.lease, for `with` or as a decorator. It is renewed in the background."""
+        return SyncLease(self._runner, lambda: self._client.lease(ttl))
 
     request = _blocking(Client.request)
     get = _blocking(Client.get)

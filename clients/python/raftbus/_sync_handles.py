@@ -5,11 +5,12 @@ Owns: their blocking form. Must not know: the protocol.
 """
 
 import asyncio
+import functools
 import os
-from collections.abc import AsyncGenerator, Generator
+from collections.abc import AsyncGenerator, Callable, Generator
 from contextlib import suppress
 from types import TracebackType
-from typing import Any, Generic, Self, TypeVar
+from typing import Any, Generic, ParamSpec, Self, TypeVar
 
 from ._arguments import Duration, to_seconds
 from ._lease import Lease
@@ -19,6 +20,7 @@ from ._renewal import Claim
 from ._txn import When
 from ._values import Error, failure
 
+P = ParamSpec("P")
 T = TypeVar("T")
 C = TypeVar("C", bound=Claim)
 
@@ -98,9 +100,18 @@ class LossEvent:
 
 
 class _SyncClaim(Generic[C]):
-    def __init__(self, runner: Runner, claim: C) -> None:
-        self._runner, self._claim = runner, claim
-        self.lost = LossEvent(runner, claim)
+    def __init__(self, runner: Runner, create: Callable[[], C]) -> None:
+        self._runner, self._create = runner, create
+        self._claim = create()
+        self.lost = LossEvent(runner, self._claim)
+
+    def __call__(self, function: Callable[P, T]) -> Callable[P, T]:
+        """As a decorator: each call of `function` runs in a `with` block with a new claim."""
+        @functools.wraps(function)
+        def call(*args: P.args, **kwargs: P.kwargs) -> T:
+            with type(self)(self._runner, self._create):
+                return function(*args, **kwargs)
+        return call
 
     def __enter__(self) -> Self:
         self._runner.thread().run(self._claim._begin, undo=self._claim._abandon)

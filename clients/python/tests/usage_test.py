@@ -104,6 +104,34 @@ class Claims(WithClient):
         self.assertEqual((lock.held, lock.lost.wait()), (False, False))
         self.assertIsNone(self.client.get("lock/manual"))
 
+    def test_a_decorated_function_holds_the_lock_during_each_call(self):
+        @self.client.lock("decorated", wait=False)
+        def job(result, *, fail=False):
+            """The function's own text."""
+            self.assertRaisesRegex(Error, "^LOCK_HELD", job, "nested")
+            if fail:
+                raise KeyError(result)
+            return result
+
+        self.assertIsNone(self.client.get("lock/decorated"))
+        self.assertEqual((job.__name__, job.__doc__), ("job", "The function's own text."))
+        self.assertEqual([job(1), job(2)], [1, 2])
+        self.assertRaises(KeyError, job, 3, fail=True)
+        self.assertIsNone(self.client.get("lock/decorated"))
+
+    def test_a_decorated_function_has_a_new_lease_during_each_call(self):
+        @self.client.lease(ttl=777)
+        def job():
+            lease, = (one.lease for one in self.client.leases() if one.ttl == 777)
+            return lease
+
+        self.assertNotEqual(job(), job())
+        self.assertNotIn(777, [one.ttl for one in self.client.leases()])
+
+    def test_a_decorated_function_reports_the_loss_of_its_lock(self):
+        job = self.client.lock("stolen")(lambda: self.client.delete("lock/stolen"))
+        self.assertRaisesRegex(Error, "^LOCK_LOST", job)
+
     def test_waiting_for_a_loss_blocks_until_the_loss(self):
         lease = self.client.lease(3).grant()
         self.assertIs(lease.lost.wait(0.01), False)
