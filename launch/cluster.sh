@@ -4,7 +4,19 @@
 #
 # Owns: the nodes' processes, and RAFTBUS_HOME with their data, logs and pids.
 # Must not know: anything about Raft. It asks `raftbus status` for the state of the cluster.
+
+# The caller's shell settings must not change this script. In privileged mode, bash ignores CDPATH,
+# BASH_ENV, exported options and exported functions. Any POSIX shell can run these lines.
+case ${BASH_VERSION:+$-} in
+*p*) ;;
+*) exec env -u SHELLOPTS -u BASHOPTS -u POSIXLY_CORRECT -u BASH_COMPAT -u FUNCNEST -u TMOUT \
+    bash -p -- "$0" "$@" ;;
+esac
 set -euo pipefail
+# Without a standard stream, every message would fail, and the next open file would take its place.
+[[ -e /proc/self/fd/0 ]] || exec </dev/null
+[[ -e /proc/self/fd/1 ]] || exec >/dev/null
+[[ -e /proc/self/fd/2 ]] || exec 2>/dev/null
 
 usage() {
     cat <<'END'
@@ -37,11 +49,16 @@ peers, HTTP, traces and etcd's API.
 END
 }
 
-top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-home=${RAFTBUS_HOME:-$top/.cluster}
-[[ $home == /* ]] || home=$PWD/$home
-bin=${RAFTBUS_BIN:-$top/build/raftbus}
 self=${BASH_SOURCE[0]}
+top=$(dirname "$(dirname "$(realpath -- "$self")")")
+home=${RAFTBUS_HOME:-$top/.cluster}
+# Earlier releases put the default home beside a link to the launch directory.
+beside_link=$(realpath -ms -- "$(dirname -- "$self")/../.cluster")
+[[ -n ${RAFTBUS_HOME:-} || ! -f $beside_link/cluster || ! -L ${beside_link%/*}/launch ]] ||
+    home=$beside_link
+home=$(realpath -m -- "$home")
+bin=${RAFTBUS_BIN:-$top/build/raftbus}
+[[ $bin == /* ]] || bin=$PWD/$bin
 # shellcheck source=launch/keys.sh
 source "$top/launch/keys.sh"
 # shellcheck source=launch/etcd.sh
@@ -127,12 +144,29 @@ spawn() {
     is_secure && link_key "$i" && options+=(--keys "$home/keys/n$i.key")
     add_etcd_options "$i"
     mkdir -p "$home/n$i"
-    setsid "$bin" node --id "$i" --data "$home/n$i" --peers "$(peers)" \
-        --client "tcp://127.0.0.1:$(client_port "$i")" --http "127.0.0.1:$(http_port "$i")" \
-        --trace "tcp://127.0.0.1:$(trace_port "$i")" --allow-faults "${options[@]}" \
-        </dev/null >>"$home/n$i.log" 2>&1 9>&- &
+    (
+        close_inherited_files
+        [[ -n ${RAFTBUS_NODE_OPTIONS:-} ]] || cd "$home"
+        exec setsid "$bin" node --id "$i" --data "$home/n$i" --peers "$(peers)" \
+            --client "tcp://127.0.0.1:$(client_port "$i")" --http "127.0.0.1:$(http_port "$i")" \
+            --trace "tcp://127.0.0.1:$(trace_port "$i")" --allow-faults "${options[@]}"
+    ) </dev/null >>"$home/n$i.log" 2>&1 &
     echo $! >"$home/n$i.pid"
     disown
+}
+
+close_inherited_files() {
+    local fd
+    for fd in /proc/self/fd/*; do
+        fd=${fd##*/}
+        ((fd <= 2)) || exec {fd}>&-
+    done
+}
+
+# ask ARGUMENT...: runs a client command without the user's client settings.
+ask() {
+    XDG_CONFIG_HOME=/nonexistent RAFTBUS_WAIT_READY='' \
+        "$bin" "$@" --key-file "$RAFTBUS_KEY" -o text --color never
 }
 
 # Another program's node at the same port would answer instead of ours.
@@ -151,7 +185,7 @@ fail_with_log() {
 
 answers() {
     local code=0
-    "$bin" status -e "127.0.0.1:$(client_port "$1")" -t 1s >/dev/null 2>&1 || code=$?
+    ask status -e "127.0.0.1:$(client_port "$1")" -t 1s >/dev/null 2>&1 || code=$?
     ((code == 0 || code == 4)) # 4: it answers, but knows no leader
 }
 
@@ -187,7 +221,7 @@ process_exists() {
 # term.
 leader() {
     local lead
-    lead=$("$bin" status -e "$(endpoints)" -t 1s -o text 2>/dev/null |
+    lead=$(ask status -e "$(endpoints)" -t 1s 2>/dev/null |
         awk '$2 == "leader" && $3 >= term {term = $3; node = $1} END {print node}')
     [[ -n $lead ]] && echo "$lead"
 }
@@ -333,7 +367,7 @@ cmd_status() {
     any_runs || fail "no node is running" "$self up"
     [[ -x $bin ]] ||
         fail "there is no program at $bin to query the nodes with" "$self up   # builds it"
-    "$bin" status -e "$(endpoints)" -t 1s -o text || true
+    ask status -e "$(endpoints)" -t 1s || true
     lead=$(leader) || fail "there is no leader: a majority of the $size nodes must be running" \
         "$self up   # starts the nodes that are down"
     echo "node $lead leads"
@@ -392,7 +426,7 @@ cmd_resume() {
 
 cmd_page() {
     need_cluster
-    exec "$bin" page -e "$(endpoints)" --write --control "$(realpath "$self")"
+    RAFTBUS_HOME=$home exec "$bin" page -e "$(endpoints)" --write --control "$top/launch/cluster.sh"
 }
 
 cmd_logs() {

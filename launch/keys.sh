@@ -19,22 +19,28 @@ use_keys() {
     if is_secure; then RAFTBUS_KEY=$home/keys/admin.key; fi
 }
 
-key_link() { echo "${XDG_CONFIG_HOME:-${HOME:-$home}/.config}/raftbus/keys/127.0.0.1:$(client_port "$1")"; }
+key_directory() { echo "${XDG_CONFIG_HOME:-${HOME:-$home}/.config}/raftbus/keys"; }
+
+key_link() { echo "$(key_directory)/127.0.0.1:$(client_port "$1")"; }
+
+# is_own_link LINK: an earlier release may have spelled the link's target differently.
+is_own_link() { [[ -L $1 && $(realpath -m -- "$1") == "$(realpath -m "$home/keys/admin.key")" ]]; }
 
 # link_key I
 link_key() {
     local link
     link=$(key_link "$1")
     [[ -L $link && ! -e $link ]] && rm -f "$link"
-    [[ $(readlink "$link") == "$home/keys/admin.key" ]] ||
+    is_own_link "$link" ||
         { mkdir -p "${link%/*}" && ln -s "$home/keys/admin.key" "$link"; } 2>/dev/null ||
         echo "cannot create $link; instead: export RAFTBUS_KEY=$home/keys/admin.key" >&2
 }
 
+# The ports are unknown if the home was deleted, so this function examines every link.
 unlink_keys() {
-    local i
-    for ((i = 1; i <= size; i++)); do
-        [[ $(readlink "$(key_link "$i")") != "$home/keys/admin.key" ]] || rm "$(key_link "$i")"
+    local link
+    for link in "$(key_directory)"/127.0.0.1:*; do
+        ! is_own_link "$link" || rm -- "$link"
     done
 }
 
