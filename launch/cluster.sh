@@ -65,6 +65,8 @@ source "$top/launch/keys.sh"
 source "$top/launch/etcd.sh"
 # shellcheck source=launch/processes.sh
 source "$top/launch/processes.sh"
+# shellcheck source=launch/ports.sh
+source "$top/launch/ports.sh"
 readonly nodes_max=9       # each has ten ports; more are of no use on one machine
 readonly leader_seconds=30 # to wait for a leader, and for a node to answer
 readonly stop_seconds=15   # to wait for an orderly stop
@@ -104,30 +106,15 @@ save_cluster() {
     echo "$size $port" >"$home/cluster"
 }
 
+refuse_nodes_without_cluster() {
+    if ((size == 0)) && any_runs; then
+        fail "nodes are still running, but their cluster in $home was deleted" "$self down"
+    fi
+}
+
 need_cluster() {
+    refuse_nodes_without_cluster
     ((size)) || fail "there is no cluster in $home" "$self up"
-}
-
-# client_port I, peer_port I, http_port I, trace_port I
-client_port() { echo $((port + 10 * ($1 - 1))); }
-peer_port() { echo $((port + 10 * ($1 - 1) + 1)); }
-http_port() { echo $((port + 10 * ($1 - 1) + 2)); }
-trace_port() { echo $((port + 10 * ($1 - 1) + 3)); }
-
-peers() {
-    local i list=()
-    for ((i = 1; i <= size; i++)); do
-        list+=("$i=tcp://127.0.0.1:$(peer_port "$i")")
-    done
-    (IFS=, && echo "${list[*]}")
-}
-
-endpoints() {
-    local i list=()
-    for ((i = 1; i <= size; i++)); do
-        list+=("127.0.0.1:$(client_port "$i")")
-    done
-    (IFS=, && echo "${list[*]}")
 }
 
 # ---- starting nodes
@@ -138,7 +125,7 @@ spawn() {
     local i=$1 options=()
     runs "$i" && return 0
     [[ -x $bin ]] || fail "there is no program at $bin" "$self up   # builds it"
-    refuse_taken_port "$(client_port "$i")" "$i"
+    refuse_taken_ports "$i"
     read -r -a options <<<"${RAFTBUS_NODE_OPTIONS:-}"
     [[ -e $home/n$i.ran ]] && options+=(--expect-existing)
     is_secure && link_key "$i" && options+=(--keys "$home/keys/n$i.key")
@@ -151,6 +138,7 @@ spawn() {
             --client "tcp://127.0.0.1:$(client_port "$i")" --http "127.0.0.1:$(http_port "$i")" \
             --trace "tcp://127.0.0.1:$(trace_port "$i")" --allow-faults "${options[@]}"
     ) </dev/null >>"$home/n$i.log" 2>&1 &
+    node_pids[i]=$!
     echo $! >"$home/n$i.pid"
     disown
 }
@@ -169,12 +157,11 @@ ask() {
         "$bin" "$@" --key-file "$RAFTBUS_KEY" -o text --color never
 }
 
-# Another program's node at the same port would answer instead of ours.
-refuse_taken_port() {
-    if (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; then
-        fail "port $1, which node $2 needs, is taken by another program" \
-            "ss -ltnp 'sport = :$1'   # shows it; RAFTBUS_PORT moves this cluster to other ports"
-    fi
+refuse_taken_ports() {
+    local taken
+    taken=$(taken_port "$1") || return 0
+    fail "port $taken, which node $1 needs, is taken by another program" \
+        "ss -ltnp 'sport = :$taken'   # shows it; RAFTBUS_PORT moves this cluster to other ports"
 }
 
 # fail_with_log I WHY: shows the end of node I's log, and fails.
@@ -186,52 +173,47 @@ fail_with_log() {
 answers() {
     local code=0
     ask status -e "127.0.0.1:$(client_port "$1")" -t 1s >/dev/null 2>&1 || code=$?
-    ((code == 0 || code == 4)) # 4: it answers, but knows no leader
+    ((code == 0 || code == 4)) && holds_port "$1" # 4: it answers, but knows no leader
 }
 
 # wait_answering I: waits until node I answers clients. Fails if the node ends instead.
 wait_answering() {
     local deadline=$((SECONDS + leader_seconds))
     until answers "$1"; do
-        process_exists "$1" || fail_with_log "$1" "node $1 exited immediately after starting"
+        runs "$1" || fail_with_log "$1" "node $1 exited immediately after starting"
         ((SECONDS < deadline)) || fail_with_log "$1" "node $1 does not respond"
         sleep 0.1
     done
     touch "$home/n$1.ran" # from now on an empty directory is a loss, not a first start
 }
 
-# Waits until each node answers, is paused or has exited. The next command would otherwise take a
-# node that is about to fail for a running one.
-wait_for_starts() {
-    local deadline=$((SECONDS + leader_seconds)) i
+# Prints the table of `raftbus status`, or fails if no node runs. A row is left out if another
+# program has that node's port.
+node_table() {
+    local i own=() foreign=' '
     for ((i = 1; i <= size; i++)); do
-        while process_exists "$i" && ! is_paused "$i" && ! answers "$i" && ((SECONDS < deadline)); do
-            sleep 0.1
-        done
+        if holds_port "$i"; then
+            own+=("$i")
+        elif is_taken "$(client_port "$i")"; then
+            foreign+="$i "
+        fi
     done
+    ((${#own[@]})) || return 1
+    { ask status -e "$(endpoints "${own[@]}")" -t 1s || true; } |
+        awk -v foreign="$foreign" '!index(foreign, " " $1 " ")'
 }
 
-# For a process that was started a moment ago, and may not have executed the program yet.
-process_exists() {
-    local pid
-    read -r pid <"$home/n$1.pid" && kill -0 "$pid" 2>/dev/null
-}
-
-# The leader's number, according to the running nodes; if two claim to lead, the one of the higher
-# term.
-leader() {
-    local lead
-    lead=$(ask status -e "$(endpoints)" -t 1s 2>/dev/null |
-        awk '$2 == "leader" && $3 >= term {term = $3; node = $1} END {print node}')
-    [[ -n $lead ]] && echo "$lead"
+# Reads that table, and prints the leader's ID. If two nodes claim to lead, the higher term counts.
+leader_in_table() {
+    awk '$2 == "leader" && $3 >= term { term = $3; node = $1 } END { if (node) print node; exit !node }'
 }
 
 # wait_leader: prints the leader's number; fails if there is none in time, or a node has ended.
 wait_leader() {
     local deadline=$((SECONDS + leader_seconds)) i
-    until leader; do
+    until node_table 2>/dev/null | leader_in_table; do
         for ((i = 1; i <= size; i++)); do
-            process_exists "$i" || return 1
+            runs "$i" || return 1
         done
         ((SECONDS < deadline)) || return 1
         sleep 0.1
@@ -268,6 +250,7 @@ cmd_up() {
         esac
     done
     no_more up 1 "${words[@]}"
+    refuse_nodes_without_cluster
     local wanted=${words[0]:-$((size ? size : 3))}
     $secure && ((size)) && ! is_secure && fail "this cluster was created without --secure" \
         "$self down && $self wipe && $self up --secure   # a new cluster; this deletes the data"
@@ -285,19 +268,17 @@ cmd_up() {
     for ((i = 1; i <= size; i++)); do
         spawn "$i"
     done
+    for ((i = 1; i <= size; i++)); do
+        is_paused "$i" || wait_answering "$i"
+    done
     if ! lead=$(wait_leader); then
         for ((i = 1; i <= size; i++)); do
-            process_exists "$i" && continue
-            wait_for_starts
-            fail_with_log "$i" "node $i exited immediately after starting"
+            runs "$i" || fail_with_log "$i" "node $i exited immediately after starting"
         done
         is_paused_any &&
             fail "no leader within $leader_seconds s, and some nodes are paused" "$self status"
         fail_with_log 1 "no leader within $leader_seconds s"
     fi
-    for ((i = 1; i <= size; i++)); do
-        is_paused "$i" || wait_answering "$i"
-    done
     configure_for_etcd
     greet "$lead"
 }
@@ -331,30 +312,21 @@ greet() {
 }
 
 cmd_down() {
-    local i
-    unlink_keys
     if ! any_runs; then
         echo "no node is running"
-        return 0
+    elif ((size)); then
+        stop_nodes "${!node_pids[@]}"
+        echo "all nodes are down; their data is kept in $home"
+    else
+        stop_nodes "${!node_pids[@]}"
+        echo "all nodes are down; their cluster in $home was deleted"
     fi
-    for ((i = 1; i <= size; i++)); do
-        signal_node "$i" TERM
-        signal_node "$i" CONT # a paused node handles the TERM only once it continues
-    done
-    for ((i = 1; i <= size; i++)); do
-        wait_gone "$i" "$stop_seconds" || {
-            echo "node $i did not stop within $stop_seconds s, and was killed" >&2
-            signal_node "$i" KILL
-            wait_gone "$i" 5 || fail "node $i cannot be killed: it is blocked on disk I/O or in the kernel"
-        }
-        rm -f "$home/n$i.pid"
-    done
-    echo "all nodes are down; their data is kept in $home"
+    unlink_keys
 }
 
 cmd_status() {
-    local i pid lead
-    ((size)) || fail "there is no cluster in $home" "$self up"
+    local i pid table lead
+    need_cluster
     for ((i = 1; i <= size; i++)); do
         if ! pid=$(running_pid "$i"); then
             printf 'n%d  down     %s start %d\n' "$i" "$self" "$i"
@@ -367,8 +339,8 @@ cmd_status() {
     any_runs || fail "no node is running" "$self up"
     [[ -x $bin ]] ||
         fail "there is no program at $bin to query the nodes with" "$self up   # builds it"
-    ask status -e "$(endpoints)" -t 1s || true
-    lead=$(leader) || fail "there is no leader: a majority of the $size nodes must be running" \
+    if table=$(node_table); then echo "$table"; fi
+    lead=$(leader_in_table <<<"$table") || fail "there is no leader: a majority of the $size nodes must be running" \
         "$self up   # starts the nodes that are down"
     echo "node $lead leads"
 }
@@ -376,9 +348,7 @@ cmd_status() {
 cmd_kill() {
     local was_running=false
     runs "$1" && was_running=true
-    signal_node "$1" KILL
-    wait_gone "$1" 5 || fail "node $1 cannot be killed: it is blocked on disk I/O or in the kernel"
-    rm -f "$home/n$1.pid"
+    kill_node "$1"
     if $was_running; then echo "node $1 was killed"; else echo "node $1 is not running"; fi
 }
 
@@ -494,6 +464,7 @@ main() {
     esac
     [[ $command =~ ^(logs|status|page)$ ]] || lock "$command"
     load_cluster
+    find_nodes
     use_keys
     case $command in
     up) cmd_up "$@" ;;
