@@ -59,6 +59,8 @@ beside_link=$(realpath -ms -- "$(dirname -- "$self")/../.cluster")
 home=$(realpath -m -- "$home")
 bin=${RAFTBUS_BIN:-$top/build/raftbus}
 [[ $bin == /* ]] || bin=$PWD/$bin
+# shellcheck source=launch/messages.sh
+source "$top/launch/messages.sh"
 # shellcheck source=launch/keys.sh
 source "$top/launch/keys.sh"
 # shellcheck source=launch/etcd.sh
@@ -67,23 +69,15 @@ source "$top/launch/etcd.sh"
 source "$top/launch/processes.sh"
 # shellcheck source=launch/ports.sh
 source "$top/launch/ports.sh"
+# shellcheck source=launch/nodes.sh
+source "$top/launch/nodes.sh"
+# shellcheck source=launch/up.sh
+source "$top/launch/up.sh"
 readonly nodes_max=9       # each has ten ports; more are of no use on one machine
 readonly leader_seconds=30 # to wait for a leader, and for a node to answer
 readonly stop_seconds=15   # to wait for an orderly stop
 size=0                     # nodes of this cluster; 0: there is none
 port=0                     # the first node's, for clients
-
-fail() {
-    printf 'cluster.sh: %s\n' "$1" >&2
-    shift
-    (($#)) && printf '  %s\n' "$@" >&2
-    exit 1
-}
-
-fail_usage() {
-    printf 'cluster.sh: %s\n  %s help\n' "$1" "$self" >&2
-    exit 2
-}
 
 # ---- the size and the first port of the cluster, in $home/cluster
 
@@ -117,199 +111,7 @@ need_cluster() {
     ((size)) || fail "there is no cluster in $home" "$self up"
 }
 
-# ---- starting nodes
-
-# Starts node I if it does not run. The node outlives this script, so it gets its own session, and
-# inherits no open files, in particular not the lock (9).
-spawn() {
-    local i=$1 options=()
-    runs "$i" && return 0
-    [[ -x $bin ]] || fail "there is no program at $bin" "$self up   # builds it"
-    refuse_taken_ports "$i"
-    read -r -a options <<<"${RAFTBUS_NODE_OPTIONS:-}"
-    [[ -e $home/n$i.ran ]] && options+=(--expect-existing)
-    is_secure && link_key "$i" && options+=(--keys "$home/keys/n$i.key")
-    add_etcd_options "$i"
-    mkdir -p "$home/n$i"
-    (
-        close_inherited_files
-        [[ -n ${RAFTBUS_NODE_OPTIONS:-} ]] || cd "$home"
-        exec setsid "$bin" node --id "$i" --data "$home/n$i" --peers "$(peers)" \
-            --client "tcp://127.0.0.1:$(client_port "$i")" --http "127.0.0.1:$(http_port "$i")" \
-            --trace "tcp://127.0.0.1:$(trace_port "$i")" --allow-faults "${options[@]}"
-    ) </dev/null >>"$home/n$i.log" 2>&1 &
-    node_pids[i]=$!
-    echo $! >"$home/n$i.pid"
-    disown
-}
-
-close_inherited_files() {
-    local fd
-    for fd in /proc/self/fd/*; do
-        fd=${fd##*/}
-        ((fd <= 2)) || exec {fd}>&-
-    done
-}
-
-# ask ARGUMENT...: runs a client command without the user's client settings.
-ask() {
-    XDG_CONFIG_HOME=/nonexistent RAFTBUS_WAIT_READY='' \
-        "$bin" "$@" --key-file "$RAFTBUS_KEY" -o text --color never
-}
-
-refuse_taken_ports() {
-    local taken
-    taken=$(taken_port "$1") || return 0
-    fail "port $taken, which node $1 needs, is taken by another program" \
-        "ss -ltnp 'sport = :$taken'   # shows it; RAFTBUS_PORT moves this cluster to other ports"
-}
-
-# fail_with_log I WHY: shows the end of node I's log, and fails.
-fail_with_log() {
-    tail -n 15 "$home/n$1.log" >&2 || true
-    fail "$2" "the lines above are the end of its log: $home/n$1.log"
-}
-
-answers() {
-    local code=0
-    ask status -e "127.0.0.1:$(client_port "$1")" -t 1s >/dev/null 2>&1 || code=$?
-    ((code == 0 || code == 4)) && holds_port "$1" # 4: it answers, but knows no leader
-}
-
-# wait_answering I: waits until node I answers clients. Fails if the node ends instead.
-wait_answering() {
-    local deadline=$((SECONDS + leader_seconds))
-    until answers "$1"; do
-        runs "$1" || fail_with_log "$1" "node $1 exited immediately after starting"
-        ((SECONDS < deadline)) || fail_with_log "$1" "node $1 does not respond"
-        sleep 0.1
-    done
-    touch "$home/n$1.ran" # from now on an empty directory is a loss, not a first start
-}
-
-# Prints the table of `raftbus status`, or fails if no node runs. A row is left out if another
-# program has that node's port.
-node_table() {
-    local i own=() foreign=' '
-    for ((i = 1; i <= size; i++)); do
-        if holds_port "$i"; then
-            own+=("$i")
-        elif is_taken "$(client_port "$i")"; then
-            foreign+="$i "
-        fi
-    done
-    ((${#own[@]})) || return 1
-    { ask status -e "$(endpoints "${own[@]}")" -t 1s || true; } |
-        awk -v foreign="$foreign" '!index(foreign, " " $1 " ")'
-}
-
-# Reads that table, and prints the leader's ID. If two nodes claim to lead, the higher term counts.
-leader_in_table() {
-    awk '$2 == "leader" && $3 >= term { term = $3; node = $1 } END { if (node) print node; exit !node }'
-}
-
-# wait_leader: prints the leader's number; fails if there is none in time, or a node has ended.
-wait_leader() {
-    local deadline=$((SECONDS + leader_seconds)) i
-    until node_table 2>/dev/null | leader_in_table; do
-        for ((i = 1; i <= size; i++)); do
-            runs "$i" || return 1
-        done
-        ((SECONDS < deadline)) || return 1
-        sleep 0.1
-    done
-}
-
 # ---- commands
-
-build() {
-    [[ -z ${RAFTBUS_BIN:-} ]] || return 0
-    # shellcheck source=launch/packages.sh
-    source "$top/launch/packages.sh"
-    install_missing "$top/cmake/packages.txt" || exit 1
-    # shellcheck source=launch/jobs.sh
-    source "$top/launch/jobs.sh"
-    [[ -x $bin ]] || echo "building build/raftbus; this takes a few minutes the first time" >&2
-    (
-        cd "$top" || exit 1
-        cmake -S . -B build -G Ninja >"$home/build.log" 2>&1 || {
-            tail -n 30 "$home/build.log" >&2
-            exit 1
-        }
-        cmake --build build --target raftbus -j "$(build_jobs)" >&2
-    ) || fail "the build failed (above)" "if the sources are not the cause: rm -rf $top/build"
-}
-
-cmd_up() {
-    local word words=() secure=false etcd=false i lead
-    for word; do
-        case $word in
-        --secure) secure=true ;;
-        --etcd) etcd=true ;;
-        *) words+=("$word") ;;
-        esac
-    done
-    no_more up 1 "${words[@]}"
-    refuse_nodes_without_cluster
-    local wanted=${words[0]:-$((size ? size : 3))}
-    $secure && ((size)) && ! is_secure && fail "this cluster was created without --secure" \
-        "$self down && $self wipe && $self up --secure   # a new cluster; this deletes the data"
-    [[ $wanted =~ ^[1-9]$ ]] ||
-        fail_usage "up takes a number of nodes from 1 to $nodes_max, not '$wanted'"
-    if ((size && wanted != size)); then
-        fail "this cluster was created with $size nodes" \
-            "$self down && $self wipe && $self up $wanted   # a new cluster; this deletes the data"
-    fi
-    build
-    size=$wanted
-    if $secure; then make_keys && use_keys; fi
-    if $etcd; then enable_etcd; fi
-    save_cluster
-    for ((i = 1; i <= size; i++)); do
-        spawn "$i"
-    done
-    for ((i = 1; i <= size; i++)); do
-        is_paused "$i" || wait_answering "$i"
-    done
-    if ! lead=$(wait_leader); then
-        for ((i = 1; i <= size; i++)); do
-            runs "$i" || fail_with_log "$i" "node $i exited immediately after starting"
-        done
-        is_paused_any &&
-            fail "no leader within $leader_seconds s, and some nodes are paused" "$self status"
-        fail_with_log 1 "no leader within $leader_seconds s"
-    fi
-    configure_for_etcd
-    greet "$lead"
-}
-
-is_paused_any() {
-    local i
-    for ((i = 1; i <= size; i++)); do
-        is_paused "$i" && return 0
-    done
-    return 1
-}
-
-greet() {
-    local i shown=${bin#"$PWD"/}
-    for ((i = 1; i <= size; i++)); do
-        printf 'n%d  clients 127.0.0.1:%d  peers 127.0.0.1:%d  trace 127.0.0.1:%d%s\n' "$i" \
-            "$(client_port "$i")" "$(peer_port "$i")" "$(trace_port "$i")" \
-            "$( ((i == $1)) && echo '  leads')"
-    done
-    printf '\nWeb UI, /metrics and /readyz: http://127.0.0.1:%d/\n' "$(http_port 1)"
-    is_secure && printf '\nAll ports are encrypted. The command line uses %s.\n' "$RAFTBUS_KEY"
-    is_secure && printf 'So that page shows nothing; launch/cluster.sh page opens one that does.\n'
-    printf '\nThe cluster is ready. Try:\n'
-    [[ $(endpoints) == 127.0.0.1:7238,127.0.0.1:7248,127.0.0.1:7258 ]] ||
-        printf '  export RAFTBUS_ENDPOINTS=%s\n' "$(endpoints)"
-    printf '  %s\n' "$shown set greeting hello" "$shown get greeting" "$shown status" \
-        "$shown shell" \
-        "$self kill $1     # the leader; then try set and get again, and $self start $1" \
-        "$self down"
-    greet_etcd
-}
 
 cmd_down() {
     if ! any_runs; then

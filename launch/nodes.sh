@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: MPL-2.0
+# shellcheck shell=bash disable=SC2154
+# nodes: starts a node, and asks the nodes whether they serve. Sourced by cluster.sh, whose
+# variables and functions it uses.
+#
+# Owns: a node's command line. Must not know: which command of the launcher runs.
+
+# Starts node I if it does not run. The node outlives this script, so it gets its own session, and
+# inherits no open files, in particular not the lock (9).
+spawn() {
+    local i=$1 options=()
+    runs "$i" && return 0
+    [[ -x $bin ]] || fail "there is no program at $bin" "$self up   # builds it"
+    refuse_taken_ports "$i"
+    read -r -a options <<<"${RAFTBUS_NODE_OPTIONS:-}"
+    [[ -e $home/n$i.ran ]] && options+=(--expect-existing)
+    is_secure && link_key "$i" && options+=(--keys "$home/keys/n$i.key")
+    add_etcd_options "$i"
+    mkdir -p "$home/n$i"
+    (
+        close_inherited_files
+        [[ -n ${RAFTBUS_NODE_OPTIONS:-} ]] || cd "$home"
+        exec setsid "$bin" node --id "$i" --data "$home/n$i" --peers "$(peers)" \
+            --client "tcp://127.0.0.1:$(client_port "$i")" --http "127.0.0.1:$(http_port "$i")" \
+            --trace "tcp://127.0.0.1:$(trace_port "$i")" --allow-faults "${options[@]}"
+    ) </dev/null >>"$home/n$i.log" 2>&1 &
+    node_pids[i]=$!
+    echo $! >"$home/n$i.pid"
+    disown
+}
+
+close_inherited_files() {
+    local fd
+    for fd in /proc/self/fd/*; do
+        fd=${fd##*/}
+        ((fd <= 2)) || exec {fd}>&-
+    done
+}
+
+# ask ARGUMENT...: runs a client command without the user's client settings.
+ask() {
+    XDG_CONFIG_HOME=/nonexistent RAFTBUS_WAIT_READY='' \
+        "$bin" "$@" --key-file "$RAFTBUS_KEY" -o text --color never
+}
+
+refuse_taken_ports() {
+    local taken
+    taken=$(taken_port "$1") || return 0
+    fail "port $taken, which node $1 needs, is taken by another program" \
+        "ss -ltnp 'sport = :$taken'   # shows it; RAFTBUS_PORT moves this cluster to other ports"
+}
+
+# fail_with_log I WHY: shows the end of node I's log, and fails.
+fail_with_log() {
+    tail -n 15 "$home/n$1.log" >&2 || true
+    fail "$2" "the lines above are the end of its log: $home/n$1.log"
+}
+
+answers() {
+    local code=0
+    ask status -e "127.0.0.1:$(client_port "$1")" -t 1s >/dev/null 2>&1 || code=$?
+    ((code == 0 || code == 4)) && holds_port "$1" # 4: it answers, but knows no leader
+}
+
+# wait_answering I: waits until node I answers clients. Fails if the node ends instead.
+wait_answering() {
+    local deadline=$((SECONDS + leader_seconds))
+    until answers "$1"; do
+        runs "$1" || fail_with_log "$1" "node $1 exited immediately after starting"
+        ((SECONDS < deadline)) || fail_with_log "$1" "node $1 does not respond"
+        sleep 0.1
+    done
+    touch "$home/n$1.ran" # from now on an empty directory is a loss, not a first start
+}
+
+# Prints the table of `raftbus status`, or fails if no node runs. A row is left out if another
+# program has that node's port.
+node_table() {
+    local i own=() foreign=' '
+    for ((i = 1; i <= size; i++)); do
+        if holds_port "$i"; then
+            own+=("$i")
+        elif is_taken "$(client_port "$i")"; then
+            foreign+="$i "
+        fi
+    done
+    ((${#own[@]})) || return 1
+    { ask status -e "$(endpoints "${own[@]}")" -t 1s || true; } |
+        awk -v foreign="$foreign" '!index(foreign, " " $1 " ")'
+}
+
+# Reads that table, and prints the leader's ID. If two nodes claim to lead, the higher term counts.
+leader_in_table() {
+    awk '$2 == "leader" && $3 >= term { term = $3; node = $1 } END { if (node) print node; exit !node }'
+}
+
+# wait_leader: prints the leader's number; fails if there is none in time, or a node has ended.
+wait_leader() {
+    local deadline=$((SECONDS + leader_seconds)) i
+    until node_table 2>/dev/null | leader_in_table; do
+        for ((i = 1; i <= size; i++)); do
+            runs "$i" || return 1
+        done
+        ((SECONDS < deadline)) || return 1
+        sleep 0.1
+    done
+}
