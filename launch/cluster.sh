@@ -38,7 +38,8 @@ usage: launch/cluster.sh COMMAND
   help        show this help
 
 Every command can safely be repeated. Exit codes: 0 success, 1 failure (the last lines give the
-cause and the next step), 2 usage error.
+cause and the next step), 2 usage error. If `up` fails, it stops the nodes that it has started,
+and removes a cluster that it has created.
 
 Node I listens on 127.0.0.1. Its client port is 7238+10(I-1), and the next four ports are for
 peers, HTTP, traces and etcd's API.
@@ -61,6 +62,8 @@ bin=${RAFTBUS_BIN:-$top/build/raftbus}
 [[ $bin == /* ]] || bin=$PWD/$bin
 # shellcheck source=launch/messages.sh
 source "$top/launch/messages.sh"
+# shellcheck source=launch/rollback.sh
+source "$top/launch/rollback.sh"
 # shellcheck source=launch/keys.sh
 source "$top/launch/keys.sh"
 # shellcheck source=launch/etcd.sh
@@ -87,8 +90,9 @@ load_cluster() {
         fail_usage "RAFTBUS_PORT must be from 1024 to $((32768 - 10 * nodes_max)), not '$port'"
     fi
     [[ -f $home/cluster ]] || return 0
-    local made_port
-    read -r size made_port <"$home/cluster"
+    [[ $(<"$home/cluster") =~ ^([1-9])\ ([1-9][0-9]{3,4})$ ]] || return 0
+    local made_port=${BASH_REMATCH[2]}
+    size=${BASH_REMATCH[1]}
     port=${RAFTBUS_PORT:-$made_port}
     if [[ $port != "$made_port" ]]; then
         fail "this cluster was created with port $made_port, but RAFTBUS_PORT is $port" \
@@ -97,6 +101,8 @@ load_cluster() {
 }
 
 save_cluster() {
+    [[ ! -s $home/cluster || $(<"$home/cluster") != "$size $port" ]] || return 0
+    will_create "$home/cluster"
     echo "$size $port" >"$home/cluster"
 }
 
@@ -175,7 +181,10 @@ cmd_start() {
         echo "node $1 is already running"
         return 0
     fi
+    need_program
+    refuse_taken_ports "$1"
     spawn "$1"
+    keep_changes # A node that is slow to answer may be recovering a large log.
     wait_answering "$1"
     echo "node $1 is running: clients 127.0.0.1:$(client_port "$1")"
 }
@@ -230,12 +239,19 @@ cmd_wipe() {
 # ---- the command line
 
 # Only one script at a time may start and stop processes. The lock is released when the script ends.
+# The holder may delete the lock file, so a script that has waited checks that the file still exists.
 lock() {
-    [[ $1 == up ]] && mkdir -p "$home"
-    [[ -d $home ]] || return 0 # there is nothing to lock, or to work on
-    exec 9>"$home/lock"
-    flock -w 60 9 ||
-        fail "another cluster.sh has been working in $home for a minute" "wait for that process, or stop it"
+    exec 9>&-
+    until [[ $home/lock -ef /dev/fd/9 ]]; do
+        if [[ $1 == up ]]; then
+            make_directory "$home" || fail "cannot create $home" "set RAFTBUS_HOME to another directory"
+        fi
+        [[ -d $home ]] || return 0 # there is nothing to lock, or to work on
+        exec 9>>"$home/lock" || fail "cannot write to $home" "run this command as that directory's owner"
+        flock -w 60 9 ||
+            fail "another cluster.sh has been working in $home for a minute" "wait for that process, or stop it"
+    done
+    [[ -e $home/cluster || -s $home/lock ]] || created_paths+=("$home/lock")
 }
 
 need_node() {
@@ -264,6 +280,7 @@ main() {
     up | down | status | kill | stop | start | pause | resume | page | logs | wipe) ;;
     *) fail_usage "'$command' is not a command" ;;
     esac
+    roll_back_at_exit
     [[ $command =~ ^(logs|status|page)$ ]] || lock "$command"
     load_cluster
     find_nodes

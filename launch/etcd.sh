@@ -13,7 +13,9 @@ enable_etcd() {
     local said
     serves_etcd && return 0
     any_runs && fail "the nodes are running without the etcd port" "$self down && $self up --etcd"
+    will_create "$home/etcd"
     if is_secure; then
+        will_create "$home/tls" "$home"/tls/{ca,node,admin}{,-key}.pem
         said=$("$bin" keys certificate node --host 127.0.0.1 localhost --out "$home/tls" 2>&1 &&
             "$bin" keys certificate admin --out "$home/tls" 2>&1) ||
             fail "could not create the certificates" "$said"

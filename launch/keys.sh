@@ -9,6 +9,7 @@ is_secure() { [[ -f $home/keys/admin.key ]]; }
 
 make_keys() {
     local said
+    will_create "$home/keys" "$home"/keys/{admin,n{1..9}}.key
     is_secure || said=$("$bin" keys init "$home/keys" --nodes "$size" 2>&1) ||
         fail "could not create the key files" "$said"
 }
@@ -32,7 +33,7 @@ link_key() {
     link=$(key_link "$1")
     [[ -L $link && ! -e $link ]] && rm -f "$link"
     is_own_link "$link" ||
-        { mkdir -p "${link%/*}" && ln -s "$home/keys/admin.key" "$link"; } 2>/dev/null ||
+        { make_directory "${link%/*}" && will_create "$link" && ln -s "$home/keys/admin.key" "$link"; } 2>/dev/null ||
         echo "cannot create $link; instead: export RAFTBUS_KEY=$home/keys/admin.key" >&2
 }
 

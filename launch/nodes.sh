@@ -5,18 +5,20 @@
 #
 # Owns: a node's command line. Must not know: which command of the launcher runs.
 
-# Starts node I if it does not run. The node outlives this script, so it gets its own session, and
-# inherits no open files, in particular not the lock (9).
+need_program() {
+    [[ -f $bin && -x $bin ]] || fail "there is no program at $bin" "$self up   # builds it"
+}
+
+# Starts node I, which must not be running. The node outlives this script, so it gets its own
+# session, and inherits no open files, in particular not the lock (9).
 spawn() {
     local i=$1 options=()
-    runs "$i" && return 0
-    [[ -x $bin ]] || fail "there is no program at $bin" "$self up   # builds it"
-    refuse_taken_ports "$i"
     read -r -a options <<<"${RAFTBUS_NODE_OPTIONS:-}"
     [[ -e $home/n$i.ran ]] && options+=(--expect-existing)
     is_secure && link_key "$i" && options+=(--keys "$home/keys/n$i.key")
     add_etcd_options "$i"
-    mkdir -p "$home/n$i"
+    make_directory "$home/n$i"
+    will_start "$i"
     (
         close_inherited_files
         [[ -n ${RAFTBUS_NODE_OPTIONS:-} ]] || cd "$home"
@@ -53,7 +55,7 @@ refuse_taken_ports() {
 # fail_with_log I WHY: shows the end of node I's log, and fails.
 fail_with_log() {
     tail -n 15 "$home/n$1.log" >&2 || true
-    fail "$2" "the lines above are the end of its log: $home/n$1.log"
+    fail "$2" "the lines above are the end of its log"
 }
 
 answers() {

@@ -12,7 +12,9 @@ build() {
     # shellcheck source=launch/jobs.sh
     source "$top/launch/jobs.sh"
     [[ -x $bin ]] || echo "building build/raftbus; this takes a few minutes the first time" >&2
+    will_create "$home/build.log"
     (
+        exec 9>&- # A compiler cache's server would keep the lock.
         cd "$top" || exit 1
         cmake -S . -B build -G Ninja >"$home/build.log" 2>&1 || {
             tail -n 30 "$home/build.log" >&2
@@ -20,6 +22,19 @@ build() {
         }
         cmake --build build --target raftbus -j "$(build_jobs)" >&2
     ) || fail "the build failed (above)" "if the sources are not the cause: rm -rf $top/build"
+}
+
+# The rollback deletes data only if no node had any before. In an existing cluster, even a node's
+# first start may have cast a vote or acknowledged a write.
+announce_new_cluster() {
+    local i
+    for ((i = 1; i <= size; i++)); do
+        [[ ! -e $home/n$i || -z $(find "$home/n$i/" -mindepth 1 -print -quit 2>&1) ]] || return 0
+    done
+    for ((i = 1; i <= size; i++)); do
+        will_fill "$home/n$i"
+        will_create "$home/n$i".{log,ran}
+    done
 }
 
 cmd_up() {
@@ -43,12 +58,17 @@ cmd_up() {
             "$self down && $self wipe && $self up $wanted   # a new cluster; this deletes the data"
     fi
     build
+    need_program
     size=$wanted
+    announce_new_cluster
     if $secure; then make_keys && use_keys; fi
     if $etcd; then enable_etcd; fi
+    for ((i = 1; i <= size; i++)); do
+        runs "$i" || refuse_taken_ports "$i"
+    done
     save_cluster
     for ((i = 1; i <= size; i++)); do
-        spawn "$i"
+        runs "$i" || spawn "$i"
     done
     for ((i = 1; i <= size; i++)); do
         is_paused "$i" || wait_answering "$i"
@@ -62,6 +82,7 @@ cmd_up() {
         fail_with_log 1 "no leader within $leader_seconds s"
     fi
     configure_for_etcd
+    keep_changes
     greet "$lead"
 }
 
