@@ -76,6 +76,7 @@ source "$top/launch/ports.sh"
 source "$top/launch/nodes.sh"
 # shellcheck source=launch/up.sh
 source "$top/launch/up.sh"
+readonly default_port=7238
 readonly nodes_max=9       # each has ten ports; more are of no use on one machine
 readonly leader_seconds=30 # to wait for a leader, and for a node to answer
 readonly stop_seconds=15   # to wait for an orderly stop
@@ -84,8 +85,9 @@ port=0                     # the first node's, for clients
 
 # ---- the size and the first port of the cluster, in $home/cluster
 
+# load_cluster COMMAND [ARGUMENT...]: the words are for the advice.
 load_cluster() {
-    port=${RAFTBUS_PORT:-7238}
+    port=${RAFTBUS_PORT:-$default_port}
     if [[ ! $port =~ ^[1-9][0-9]{3,4}$ ]] || ((port < 1024 || port + 10 * nodes_max > 32768)); then
         fail_usage "RAFTBUS_PORT must be from 1024 to $((32768 - 10 * nodes_max)), not '$port'"
     fi
@@ -96,7 +98,7 @@ load_cluster() {
     port=${RAFTBUS_PORT:-$made_port}
     if [[ $port != "$made_port" ]]; then
         fail "this cluster was created with port $made_port, but RAFTBUS_PORT is $port" \
-            "unset RAFTBUS_PORT, or set another RAFTBUS_HOME for a new cluster"
+            "RAFTBUS_PORT=$made_port $(advice "$@")" "for a second cluster, set another RAFTBUS_HOME"
     fi
 }
 
@@ -108,13 +110,13 @@ save_cluster() {
 
 refuse_nodes_without_cluster() {
     if ((size == 0)) && any_runs; then
-        fail "nodes are still running, but their cluster in $home was deleted" "$self down"
+        fail "nodes are still running, but their cluster in $home was deleted" "$(advice down)"
     fi
 }
 
 need_cluster() {
     refuse_nodes_without_cluster
-    ((size)) || fail "there is no cluster in $home" "$self up"
+    ((size)) || fail "there is no cluster in $home" "$(up_advice)"
 }
 
 # ---- commands
@@ -137,19 +139,17 @@ cmd_status() {
     need_cluster
     for ((i = 1; i <= size; i++)); do
         if ! pid=$(running_pid "$i"); then
-            printf 'n%d  down     %s start %d\n' "$i" "$self" "$i"
+            printf 'n%d  down     %s\n' "$i" "$(advice start "$i")"
         elif is_paused "$i"; then
-            printf 'n%d  paused   pid %d   %s resume %d\n' "$i" "$pid" "$self" "$i"
+            printf 'n%d  paused   pid %d   %s\n' "$i" "$pid" "$(advice resume "$i")"
         else
             printf 'n%d  running  pid %d   127.0.0.1:%d\n' "$i" "$pid" "$(client_port "$i")"
         fi
     done
-    any_runs || fail "no node is running" "$self up"
-    [[ -x $bin ]] ||
-        fail "there is no program at $bin to query the nodes with" "$self up   # builds it"
+    any_runs || fail "no node is running" "$(advice up)"
+    need_program
     if table=$(node_table); then echo "$table"; fi
-    lead=$(leader_in_table <<<"$table") || fail "there is no leader: a majority of the $size nodes must be running" \
-        "$self up   # starts the nodes that are down"
+    lead=$(leader_in_table <<<"$table") || fail_without_leader "there is no leader"
     echo "node $lead leads"
 }
 
@@ -168,14 +168,14 @@ cmd_stop() {
     signal_node "$1" TERM
     signal_node "$1" CONT
     wait_gone "$1" "$stop_seconds" || fail "node $1 did not stop within $stop_seconds s" \
-        "$self logs $1" "$self kill $1"
+        "$(advice logs "$1")" "$(advice kill "$1")"
     rm -f "$home/n$1.pid"
     echo "node $1 is stopped"
 }
 
 cmd_start() {
     if is_paused "$1"; then
-        fail "node $1 is paused, not down" "$self resume $1"
+        fail "node $1 is paused, not down" "$(advice resume "$1")"
     fi
     if runs "$1"; then
         echo "node $1 is already running"
@@ -190,23 +190,24 @@ cmd_start() {
 }
 
 cmd_pause() {
-    runs "$1" || fail "node $1 is not running" "$self start $1"
+    runs "$1" || fail "node $1 is not running" "$(advice start "$1")"
     signal_node "$1" STOP
     until is_paused "$1"; do
-        runs "$1" || fail "node $1 has exited" "$self logs $1"
+        runs "$1" || fail "node $1 has exited" "$(advice logs "$1")"
         sleep 0.01
     done
     echo "node $1 is paused"
 }
 
 cmd_resume() {
-    runs "$1" || fail "node $1 is not running" "$self start $1"
+    runs "$1" || fail "node $1 is not running" "$(advice start "$1")"
     signal_node "$1" CONT
     echo "node $1 is resumed"
 }
 
 cmd_page() {
     need_cluster
+    need_program
     RAFTBUS_HOME=$home exec "$bin" page -e "$(endpoints)" --write --control "$top/launch/cluster.sh"
 }
 
@@ -217,14 +218,14 @@ cmd_logs() {
         [[ $* == -f ]] || fail_usage "logs takes a node, and optionally -f, not '$*'"
         follow=(-f)
     fi
-    [[ -f $home/n$i.log ]] || fail "node $i has no log yet" "$self start $i"
+    [[ -f $home/n$i.log ]] || fail "node $i has no log yet" "$(advice start "$i")"
     tail -n 100 "${follow[@]}" "$home/n$i.log"
 }
 
 # Deletes only what this script makes: RAFTBUS_HOME may point anywhere.
 cmd_wipe() {
     local i
-    any_runs && fail "nodes are still running" "$self down"
+    any_runs && fail "nodes are still running" "$(advice down)"
     for ((i = 1; i <= nodes_max; i++)); do
         rm -rf "$home/n$i"
         rm -f "$home/n$i.log" "$home/n$i.pid" "$home/n$i.ran"
@@ -282,7 +283,7 @@ main() {
     esac
     roll_back_at_exit
     [[ $command =~ ^(logs|status|page)$ ]] || lock "$command"
-    load_cluster
+    load_cluster "$command" "$@"
     find_nodes
     use_keys
     case $command in

@@ -12,7 +12,8 @@ etcd_port() { echo $((port + 10 * ($1 - 1) + 4)); }
 enable_etcd() {
     local said
     serves_etcd && return 0
-    any_runs && fail "the nodes are running without the etcd port" "$self down && $self up --etcd"
+    any_runs && fail "the nodes are running without the etcd port" \
+        "$(advice down) && $(up_advice "${up_arguments[@]}")"
     will_create "$home/etcd"
     if is_secure; then
         will_create "$home/tls" "$home"/tls/{ca,node,admin}{,-key}.pem
@@ -38,7 +39,8 @@ configure_for_etcd() {
     serves_etcd && [[ ! -s $home/etcd ]] || return 0
     for setting in history=4GiB value-bytes-max=1536KiB key-versions=on; do
         said=$(ask config set "${setting%=*}" "${setting#*=}" -e "$(endpoints)" -t 30s 2>&1) ||
-            fail "could not set $setting for the etcd port" "$said" "$self up   # tries again"
+            fail "could not set $setting for the etcd port" "$said" \
+                "$(up_advice "${up_arguments[@]}")   # tries again"
     done
     echo configured >"$home/etcd"
 }

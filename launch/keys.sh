@@ -34,7 +34,7 @@ link_key() {
     [[ -L $link && ! -e $link ]] && rm -f "$link"
     is_own_link "$link" ||
         { make_directory "${link%/*}" && will_create "$link" && ln -s "$home/keys/admin.key" "$link"; } 2>/dev/null ||
-        echo "cannot create $link; instead: export RAFTBUS_KEY=$home/keys/admin.key" >&2
+        echo "cannot create $link; instead: export RAFTBUS_KEY=$(quoted "$home/keys/admin.key")" >&2
 }
 
 # The ports are unknown if the home was deleted, so this function examines every link.

@@ -6,7 +6,10 @@
 # Owns: a node's command line. Must not know: which command of the launcher runs.
 
 need_program() {
-    [[ -f $bin && -x $bin ]] || fail "there is no program at $bin" "$self up   # builds it"
+    [[ ! -f $bin || ! -x $bin ]] || return 0
+    [[ -n ${RAFTBUS_BIN:-} ]] || fail "there is no program at $bin" "$(up_advice)   # builds it"
+    fail "RAFTBUS_BIN is not the path of a program: $bin" \
+        "RAFTBUS_BIN= $(RAFTBUS_BIN='' up_advice "${up_arguments[@]}")   # builds and uses build/raftbus"
 }
 
 # Starts node I, which must not be running. The node outlives this script, so it gets its own
@@ -45,17 +48,41 @@ ask() {
         "$bin" "$@" --key-file "$RAFTBUS_KEY" -o text --color never
 }
 
+# An existing cluster cannot move to other ports, because its Raft log contains the addresses.
 refuse_taken_ports() {
-    local taken
+    local taken first next="stop that program, and repeat this command"
     taken=$(taken_port "$1") || return 0
+    if [[ ! -s $home/cluster ]] && first=$(free_first_port); then
+        next="$(port=$first RAFTBUS_PORT=$first up_advice "${up_arguments[@]}")   # uses other ports"
+    fi
     fail "port $taken, which node $1 needs, is taken by another program" \
-        "ss -ltnp 'sport = :$taken'   # shows it; RAFTBUS_PORT moves this cluster to other ports"
+        "ss -ltnp 'sport = :$taken'   # shows the program" "$next"
 }
 
 # fail_with_log I WHY: shows the end of node I's log, and fails.
 fail_with_log() {
+    local i others='' next=()
     tail -n 15 "$home/n$1.log" >&2 || true
-    fail "$2" "the lines above are the end of its log"
+    if [[ " ${created_paths[*]} " != *" $home/n$1.log "* ]]; then
+        next+=("$(advice logs "$1")   # shows more")
+        for i in "${started_nodes[@]}"; do
+            ((i == $1)) || ! runs "$i" || others+="${others:+ && }$(advice start "$i")"
+        done
+        [[ -z $others ]] || next+=("$others   # runs the cluster without node $1")
+    fi
+    fail "$2" "the lines above are the end of its log" "${next[@]}"
+}
+
+# fail_without_leader WHY: advises whatever the missing nodes need.
+fail_without_leader() {
+    local i steps='' any_down=false
+    for ((i = 1; i <= size; i++)); do
+        runs "$i" || any_down=true
+        ! is_paused "$i" || steps+="${steps:+ && }$(advice resume "$i")"
+    done
+    if $any_down || ((${#started_nodes[@]})); then steps+="${steps:+ && }$(advice up)"; fi
+    [[ -z $steps ]] || fail "$1: a quorum of the $size nodes must be running" "$steps"
+    fail "$1, although all nodes are running" "$(advice up)   # waits for an election"
 }
 
 answers() {

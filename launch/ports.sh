@@ -69,3 +69,18 @@ has_socket() {
     files=$(for pid in $(running_pids "$1"); do open_files "$pid"; done)
     if [[ -n $files ]]; then grep -qxF -e "$2" <<<"$files"; else runs "$1"; fi
 }
+
+# Prints another first port, at which nothing listens on the ports of any node, or fails.
+free_first_port() {
+    local taken first number digits
+    taken=$'\n'$(listeners)
+    for ((first = port + 10 * size; first + 10 * nodes_max <= 32768; first += 10)); do
+        for ((number = first; number < first + 10 * size; number++)); do
+            printf -v digits %04X "$number"
+            [[ $taken != *$'\n'"$digits "* ]] || continue 2
+        done
+        echo "$first"
+        return 0
+    done
+    return 1
+}

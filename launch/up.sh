@@ -4,6 +4,8 @@
 #
 # Owns: the order of its steps, and the greeting. Must not know: a node's command line.
 
+up_arguments=() # as typed, for advice that repeats the command
+
 build() {
     [[ -z ${RAFTBUS_BIN:-} ]] || return 0
     # shellcheck source=launch/packages.sh
@@ -21,7 +23,8 @@ build() {
             exit 1
         }
         cmake --build build --target raftbus -j "$(build_jobs)" >&2
-    ) || fail "the build failed (above)" "if the sources are not the cause: rm -rf $top/build"
+    ) || fail "the build failed (above)" \
+        "rm -rf $(quoted "$top/build")   # if the sources are not the cause"
 }
 
 # The rollback deletes data only if no node had any before. In an existing cluster, even a node's
@@ -37,8 +40,13 @@ announce_new_cluster() {
     done
 }
 
+refuse_other_cluster() {
+    fail "$1" "$(advice down) && $(advice wipe) && $(up_advice "${up_arguments[@]}")   # deletes the data"
+}
+
 cmd_up() {
     local word words=() secure=false etcd=false i lead
+    up_arguments=("$@")
     for word; do
         case $word in
         --secure) secure=true ;;
@@ -49,13 +57,12 @@ cmd_up() {
     no_more up 1 "${words[@]}"
     refuse_nodes_without_cluster
     local wanted=${words[0]:-$((size ? size : 3))}
-    $secure && ((size)) && ! is_secure && fail "this cluster was created without --secure" \
-        "$self down && $self wipe && $self up --secure   # a new cluster; this deletes the data"
     [[ $wanted =~ ^[1-9]$ ]] ||
         fail_usage "up takes a number of nodes from 1 to $nodes_max, not '$wanted'"
-    if ((size && wanted != size)); then
-        fail "this cluster was created with $size nodes" \
-            "$self down && $self wipe && $self up $wanted   # a new cluster; this deletes the data"
+    if ((size)); then
+        ((${#words[@]})) || up_arguments=("$size" "$@")
+        ! $secure || is_secure || refuse_other_cluster "this cluster was created without --secure"
+        ((wanted == size)) || refuse_other_cluster "this cluster was created with $size nodes"
     fi
     build
     need_program
@@ -77,8 +84,7 @@ cmd_up() {
         for ((i = 1; i <= size; i++)); do
             runs "$i" || fail_with_log "$i" "node $i exited immediately after starting"
         done
-        is_paused_any &&
-            fail "no leader within $leader_seconds s, and some nodes are paused" "$self status"
+        is_paused_any && fail_without_leader "no leader within $leader_seconds s"
         fail_with_log 1 "no leader within $leader_seconds s"
     fi
     configure_for_etcd
@@ -96,6 +102,8 @@ is_paused_any() {
 
 greet() {
     local i shown=${bin#"$PWD"/}
+    [[ $shown == */* ]] || shown=./$shown
+    shown=$(quoted "$shown")
     for ((i = 1; i <= size; i++)); do
         printf 'n%d  clients 127.0.0.1:%d  peers 127.0.0.1:%d  trace 127.0.0.1:%d%s\n' "$i" \
             "$(client_port "$i")" "$(peer_port "$i")" "$(trace_port "$i")" \
@@ -103,13 +111,13 @@ greet() {
     done
     printf '\nWeb UI, /metrics and /readyz: http://127.0.0.1:%d/\n' "$(http_port 1)"
     is_secure && printf '\nAll ports are encrypted. The command line uses %s.\n' "$RAFTBUS_KEY"
-    is_secure && printf 'So that page shows nothing; launch/cluster.sh page opens one that does.\n'
+    is_secure && printf 'That web UI shows no data. To open one that does:\n  %s\n' "$(advice page)"
     printf '\nThe cluster is ready. Try:\n'
     [[ $(endpoints) == 127.0.0.1:7238,127.0.0.1:7248,127.0.0.1:7258 ]] ||
         printf '  export RAFTBUS_ENDPOINTS=%s\n' "$(endpoints)"
     printf '  %s\n' "$shown set greeting hello" "$shown get greeting" "$shown status" \
         "$shown shell" \
-        "$self kill $1     # the leader; then try set and get again, and $self start $1" \
-        "$self down"
+        "$(advice kill "$1")     # the leader; then try set and get again, and $(advice start "$1")" \
+        "$(advice down)"
     greet_etcd
 }

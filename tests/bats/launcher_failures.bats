@@ -51,3 +51,50 @@ teardown() { drop_scratch; }
     run -0 raftbus get kept
     [ "$output" = yes ]
 }
+
+@test "the advice for a taken port starts the requested cluster at other ports" {
+    occupy $((RAFTBUS_PORT + 4))
+    run -1 cluster up 1 --etcd
+    follow RAFTBUS_PORT=
+    says "The cluster is ready" etcdctl
+    [ "$(cat "$RAFTBUS_HOME/cluster")" = "1 $((RAFTBUS_PORT + 10))" ]
+}
+
+@test "an existing cluster is not advised to change its port" {
+    cluster up 1
+    cluster down
+    occupy "$RAFTBUS_PORT"
+    run -1 cluster up
+    says "stop that program"
+    [[ $output != *RAFTBUS_PORT=$((RAFTBUS_PORT + 10))* ]]
+}
+
+@test "advice works literally with spaces and quotes in the paths" {
+    local checkout="$scratch/Ann's checkout"
+    mkdir "$checkout"
+    cp -r "$top/launch" "$checkout/"
+    cluster() { RAFTBUS_HOME="$scratch/Ann's home" "$checkout/launch/cluster.sh" "$@"; }
+    cluster up 1
+    run -1 cluster up 2
+    follow wipe
+    says "n2  clients 127.0.0.1:$((RAFTBUS_PORT + 10))"
+    cluster pause 2
+    run -1 cluster start 2
+    follow resume
+    cluster kill 2
+    run -1 cluster resume 2
+    follow start
+    run -1 cluster wipe
+    follow down
+    no_process_runs
+}
+
+@test "without a leader, status advises whatever the missing nodes need" {
+    cluster up
+    cluster pause 1
+    cluster pause 2
+    eventually eval '! cluster status'
+    run -1 cluster status
+    follow resume
+    eventually cluster status
+}
