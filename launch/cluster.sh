@@ -23,10 +23,12 @@ usage() {
 usage: launch/cluster.sh COMMAND
 
   up [N]      install and build what is missing, start N nodes (default 3), wait for a leader
+              with --config FILE: read node options from FILE, such as LEASE_DURATION = 5s
+              with --defaults: forget the options of an earlier `up`
               with --secure: enable encryption and authentication; raftbus finds the key file
               with --etcd: also serve etcd's v3 API, for etcdctl, Kubernetes and other programs
   down        stop all nodes; their data is kept
-  status      show each node's process and status; exit with 0 if there is a leader, otherwise 1
+  status      show the nodes and their options; exit with 0 if there is a leader, otherwise 1
   kill I      kill -9 node I, as in a crash
   stop I      shut down node I gracefully; a leader transfers leadership first
   start I     restart node I
@@ -47,6 +49,12 @@ peers, HTTP, traces and etcd's API.
   RAFTBUS_PORT          the first port (default: 7238)
   RAFTBUS_BIN           program to run, instead of installing packages and building build/raftbus
   RAFTBUS_NODE_OPTIONS  additional options for `raftbus node`, for example '--log-level debug'
+
+A cluster remembers the options of `up`: the file, RAFTBUS_NODE_OPTIONS, and variables such as
+RAFTBUS_LOG_LEVEL. To change them, or to apply an edit of the file, run `down` and then `up`. The
+nodes read a copy of the file, so they still start if the file is moved or deleted. Variables that
+are set for `start` apply to that start only. The launcher always sets the options id, data, peers,
+client, http, trace and allow-faults itself.
 END
 }
 
@@ -72,6 +80,10 @@ source "$top/launch/etcd.sh"
 source "$top/launch/processes.sh"
 # shellcheck source=launch/ports.sh
 source "$top/launch/ports.sh"
+# shellcheck source=launch/options.sh
+source "$top/launch/options.sh"
+# shellcheck source=launch/preflight.sh
+source "$top/launch/preflight.sh"
 # shellcheck source=launch/nodes.sh
 source "$top/launch/nodes.sh"
 # shellcheck source=launch/up.sh
@@ -146,6 +158,7 @@ cmd_status() {
             printf 'n%d  running  pid %d   127.0.0.1:%d\n' "$i" "$pid" "$(client_port "$i")"
         fi
     done
+    describe_options
     any_runs || fail "no node is running" "$(advice up)"
     need_program
     if table=$(node_table); then echo "$table"; fi
@@ -182,11 +195,16 @@ cmd_start() {
         return 0
     fi
     need_program
+    local overridden=false
+    if override_options; then overridden=true; fi
+    check_options "$1"
     refuse_taken_ports "$1"
     spawn "$1"
     keep_changes # A node that is slow to answer may be recovering a large log.
     wait_answering "$1"
     echo "node $1 is running: clients 127.0.0.1:$(client_port "$1")"
+    ! $overridden || note "only this start of node $1 uses ${given_variables[*]}"
+    describe_config_change >&2
 }
 
 cmd_pause() {
@@ -232,6 +250,7 @@ cmd_wipe() {
     done
     wipe_keys
     wipe_etcd
+    wipe_options
     rm -f "$home/cluster" "$home/build.log" "$home/lock"
     rmdir "$home" 2>/dev/null || true
     echo "wiped: there is no cluster in $home now"
@@ -286,6 +305,8 @@ main() {
     load_cluster "$command" "$@"
     find_nodes
     use_keys
+    load_options
+    [[ ! $command =~ ^(down|kill|stop)$ ]] || save_adopted_options
     case $command in
     up) cmd_up "$@" ;;
     down | status | page | wipe) no_more "$command" 0 "$@" && "cmd_$command" ;;

@@ -44,8 +44,9 @@ advice() {
     echo "$variables$(quoted "$script" "$@")"
 }
 
-# up_advice [ARGUMENT...]: as advice, for an `up` that may create the cluster at the present port.
+# up_advice [ARGUMENT...]: as advice, for an `up` with the present port and the caller's options.
 up_advice() {
     ((port == default_port)) && [[ -z ${RAFTBUS_PORT:-} ]] || printf 'RAFTBUS_PORT=%d ' "$port"
+    assignments "${given_variables[@]}"
     advice up "$@"
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2154,SC2034
 # nodes: starts a node, and asks the nodes whether they serve. Sourced by cluster.sh, whose
 # variables and functions it uses.
 #
@@ -12,23 +12,28 @@ need_program() {
         "RAFTBUS_BIN= $(RAFTBUS_BIN='' up_advice "${up_arguments[@]}")   # builds and uses build/raftbus"
 }
 
-# Starts node I, which must not be running. The node outlives this script, so it gets its own
-# session, and inherits no open files, in particular not the lock (9).
-spawn() {
+# exec_node I [ARGUMENT...]: replaces the calling subshell by `raftbus node` with node I's options.
+# The node outlives this script, so it gets its own session, and inherits no open files, in
+# particular not the lock (9).
+exec_node() {
     local i=$1 options=()
-    read -r -a options <<<"${RAFTBUS_NODE_OPTIONS:-}"
-    [[ -e $home/n$i.ran ]] && options+=(--expect-existing)
-    is_secure && link_key "$i" && options+=(--keys "$home/keys/n$i.key")
+    apply_options
+    [[ ! -e $home/n$i.ran ]] || options+=(--expect-existing)
+    ! is_secure || options+=(--keys "$home/keys/n$i.key")
     add_etcd_options "$i"
+    close_inherited_files
+    exec setsid "$bin" node --id "$i" --data "$home/n$i" --peers "$(peers)" \
+        --client "tcp://127.0.0.1:$(client_port "$i")" --http "127.0.0.1:$(http_port "$i")" \
+        --trace "tcp://127.0.0.1:$(trace_port "$i")" --allow-faults "${@:2}" "${options[@]}"
+}
+
+# Starts node I, which must not be running.
+spawn() {
+    local i=$1
+    ! is_secure || link_key "$i"
     make_directory "$home/n$i"
     will_start "$i"
-    (
-        close_inherited_files
-        [[ -n ${RAFTBUS_NODE_OPTIONS:-} ]] || cd "$home"
-        exec setsid "$bin" node --id "$i" --data "$home/n$i" --peers "$(peers)" \
-            --client "tcp://127.0.0.1:$(client_port "$i")" --http "127.0.0.1:$(http_port "$i")" \
-            --trace "tcp://127.0.0.1:$(trace_port "$i")" --allow-faults "${options[@]}"
-    ) </dev/null >>"$home/n$i.log" 2>&1 &
+    exec_node "$i" </dev/null >>"$home/n$i.log" 2>&1 &
     node_pids[i]=$!
     echo $! >"$home/n$i.pid"
     disown

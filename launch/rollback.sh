@@ -10,6 +10,7 @@
 started_nodes=()      # IDs
 filled_directories=() # empty or absent before
 created_paths=()      # in the order of their creation
+replaced_files=()     # each has its earlier content in FILE.old
 
 will_start() { started_nodes+=("$1"); }
 
@@ -24,6 +25,13 @@ will_create() {
     done
 }
 
+will_replace() {
+    will_create "$1"
+    [[ -f $1 ]] || return 0
+    cp -pf -- "$1" "$1.old"
+    replaced_files+=("$1")
+}
+
 # make_directory PATH: as mkdir -p. The rollback also removes the new parent directories.
 make_directory() {
     [[ ! -d $1 ]] || return 0
@@ -33,7 +41,9 @@ make_directory() {
 }
 
 keep_changes() {
-    started_nodes=() filled_directories=() created_paths=()
+    local backups=("${replaced_files[@]/%/.old}")
+    started_nodes=() filled_directories=() created_paths=() replaced_files=()
+    rm -f -- "${backups[@]}"
 }
 
 # The handler for EXIT. Another Ctrl-C or a closed pipe must not interrupt it.
@@ -42,6 +52,9 @@ roll_back() {
     trap '' HUP INT TERM PIPE
     set +e
     stop_nodes "${started_nodes[@]}"
+    for path in "${replaced_files[@]}"; do
+        mv -f -- "$path.old" "$path"
+    done
     for path in "${filled_directories[@]}"; do
         [[ ! -d $path ]] || find "$path/" -mindepth 1 -delete
     done

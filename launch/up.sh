@@ -5,6 +5,9 @@
 # Owns: the order of its steps, and the greeting. Must not know: a node's command line.
 
 up_arguments=() # as typed, for advice that repeats the command
+up_size=''      # empty if not given, as is up_config
+up_config=''
+up_secure=false up_etcd=false up_defaults=false
 
 build() {
     [[ -z ${RAFTBUS_BIN:-} ]] || return 0
@@ -40,39 +43,69 @@ announce_new_cluster() {
     done
 }
 
-refuse_other_cluster() {
-    fail "$1" "$(advice down) && $(advice wipe) && $(up_advice "${up_arguments[@]}")   # deletes the data"
+# The number of nodes and --secure are fixed when a cluster is created.
+refuse_other_shape() {
+    local why
+    if $up_secure && ! is_secure; then
+        why="this cluster was created without --secure"
+    elif ((${up_size:-$size} != size)); then
+        why="this cluster was created with $size nodes"
+    else
+        return 0
+    fi
+    [[ -n $up_size ]] || up_arguments=("$size" "${up_arguments[@]}")
+    take_given_variables
+    fail "$why" "$(advice down) && $(advice wipe) && $(up_advice "${up_arguments[@]}")   # deletes the data"
+}
+
+read_up_arguments() {
+    local word
+    up_arguments=("$@")
+    while (($#)); do
+        word=$1
+        shift
+        case $word in
+        --secure) up_secure=true ;;
+        --etcd) up_etcd=true ;;
+        --defaults) up_defaults=true ;;
+        --config | --config=*)
+            [[ -z $up_config ]] || fail_usage "--config is given twice"
+            if [[ $word == *=* ]]; then
+                up_config=${word#*=}
+            elif [[ ${1:---} != --* ]]; then
+                up_config=$1
+                shift
+            fi
+            [[ -n $up_config ]] || fail_usage "--config needs a file: up --config config.ini"
+            ;;
+        --*) fail_usage "up does not accept '$word': put node options in --config FILE or RAFTBUS_NODE_OPTIONS" ;;
+        *)
+            [[ -z $up_size ]] || fail_usage "up does not accept '$word'"
+            [[ $word =~ ^[1-9]$ ]] || fail_usage "up takes a number of nodes from 1 to $nodes_max, not '$word'"
+            up_size=$word
+            ;;
+        esac
+    done
 }
 
 cmd_up() {
-    local word words=() secure=false etcd=false i lead
-    up_arguments=("$@")
-    for word; do
-        case $word in
-        --secure) secure=true ;;
-        --etcd) etcd=true ;;
-        *) words+=("$word") ;;
-        esac
-    done
-    no_more up 1 "${words[@]}"
+    local i lead
+    read_up_arguments "$@"
     refuse_nodes_without_cluster
-    local wanted=${words[0]:-$((size ? size : 3))}
-    [[ $wanted =~ ^[1-9]$ ]] ||
-        fail_usage "up takes a number of nodes from 1 to $nodes_max, not '$wanted'"
-    if ((size)); then
-        ((${#words[@]})) || up_arguments=("$size" "$@")
-        ! $secure || is_secure || refuse_other_cluster "this cluster was created without --secure"
-        ((wanted == size)) || refuse_other_cluster "this cluster was created with $size nodes"
-    fi
     build
     need_program
-    size=$wanted
+    if ((size)); then refuse_other_shape; else size=${up_size:-3}; fi
+    choose_options "$up_config" "$up_defaults"
     announce_new_cluster
-    if $secure; then make_keys && use_keys; fi
-    if $etcd; then enable_etcd; fi
+    if $up_secure; then make_keys && use_keys; fi
+    if $up_etcd; then enable_etcd; fi
+    check_options 1
+    check_cluster_options
+    note_ignored_settings
     for ((i = 1; i <= size; i++)); do
         runs "$i" || refuse_taken_ports "$i"
     done
+    save_options
     save_cluster
     for ((i = 1; i <= size; i++)); do
         runs "$i" || spawn "$i"
@@ -109,7 +142,9 @@ greet() {
             "$(client_port "$i")" "$(peer_port "$i")" "$(trace_port "$i")" \
             "$( ((i == $1)) && echo '  leads')"
     done
-    printf '\nWeb UI, /metrics and /readyz: http://127.0.0.1:%d/\n' "$(http_port 1)"
+    echo
+    describe_options
+    printf 'Web UI, /metrics and /readyz: http://127.0.0.1:%d/\n' "$(http_port 1)"
     is_secure && printf '\nAll ports are encrypted. The command line uses %s.\n' "$RAFTBUS_KEY"
     is_secure && printf 'That web UI shows no data. To open one that does:\n  %s\n' "$(advice page)"
     printf '\nThe cluster is ready. Try:\n'

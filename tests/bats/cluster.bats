@@ -236,11 +236,11 @@ s.bind(("127.0.0.1", int(sys.argv[1]))); s.listen(); time.sleep(60)' "$((RAFTBUS
     cluster wipe
 }
 
-@test "up fails with the log's tail when a node ends at once" {
+@test "up fails with the node's error for an unknown option" {
     healthy
     cluster down
     RAFTBUS_NODE_OPTIONS=--no-such-option run -1 cluster up
-    says "no-such-option" "the lines above are the end of its log"
+    says "no-such-option" "refuses its options"
     run -0 cluster up
 }
 

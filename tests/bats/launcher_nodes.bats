@@ -121,3 +121,13 @@ WRAPPER
     run -1 cluster status
     says "there is no leader"
 }
+
+@test "the options of a released launcher's running node are remembered" {
+    released_up "$RAFTBUS_HOME" --priority 7 --log-level debug
+    RAFTBUS_NODE_OPTIONS='--priority  7 --log-level debug' cluster up
+    rm "$RAFTBUS_HOME/saved-options"
+    cluster kill 1
+    cluster start 1
+    has_argument 1 --priority
+    has_argument 1 debug
+}

@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: MPL-2.0
+# shellcheck shell=bash disable=SC2154
+# preflight: checks the node options before cluster.sh starts or saves anything.
+#
+# Owns: the options that the launcher cannot serve. Must not know: the node's rules; the node
+# applies them itself in `raftbus node --print-config`.
+
+effective_config= # the output of --print-config
+
+# configured NAME: prints the value that the option was given, if any.
+configured() { sed -nE "s/^$1 = (.*)  # .*/\1/p" <<<"$effective_config"; }
+
+# check_options I: fails unless node I accepts its options. Messages refer to the user's file.
+check_options() {
+    local output code=0 copy=${config_copy:-/no/file} original=${config_source:-$config_copy}
+    output=$(exec_node "$1" --print-config 2>&1 </dev/null) || code=$?
+    output=${output//"$copy"/"$original"}
+    if ((code)); then
+        printf '%s\n' "$output" >&2
+        refuse_options "node $1 refuses its options (above)"
+    fi
+    effective_config=$output
+    grep '^raftbus: warning: ' <<<"$output" >&2 || true
+}
+
+# Refuses options that are valid for one node, but not for the launcher's cluster.
+check_cluster_options() {
+    local name
+    if ! is_secure && [[ -n $(configured keys) ]]; then
+        refuse_options "the launcher cannot use the option keys: remove it; up --secure creates key files"
+    fi
+    ((size > 1)) || return 0
+    for name in peer peer-bind client-bind trace-bind plain-client metrics etcd; do
+        if [[ $(configured "$name") == *:[1-9]* ]] && ! { [[ $name == etcd ]] && serves_etcd; }; then
+            refuse_options "all $size nodes would listen on the address of the option $name: remove it"
+        fi
+    done
+}
+
+refuse_options() {
+    local places='' next=()
+    [[ -z $config_copy ]] || places="${config_source:-the configuration file}, as NAME = VALUE, or in "
+    next=("correct the options in ${places}RAFTBUS_NODE_OPTIONS, as --NAME VALUE, and repeat this command")
+    if [[ -f $home/saved-options ]] && ((${#given_variables[@]} == 0)) && ! any_runs; then
+        next+=("$(advice up --defaults)   # or forget the remembered options")
+    fi
+    fail "$1" "${next[@]}"
+}

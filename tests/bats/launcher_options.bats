@@ -1,0 +1,156 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MPL-2.0
+# The options of a cluster of launch/cluster.sh: --config, RAFTBUS_NODE_OPTIONS and the environment.
+# shellcheck disable=SC2154 # the helpers set `top`, `scratch` and `launcher`
+
+load helpers
+load launcher
+
+setup() { new_scratch; }
+teardown() { drop_scratch; }
+
+# key_limit_is BYTES: true if node 1 runs with this value of key-bytes-max.
+key_limit_is() {
+    raftbus set "$(printf "%0$1d" 0)" v -e "127.0.0.1:$RAFTBUS_PORT" -t 30s
+    run -2 raftbus set "$(printf "%0$(($1 + 1))d" 0)" v -e "127.0.0.1:$RAFTBUS_PORT" -t 30s
+}
+
+@test "start and a later up use the options of up, from any directory" {
+    mkdir "my files" elsewhere
+    printf '[DEFAULT]\nKEY_BYTES_MAX = 100\nlog-file = relative.log\n' >"my files/config.ini"
+    RAFTBUS_NODE_OPTIONS='--priority 7' RAFTBUS_SPIN=1us cluster up 1 --config "my files/config.ini"
+    key_limit_is 100
+    cd elsewhere
+    local restart
+    for restart in "start 1" "up"; do
+        cluster kill 1
+        rm ../relative.log
+        # shellcheck disable=SC2086 # one or two words
+        cluster $restart
+        key_limit_is 100
+        has_argument 1 --priority
+        grep -qzx RAFTBUS_SPIN=1us "/proc/$(pid_of 1)/environ"
+        [ -e ../relative.log ]
+    done
+    run -0 cluster status
+    says "$scratch/my files/config.ini" "RAFTBUS_NODE_OPTIONS='--priority 7'" "RAFTBUS_SPIN=1us"
+}
+
+@test "the web UI's control program starts a node with the cluster's options" {
+    echo 'key-bytes-max = 100' >config.ini
+    RAFTBUS_HOME=home cluster up 1 --config config.ini
+    cluster kill 1
+    # In place of the web UI, this program runs the value of --control, its last argument.
+    cat >page <<WRAPPER
+#!/bin/sh
+[ "\$1" = page ] || exec '$RAFTBUS_BIN' "\$@"
+for control; do :; done
+cd / && exec "\$control" start 1
+WRAPPER
+    chmod +x page
+    RAFTBUS_HOME=home RAFTBUS_BIN=$scratch/page cluster page
+    key_limit_is 100
+}
+
+@test "an edit takes effect in the next up of a stopped cluster, and a deletion has no effect" {
+    echo 'key-bytes-max = 100' >config.ini
+    cluster up 1 --config=config.ini
+    echo 'key-bytes-max = 200' >config.ini
+    cluster kill 1
+    run -0 cluster start 1
+    says "config.ini has changed"
+    key_limit_is 100
+    run -0 cluster up
+    follow down
+    key_limit_is 200
+    rm config.ini
+    cluster down
+    run -0 cluster up
+    says "no longer exists"
+    key_limit_is 200
+}
+
+@test "other options for running nodes are refused, and the advice applies them" {
+    echo 'key-bytes-max = 100' >first.ini
+    echo 'key-bytes-max = 200' >"second file.ini"
+    cluster up 1 --config first.ini
+    run -0 cluster up --config ./first.ini
+    run -1 cluster up --defaults
+    run -1 env RAFTBUS_NODE_OPTIONS='--priority 7' "$launcher" up --config "second file.ini"
+    says "other options"
+    follow down
+    key_limit_is 200
+    has_argument 1 --priority
+}
+
+@test "up --defaults and wipe forget the options" {
+    RAFTBUS_NODE_OPTIONS='--priority 7' cluster up 1 --config <(echo 'key-bytes-max = 100')
+    cluster down
+    cluster up
+    key_limit_is 100
+    cluster down
+    cluster up --defaults
+    key_limit_is 4096
+    run ! has_argument 1 --priority
+    cluster down
+    cluster up --config <(echo 'key-bytes-max = 100')
+    cluster down
+    cluster wipe
+    [ ! -e "$RAFTBUS_HOME" ]
+}
+
+@test "RAFTBUS_NODE_OPTIONS for start applies to that start only" {
+    RAFTBUS_NODE_OPTIONS='--key-bytes-max 100' cluster up 1
+    cluster kill 1
+    echo 'key-bytes-max = 200' >once.ini
+    RAFTBUS_NODE_OPTIONS='--config once.ini' cluster start 1
+    key_limit_is 200
+    cluster kill 1
+    cluster start 1
+    key_limit_is 100
+}
+
+@test "a bad configuration is refused before anything is started or remembered" {
+    before_node_starts "touch '$scratch/started'"
+    local line
+    for line in 'no-such-option = 1' 'heartbeat = soon' 'join = tcp://127.0.0.1:1' \
+        "metrics = 127.0.0.1:$((RAFTBUS_PORT + 5))"; do
+        echo "$line" >bad.ini
+        run -1 cluster up --config bad.ini
+        says "${line%% *}" "$scratch/bad.ini"
+        [[ $output != *saved-config* ]]
+    done
+    run -1 cluster up --config absent.ini
+    run -1 cluster up --config .
+    run -2 cluster up --config
+    run -2 cluster up --config=
+    run -2 cluster up --config bad.ini --config bad.ini
+    run -2 cluster up --lease-duration 5s
+    says RAFTBUS_NODE_OPTIONS
+    [ ! -e started ]
+    [ ! -e "$RAFTBUS_HOME" ]
+}
+
+@test "a failed up keeps the earlier options" {
+    echo 'key-bytes-max = 100' >good.ini
+    echo 'key-bytes-max = many' >refused.ini
+    echo 'log-file = /dev/null/log' >fatal.ini
+    cluster up 1 --config good.ini
+    cluster down
+    rm good.ini
+    local before
+    before=$(ls "$RAFTBUS_HOME")
+    run -1 cluster up --config refused.ini
+    run -1 cluster up --config fatal.ini
+    says "node 1 exited"
+    [ "$(ls "$RAFTBUS_HOME")" = "$before" ]
+    cluster start 1
+    key_limit_is 100
+}
+
+@test "the launcher overrides a file's identity and addresses, and says so" {
+    printf 'ID = 7\ndata = %s/data\nclient = tcp://127.0.0.1:1\n' "$scratch" >config.ini
+    run -0 cluster up 1 --config config.ini
+    says "overrides these settings of the file: id, data, client"
+    [ ! -e data ]
+}
