@@ -84,16 +84,16 @@ source "$top/launch/ports.sh"
 source "$top/launch/options.sh"
 # shellcheck source=launch/preflight.sh
 source "$top/launch/preflight.sh"
+# shellcheck source=launch/timing.sh
+source "$top/launch/timing.sh"
 # shellcheck source=launch/nodes.sh
 source "$top/launch/nodes.sh"
 # shellcheck source=launch/up.sh
 source "$top/launch/up.sh"
 readonly default_port=7238
-readonly nodes_max=9       # each has ten ports; more are of no use on one machine
-readonly leader_seconds=30 # to wait for a leader, and for a node to answer
-readonly stop_seconds=15   # to wait for an orderly stop
-size=0                     # nodes of this cluster; 0: there is none
-port=0                     # the first node's, for clients
+readonly nodes_max=9 # each has ten ports; more are of no use on one machine
+size=0               # nodes of this cluster; 0: there is none
+port=0               # the first node's, for clients
 
 # ---- the size and the first port of the cluster, in $home/cluster
 
@@ -258,6 +258,16 @@ cmd_wipe() {
 
 # ---- the command line
 
+# The holder's wait for a leader depends on the options, which the holder has saved by now.
+wait_for_lock() {
+    local seconds
+    note "waiting for another cluster.sh that is working in $home"
+    allow_for_election "$(saved_election_ms)"
+    seconds=$((2 * leader_seconds))
+    flock -w "$seconds" 9 ||
+        fail "another cluster.sh has been working in $home for $seconds s" "wait for that process, or stop it"
+}
+
 # Only one script at a time may start and stop processes. The lock is released when the script ends.
 # The holder may delete the lock file, so a script that has waited checks that the file still exists.
 lock() {
@@ -268,8 +278,7 @@ lock() {
         fi
         [[ -d $home ]] || return 0 # there is nothing to lock, or to work on
         exec 9>>"$home/lock" || fail "cannot write to $home" "run this command as that directory's owner"
-        flock -w 60 9 ||
-            fail "another cluster.sh has been working in $home for a minute" "wait for that process, or stop it"
+        flock -w 2 9 || wait_for_lock
     done
     [[ -e $home/cluster || -s $home/lock ]] || created_paths+=("$home/lock")
 }

@@ -38,7 +38,7 @@ configure_for_etcd() {
     local setting said
     serves_etcd && [[ ! -s $home/etcd ]] || return 0
     for setting in history=4GiB value-bytes-max=1536KiB key-versions=on; do
-        said=$(ask config set "${setting%=*}" "${setting#*=}" -e "$(endpoints)" -t 30s 2>&1) ||
+        said=$(ask config set "${setting%=*}" "${setting#*=}" -e "$(endpoints)" -t "${leader_seconds}s" 2>&1) ||
             fail "could not set $setting for the etcd port" "$said" \
                 "$(up_advice "${up_arguments[@]}")   # tries again"
     done

@@ -30,17 +30,20 @@ load_options() {
         case $entry in
         config=*) config_copy=$home/saved-config config_source=${entry#*=} ;;
         directory=*) options_directory=${entry#*=} ;;
+        election_ms=*) allow_for_election "${entry#*=}" ;;
         RAFTBUS_*=*) node_variables[${entry%%=*}]=${entry#*=} ;;
         esac
     done <"$home/saved-options"
 }
+
+saved_election_ms() { sed -nz 's/^election_ms=//p' "$home/saved-options" 2>/dev/null | tr -d '\0'; }
 
 save_options() {
     local name
     will_create "$home/saved-options.new"
     {
         [[ -z $config_copy ]] || printf 'config=%s\0' "$config_source"
-        printf 'directory=%s\0' "$options_directory"
+        printf 'directory=%s\0election_ms=%d\0' "$options_directory" "$election_ms"
         for name in "${!node_variables[@]}"; do
             printf '%s=%s\0' "$name" "${node_variables[$name]}"
         done

@@ -20,6 +20,7 @@ check_options() {
         refuse_options "node $1 refuses its options (above)"
     fi
     effective_config=$output
+    scale_waits
     grep '^raftbus: warning: ' <<<"$output" >&2 || true
 }
 

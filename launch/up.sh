@@ -113,6 +113,9 @@ cmd_up() {
     for ((i = 1; i <= size; i++)); do
         is_paused "$i" || wait_answering "$i"
     done
+    if ((${#started_nodes[@]} == size && election_ms > 3000)); then
+        note "waiting for the first election, which can take $(with_unit "$election_ms")"
+    fi
     if ! lead=$(wait_leader); then
         for ((i = 1; i <= size; i++)); do
             runs "$i" || fail_with_log "$i" "node $i exited immediately after starting"
@@ -144,6 +147,7 @@ greet() {
     done
     echo
     describe_options
+    describe_failover
     printf 'Web UI, /metrics and /readyz: http://127.0.0.1:%d/\n' "$(http_port 1)"
     is_secure && printf '\nAll ports are encrypted. The command line uses %s.\n' "$RAFTBUS_KEY"
     is_secure && printf 'That web UI shows no data. To open one that does:\n  %s\n' "$(advice page)"

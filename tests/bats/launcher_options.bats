@@ -154,3 +154,28 @@ WRAPPER
     says "overrides these settings of the file: id, data, client"
     [ ! -e data ]
 }
+
+@test "up prints the failover time that results from the configuration" {
+    run -0 cluster up 1
+    says "Failover time: 300 ms to 600 ms" "a crashed leader is replaced at once" "at least 3 nodes"
+    cluster down
+    printf 'LEASE_DURATION = 1s\nELECTION_TIMEOUT = 1100 - 1.25 s\nSTORAGE_STALL = 2s\n' >config.ini
+    run -0 cluster up --config config.ini
+    says "Failover time: 1.1 s to 1.25 s" "lease lasts 1 s"
+    cluster down
+    RAFTBUS_FAST_FAILOVER=No run -0 cluster up --defaults
+    says "Failover time: 300 ms to 600 ms" "fast-failover is off"
+}
+
+@test "the waits allow for several election timeouts, in any notation" {
+    # shellcheck source=launch/timing.sh
+    source "$top/launch/timing.sh"
+    local time
+    for time in 90000 "90 Seconds" 1m30s "1.5 min" 0.025h 90000000µs "1 minute 30000 milliseconds"; do
+        [ "$(milliseconds "$time")" = 90000 ]
+    done
+    [ "$(with_unit 90000)" = "90 s" ]
+    allow_for_election 90000
+    allow_for_election 600
+    ((leader_seconds > 3 * 90 && stop_seconds > 90))
+}

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: MPL-2.0
+# shellcheck shell=bash disable=SC2154,SC2034
+# timing: the failover time and the launcher's waits, which follow from the election timeout.
+# Sourced by cluster.sh.
+#
+# Owns: the length of the waits. Must not know: the defaults; they come from --print-config.
+
+election_ms=0     # the longest election timeout that a node may use
+leader_seconds=30 # to wait for a leader, and for a node to answer
+stop_seconds=15   # to wait for an orderly stop
+
+# allow_for_election MILLISECONDS: lengthens the waits. An election can take several rounds, and a
+# stopping leader first transfers leadership. The waits never shrink within one command, because a
+# node honours the lease of its previous options after a restart.
+allow_for_election() {
+    [[ $1 =~ ^[1-9][0-9]*$ ]] || return 0
+    leader_seconds=$((leader_seconds > 30 + 4 * $1 / 1000 ? leader_seconds : 30 + 4 * $1 / 1000))
+    stop_seconds=$((stop_seconds > 15 + 2 * $1 / 1000 ? stop_seconds : 15 + 2 * $1 / 1000))
+    election_ms=$1
+}
+
+# milliseconds TIME: converts a time that a node has accepted, such as 250, "1.5 s" or 1m30s.
+milliseconds() {
+    LC_ALL=C awk '{
+        text = tolower($0)
+        gsub(/\302\265|\316\274|micro/, "u", text)
+        gsub(/milli/, "m", text)
+        gsub(/[^0-9.a-z]/, "", text)
+        while (match(text, /^[0-9.]+/)) {
+            number = substr(text, 1, RLENGTH)
+            text = substr(text, RLENGTH + 1)
+            total += number * (text ~ /^u/ ? 0.001 : text ~ /^ms/ ? 1 : text ~ /^s/ ? 1e3 : \
+                text ~ /^m/ ? 60e3 : text ~ /^h/ ? 3600e3 : text ~ /^d/ ? 86400e3 : \
+                text ~ /^w/ ? 604800e3 : 1)
+            sub(/^[a-z]+/, "", text)
+        }
+        printf "%.0f\n", total
+    }' <<<"$1"
+}
+
+# with_unit MILLISECONDS: prints "300 ms" or "5.25 s".
+with_unit() {
+    if (($1 < 1000)); then
+        echo "$1 ms"
+    else
+        printf '%d.%03d s\n' $(($1 / 1000)) $(($1 % 1000)) | sed -E 's/\.?0* s$/ s/'
+    fi
+}
+
+# Prints the effective election timeout as MIN-MAX.
+election_timeout() {
+    local range
+    range=$(configured election-timeout)
+    [[ -n $range ]] ||
+        range=$(sed -nE 's/^# election-timeout = .*\(default ([^);,]*).*/\1/p' <<<"$effective_config")
+    echo "$range"
+}
+
+scale_waits() {
+    local range
+    range=$(election_timeout)
+    allow_for_election "$(milliseconds "${range#*-}")"
+}
+
+describe_failover() {
+    local range timeout lease fast
+    range=$(election_timeout) lease=$(configured lease-duration) fast=$(configured fast-failover)
+    timeout="$(with_unit "$(milliseconds "${range%-*}")") to $(with_unit "$(milliseconds "${range#*-}")")"
+    printf 'Failover time: %s (the election timeout)' "$timeout"
+    if [[ -n $lease ]]; then
+        echo ", because a leader's lease lasts $(with_unit "$(milliseconds "$lease")")."
+    elif [[ ${fast,,} =~ ^(off|false|no|0)$ ]]; then
+        echo ", because fast-failover is off."
+    else
+        echo " if the leader hangs; a crashed leader is replaced at once."
+    fi
+    ((size >= 3)) || echo "A failover needs at least 3 nodes, and this cluster has $size."
+}
