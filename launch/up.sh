@@ -154,9 +154,13 @@ greet() {
     printf '\nThe cluster is ready. Try:\n'
     [[ $(endpoints) == 127.0.0.1:7238,127.0.0.1:7248,127.0.0.1:7258 ]] ||
         printf '  export RAFTBUS_ENDPOINTS=%s\n' "$(endpoints)"
-    printf '  %s\n' "$shown set greeting hello" "$shown get greeting" "$shown status" \
-        "$shown shell" \
-        "$(advice kill "$1")     # the leader; then try set and get again, and $(advice start "$1")" \
-        "$(advice down)"
+    printf '  %s\n' "$shown "{'set greeting hello','get greeting',no-op,status} \
+        "$shown log      # the Raft log" \
+        "$shown trace    # the actors' messages, until Ctrl-C" \
+        "$shown top      # the load on the cluster, until Ctrl-C" \
+        "$shown menu     # a numbered menu" \
+        "$shown shell    # a prompt for all commands" \
+        "$(advice kill "$1")    # the leader; then try set and get again" \
+        "$(advice start "$1")" "$(advice down)"
     greet_etcd
 }

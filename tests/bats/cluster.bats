@@ -31,6 +31,7 @@ healthy() {
     says "n1  clients 127.0.0.1:$RAFTBUS_PORT  peers 127.0.0.1:$((RAFTBUS_PORT + 1))" \
         "n3  clients 127.0.0.1:$((RAFTBUS_PORT + 20))" "trace 127.0.0.1:$((RAFTBUS_PORT + 3))" \
         "leads" "set greeting hello" "export RAFTBUS_ENDPOINTS=$RAFTBUS_ENDPOINTS"
+    says " no-op" " log " " trace  " " top " " menu " " shell "
     run -0 raftbus set greeting hello
     run -0 raftbus get greeting
     [ "$output" = hello ]
