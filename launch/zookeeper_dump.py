@@ -2,21 +2,29 @@
 # SPDX-License-Identifier: MPL-2.0
 """Writes a ZooKeeper tree as JSON lines, for `raftbus import --from zookeeper`. Needs kazoo.
 
-usage: zookeeper_dump.py HOST:PORT [PATH [USER:PASSWORD]] >tree.jsonl
+usage: zookeeper_dump.py HOST:PORT[/CHROOT] [PATH [USER:PASSWORD]] >tree.jsonl
 
 PATH is the top of the dump, / by default. Its leading and trailing slashes are optional.
+With a CHROOT, both PATH and the dumped paths are relative to that znode.
 ZooKeeper cannot read a tree at one moment, so stop its writers first.
 """
 
 import base64
 import json
+import posixpath
 import sys
 from typing import Optional
 
 
 def znode_path(typed: str) -> str:
-    """The form that ZooKeeper stores: "app/" is "/app"."""
-    return "/" + "/".join(name for name in typed.split("/") if name)
+    """The form that ZooKeeper stores: "app/" and "./app" are "/app"."""
+    return posixpath.normpath("/" + typed.lstrip("/"))
+
+
+def split_chroot(typed: str) -> tuple[str, str]:
+    """The hosts and the chroot of a connection string. The chroot is empty if it is the root."""
+    hosts, _, chroot = typed.strip().removeprefix("zk://").removeprefix("tcp://").partition("/")
+    return "".join(hosts.split()), znode_path(chroot).rstrip("/")
 
 
 def znodes(zookeeper, top):
@@ -48,17 +56,19 @@ def main(hosts: str, top: str = "/", login: Optional[str] = None) -> None:
     except ImportError:
         sys.exit("zookeeper_dump.py needs kazoo: install python3-kazoo")
     top = znode_path(top)
-    hosts = "".join(hosts.split()).removeprefix("zk://").removeprefix("tcp://")
+    hosts, chroot = split_chroot(hosts)
+    # The import skips ZooKeeper's own /zookeeper. This field shows that a path is not that znode.
+    origin = {"chroot": chroot} if chroot else {}
     try:
-        zookeeper = KazooClient(hosts, auth_data=[("digest", login)] if login else None)
+        zookeeper = KazooClient(hosts + chroot, auth_data=[("digest", login)] if login else None)
     except ValueError as error:
         sys.exit(f"{hosts} is not HOST:PORT: {error}")
     try:
         zookeeper.start()
         if not zookeeper.exists(top):
-            sys.exit(f"there is no znode {top}")
+            sys.exit(f"there is no znode {znode_path(chroot + top)}")
         for znode in znodes(zookeeper, top):
-            print(json.dumps(znode))
+            print(json.dumps(znode | origin))
     except KazooTimeoutError:
         sys.exit(f"cannot connect to ZooKeeper at {hosts}; check the host and the port")
     except KazooException as error:
