@@ -61,6 +61,10 @@ class Library(Package):
             self.call(*self.COMPILER, *STRICT, *FLAGS, file, "-o", program, *self.linked_by(file))
         return [program]
 
+    def test_the_calls_of_cluster_versions_9_to_11(self):
+        self.call(*self.command(f"versions_test.{self.SUFFIX}"),
+                  RAFTBUS_ENDPOINTS=",".join(self.start_cluster()))
+
     def linked_by(self, _file, *options):
         return self.call("pkg-config", "--cflags", "--libs", *options, "raftbus").stdout.split()
 

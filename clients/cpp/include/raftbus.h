@@ -98,6 +98,57 @@ raftbus_code raftbus_ttl(raftbus_client* client, const void* key, size_t key_siz
 raftbus_code raftbus_delete(raftbus_client* client, const void* key, size_t key_size,
                             uint64_t* revision, raftbus_error* error);
 
+/* ---- key versions, and writes to existing keys; these block, and need cluster version 11 */
+
+/* All fields are 0 for an absent key. */
+typedef struct raftbus_key_version {
+    uint64_t revision; /* The revision of the key's last write. */
+    uint64_t created;  /* The revision at which the key was created. */
+    uint64_t version;  /* The number of writes since the key was created, from 1. */
+    uint64_t lease;    /* 0 if the key has no lease. */
+} raftbus_key_version;
+
+/* As raftbus_get, with the key's versions. The setting key-versions must be on. */
+raftbus_code raftbus_get_versioned(raftbus_client* client, const void* key, size_t key_size,
+                                   void* buffer, size_t capacity, size_t* size,
+                                   raftbus_key_version* version, raftbus_error* error);
+/* As raftbus_set, but an absent key fails with RAFTBUS_CONDITION_FAILED. */
+raftbus_code raftbus_set_existing(raftbus_client* client, const void* key, size_t key_size,
+                                  const void* value, size_t value_size, uint64_t* revision,
+                                  raftbus_error* error);
+/* As raftbus_set_existing, but the key keeps its value, and gets a new `ttl_ms` or `lease`. If both
+ * are 0, the key becomes permanent. */
+raftbus_code raftbus_set_keep_value(raftbus_client* client, const void* key, size_t key_size,
+                                    uint64_t ttl_ms, uint64_t lease, uint64_t* revision,
+                                    raftbus_error* error);
+/* As raftbus_set and raftbus_delete. The caller frees `*result`: a map of "key", "revision" and, if
+ * the key existed, "previous", which is a map of "key", "value", "revision", "created", "version"
+ * and "lease". The setting key-versions must be on. */
+raftbus_code raftbus_swap_versioned(raftbus_client* client, const void* key, size_t key_size,
+                                    const void* value, size_t value_size, raftbus_value** result,
+                                    raftbus_error* error);
+raftbus_code raftbus_take_versioned(raftbus_client* client, const void* key, size_t key_size,
+                                    raftbus_value** result, raftbus_error* error);
+
+/* ---- the history and the settings; these block, and `revision` may be NULL */
+
+/* Reads at most `limit` changes of a key up to the revision `at` (0: the newest), after skipping
+ * the `offset` newest of them. The caller frees `*page`: a map of "first", "more" and "events". An
+ * event is a change as in raftbus_watch, with the "prev_ttl_ms" and "prev_lease" that it ended. */
+raftbus_code raftbus_history(raftbus_client* client, const void* key, size_t key_size, uint64_t at,
+                             uint64_t offset, uint64_t limit, raftbus_value** page,
+                             raftbus_error* error);
+/* Discards the history before the revision `floor`. */
+raftbus_code raftbus_compact(raftbus_client* client, uint64_t floor, uint64_t* revision,
+                             raftbus_error* error);
+/* Makes all later revisions greater than `above`. This needs the admin role. */
+raftbus_code raftbus_skip_revisions(raftbus_client* client, uint64_t above, uint64_t* revision,
+                                    raftbus_error* error);
+/* Changes a setting such as "key-versions" on all nodes. `*value` is a count, bytes, milliseconds,
+ * or 1 for on. If `value` is NULL, the nodes revert to their options. */
+raftbus_code raftbus_configure(raftbus_client* client, const char* name, const uint64_t* value,
+                               uint64_t* revision, raftbus_error* error);
+
 /* ---- values: maps with the fields of docs/reference/protocol.md */
 
 /* A new map, with the field "op" unless `op` is NULL. NULL: no memory. */
@@ -194,6 +245,84 @@ void raftbus_cancel(raftbus_stream* stream);
 /* Ends the stream, and frees it. A callback that waits for it still runs. Takes NULL. */
 void raftbus_stream_free(raftbus_stream* stream);
 
+/* ---- ranges and comparisons */
+
+typedef enum raftbus_range_kind {
+    RAFTBUS_RANGE_KEY = 1, /* A zeroed range is invalid. */
+    RAFTBUS_RANGE_PREFIX,
+    RAFTBUS_RANGE_BETWEEN,
+    RAFTBUS_RANGE_FROM
+} raftbus_range_kind;
+
+/* Selects consecutive keys. A range points to its bounds; the functions that take it copy them. */
+typedef struct raftbus_range {
+    raftbus_range_kind kind;
+    const void* start;
+    size_t start_size;
+    const void* end;
+    size_t end_size;
+} raftbus_range;
+
+/* These select one key, the keys with a prefix, the keys from `start` to before `end`, and the keys
+ * from `start` to the last key. */
+raftbus_range raftbus_range_key(const void* key, size_t key_size);
+raftbus_range raftbus_range_prefix(const void* prefix, size_t prefix_size);
+raftbus_range raftbus_range_between(const void* start, size_t start_size, const void* end,
+                                    size_t end_size);
+raftbus_range raftbus_range_from(const void* start, size_t start_size);
+
+/* With this flag, keys and the changes that set them also have "created", "version" and "lease".
+ * The setting key-versions must be on. raftbus_scan_keys, raftbus_pages_keys, raftbus_sorted_keys
+ * and raftbus_watch_keys accept the flag. */
+enum { RAFTBUS_WITH_VERSION = 256 };
+
+/* As raftbus_scan and raftbus_pages, for any range. Both take the flags of raftbus_pages. */
+raftbus_code raftbus_scan_keys(raftbus_client* client, raftbus_range keys, unsigned flags,
+                               uint64_t at, raftbus_stream** stream, raftbus_error* error);
+raftbus_code raftbus_pages_keys(raftbus_client* client, raftbus_range keys, unsigned flags,
+                                uint64_t at, raftbus_stream** stream, raftbus_error* error);
+/* As raftbus_watch, for any range. The flag RAFTBUS_PREFIX is not allowed. */
+raftbus_code raftbus_watch_keys(raftbus_client* client, raftbus_range keys, unsigned flags,
+                                uint64_t after, raftbus_stream** stream, raftbus_error* error);
+/* Counts the keys as of the revision `at` (0: the newest), and blocks. */
+raftbus_code raftbus_count_keys(raftbus_client* client, raftbus_range keys, uint64_t at,
+                                uint64_t* count, raftbus_error* error);
+/* Deletes the keys at one revision, and blocks. `count` and `revision` may be NULL. */
+raftbus_code raftbus_delete_keys(raftbus_client* client, raftbus_range keys, uint64_t* count,
+                                 uint64_t* revision, raftbus_error* error);
+
+/* RAFTBUS_CREATED and RAFTBUS_KEY_VERSION need the setting key-versions. */
+typedef enum raftbus_property {
+    RAFTBUS_REVISION,
+    RAFTBUS_CREATED,
+    RAFTBUS_KEY_VERSION,
+    RAFTBUS_LEASE
+} raftbus_property;
+
+typedef enum raftbus_relation {
+    RAFTBUS_EQUAL,
+    RAFTBUS_NOT_EQUAL,
+    RAFTBUS_LESS,
+    RAFTBUS_GREATER
+} raftbus_relation;
+
+/* Reads the first `limit` keys (at most 1,000) in the order of a property other than RAFTBUS_LEASE,
+ * and blocks. The flags are RAFTBUS_REVERSE and RAFTBUS_WITH_VERSION. The caller frees `*page`,
+ * which is as in raftbus_pages, but has empty values and no next page. */
+raftbus_code raftbus_sorted_keys(raftbus_client* client, raftbus_range keys, raftbus_property by,
+                                 unsigned flags, uint64_t limit, uint64_t at, raftbus_value** page,
+                                 raftbus_error* error);
+
+/* These return a new condition for "if" of a TXN: the property or the value of every key in the
+ * range has the relation to the operand. If the range has no key, its numbers are 0 and a
+ * comparison of the value is false. NULL: no memory, or an invalid argument. */
+raftbus_value* raftbus_when_number(raftbus_range keys, raftbus_property property,
+                                   raftbus_relation relation, uint64_t operand);
+raftbus_value* raftbus_when_value(raftbus_range keys, raftbus_relation relation, const void* value,
+                                  size_t value_size);
+/* As raftbus_map, with the fields that select a range: for a SCAN, COUNT or DELETE in a TXN. */
+raftbus_value* raftbus_range_map(const char* op, raftbus_range keys);
+
 /* ---- leases */
 
 /* Blocks until a new lease is granted, which is renewed in the background, and outlasts a dead
@@ -206,6 +335,29 @@ uint64_t raftbus_lease_id(const raftbus_lease* lease);
 int raftbus_lease_alive(const raftbus_lease* lease);
 /* Ends the lease and its keys, and frees it in any case. RAFTBUS_LEASE_EXPIRED: it was lost. */
 raftbus_code raftbus_lease_revoke(raftbus_lease* lease, raftbus_error* error);
+
+/* The following functions block, and manage leases that the library does not renew. */
+
+/* Grants a lease with the id `chosen`, or with any id if that is 0. RAFTBUS_CONDITION_FAILED: the
+ * id is in use. `id` may be NULL. */
+raftbus_code raftbus_grant_lease(raftbus_client* client, uint64_t chosen, uint64_t ttl_ms,
+                                 uint64_t* id, raftbus_error* error);
+/* Gives a lease its whole time again. RAFTBUS_LEASE_EXPIRED: the lease has ended. */
+raftbus_code raftbus_renew_lease(raftbus_client* client, uint64_t id, raftbus_error* error);
+/* Ends a lease and deletes its keys. `deleted` receives their number, and may be NULL. */
+raftbus_code raftbus_revoke_lease(raftbus_client* client, uint64_t id, uint64_t* deleted,
+                                  raftbus_error* error);
+/* Recreates a lease that expires in `left_ms`. `owner` is the user's position in the "names" of
+ * KEYS, from 1, or 0 for none. This needs the admin role. */
+raftbus_code raftbus_restore_lease(raftbus_client* client, uint64_t id, uint64_t ttl_ms,
+                                   uint64_t left_ms, uint64_t owner, raftbus_error* error);
+/* Lists the leases whose ids are above `after`. The caller frees `*page`: a map of "more" and
+ * "leases", a list of maps of "lease", "ttl_ms", "left_ms" and the number of "keys". */
+raftbus_code raftbus_list_leases(raftbus_client* client, uint64_t after, raftbus_value** page,
+                                 raftbus_error* error);
+/* Lists the keys of a lease within a range, in byte order. The caller frees `*list`. */
+raftbus_code raftbus_lease_keys(raftbus_client* client, uint64_t id, raftbus_range keys,
+                                raftbus_value** list, raftbus_error* error);
 
 /* ---- locks (docs/clients/coordination.md) */
 

@@ -8,20 +8,21 @@
 
 namespace raftbus::v1::detail {
 
-// T is KeyValue or Page. Without `end`, `start` must be a prefix that no key follows.
+// T is KeyValue, Page, VersionedKey or VersionedPage.
 template <class T>
-Stream<T> scan(const SharedEngine& engine, std::string start, std::optional<std::string> end,
-               const ScanOptions& options);
+Stream<T> scan(const SharedEngine& engine, const KeyRange& keys, const ScanOptions& options);
 
-// `field` is "key" or "prefix".
-// `keys` has the request's fields that select the keys.
-Call<Stream<Change>> watch(const SharedEngine& engine, const Value::Map& keys,
-                           const WatchOptions& options);
+// T is Change or VersionedChange. `keys` has the request's fields that select the keys.
+template <class T>
+Call<Stream<T>> watch(const SharedEngine& engine, const Value::Map& keys,
+                      const WatchOptions& options);
 
 Call<Lease> lease(const SharedEngine& engine, Milliseconds ttl);
 Call<LeaseId> grant_lease(const SharedEngine& engine, Milliseconds ttl, Timeout timeout);
 Call<Milliseconds> renew_lease(const SharedEngine& engine, LeaseId lease, Timeout timeout);
 Call<DeletedKeys> revoke_lease(const SharedEngine& engine, LeaseId lease, Timeout timeout);
+Call<std::vector<std::string>> lease_keys(const SharedEngine& engine, LeaseId lease,
+                                          const KeyRange& keys, Timeout timeout);
 
 Call<Lock> lock(const SharedEngine& engine, std::string_view name, const LockOptions& options);
 

@@ -7,6 +7,7 @@
 #include <deque>
 #include <mutex>
 
+#include "clients/cpp/src/c_ranges.hpp"
 #include "clients/cpp/src/c_values.hpp"
 #include "os/wakeup.hpp"
 #include "raftbus/client.hpp"
@@ -163,11 +164,105 @@ Value map_of(Page page) {
     return map;
 }
 
+Value with_fields(Value map, const Value::Map& more) {
+    auto& fields = std::get<Value::Map>(map.data);
+    fields.insert(fields.end(), more.begin(), more.end());
+    return map;
+}
+
+Value map_of(VersionedKey key) {
+    return with_fields(map_of(std::move(key.item)),
+                       {{"created", key.created}, {"version", key.version}, {"lease", key.lease}});
+}
+
+Value map_of(VersionedPage page) {
+    Value::List items;
+    for (VersionedKey& item : page.items) items.push_back(map_of(std::move(item)));
+    Value::Map map{{"more", page.more}, {"at", page.at}, {"applied", page.applied}};
+    map.emplace_back("items", std::move(items));
+    return map;
+}
+
+Value map_of(VersionedChange versioned) {
+    Value map = map_of(std::move(versioned.change));
+    for (auto& [name, value] : std::get<Value::Map>(map.data))
+        if (name == "previous" && versioned.previous) value = map_of(*versioned.previous);
+    return with_fields(std::move(map), {{"created", versioned.created},
+                                        {"version", versioned.version},
+                                        {"lease", versioned.lease}});
+}
+
+Value map_of(VersionedWritten written) {
+    Value::Map map{{"key", Blob{std::move(written.key)}}, {"revision", written.revision}};
+    if (written.previous) map.emplace_back("previous", map_of(std::move(*written.previous)));
+    return map;
+}
+
+Value map_of(HistoryPage page) {
+    Value::List events;
+    for (HistoryEntry& entry : page.entries)
+        events.push_back(
+            with_fields(map_of(std::move(entry.change)),
+                        {{"prev_ttl_ms", entry.replaced.ttl.value_or(Milliseconds(0)).count()},
+                         {"prev_lease", entry.replaced.lease}}));
+    Value::Map map{{"first", page.first}, {"more", page.more}};
+    map.emplace_back("events", std::move(events));
+    return map;
+}
+
+Value map_of(const LeaseList& list) {
+    Value::List leases;
+    for (const LeaseInfo& one : list.leases)
+        leases.emplace_back(Value::Map{{"lease", one.lease},
+                                       {"ttl_ms", one.ttl.count()},
+                                       {"left_ms", one.left.count()},
+                                       {"keys", one.keys}});
+    Value::Map map{{"more", list.more}};
+    map.emplace_back("leases", std::move(leases));
+    return map;
+}
+
+// Waits for the call, and stores its number unless `into` is null.
+void wait_into(std::uint64_t* into, Call<std::uint64_t> call) {
+    const std::uint64_t number = std::move(call).wait().value();
+    if (into != nullptr) *into = number;
+}
+
+// A number that does not fit becomes the greatest duration, which the node rejects.
+Milliseconds milliseconds_of(std::uint64_t ms) {
+    return Milliseconds(std::min<std::uint64_t>(ms, Milliseconds::max().count()));
+}
+
+SortOptions::By sort_order_of(raftbus_property property) {
+    switch (property) {
+        case RAFTBUS_REVISION:
+            return SortOptions::By::revision;
+        case RAFTBUS_CREATED:
+            return SortOptions::By::created;
+        case RAFTBUS_KEY_VERSION:
+            return SortOptions::By::version;
+        case RAFTBUS_LEASE:
+            break;
+    }
+    throw Failed(
+        {Code::bad_call,
+         "keys can be sorted by RAFTBUS_REVISION, RAFTBUS_CREATED or RAFTBUS_KEY_VERSION"});
+}
+
 void check_flags(unsigned flags, unsigned known) {
     if ((flags & ~known) != 0)
         throw Failed({Code::bad_call, "flags has the bits " + std::to_string(flags & ~known) +
                                           ", which this function does not take: see raftbus.h"});
 }
+
+ScanOptions scan_options(unsigned flags, std::uint64_t at) {
+    check_flags(flags, RAFTBUS_REVERSE | RAFTBUS_ANY_REVISION);
+    return {.reverse = (flags & RAFTBUS_REVERSE) != 0,
+            .at = at,
+            .one_revision = (flags & RAFTBUS_ANY_REVISION) == 0};
+}
+
+constexpr unsigned kWithVersion = RAFTBUS_WITH_VERSION;
 
 WatchOptions watch_options(unsigned flags, std::uint64_t after) {
     check_flags(flags,
@@ -202,7 +297,8 @@ struct raftbus_client {
 struct raftbus_stream {
     std::shared_ptr<c::Outbox> outbox;
     std::variant<raftbus::Stream<raftbus::KeyValue>, raftbus::Stream<raftbus::Page>,
-                 raftbus::Stream<raftbus::Change>>
+                 raftbus::Stream<raftbus::Change>, raftbus::Stream<raftbus::VersionedKey>,
+                 raftbus::Stream<raftbus::VersionedPage>, raftbus::Stream<raftbus::VersionedChange>>
         stream;
 };
 
@@ -296,6 +392,99 @@ raftbus_code raftbus_delete(raftbus_client* client, const void* key, size_t key_
     });
 }
 
+raftbus_code raftbus_get_versioned(raftbus_client* client, const void* key, size_t key_size,
+                                   void* buffer, size_t capacity, size_t* size,
+                                   raftbus_key_version* version, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(size, "size") = 0;
+        c::given(version, "version") = {};
+        c::view(buffer, capacity, "buffer");
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        const auto found = cluster.get_versioned(c::view(key, key_size, "key")).wait().value();
+        if (!found) return;
+        found->item.value.copy(static_cast<char*>(buffer), capacity);
+        *size = found->item.value.size();
+        *version = {found->item.revision, found->created, found->version, found->lease};
+    });
+}
+
+raftbus_code raftbus_set_existing(raftbus_client* client, const void* key, size_t key_size,
+                                  const void* value, size_t value_size, uint64_t* revision,
+                                  raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        c::wait_into(revision, cluster.set_existing(c::view(key, key_size, "key"),
+                                                    c::view(value, value_size, "value")));
+    });
+}
+
+raftbus_code raftbus_set_keep_value(raftbus_client* client, const void* key, size_t key_size,
+                                    uint64_t ttl_ms, uint64_t lease, uint64_t* revision,
+                                    raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        raftbus::WriteOptions options{.lease = lease};
+        if (ttl_ms != 0) options.ttl = c::milliseconds_of(ttl_ms);
+        c::wait_into(revision, cluster.set_keep_value(c::view(key, key_size, "key"), options));
+    });
+}
+
+raftbus_code raftbus_swap_versioned(raftbus_client* client, const void* key, size_t key_size,
+                                    const void* value, size_t value_size, raftbus_value** result,
+                                    raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(result, "result") = nullptr;
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        auto call = cluster.swap_versioned(c::view(key, key_size, "key"),
+                                           c::view(value, value_size, "value"));
+        *result = c::give(c::map_of(std::move(call).wait().value()));
+    });
+}
+
+raftbus_code raftbus_take_versioned(raftbus_client* client, const void* key, size_t key_size,
+                                    raftbus_value** result, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(result, "result") = nullptr;
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        auto call = cluster.take_versioned(c::view(key, key_size, "key"));
+        *result = c::give(c::map_of(std::move(call).wait().value()));
+    });
+}
+
+raftbus_code raftbus_history(raftbus_client* client, const void* key, size_t key_size, uint64_t at,
+                             uint64_t offset, uint64_t limit, raftbus_value** page,
+                             raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(page, "page") = nullptr;
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        auto call = cluster.history_page(c::view(key, key_size, "key"),
+                                         {.limit = limit, .offset = offset, .read = {.at = at}});
+        *page = c::give(c::map_of(std::move(call).wait().value()));
+    });
+}
+
+raftbus_code raftbus_compact(raftbus_client* client, uint64_t floor, uint64_t* revision,
+                             raftbus_error* error) {
+    return c::guarded(
+        error, [&] { c::wait_into(revision, c::given(client, "client").client.compact(floor)); });
+}
+
+raftbus_code raftbus_skip_revisions(raftbus_client* client, uint64_t above, uint64_t* revision,
+                                    raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::wait_into(revision, c::given(client, "client").client.skip_revisions(above));
+    });
+}
+
+raftbus_code raftbus_configure(raftbus_client* client, const char* name, const uint64_t* value,
+                               uint64_t* revision, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        const auto wanted = value != nullptr ? std::optional(*value) : std::nullopt;
+        c::wait_into(revision, cluster.configure(&c::given(name, "name"), wanted));
+    });
+}
+
 raftbus_code raftbus_call(raftbus_client* client, const raftbus_value* request, const char* at,
                           uint32_t timeout_ms, raftbus_value** reply, raftbus_error* error) {
     return c::guarded(error, [&] {
@@ -351,10 +540,7 @@ raftbus_code raftbus_pages(raftbus_client* client, const void* prefix, size_t pr
                            raftbus_error* error) {
     return c::guarded(error, [&] {
         c::given(stream, "stream") = nullptr;
-        c::check_flags(flags, RAFTBUS_REVERSE | RAFTBUS_ANY_REVISION);
-        const raftbus::ScanOptions options{.reverse = (flags & RAFTBUS_REVERSE) != 0,
-                                           .at = at,
-                                           .one_revision = (flags & RAFTBUS_ANY_REVISION) == 0};
+        const raftbus::ScanOptions options = c::scan_options(flags, at);
         const raftbus::Client& cluster = c::given(client, "client").client;
         auto pages = cluster.pages(c::view(prefix, prefix_size, "prefix"), options);
         *stream = new raftbus_stream{client->outbox, std::move(pages)};
@@ -386,6 +572,89 @@ raftbus_code raftbus_watch_range(raftbus_client* client, const void* start, size
                                     c::view(end, end_size, "end"), c::watch_options(flags, after));
         auto changes = std::move(call).wait().value();
         *stream = new raftbus_stream{client->outbox, std::move(changes)};
+    });
+}
+
+raftbus_code raftbus_scan_keys(raftbus_client* client, raftbus_range keys, unsigned flags,
+                               uint64_t at, raftbus_stream** stream, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(stream, "stream") = nullptr;
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        const raftbus::KeyRange range = c::key_range_of(keys);
+        const raftbus::ScanOptions options = c::scan_options(flags & ~c::kWithVersion, at);
+        if ((flags & c::kWithVersion) != 0)
+            *stream = new raftbus_stream{client->outbox, cluster.scan_versioned(range, options)};
+        else
+            *stream = new raftbus_stream{client->outbox, cluster.scan_range(range, options)};
+    });
+}
+
+raftbus_code raftbus_pages_keys(raftbus_client* client, raftbus_range keys, unsigned flags,
+                                uint64_t at, raftbus_stream** stream, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(stream, "stream") = nullptr;
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        const raftbus::KeyRange range = c::key_range_of(keys);
+        const raftbus::ScanOptions options = c::scan_options(flags & ~c::kWithVersion, at);
+        if ((flags & c::kWithVersion) != 0)
+            *stream = new raftbus_stream{client->outbox, cluster.pages_versioned(range, options)};
+        else
+            *stream = new raftbus_stream{client->outbox, cluster.pages_range(range, options)};
+    });
+}
+
+raftbus_code raftbus_watch_keys(raftbus_client* client, raftbus_range keys, unsigned flags,
+                                uint64_t after, raftbus_stream** stream, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(stream, "stream") = nullptr;
+        c::check_flags(flags, ~unsigned{RAFTBUS_PREFIX});
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        const raftbus::KeyRange range = c::key_range_of(keys);
+        const raftbus::WatchOptions options = c::watch_options(flags & ~c::kWithVersion, after);
+        const auto begin = [&](auto call) {
+            auto changes = std::move(call).wait().value();
+            *stream = new raftbus_stream{client->outbox, std::move(changes)};
+        };
+        if ((flags & c::kWithVersion) != 0)
+            begin(cluster.watch_versioned(range, options));
+        else
+            begin(cluster.watch_range(range, options));
+    });
+}
+
+raftbus_code raftbus_count_keys(raftbus_client* client, raftbus_range keys, uint64_t at,
+                                uint64_t* count, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(count, "count") = 0;
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        *count = cluster.count_range(c::key_range_of(keys), {.at = at}).wait().value().count;
+    });
+}
+
+raftbus_code raftbus_delete_keys(raftbus_client* client, raftbus_range keys, uint64_t* count,
+                                 uint64_t* revision, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        const auto deleted = cluster.erase_range(c::key_range_of(keys)).wait().value();
+        if (count != nullptr) *count = deleted.count;
+        if (revision != nullptr) *revision = deleted.revision;
+    });
+}
+
+raftbus_code raftbus_sorted_keys(raftbus_client* client, raftbus_range keys, raftbus_property by,
+                                 unsigned flags, uint64_t limit, uint64_t at, raftbus_value** page,
+                                 raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(page, "page") = nullptr;
+        c::check_flags(flags, RAFTBUS_REVERSE | c::kWithVersion);
+        const raftbus::SortOptions options{.by = c::sort_order_of(by),
+                                           .reverse = (flags & RAFTBUS_REVERSE) != 0,
+                                           .limit = limit,
+                                           .with_version = (flags & c::kWithVersion) != 0,
+                                           .read = {.at = at}};
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        auto call = cluster.sorted_keys(c::key_range_of(keys), options);
+        *page = c::give(c::map_of(std::move(call).wait().value()));
     });
 }
 
@@ -441,6 +710,59 @@ int raftbus_lease_alive(const raftbus_lease* lease) {
 raftbus_code raftbus_lease_revoke(raftbus_lease* lease, raftbus_error* error) {
     const std::unique_ptr<raftbus_lease> owned(lease);
     return c::guarded(error, [&] { c::given(lease, "lease").lease.revoke().wait().value(); });
+}
+
+raftbus_code raftbus_grant_lease(raftbus_client* client, uint64_t chosen, uint64_t ttl_ms,
+                                 uint64_t* id, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        const raftbus::Milliseconds ttl = c::milliseconds_of(ttl_ms);
+        c::wait_into(
+            id, chosen != 0 ? cluster.grant_lease_with_id(chosen, ttl) : cluster.grant_lease(ttl));
+    });
+}
+
+raftbus_code raftbus_renew_lease(raftbus_client* client, uint64_t id, raftbus_error* error) {
+    return c::guarded(error,
+                      [&] { c::given(client, "client").client.renew_lease(id).wait().value(); });
+}
+
+raftbus_code raftbus_revoke_lease(raftbus_client* client, uint64_t id, uint64_t* deleted,
+                                  raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const auto revoked = c::given(client, "client").client.revoke_lease(id).wait().value();
+        if (deleted != nullptr) *deleted = revoked.count;
+    });
+}
+
+raftbus_code raftbus_restore_lease(raftbus_client* client, uint64_t id, uint64_t ttl_ms,
+                                   uint64_t left_ms, uint64_t owner, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const raftbus::SavedLease saved{id, c::milliseconds_of(ttl_ms), c::milliseconds_of(left_ms),
+                                        owner};
+        c::given(client, "client").client.restore_lease(saved).wait().value();
+    });
+}
+
+raftbus_code raftbus_list_leases(raftbus_client* client, uint64_t after, raftbus_value** page,
+                                 raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(page, "page") = nullptr;
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        *page = c::give(c::map_of(cluster.leases(after).wait().value()));
+    });
+}
+
+raftbus_code raftbus_lease_keys(raftbus_client* client, uint64_t id, raftbus_range keys,
+                                raftbus_value** list, raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(list, "list") = nullptr;
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        raftbus::Value::List items;
+        for (std::string& key : cluster.lease_keys(id, c::key_range_of(keys)).wait().value())
+            items.emplace_back(raftbus::Blob{std::move(key)});
+        *list = c::give(std::move(items));
+    });
 }
 
 raftbus_code raftbus_lock_take(raftbus_client* client, const char* name, uint32_t ttl_ms,

@@ -4,7 +4,7 @@
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
 #include "clients/cpp/src/activities.hpp"
-#include "messages/protocol/key_prefix.hpp"
+#include "clients/cpp/src/version_guard.hpp"
 #include "messages/protocol/needed_version.hpp"
 #include "os/this_process.hpp"
 
@@ -58,6 +58,17 @@ Request with_ttl_field(Request request, std::string_view name) {
     return request;
 }
 
+// For a flag that cluster version 11 has introduced.
+Request with_newer_flag(Request request, std::string_view name) {
+    request.body.add_value(name, true).add("needs_version", kKnowsKeyVersions);
+    return request;
+}
+
+Body guarded_body(Value::Map fields) {
+    guard_version(fields);
+    return Body(std::move(fields));
+}
+
 // A step of a transaction has the fields of the same op as a request.
 Value::Map fields_of(Op op) {
     return std::get<Value::Map>(std::move(op.fields.data));
@@ -66,6 +77,27 @@ Value::Map fields_of(Op op) {
 Call<Written> written(const SharedEngine& engine, Request request, std::string_view key) {
     return call(engine, std::move(request),
                 [key = std::string(key)](const Reply& reply) { return read_written(key, reply); });
+}
+
+Call<VersionedWritten> versioned_written(const SharedEngine& engine, Request request,
+                                         std::string_view key) {
+    request.body.add_value("prev", true);
+    return call(engine, with_newer_flag(std::move(request), "with_version"),
+                [key = std::string(key)](const Reply& reply) {
+                    return read_versioned_written(key, reply);
+                });
+}
+
+std::string_view sort_name(SortOptions::By by) {
+    switch (by) {
+        case SortOptions::By::revision:
+            return "revision";
+        case SortOptions::By::created:
+            return "created";
+        case SortOptions::By::version:
+            return "version";
+    }
+    return {};  // The node rejects the empty name.
 }
 
 Call<Value> refused(const SharedEngine& engine, const std::string& why) {
@@ -127,8 +159,7 @@ Call<std::optional<KeyValue>> Client::get(std::string_view key, const ReadOption
 Call<std::optional<VersionedKey>> Client::get_versioned(std::string_view key,
                                                         const ReadOptions& options) const {
     detail::Request get = detail::read_request(*engine_, detail::body_of("GET", key), options);
-    get.body.add_value("with_version", true).add("needs_version", kKnowsKeyVersions);
-    return detail::call(engine_, std::move(get),
+    return detail::call(engine_, detail::with_newer_flag(std::move(get), "with_version"),
                         [key = std::string(key)](const detail::Reply& reply) {
                             return detail::read_versioned(key, reply);
                         });
@@ -144,6 +175,14 @@ Call<History> Client::history(std::string_view key, std::uint64_t limit, Timeout
     Value::Map fields{{"op", "HISTORY"}, {"key", detail::blob(key)}, {"limit", limit}};
     return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
                         detail::read_history);
+}
+
+Call<HistoryPage> Client::history_page(std::string_view key, const HistoryOptions& options) const {
+    detail::Body body = detail::body_of("HISTORY", key);
+    body.add("limit", options.limit);
+    if (options.offset) body.add("offset", *options.offset).add("needs_version", kKnowsBounds);
+    return detail::call(engine_, detail::read_request(*engine_, std::move(body), options.read),
+                        detail::read_history_page);
 }
 
 Call<Revision> Client::set(std::string_view key, std::string_view value,
@@ -163,6 +202,26 @@ Call<Written> Client::swap(std::string_view key, std::string_view value,
     detail::Request request = detail::set_request(*engine_, key, value, options);
     request.body.add_value("prev", true);
     return detail::written(engine_, std::move(request), key);
+}
+
+Call<VersionedWritten> Client::swap_versioned(std::string_view key, std::string_view value,
+                                              const WriteOptions& options) const {
+    return detail::versioned_written(engine_, detail::set_request(*engine_, key, value, options),
+                                     key);
+}
+
+Call<Revision> Client::set_existing(std::string_view key, std::string_view value,
+                                    const WriteOptions& options) const {
+    detail::Request request = detail::set_request(*engine_, key, value, options);
+    return detail::call(engine_, detail::with_newer_flag(std::move(request), "existing"),
+                        detail::read_revision);
+}
+
+Call<Revision> Client::set_keep_value(std::string_view key, const WriteOptions& options) const {
+    detail::Body body = detail::guarded_body(
+        detail::fields_of(Op::set_keep_value(key, options.ttl, options.lease)));
+    return detail::call(engine_, detail::write_request(*engine_, std::move(body), options),
+                        detail::read_revision);
 }
 
 Call<Written> Client::set_sequential(std::string_view prefix, std::string_view value,
@@ -191,6 +250,12 @@ Call<Written> Client::take(std::string_view key, const WriteOptions& options) co
         key);
 }
 
+Call<VersionedWritten> Client::take_versioned(std::string_view key,
+                                              const WriteOptions& options) const {
+    return detail::versioned_written(
+        engine_, detail::write_request(*engine_, detail::body_of("DELETE", key), options), key);
+}
+
 Call<Deleted> Client::erase(std::string_view key, const WriteOptions& options) const {
     return detail::erase(engine_, key, options);
 }
@@ -207,31 +272,39 @@ Call<Revision> Client::compact(Revision revision, Timeout timeout) const {
 }
 
 Call<TxnResult> Client::txn(const Txn& txn, Timeout timeout) const {
-    Value::Map fields{
-        {"op", "TXN"}, {"if", txn.conditions}, {"then", txn.if_so}, {"else", txn.if_not}};
-    client::add_needed_version(fields);
+    Value::Map fields = detail::fields_of(Op::txn(txn));
+    detail::guard_version(fields);
     return detail::call(
         engine_, {std::move(fields), engine_->time_for(timeout)},
         [txn = txn](const detail::Reply& reply) { return detail::read_txn(txn, reply); });
 }
 
+Call<ExtendedTxnResult> Client::txn_extended(const Txn& txn, Timeout timeout) const {
+    Op request = Op::txn(txn);
+    Value::Map fields = detail::fields_of(request);
+    detail::guard_version(fields);
+    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+                        [request = std::move(request)](const detail::Reply& reply) {
+                            return detail::read_extended_txn(request.fields, reply);
+                        });
+}
+
 Stream<KeyValue> Client::scan(std::string_view prefix, const ScanOptions& options) const {
-    return detail::scan<KeyValue>(engine_, std::string(prefix), client::end_of_prefix(prefix),
-                                  options);
+    return scan_range(KeyRange::prefix(prefix), options);
 }
 
 Stream<KeyValue> Client::scan_range(std::string_view start, std::string_view end,
                                     const ScanOptions& options) const {
-    return detail::scan<KeyValue>(engine_, std::string(start), std::string(end), options);
+    return scan_range(KeyRange::between(start, end), options);
 }
 
 Stream<Page> Client::pages(std::string_view prefix, const ScanOptions& options) const {
-    return detail::scan<Page>(engine_, std::string(prefix), client::end_of_prefix(prefix), options);
+    return pages_range(KeyRange::prefix(prefix), options);
 }
 
 Stream<Page> Client::pages_range(std::string_view start, std::string_view end,
                                  const ScanOptions& options) const {
-    return detail::scan<Page>(engine_, std::string(start), std::string(end), options);
+    return pages_range(KeyRange::between(start, end), options);
 }
 
 Call<Counted> Client::count(std::string_view prefix, const ReadOptions& options) const {
@@ -261,19 +334,70 @@ Call<DeletedKeys> Client::erase_range(std::string_view start, std::string_view e
         detail::read_deleted_keys);
 }
 
+Stream<KeyValue> Client::scan_range(const KeyRange& keys, const ScanOptions& options) const {
+    return detail::scan<KeyValue>(engine_, keys, options);
+}
+
+Stream<Page> Client::pages_range(const KeyRange& keys, const ScanOptions& options) const {
+    return detail::scan<Page>(engine_, keys, options);
+}
+
+Call<Counted> Client::count_range(const KeyRange& keys, const ReadOptions& options) const {
+    detail::Body body(detail::range_request("COUNT", keys));
+    return detail::call(engine_, detail::read_request(*engine_, std::move(body), options),
+                        detail::read_counted);
+}
+
+Call<DeletedKeys> Client::erase_range(const KeyRange& keys, Timeout timeout) const {
+    return detail::call(engine_,
+                        {detail::range_request("DELETE", keys), engine_->time_for(timeout)},
+                        detail::read_deleted_keys);
+}
+
+Stream<VersionedKey> Client::scan_versioned(const KeyRange& keys,
+                                            const ScanOptions& options) const {
+    return detail::scan<VersionedKey>(engine_, keys, options);
+}
+
+Stream<VersionedPage> Client::pages_versioned(const KeyRange& keys,
+                                              const ScanOptions& options) const {
+    return detail::scan<VersionedPage>(engine_, keys, options);
+}
+
+Call<VersionedPage> Client::sorted_keys(const KeyRange& keys, const SortOptions& options) const {
+    Value::Map fields =
+        detail::fields_of(Op::scan_range(keys, options.limit, true, options.reverse));
+    fields.emplace_back("sort", detail::sort_name(options.by));
+    fields.emplace_back("with_version",
+                        options.with_version || options.by != SortOptions::By::revision);
+    return detail::call(
+        engine_,
+        detail::read_request(*engine_, detail::guarded_body(std::move(fields)), options.read),
+        detail::read_versioned_page);
+}
+
 Call<Stream<Change>> Client::watch(std::string_view key, const WatchOptions& options) const {
-    return detail::watch(engine_, {{"key", detail::blob(key)}}, options);
+    return detail::watch<Change>(engine_, {{"key", detail::blob(key)}}, options);
 }
 
 Call<Stream<Change>> Client::watch_prefix(std::string_view prefix,
                                           const WatchOptions& options) const {
-    return detail::watch(engine_, {{"prefix", detail::blob(prefix)}}, options);
+    return detail::watch<Change>(engine_, {{"prefix", detail::blob(prefix)}}, options);
 }
 
 Call<Stream<Change>> Client::watch_range(std::string_view start, std::string_view end,
                                          const WatchOptions& options) const {
-    return detail::watch(engine_, {{"start", detail::blob(start)}, {"end", detail::blob(end)}},
-                         options);
+    return detail::watch<Change>(
+        engine_, {{"start", detail::blob(start)}, {"end", detail::blob(end)}}, options);
+}
+
+Call<Stream<Change>> Client::watch_range(const KeyRange& keys, const WatchOptions& options) const {
+    return detail::watch<Change>(engine_, detail::range_fields(keys), options);
+}
+
+Call<Stream<VersionedChange>> Client::watch_versioned(const KeyRange& keys,
+                                                      const WatchOptions& options) const {
+    return detail::watch<VersionedChange>(engine_, detail::range_fields(keys), options);
 }
 
 Call<Lease> Client::lease(Milliseconds ttl) const {
@@ -310,9 +434,40 @@ Call<DeletedKeys> Client::revoke_lease(LeaseId lease, Timeout timeout) const {
 }
 
 Call<LeaseList> Client::leases(LeaseId after, Timeout timeout) const {
-    Value::Map fields{{"op", "LEASES"}, {"after", detail::if_given(after)}};
+    Value::Map fields{{"op", "LEASES"}, {"after", detail::if_given(after)}, {"all_ids", true}};
     return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
                         detail::read_leases);
+}
+
+Call<std::vector<std::string>> Client::lease_keys(LeaseId lease, const KeyRange& keys,
+                                                  Timeout timeout) const {
+    return detail::lease_keys(engine_, lease, keys, timeout);
+}
+
+Call<LeaseId> Client::restore_lease(const SavedLease& saved, Timeout timeout) const {
+    Value::Map fields{{"op", "LEASE"},
+                      {"lease", saved.lease},
+                      {"ttl_ms", saved.ttl.count()},
+                      {"left_ms", saved.left.count()},
+                      {"owner", detail::if_given(saved.owner)}};
+    detail::guard_version(fields);
+    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+                        [](const detail::Reply& reply) { return reply["lease"].number; });
+}
+
+Call<Revision> Client::configure(std::string_view name, std::optional<std::uint64_t> value,
+                                 Timeout timeout) const {
+    Value::Map fields{{"op", "CONFIG"}, {"name", name}};
+    if (value) fields.emplace_back("value", *value);
+    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+                        detail::read_revision);
+}
+
+Call<Revision> Client::skip_revisions(Revision above, Timeout timeout) const {
+    Value::Map fields{{"op", "INCARNATE"}, {"above", above}, {"skip_only", true}};
+    detail::guard_version(fields);
+    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+                        detail::read_revision);
 }
 
 Call<Lock> Client::lock(std::string_view name, const LockOptions& options) const {
@@ -324,7 +479,7 @@ Call<Value> Client::request(Value::Map fields, const RequestOptions& options) co
     for (const auto& [name, value] : fields)
         if (name == "op" && value.text() == "WATCH")
             return detail::refused(engine_, "WATCH has many replies: use a watch");
-    client::add_needed_version(fields);
+    detail::guard_version(fields);
     std::string at;
     if (!options.at.empty()) {
         const auto endpoints = cli::parse_endpoints(options.at);

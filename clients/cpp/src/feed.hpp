@@ -84,6 +84,11 @@ private:
                (change.previous ? size_of(*change.previous) : 0);
     }
     static std::size_t size_of(const Page&) { return 0; }  // a scan fetches one page at a time
+    static std::size_t size_of(const VersionedKey& key) { return size_of(key.item); }
+    static std::size_t size_of(const VersionedChange& versioned) {
+        return size_of(versioned.change) + (versioned.previous ? size_of(*versioned.previous) : 0);
+    }
+    static std::size_t size_of(const VersionedPage&) { return 0; }
 
     std::optional<Next> take() {
         const std::lock_guard lock(mutex_);

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 // lease: a lease that is kept alive.
 //
-// Owns: granting, renewing and revoking. Must not know: sockets, sessions.
+// Owns: granting, renewing, revoking and listing the keys. Must not know: sockets, sessions.
 
 #include "clients/cpp/src/activities.hpp"
 #include "clients/cpp/src/renewal.hpp"
+#include "messages/raft/versions.hpp"
 
 namespace raftbus::v1 {
 namespace detail {
@@ -51,6 +52,45 @@ Call<Milliseconds> renew_lease(const SharedEngine& engine, LeaseId lease, Timeou
 Call<DeletedKeys> revoke_lease(const SharedEngine& engine, LeaseId lease, Timeout timeout) {
     return call(engine, {{{"op", "REVOKE"}, {"lease", lease}}, engine->time_for(timeout)},
                 read_deleted_keys);
+}
+
+namespace {
+
+// The state of one lease_keys() call. `rest` is the part of the range that follows `keys`.
+struct LeaseKeysListing {
+    SharedEngine engine;
+    LeaseId lease = 0;
+    KeyRange rest;
+    Timeout timeout;
+    Call<std::vector<std::string>>::Callback done;
+    std::vector<std::string> keys = {};
+};
+
+void list_remaining_keys(const std::shared_ptr<LeaseKeysListing>& listing) {
+    Value::Map fields = range_request("LEASES", listing->rest);
+    fields.emplace_back("lease", listing->lease);
+    fields.emplace_back("needs_version", std::uint64_t{kKnowsKeyVersions});
+    call(listing->engine, {std::move(fields), listing->engine->time_for(listing->timeout)},
+         read_lease_keys)
+        .then([listing](Outcome<LeaseKeysPage> page) {
+            if (!page) return listing->done(page.failure());
+            for (std::string& key : page->keys) listing->keys.push_back(std::move(key));
+            if (!page->more || page->keys.empty()) return listing->done(std::move(listing->keys));
+            const std::string start = listing->keys.back() + '\0';
+            const std::optional<std::string> end = end_of(listing->rest);
+            listing->rest = end ? KeyRange::between(start, *end) : KeyRange::from(start);
+            list_remaining_keys(listing);
+        });
+}
+
+}  // namespace
+
+Call<std::vector<std::string>> lease_keys(const SharedEngine& engine, LeaseId lease,
+                                          const KeyRange& keys, Timeout timeout) {
+    return Call<std::vector<std::string>>([=](Call<std::vector<std::string>>::Callback done) {
+        list_remaining_keys(std::make_shared<LeaseKeysListing>(
+            LeaseKeysListing{engine, lease, keys, timeout, std::move(done)}));
+    });
 }
 
 Call<Lease> lease(const SharedEngine& engine, Milliseconds ttl) {

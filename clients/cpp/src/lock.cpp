@@ -48,7 +48,7 @@ private:
             limit_.start(*wait_until_ - steady_now(), [this] {
                 stop(Failure{Code::lock_held, state_.key + " has another holder"});
             });
-        watch(state_.engine, {{"key", blob(state_.key)}}, {.after = other})
+        watch<Change>(state_.engine, {{"key", blob(state_.key)}}, {.after = other})
             .then(handler(&LockRenewer::on_watching));
     }
 

@@ -4,6 +4,7 @@
 // Owns: how far it has come. Must not know: sockets, retries.
 #include "clients/cpp/src/activities.hpp"
 #include "clients/cpp/src/feed.hpp"
+#include "clients/cpp/src/version_guard.hpp"
 
 namespace raftbus::v1::detail {
 namespace {
@@ -17,33 +18,44 @@ std::string end_for_older_node(const Reply& reply) {
     return std::string(longest + 1, '\xff');
 }
 
+const std::string& key_of(const KeyValue& item) {
+    return item.key;
+}
+
+const std::string& key_of(const VersionedKey& versioned) {
+    return versioned.item.key;
+}
+
 template <class T>
 class Scanner final : public Producer {
 public:
-    Scanner(Core& core, SharedEngine engine, std::shared_ptr<Feed<T>> feed, std::string start,
-            std::optional<std::string> end, const ScanOptions& options)
+    Scanner(Core& core, SharedEngine engine, std::shared_ptr<Feed<T>> feed, const KeyRange& keys,
+            const ScanOptions& options)
         : Producer(core),
           engine_(std::move(engine)),
           feed_(std::move(feed)),
           options_(options),
-          start_(std::move(start)),
-          end_(std::move(end)) {}
+          start_(keys.start()),
+          end_(end_of(keys)),
+          as_prefix_(keys.is_prefix() && !end_) {}
 
     void produce() override {
         if (std::exchange(fetching_, true)) return;
-        Request request({{"op", "SCAN"},
-                         {first_page_ && !end_ ? "prefix" : "start", blob(start_)},
-                         {"end", end_ ? blob(*end_) : Value()},
-                         {"no_end", if_true(!first_page_ && !end_)},
-                         {"limit", options_.page_size},
-                         {"keys_only", options_.keys_only},
-                         {"reverse", if_true(options_.reverse)},
-                         {"at", if_given(options_.at)},
-                         {"consistency", to_value(options_.consistency)}},
-                        engine_->time_for(options_.timeout));
+        Value::Map fields{{"op", "SCAN"},
+                          {as_prefix_ ? "prefix" : "start", blob(start_)},
+                          {"end", end_ ? blob(*end_) : Value()},
+                          {"no_end", if_true(!as_prefix_ && !end_)},
+                          {"limit", options_.page_size},
+                          {"keys_only", options_.keys_only},
+                          {"reverse", if_true(options_.reverse)},
+                          {"at", if_given(options_.at)},
+                          {"with_version", if_true(kVersioned)},
+                          {"consistency", to_value(options_.consistency)}};
+        guard_version(fields);
+        Request request(std::move(fields), engine_->time_for(options_.timeout));
         request.favourite = favourite_;
-        call(engine_, std::move(request), read_page)
-            .then([this, alive = weak_from_this()](Outcome<Page> page) {
+        call(engine_, std::move(request), &read)
+            .then([this, alive = weak_from_this()](Outcome<Fetched> page) {
                 if (const auto self = alive.lock()) on_page(std::move(page));
             });
     }
@@ -54,20 +66,31 @@ public:
     }
 
 private:
-    void on_page(Outcome<Page> page) {
+    static constexpr bool kVersioned =
+        std::is_same_v<T, VersionedKey> || std::is_same_v<T, VersionedPage>;
+    using Fetched = std::conditional_t<kVersioned, VersionedPage, Page>;
+
+    static Fetched read(const Reply& reply) {
+        if constexpr (kVersioned)
+            return read_versioned_page(reply);
+        else
+            return read_page(reply);
+    }
+
+    void on_page(Outcome<Fetched> page) {
         fetching_ = false;
-        if (!page && page.failure().code == Code::bad_request && !first_page_ && !end_)
+        if (!page && page.failure().code == Code::bad_request && !as_prefix_ && !end_)
             return retry_with_end();
         if (!page) return stop(page.failure());
-        first_page_ = false;
+        as_prefix_ = false;
         const bool more = page->more && !page->items.empty();
-        if (more && options_.reverse) end_ = page->items.back().key;
-        if (more && !options_.reverse) start_ = page->items.back().key + '\0';
+        if (more && options_.reverse) end_ = key_of(page->items.back());
+        if (more && !options_.reverse) start_ = key_of(page->items.back()) + '\0';
         if (options_.one_revision) options_.at = page->at;
-        if constexpr (std::is_same_v<T, Page>)
+        if constexpr (std::is_same_v<T, Fetched>)
             feed_->push(std::move(page).value());
         else
-            for (KeyValue& item : page->items) feed_->push(std::move(item));
+            for (T& item : page->items) feed_->push(std::move(item));
         if (!more) return stop({});
         if (feed_->awaited()) produce();
     }
@@ -91,7 +114,7 @@ private:
     ScanOptions options_;
     std::string start_;
     std::optional<std::string> end_;
-    bool first_page_ = true;
+    bool as_prefix_;  // The first page of a prefix without an end, which older nodes accept too.
     // Only the node that has sent a page keeps its revision for the next one.
     const std::shared_ptr<std::string> favourite_ = std::make_shared<std::string>();
     bool fetching_ = false;
@@ -100,19 +123,17 @@ private:
 }  // namespace
 
 template <class T>
-Stream<T> scan(const SharedEngine& engine, std::string start, std::optional<std::string> end,
-               const ScanOptions& options) {
+Stream<T> scan(const SharedEngine& engine, const KeyRange& keys, const ScanOptions& options) {
     const auto feed = std::make_shared<Feed<T>>(engine);
     engine->post([=](Core* core) {
-        if (core != nullptr)
-            feed->producer = core->begin<Scanner<T>>(engine, feed, start, end, options);
+        if (core != nullptr) feed->producer = core->begin<Scanner<T>>(engine, feed, keys, options);
     });
     return Stream<T>(feed);
 }
 
-template Stream<KeyValue> scan(const SharedEngine&, std::string, std::optional<std::string>,
-                               const ScanOptions&);
-template Stream<Page> scan(const SharedEngine&, std::string, std::optional<std::string>,
-                           const ScanOptions&);
+template Stream<KeyValue> scan(const SharedEngine&, const KeyRange&, const ScanOptions&);
+template Stream<Page> scan(const SharedEngine&, const KeyRange&, const ScanOptions&);
+template Stream<VersionedKey> scan(const SharedEngine&, const KeyRange&, const ScanOptions&);
+template Stream<VersionedPage> scan(const SharedEngine&, const KeyRange&, const ScanOptions&);
 
 }  // namespace raftbus::v1::detail

@@ -6,20 +6,22 @@
 
 #include "clients/cpp/src/activities.hpp"
 #include "clients/cpp/src/feed.hpp"
+#include "clients/cpp/src/version_guard.hpp"
 
 namespace raftbus::v1::detail {
 namespace {
 
 constexpr std::size_t kUnreadBytesMax = 8 << 20;
 
+template <class T>
 class Watcher final : public Producer, Watch::Listener {
 public:
-    using Begun = Call<Stream<Change>>::Callback;
+    using Begun = typename Call<Stream<T>>::Callback;
 
     Watcher(Core& core, const SharedEngine& engine, Body request, const WatchOptions& options,
             Begun begun)
         : Producer(core),
-          feed_(std::make_shared<Feed<Change>>(engine)),
+          feed_(std::make_shared<Feed<T>>(engine)),
           begun_(std::move(begun)),
           watch_(core.loop, core.nodes, *this, std::move(request),
                  {.from = options.after ? std::optional(*options.after + 1) : std::nullopt,
@@ -39,27 +41,35 @@ public:
     }
 
 private:
+    static T read(const Reply& reply) {
+        if constexpr (std::is_same_v<T, VersionedChange>)
+            return read_versioned_change(reply);
+        else
+            return read_change(reply);
+    }
+
     void on_begun() override {
         feed_->producer = std::static_pointer_cast<Producer>(shared_from_this());
-        std::exchange(begun_, {})(Stream<Change>(feed_));
+        std::exchange(begun_, {})(Stream<T>(feed_));
     }
 
     void on_change(const Reply& reply) override {
-        if (feed_->push(read_change(reply)) > kUnreadBytesMax && !feed_->awaited())
+        if (feed_->push(read(reply)) > kUnreadBytesMax && !feed_->awaited())
             watch_.pause();  // until produce()
     }
 
     void on_end(const Failure& failure) override { stop(failure); }
 
-    const std::shared_ptr<Feed<Change>> feed_;
+    const std::shared_ptr<Feed<T>> feed_;
     Begun begun_;  // empty once a node has begun
     Watch watch_;
 };
 
 }  // namespace
 
-Call<Stream<Change>> watch(const SharedEngine& engine, const Value::Map& keys,
-                           const WatchOptions& options) {
+template <class T>
+Call<Stream<T>> watch(const SharedEngine& engine, const Value::Map& keys,
+                      const WatchOptions& options) {
     // With keepalive_ms a node stops sending to a program whose callback blocks.
     Value::Map fields{
         {"op", "WATCH"}, {"timeout_ms", 2000}, {"progress_ms", 1000}, {"keepalive_ms", 5000}};
@@ -67,13 +77,19 @@ Call<Stream<Change>> watch(const SharedEngine& engine, const Value::Map& keys,
     if (options.previous) fields.emplace_back("prev", true);
     if (options.only != WatchOptions::Only::all)
         fields.emplace_back("only", options.only == WatchOptions::Only::set ? "set" : "delete");
+    if (std::is_same_v<T, VersionedChange>) fields.emplace_back("with_version", true);
+    guard_version(fields);
     const Body request(std::move(fields));
-    return Call<Stream<Change>>([=](Watcher::Begun begun) {
+    return Call<Stream<T>>([=](typename Watcher<T>::Begun begun) {
         engine->post([=](Core* core) {
             if (core == nullptr) return begun(closed_failure());
-            core->begin<Watcher>(engine, request, options, begun)->produce();
+            core->begin<Watcher<T>>(engine, request, options, begun)->produce();
         });
     });
 }
+
+template Call<Stream<Change>> watch(const SharedEngine&, const Value::Map&, const WatchOptions&);
+template Call<Stream<VersionedChange>> watch(const SharedEngine&, const Value::Map&,
+                                             const WatchOptions&);
 
 }  // namespace raftbus::v1::detail

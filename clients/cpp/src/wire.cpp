@@ -2,7 +2,10 @@
 #include "clients/cpp/src/wire.hpp"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
+
+#include "messages/protocol/key_prefix.hpp"
 
 namespace raftbus::v1 {
 namespace {
@@ -37,6 +40,35 @@ OpResult read_step(const Value& step, const detail::Reply& result) {
     return detail::read_revision(result);
 }
 
+// `fields` is a found key or a `previous` map.
+VersionedKey versioned_key(std::string_view key, const detail::Reply& fields) {
+    return {{std::string(key), std::string(fields["value"].bytes), fields["revision"].number},
+            fields["created"].number,
+            fields["version"].number,
+            fields["lease"].number};
+}
+
+std::optional<VersionedKey> read_versioned_previous(std::string_view key,
+                                                    const detail::Reply& reply) {
+    const MsgpackValue field = reply["previous"];
+    if (field.kind != MsgpackKind::map) return std::nullopt;
+    return versioned_key(key, detail::Reply(field.raw));
+}
+
+ExtendedOpResult read_extended_step(const Value& step, const detail::Reply& result) {
+    const std::string_view op = step["op"].text(), key = step["key"].text();
+    if (op == "TXN") return detail::read_extended_txn(step, result);
+    if (op == "GET" && step["with_ttl"].is_true()) return detail::read_lifetime(result);
+    if (step["with_version"].is_true()) {
+        if (op == "GET") return detail::read_versioned(key, result);
+        if (op == "SCAN") return detail::read_versioned_page(result);
+        if (step["prev"].is_true() || step["sequence"].is_true())
+            return detail::read_versioned_written(key, result);
+    }
+    OpResult plain = read_step(step, result);
+    return std::visit([](auto& one) { return ExtendedOpResult(std::move(one)); }, plain);
+}
+
 }  // namespace
 
 namespace detail {
@@ -48,6 +80,27 @@ Duration bounded(Milliseconds time) {
 Value to_value(Consistency consistency) {
     if (consistency == Consistency::linearizable) return {};  // the default
     return consistency == Consistency::lease ? "lease" : "local";
+}
+
+std::optional<std::string> end_of(const KeyRange& keys) {
+    return keys.is_prefix() ? client::end_of_prefix(keys.start()) : keys.end();
+}
+
+Value::Map bound_fields(const KeyRange& keys) {
+    const std::optional<std::string> end = end_of(keys);
+    if (!end) return {{"start", blob(keys.start())}, {"no_end", true}};
+    return {{"start", blob(keys.start())}, {"end", blob(*end)}};
+}
+
+Value::Map range_fields(const KeyRange& keys) {
+    if (keys.is_prefix()) return {{"prefix", blob(keys.start())}};
+    return bound_fields(keys);
+}
+
+Value::Map range_request(std::string_view op, const KeyRange& keys) {
+    Value::Map fields = range_fields(keys);
+    fields.emplace(fields.begin(), "op", op);
+    return fields;
 }
 
 Revision read_revision(const Reply& reply) {
@@ -89,10 +142,8 @@ std::optional<KeyValue> read_item(std::string_view key, const Reply& reply) {
 }
 
 std::optional<VersionedKey> read_versioned(std::string_view key, const Reply& reply) {
-    std::optional<KeyValue> item = read_item(key, reply);
-    if (!item) return std::nullopt;
-    return VersionedKey{*std::move(item), reply["created"].number, reply["version"].number,
-                        reply["lease"].number};
+    if (!reply["found"].boolean) return std::nullopt;
+    return versioned_key(key, reply);
 }
 
 std::optional<Lifetime> read_lifetime(const Reply& reply) {
@@ -160,6 +211,69 @@ TxnResult read_txn(const Txn& txn, const Reply& reply) {
         if (next < steps.size()) done.results.push_back(read_step(steps[next], Reply(result.raw)));
     });
     return done;
+}
+
+VersionedWritten read_versioned_written(std::string_view key, const Reply& reply) {
+    const std::string_view named = reply["key"].bytes;
+    return {std::string(named.empty() ? key : named), read_revision(reply),
+            read_versioned_previous(key, reply)};
+}
+
+VersionedPage read_versioned_page(const Reply& reply) {
+    VersionedPage page{.more = reply["more"].boolean,
+                       .at = reply["at"].number,
+                       .applied = reply["applied"].number};
+    for_each_item(reply["items"], [&](const MsgpackValue& item) {
+        // A sorted scan without versions has only the first three columns.
+        std::array<MsgpackValue, 6> columns{};
+        std::size_t count = 0;
+        for_each_item(item, [&](const MsgpackValue& column) {
+            if (count < columns.size()) columns[count++] = column;
+        });
+        const auto& [key, value, revision, created, version, lease] = columns;
+        page.items.push_back({{std::string(key.bytes), std::string(value.bytes), revision.number},
+                              created.number,
+                              version.number,
+                              lease.number});
+    });
+    return page;
+}
+
+VersionedChange read_versioned_change(const Reply& reply) {
+    VersionedChange versioned{read_change(reply), reply["created"].number, reply["version"].number,
+                              reply["lease"].number,
+                              read_versioned_previous(reply["key"].bytes, reply)};
+    versioned.change.previous.reset();
+    return versioned;
+}
+
+HistoryPage read_history_page(const Reply& reply) {
+    HistoryPage page{.first = reply["first"].number, .more = reply["more"].boolean};
+    for_each_item(reply["events"], [&](const MsgpackValue& item) {
+        const Reply event(item.raw);
+        Lifetime replaced{.lease = event["prev_lease"].number};
+        if (const std::uint64_t ms = event["prev_ttl_ms"].number) replaced.ttl = Milliseconds(ms);
+        page.entries.push_back({read_change(event), replaced});
+    });
+    return page;
+}
+
+ExtendedTxnResult read_extended_txn(const Value& request, const Reply& reply) {
+    ExtendedTxnResult done{reply["succeeded"].boolean, read_revision(reply), {}};
+    const Value::List& steps = request[done.succeeded ? "then" : "else"].list();
+    for_each_item(reply["results"], [&](const MsgpackValue& result) {
+        const std::size_t next = done.results.size();
+        if (next < steps.size())
+            done.results.push_back(read_extended_step(steps[next], Reply(result.raw)));
+    });
+    return done;
+}
+
+LeaseKeysPage read_lease_keys(const Reply& reply) {
+    LeaseKeysPage page{.more = reply["more"].boolean};
+    for_each_item(reply["keys"],
+                  [&](const MsgpackValue& key) { page.keys.emplace_back(key.bytes); });
+    return page;
 }
 
 }  // namespace detail

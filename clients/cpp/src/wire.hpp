@@ -27,6 +27,15 @@ inline Value if_true(bool truth) {
     return truth ? Value(true) : Value();
 }
 
+// Returns the least key above the range, or nullopt if the range includes the last key.
+std::optional<std::string> end_of(const KeyRange& keys);
+// Returns the fields `start`, and `end` or `no_end`.
+Value::Map bound_fields(const KeyRange& keys);
+// As bound_fields(), but a prefix becomes the field `prefix`, which all cluster versions accept.
+Value::Map range_fields(const KeyRange& keys);
+// Returns range_fields() after the field `op`.
+Value::Map range_request(std::string_view op, const KeyRange& keys);
+
 Revision read_revision(const Reply& reply);
 Deleted read_deleted(const Reply& reply);
 DeletedKeys read_deleted_keys(const Reply& reply);
@@ -43,5 +52,17 @@ History read_history(const Reply& reply);
 LeaseList read_leases(const Reply& reply);
 std::vector<LeaseId> read_gone_leases(const Reply& reply);
 TxnResult read_txn(const Txn& txn, const Reply& reply);
+VersionedWritten read_versioned_written(std::string_view key, const Reply& reply);
+VersionedPage read_versioned_page(const Reply& reply);
+VersionedChange read_versioned_change(const Reply& reply);
+HistoryPage read_history_page(const Reply& reply);
+// `request` is the TXN that the reply answers.
+ExtendedTxnResult read_extended_txn(const Value& request, const Reply& reply);
+
+struct LeaseKeysPage {
+    std::vector<std::string> keys;
+    bool more = false;
+};
+LeaseKeysPage read_lease_keys(const Reply& reply);
 
 }  // namespace raftbus::v1::detail

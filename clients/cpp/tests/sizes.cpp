@@ -15,4 +15,17 @@ int main() {
     SAY(LockOptions), SAY(RequestOptions), SAY(Lease), SAY(LeaseInfo), SAY(LeaseList);
     SAY(Written), SAY(Incremented), SAY(Appended), SAY(DeletedKeys), SAY(Counted), SAY(History);
     SAY(Lifetime), SAY(VersionedKey);
+    SAY(raftbus_key_version);
+    SAY(raftbus_range);
+    SAY(KeyRange);
+    SAY(VersionedPage);
+    SAY(VersionedWritten);
+    SAY(VersionedChange);
+    SAY(HistoryEntry);
+    SAY(HistoryPage);
+    SAY(ExtendedOpResult);
+    SAY(ExtendedTxnResult);
+    SAY(SortOptions);
+    SAY(HistoryOptions);
+    SAY(SavedLease);
 }

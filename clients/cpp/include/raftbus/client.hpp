@@ -11,6 +11,7 @@
 
 #include "raftbus/call.hpp"
 #include "raftbus/data.hpp"
+#include "raftbus/key_range.hpp"
 #include "raftbus/lease.hpp"
 #include "raftbus/lock.hpp"
 #include "raftbus/stream.hpp"
@@ -64,6 +65,31 @@ struct ScanOptions {
     bool one_revision = true;
 };
 
+struct SortOptions {
+    enum class By { revision, created, version };
+
+    By by = By::revision;        // The other two orders need the setting key-versions.
+    bool reverse = false;        // Keys that compare equal stay in ascending byte order.
+    std::uint64_t limit = 1000;  // A node returns at most 1,000 keys and 128 KiB.
+    bool with_version = false;   // Adds the key versions to By::revision; the others have them.
+    ReadOptions read = {};
+};
+
+struct HistoryOptions {
+    std::uint64_t limit = 1000;
+    // The number of the newest changes to skip. With an offset, a page can end within a revision.
+    std::optional<std::uint64_t> offset = {};
+    ReadOptions read = {};  // Its field `at` excludes later changes.
+};
+
+// A lease as a backup records it.
+struct SavedLease {
+    LeaseId lease = 0;
+    Milliseconds ttl{};
+    Milliseconds left{};      // The time until the lease expires.
+    std::uint64_t owner = 0;  // The user's position in the `names` of KEYS, from 1; 0: no owner.
+};
+
 struct WatchOptions {
     enum class Only { all, set, erase };
 
@@ -112,6 +138,8 @@ public:
     // The changes of a key that the cluster still knows.
     Call<History> history(std::string_view key, std::uint64_t limit = 1000,
                           Timeout timeout = {}) const;
+    // As history(), with paging and with the TTL and lease that each change replaced.
+    Call<HistoryPage> history_page(std::string_view key, const HistoryOptions& options = {}) const;
     // Writes a key, and gives the revision.
     Call<Revision> set(std::string_view key, std::string_view value,
                        const WriteOptions& options = {}) const;
@@ -121,6 +149,15 @@ public:
     // As set(), and tells what the key held.
     Call<Written> swap(std::string_view key, std::string_view value,
                        const WriteOptions& options = {}) const;
+    // As swap(), with the versions of the previous value. The setting key-versions must be on.
+    Call<VersionedWritten> swap_versioned(std::string_view key, std::string_view value,
+                                          const WriteOptions& options = {}) const;
+    // As set(), but an absent key fails with Code::condition_failed.
+    Call<Revision> set_existing(std::string_view key, std::string_view value,
+                                const WriteOptions& options = {}) const;
+    // As set_existing(), but the key keeps its value. The options replace its TTL or lease; without
+    // either, the key becomes permanent.
+    Call<Revision> set_keep_value(std::string_view key, const WriteOptions& options = {}) const;
     // Writes a new key: `prefix`, and the revision in 16 digits. It takes no condition.
     Call<Written> set_sequential(std::string_view prefix, std::string_view value,
                                  const WriteOptions& options = {}) const;
@@ -133,12 +170,17 @@ public:
     Call<Deleted> erase(std::string_view key, const WriteOptions& options = {}) const;
     // As erase(), and tells what the key held.
     Call<Written> take(std::string_view key, const WriteOptions& options = {}) const;
+    // As take(), with the versions of the previous value. The setting key-versions must be on.
+    Call<VersionedWritten> take_versioned(std::string_view key,
+                                          const WriteOptions& options = {}) const;
     // Commits an entry that changes nothing, and gives its revision.
     Call<Revision> noop(Timeout timeout = {}) const;
     // Discards the history before `revision`, and gives the revision of this request.
     Call<Revision> compact(Revision revision, Timeout timeout = {}) const;
     // Carries out a transaction.
     Call<TxnResult> txn(const Txn& txn, Timeout timeout = {}) const;
+    // As txn(), but also returns the results of Op::txn(), Op::ttl() and Op::with_version().
+    Call<ExtendedTxnResult> txn_extended(const Txn& txn, Timeout timeout = {}) const;
 
     // The keys with a prefix, or from `start` to before `end`, in order. Page by page.
     Stream<KeyValue> scan(std::string_view prefix, const ScanOptions& options = {}) const;
@@ -157,6 +199,20 @@ public:
     Call<DeletedKeys> erase_range(std::string_view start, std::string_view end,
                                   Timeout timeout = {}) const;
 
+    // These four accept any range, including one without an end.
+    Stream<KeyValue> scan_range(const KeyRange& keys, const ScanOptions& options = {}) const;
+    Stream<Page> pages_range(const KeyRange& keys, const ScanOptions& options = {}) const;
+    Call<Counted> count_range(const KeyRange& keys, const ReadOptions& options = {}) const;
+    Call<DeletedKeys> erase_range(const KeyRange& keys, Timeout timeout = {}) const;
+    // As scan_range() and pages_range(), with key versions. The setting key-versions must be on.
+    Stream<VersionedKey> scan_versioned(const KeyRange& keys,
+                                        const ScanOptions& options = {}) const;
+    Stream<VersionedPage> pages_versioned(const KeyRange& keys,
+                                          const ScanOptions& options = {}) const;
+    // Returns the first keys of the range in the chosen order, without values. The page's `more`
+    // reports that keys were left out; there is no next page.
+    Call<VersionedPage> sorted_keys(const KeyRange& keys, const SortOptions& options = {}) const;
+
     // Every change of a key, or of the keys with a prefix, once and in order. The call ends when
     // the watch has begun. Code::compacted or Code::bad_revision, then or later: the changes are
     // gone.
@@ -166,6 +222,11 @@ public:
     // As watch(), for the keys from `start` to before `end`.
     Call<Stream<Change>> watch_range(std::string_view start, std::string_view end,
                                      const WatchOptions& options = {}) const;
+    Call<Stream<Change>> watch_range(const KeyRange& keys, const WatchOptions& options = {}) const;
+    // As watch_range(), with key versions. The setting key-versions must be on, and
+    // WatchOptions::after must be within the history.
+    Call<Stream<VersionedChange>> watch_versioned(const KeyRange& keys,
+                                                  const WatchOptions& options = {}) const;
 
     // A new lease that is kept alive. It outlasts a dead program by `ttl`.
     Call<Lease> lease(Milliseconds ttl = Milliseconds(10'000)) const;
@@ -182,6 +243,22 @@ public:
     Call<DeletedKeys> revoke_lease(LeaseId lease, Timeout timeout = {}) const;
     // The leases that are alive, and whose ids are above `after`.
     Call<LeaseList> leases(LeaseId after = 0, Timeout timeout = {}) const;
+    // Returns all keys of a lease within a range, in byte order. A lease that has ended has no
+    // keys. A long list takes several requests, which have `timeout` each and read different
+    // revisions.
+    Call<std::vector<std::string>> lease_keys(LeaseId lease,
+                                              const KeyRange& keys = KeyRange::prefix(""),
+                                              Timeout timeout = {}) const;
+    // Recreates a lease, or replaces the times of an existing one. This needs the admin role.
+    Call<LeaseId> restore_lease(const SavedLease& saved, Timeout timeout = {}) const;
+
+    // Changes a setting such as "key-versions" on all nodes, and returns the revision. The value is
+    // a count, bytes, milliseconds, or 1 for on. Without a value, nodes revert to their options.
+    Call<Revision> configure(std::string_view name, std::optional<std::uint64_t> value,
+                             Timeout timeout = {}) const;
+    // Makes all later revisions greater than `above`, and returns the cluster's revision. Sessions
+    // and watches continue. This needs the admin role.
+    Call<Revision> skip_revisions(Revision above, Timeout timeout = {}) const;
 
     // Takes a lock. Code::lock_held: another holder has kept it for LockOptions::wait.
     Call<Lock> lock(std::string_view name, const LockOptions& options = {}) const;

@@ -120,5 +120,46 @@ struct History {
     bool more = false;            // it knows further changes
 };
 
+// The following results extend those above. They are separate types because the layout of a
+// released type is part of the library's ABI.
+
+struct VersionedPage {
+    std::vector<VersionedKey> items;
+    bool more = false;  // The range has further keys.
+    Revision at = 0;    // The revision that was read; 0 in a transaction.
+    Revision applied =
+        0;  // The newest revision of the node that answered; 0 if it is not reported.
+    bool operator==(const VersionedPage&) const = default;
+};
+
+struct VersionedWritten {
+    std::string key;  // The key that was set or deleted.
+    Revision revision = 0;
+    std::optional<VersionedKey> previous = {};  // The key before the write, if it existed.
+    bool operator==(const VersionedWritten&) const = default;
+};
+
+struct VersionedChange {
+    Change change;  // Its field `previous` is always empty.
+    // These three describe the key after an Event::set, and are 0 for other events.
+    Revision created = 0;
+    std::uint64_t version = 0;
+    LeaseId lease = 0;
+    std::optional<VersionedKey> previous = {};  // Requires WatchOptions::previous.
+    bool operator==(const VersionedChange&) const = default;
+};
+
+struct HistoryEntry {
+    Change change;
+    Lifetime replaced = {};  // The remaining TTL and the lease of the value that the change ended.
+    bool operator==(const HistoryEntry&) const = default;
+};
+
+struct HistoryPage {
+    std::vector<HistoryEntry> entries;  // The newest change comes first.
+    Revision first = 0;                 // The oldest revision that the node knows.
+    bool more = false;                  // The node knows older changes.
+};
+
 }  // namespace v1
 }  // namespace raftbus

@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "raftbus/data.hpp"
+#include "raftbus/key_range.hpp"
 #include "raftbus/outcome.hpp"
 
 namespace raftbus {
@@ -37,9 +38,13 @@ struct When {
     RAFTBUS_EXPORT static When compare_range(std::string_view start, std::string_view end,
                                              std::string_view property, std::string_view relation,
                                              Value operand);
+    RAFTBUS_EXPORT static When compare_range(const KeyRange& keys, std::string_view property,
+                                             std::string_view relation, Value operand);
 
     Value fields;
 };
+
+struct Txn;
 
 // A step of a transaction.
 struct Op {
@@ -77,6 +82,41 @@ struct Op {
     RAFTBUS_EXPORT static Op scan_range(std::string_view start, std::string_view end,
                                         std::uint64_t limit = 1000, bool keys_only = false,
                                         bool reverse = false);
+    // These three accept any range, including one without an end.
+    RAFTBUS_EXPORT static Op erase_range(const KeyRange& keys);
+    RAFTBUS_EXPORT static Op count_range(const KeyRange& keys);
+    RAFTBUS_EXPORT static Op scan_range(const KeyRange& keys, std::uint64_t limit = 1000,
+                                        bool keys_only = false, bool reverse = false);
+    // Reads all keys of the range into one Page. If they exceed a limit, the transaction fails with
+    // Code::too_large.
+    RAFTBUS_EXPORT static Op scan_whole(const KeyRange& keys, bool keys_only = false,
+                                        bool reverse = false);
+    // Rewrites an existing key with its present value, and a new `ttl` or `lease` or neither. The
+    // result is the Revision. An absent key fails the transaction with Code::condition_failed.
+    RAFTBUS_EXPORT static Op set_keep_value(std::string_view key,
+                                            std::optional<Milliseconds> ttl = {},
+                                            LeaseId lease = 0);
+
+    // Only Client::txn_extended() returns the results of these two steps.
+
+    // Reads a key's remaining time and its lease. The result is an optional<Lifetime>.
+    RAFTBUS_EXPORT static Op ttl(std::string_view key);
+    // Runs a nested transaction, whose conditions see the state before the outermost transaction.
+    // The result is an ExtendedTxnResult. Transactions nest at most five levels deep.
+    RAFTBUS_EXPORT static Op txn(const Txn& nested);
+
+    // The following functions return a modified copy, as in Op::set("a", "1").if_existing().
+
+    // For a set: an absent key fails the whole transaction with Code::condition_failed.
+    RAFTBUS_EXPORT Op if_existing() const;
+    // For a set without a TTL or lease: the key keeps its TTL or lease.
+    RAFTBUS_EXPORT Op keeping_ttl() const;
+    // For a set, or the deletion of one key: the result is a Written, with the previous value.
+    RAFTBUS_EXPORT Op with_previous() const;
+    // In Client::txn_extended(), an optional<KeyValue>, a Page or a Written becomes an
+    // optional<VersionedKey>, a VersionedPage or a VersionedWritten. On a nested transaction, the
+    // function modifies each step. The setting key-versions must be on.
+    RAFTBUS_EXPORT Op with_version() const;
 
     Value fields;
 };
@@ -107,6 +147,22 @@ struct TxnResult {
     Revision revision = 0;          // of the transaction, and of every key that it set
     std::vector<OpResult> results;  // one for each step that was carried out
     bool operator==(const TxnResult&) const = default;
+};
+
+struct ExtendedTxnResult;
+
+// OpResult cannot gain alternatives, because compiled programs depend on their number.
+using ExtendedOpResult =
+    std::variant<Revision, Deleted, std::optional<KeyValue>, Page, Written, Incremented, Appended,
+                 DeletedKeys, Counted, std::optional<Lifetime>, std::optional<VersionedKey>,
+                 VersionedPage, VersionedWritten, ExtendedTxnResult>;
+
+// The result of Client::txn_extended(), or of a nested transaction.
+struct ExtendedTxnResult {
+    bool succeeded = false;                 // The conditions held.
+    Revision revision = 0;                  // Nested transactions share the outermost revision.
+    std::vector<ExtendedOpResult> results;  // There is one result for each executed step.
+    bool operator==(const ExtendedTxnResult&) const = default;
 };
 
 }  // namespace v1
