@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/page/key_history.hpp"
 
+#include <deque>
+
 #include "observe/page/listing.hpp"
 #include "toolkit/client/survey.hpp"
 #include "toolkit/client/watch_feed.hpp"
@@ -9,6 +11,10 @@ namespace raftbus::cli::page {
 namespace {
 
 constexpr std::uint64_t kChangesOfAPage = 20;
+// The start of the logs can move again between two attempts to replay them.
+constexpr int kReplayAttempts = 3;
+// A replay learns from progress notifications that it has passed its last revision.
+constexpr std::chrono::milliseconds kReplayProgressEvery{100};
 
 struct HistoryRequest {
     std::string key;
@@ -28,6 +34,12 @@ struct ChangesPage {
     }
 };
 
+// Both bounds are inclusive.
+struct RevisionSpan {
+    std::uint64_t first = 1;
+    std::uint64_t last = 0;
+};
+
 Value change_record(const Value& event, const HistoryRequest& wanted) {
     const std::string_view value = event["value"].text();
     Value::Map record{
@@ -39,28 +51,57 @@ Value change_record(const Value& event, const HistoryRequest& wanted) {
     return record;
 }
 
-// Replays the log with a watch, for at most the client's timeout.
-ChangesPage changes_in_log(Client& client, const HistoryRequest& wanted, std::uint64_t from) {
-    const std::string& key = wanted.key;
-    const std::uint64_t at = wanted.at;
-    // The replay ends at this revision. It is 0 for an absent key, whose last change is unknown.
-    const std::uint64_t last =
-        at ? at + 1 : client.ask({{"op", "GET"}, {"key", Blob{key}}})["revision"].number();
-    ChangesPage page{.source = "log", .from = from, .complete = last && last < from};
-    WatchFeed watch(client, {.key = key, .from = from}, [](std::string_view) {});
-    const auto end = WatchFeed::Clock::now() + (last ? client.timeout() : std::chrono::seconds(1));
-    while (!page.complete && WatchFeed::Clock::now() < end) {
-        const std::optional<Value> change = watch.next(end);
-        if (!change) break;
-        const std::uint64_t revision = (*change)["revision"].number();
-        page.complete = last && revision >= last && !(*change)["more"].is_true();
-        if (at && revision > at) continue;
-        page.changes.insert(page.changes.begin(), change_record(*change, wanted));
-        if (page.changes.size() <= kChangesOfAPage) continue;
-        page.changes.pop_back();
+// Returns the revisions that the Raft logs may add to the page. `from_history` is false if the page
+// is empty because HISTORY was refused.
+RevisionSpan span_in_logs(Client& client, const HistoryRequest& wanted, const ChangesPage& page,
+                          bool from_history) {
+    RevisionSpan span;
+    for (const NodeView& view : survey(client, std::chrono::seconds(1))) {
+        if (!view.status) continue;
+        span.first = std::max(span.first, (*view.status)["first"].number());
+        span.last = std::max(span.last, (*view.status)["applied"].number());
+    }
+    if (wanted.at) span.last = std::min(span.last, wanted.at);
+    if (from_history) span.last = std::min(span.last, page.from);
+    if (!page.changes.empty())
+        span.last = std::min(span.last, page.changes.back()["revision"].number() - 1);
+    return span;
+}
+
+// Fills the page with the newest changes of the span. A watch replays the logs, for at most the
+// client's timeout. Throws ChangesGone if a watch cannot start at the span's first revision.
+ChangesPage with_changes_in_logs(Client& client, const HistoryRequest& wanted, ChangesPage page,
+                                 RevisionSpan span) {
+    using Clock = WatchFeed::Clock;
+    const WatchTarget target{
+        .key = wanted.key, .from = span.first, .progress_ms = kReplayProgressEvery.count()};
+    WatchFeed watch(client, target, [](std::string_view) {});
+    const Clock::time_point end = Clock::now() + client.timeout();
+    std::deque<Value> older;
+    while (watch.position().from <= span.last && Clock::now() < end) {
+        const std::optional<Value> change = watch.next(Clock::now() + kReplayProgressEvery);
+        if (!change) continue;
+        if ((*change)["revision"].number() > span.last) break;
+        older.push_front(change_record(*change, wanted));
+        if (page.changes.size() + older.size() <= kChangesOfAPage) continue;
+        older.pop_back();
         page.more = true;
     }
+    page.complete = watch.position().from > span.last || Clock::now() < end;
+    page.changes.insert(page.changes.end(), older.begin(), older.end());
+    page.source = "log";
+    page.from = span.first;
     return page;
+}
+
+// Returns the oldest revision from `from` on at which a watch can start. STATUS does not report it:
+// a COMPACT or a restore forbids revisions that the logs still contain.
+std::uint64_t first_watchable(const Client& like, const std::string& key, std::uint64_t from) {
+    // If the node accepts the watch, the watch ends with this client's connection.
+    Client probe(like.endpoints(), like.timeout(), like.key(), like.context());
+    const Reply reply =
+        probe.call({{"op", "WATCH"}, {"key", Blob{key}}, {"from", from}}, Effect::reads);
+    return std::max(from, reply.body["first"].number());
 }
 
 }  // namespace
@@ -80,14 +121,20 @@ Value key_history(Client& client, const Value& call) {
     if (page.more) return page.record();
 
     // Without --history, or shortly after it was enabled, the logs reach further back.
-    std::uint64_t log_first = 1;
-    for (const NodeView& view : survey(client, std::chrono::seconds(1)))
-        if (view.status) log_first = std::max(log_first, (*view.status)["first"].number());
-    if (reply.ok() && page.from <= log_first) return page.record();
-    ChangesPage logged = changes_in_log(client, wanted, log_first);
-    // The write of the current value may be older than the logs.
-    if (logged.changes.empty()) logged.changes = std::move(page.changes);
-    return logged.record();
+    RevisionSpan span = span_in_logs(client, wanted, page, reply.ok());
+    for (int attempt = 0; attempt < kReplayAttempts && span.first <= span.last; ++attempt) {
+        try {
+            return with_changes_in_logs(client, wanted, page, span).record();
+        } catch (const ChangesGone&) {
+            span.first = first_watchable(client, wanted.key, span.first);
+        } catch (const Failure&) {
+            if (!reply.ok()) throw;
+            break;
+        }
+    }
+    page.complete = span.first > span.last;
+    if (page.from == 0) page.from = span.first;  // The node is too old for HISTORY.
+    return page.record();
 }
 
 }  // namespace raftbus::cli::page

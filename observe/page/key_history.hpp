@@ -11,8 +11,10 @@ namespace raftbus::cli::page {
 // Returns a page of the changes of the call's `key` up to its revision `at`, or the newest changes
 // without `at`. The reply has `changes`, newest first: events with their `key` and the `size` of
 // their value. If the call has `value_bytes`, the values are cut to that length.
-// `from` is the oldest known revision, `source` is "history" or "log", `more` is true if there are
-// older changes, and `complete` is false if newer changes may be missing. Throws Failure.
+// The page has the changes that HISTORY reports, followed by older changes from the Raft logs.
+// `from` is the revision at which the known changes begin, `source` is "log" if the logs were read
+// and otherwise "history", `more` is true if there are older changes, and `complete` is false if
+// the logs could not be read completely, so that changes may be missing. Throws Failure.
 Value key_history(Client& client, const Value& call);
 
 }  // namespace raftbus::cli::page

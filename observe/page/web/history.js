@@ -22,13 +22,14 @@ class KeyHistory {
     const signal = this.#reading.renew(), oldest = newer.at(-1);
     $("changes").replaceChildren(html("p", { class: "empty" }, "Reading the history …"));
     try {
-      const { changes, more, complete, source, from } = await call({ op: "history", key: keyOf(this.#key), at: oldest && oldest.revision - 1, value_bytes: 128 << 10 }, signal);
+      const { changes, more, complete, from } = await call({ op: "history", key: keyOf(this.#key), at: oldest && oldest.revision - 1, value_bytes: 128 << 10 }, signal);
       const all = newer.concat(changes);
-      const scope = source === "log" ? `The Raft logs begin at revision ${from}; the node option --history keeps changes for longer.` : `The history begins at revision ${from}.`;
+      const retention = from > 1 ? " Earlier changes were compacted or not retained; `raftbus config set history` determines how much is kept." : "";
+      const scope = withCode(`The history begins at revision ${Math.max(from, 1)}.${retention}`);
       $("changes").replaceChildren(...all.map((change, i) => this.#entry(change, all[i + 1], i === (newer.length && newer.length - 1))),
         more ? html("p", {}, html("button", { onclick: () => this.#load(all) }, "Older changes")) :
-          html("p", { class: "hint" }, all.length ? "" : "No change of this key is known. ", scope),
-        complete ? "" : html("p", { class: "hint" }, "In a long log, later changes may be missing."));
+          html("p", { class: "hint" }, all.length ? "" : "No change of this key is known. ", ...scope),
+        complete ? "" : html("p", { class: "hint" }, "The Raft logs could not be read completely, so some changes may be missing."));
     } catch (error) {
       if (!signal.aborted) $("changes").replaceChildren(problem(error));
     }
