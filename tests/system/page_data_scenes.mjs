@@ -137,6 +137,53 @@ export async function keepingTheBytes() {
   assert.deepEqual(marks, ["y", "z"]);
 }
 
+export async function binaryValues() {
+  const markup = "<b id=bold>x</b>";
+  const object = name => `k8s\0\n\x0f\n\x02v1\x12\tConfigMap\x12\xff\n\x04${name}\x1a\0caf\xc3\xa9\0${markup}\xe2\x80\xae\r\n\0`;
+  const hex = binary => Buffer.from(binary, "latin1").toString("hex");
+  for (const key of ["registry/x", "lock/binary"]) importKeys([{ key, value: { base64: btoa(object("shop")) } }]);
+  await follow("Leases and locks");
+  await sees("#locks", "v1··ConfigMap");
+  await follow("Keys");
+  await follow("registry/");
+  await sees("#keys", "v1··ConfigMap");
+  await follow("x");
+  await sees("#readable-text", `k8s·····v1··ConfigMap····shop··café·${markup}······`);
+
+  const digits = (await page.inputValue("#value")).replace(/\s/g, "");
+  assert.equal(digits, hex(object("shop")));
+  await page.fill("#value", `${digits}f`);
+  await sees("#readable-text", "two digits for each byte");
+  await page.fill("#value", digits.replace(hex("shop"), hex("market")));
+  await follow("Overview");
+  await page.goBack();
+  await sees("#readable-text", "market");
+  await press("Save …");
+  await sees("#compare .removed", "shop");
+  await sees("#compare .added", "market");
+  assert.equal(await page.locator("#compare .added").count(), 1);
+  if (process.env.RAFTBUS_SCREENSHOTS) await examine("binary-save");
+  await confirm();
+  await sees("#notice", "Done, at revision");
+  assert.equal(raftbus("get", "registry/x"), object("market"));
+
+  await press("Load the history");
+  await sees("#changes", /ConfigMap····market.*ConfigMap····shop/);
+  await sees("#changes .diff", markup);
+  assert.equal(await page.locator("#bold").count(), 0);
+  await examine("binary");
+}
+
+/** The key `colour` was black, red and blue, and the history was compacted at the last write. It begins at `first`. */
+export async function compactedHistory(first) {
+  await openKey("colour");
+  await press("Load the history");
+  await sees("#changes", new RegExp(`blue.*red.*The history begins at revision ${first}\\.`));
+  assert.doesNotMatch(await page.textContent("#changes"), /black|missing/);
+  assert(await page.locator("#readable").isHidden());
+  if (process.env.RAFTBUS_SCREENSHOTS) await examine("compacted");
+}
+
 export async function longValues() {
   for (const end of "ab") importKeys([{ key: "edit/long", value: "123456789\n".repeat(14_000) + end }]);
   await openKey("edit/long");

@@ -5,7 +5,9 @@ import { readFileSync } from "node:fs";
 import {
   browser, complaints, confirm, enter, examine, follow, more, open, page, press, raftbus, scene, sees, until,
 } from "./page_browser.mjs";
-import { browsing, editing, keepingTheBytes, keepingTheExpiry, leasesAndLocks, longValues, openKey, save } from "./page_data_scenes.mjs";
+import {
+  binaryValues, browsing, compactedHistory, editing, keepingTheBytes, keepingTheExpiry, leasesAndLocks, longValues, openKey, save,
+} from "./page_data_scenes.mjs";
 
 async function fault(name, command, node, tab = page) {
   if (node) await tab.selectOption("#target", node);
@@ -108,6 +110,11 @@ const scenes = {
     await press("Take a snapshot");
     await confirm();
     await sees("#notice", "took a snapshot");
+  },
+
+  async values() {
+    await binaryValues();
+    await compactedHistory(Number(more[0]));
   },
 
   async node() {

@@ -8,6 +8,7 @@ import { runInThisContext } from "node:vm";
 const source = ["bytes", "diff"].map(name => readFileSync(new URL(`../../observe/page/web/${name}.js`, import.meta.url), "utf8")).join("");
 const { labelOf, keyOf, fromBinary, layOutJson, formOf, textOf, dataOf, diffLines, comparableLines, splitAtChange } = runInThisContext(
   `${source}; ({ labelOf, keyOf, fromBinary, layOutJson, formOf, textOf, dataOf, diffLines, comparableLines, splitAtChange })`);
+const { previewOf, readableOf, binaryLines } = runInThisContext("({ previewOf, readableOf, binaryLines })");
 
 /** Returns all sequences of at most `length` parts. */
 const sequences = (parts, length) => length ? [[], ...sequences(parts, length - 1).flatMap(rest => parts.map(part => [part, ...rest]))] : [[]];
@@ -23,6 +24,22 @@ test("a label escapes only what a reader could not see", () => {
   assert.equal(labelOf("café/C:\\dir 日本"), "café/C:\\dir 日本");
   assert.equal(labelOf("a\u202eb\t"), "a\\xe2\\x80\\xaeb\\x09");
   assert.equal(labelOf(fromBinary("\xc3\xa9/\xff")), "é/\\xff");
+});
+
+test("binary data shows its text, or its bytes if it has no words", () => {
+  assert.equal(readableOf(fromBinary("\0caf\xc3\xa9\xff\\x41\xe2\x80\xae")), "·café·\\x41···");
+  assert.equal(previewOf("\x12\tConfigMap"), "··ConfigMap");
+  assert.equal(previewOf(fromBinary("\xff\0")), "\\xff\\x00");
+  assert.deepEqual(comparableLines(fromBinary("\xff\0"), null), [["ff 00"], []]);
+});
+
+test("the lines of binary data determine its bytes, and begin with its strings", () => {
+  for (const parts of sequences(["\\", "x00", "word", "\n", "\0".repeat(17), "\xc3", "\xa9"], 4)) {
+    const value = fromBinary(parts.join(""));
+    assert.deepEqual(keyOf(binaryLines(value).join("")), value);
+  }
+  assert.deepEqual(binaryLines("k8s\0v1\x12Pod\x04shop"), ["k8s\\x00v1\\x12", "Pod\\x04", "shop"]);
+  assert.equal(binaryLines("\0".repeat(33)).length, 3);
 });
 
 test("indenting JSON changes no token", () => {

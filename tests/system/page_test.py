@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import PROGRAM, ROOT, free_ports
+from cluster import PROGRAM, ROOT, Cluster, free_ports
 from metrics_test import run
 from recipes_test import NO_REGISTRY
 from secure import SecureCluster
@@ -92,6 +92,17 @@ class Page(unittest.TestCase):
         first = cluster.node(1)
         self.play("login", f"https://{first.http}/", first.client, cluster.key_file, cluster.file("shop"),
                   str(first.process.pid))
+
+    def test_binary_values_and_a_compacted_history(self):
+        cluster = self.enterContext(Cluster(1, ["--history", "1h"]))
+        cluster.wait_until_ready()
+        endpoint = cluster.node(1).client
+        with cluster.client(1) as client:
+            written = [client.done("SET", key="colour", value=value) for value in ("black", "red", "blue")]
+            client.done("COMPACT", revision=written[2]["revision"])
+            first = client.done("HISTORY", key="colour")["first"]
+        _, link = self.serve(PROGRAM, "page", "--write", "--http", f"127.0.0.1:{free_ports(1)}", "-e", endpoint)
+        self.play("values", link, endpoint, str(first))
 
     def test_the_simulator(self):
         _, link = self.serve(PROGRAM, "sim", "--seed", "1", "--nodes", "5", "--duration", "4s", "--page",

@@ -34,7 +34,7 @@ function fromBinary(binary) {
 /** @param {Bytes} data */
 const labelOf = data => binaryOf(data).replace(
   /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]|\\(?=x[0-9a-f]{2})/g, sequence => {
-    const text = fromBinary(sequence);
+    const text = sequence.length > 1 ? fromBinary(sequence) : null;  // A single byte that matches is never visible.
     const visible = typeof text === "string" && !/[\p{C}\p{Z}\\]/u.test(text);
     return visible ? text : Array.from(sequence, c => `\\x${hexDigits(c.charCodeAt(0))}`).join("");
   });
@@ -64,8 +64,19 @@ const usesCrlf = data => typeof data === "string" && data.includes("\r\n") && !/
  * @param {Bytes} data
  */
 const isText = data => typeof data === "string" && !/[^\P{Cc}\t\n\r]/u.test(data) && (!data.includes("\r") || usesCrlf(data));
+
+/**
+ * Returns the text within binary data. A dot replaces each byte that is invisible or not UTF-8, so the result does not determine the bytes.
+ * @param {Bytes} data
+ */
+const readableOf = data => labelOf(data).replace(/\\x[0-9a-f]{2}/g, escape => escape === "\\x5c" ? "\\" : "·");
+/**
+ * Returns whether binary data contains something like a word. Otherwise its byte values are more useful than its text.
+ * @param {Bytes} data
+ */
+const hasWords = data => /[\p{L}\p{N}]{2}/u.test(readableOf(data));
 /** @param {Bytes} data */
-const previewOf = data => isText(data) ? String(data) : labelOf(data);
+const previewOf = data => isText(data) ? String(data) : hasWords(data) ? readableOf(data) : labelOf(data);
 
 /** @param {Bytes} data */
 function isJson(data) {

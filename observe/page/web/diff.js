@@ -4,6 +4,8 @@
 const DIFF_CELLS_MAX = 1e6, DIFF_ROWS_MAX = 400, DIFF_CONTEXT = 3, DIFF_LINE_MAX = 2000;
 /** The number of characters that are shown on each side of a change within a line. */
 const DIFF_LINE_CONTEXT = 120;
+/** In binary data, a string of this many characters begins a line, and a line has at most this many escaped bytes. */
+const DIFF_STRING_MIN = 3, DIFF_LINE_ESCAPES = 16;
 
 /**
  * Returns all lines, each after "-", "+" or " ". If the changed parts are too long to compare, they are replaced as a whole.
@@ -76,13 +78,35 @@ function diffRow(line, partner) {
 }
 
 /**
- * Returns the lines of two values in a form that hides no difference. Only compact JSON is indented; binary data is in hex.
+ * Splits the label of binary data into lines, which begin with the readable strings. An insertion therefore changes only its own lines.
+ * @param {Bytes} data
+ */
+function binaryLines(data) {
+  const lines = [""];
+  let escapes = 0;
+  // The parts alternate between visible text, which may be empty, and one escape.
+  labelOf(data).split(/(\\x[0-9a-f]{2})/).forEach((part, i) => {
+    const isEscape = i % 2 === 1;
+    if (isEscape ? escapes === DIFF_LINE_ESCAPES : escapes > 0 && part.length >= DIFF_STRING_MIN) {
+      lines.push("");
+      escapes = 0;
+    }
+    lines[lines.length - 1] += part;
+    if (isEscape) ++escapes;
+  });
+  return lines;
+}
+
+/**
+ * Returns the lines of two values in a form that hides no difference. Only compact JSON is indented.
+ * Binary data is text with \xNN escapes if it contains words, and otherwise hex.
  * @param {Bytes | null} before Null for an absent key.
  * @param {Bytes | null} after
  */
 function comparableLines(before, after) {
   const values = [before, after].flatMap(value => value === null ? [] : [value]);
   const binary = !values.every(isText), compact = values.every(isCompactJson);
+  if (binary && values.some(hasWords)) return [before, after].map(value => value === null ? [] : binaryLines(value));
   return [before, after].map(value => value === null ? [] :
     (binary ? textOf(value, "Hex") : compact ? layOutJson(String(value), true) : String(value)).replaceAll("\r", "\\r").split("\n"));
 }

@@ -69,6 +69,7 @@ class Editor {
     $("set").onclick = guarded(() => this.#save());
     $("delete").onclick = guarded(() => this.#delete());
     $("download").onclick = () => this.#download();
+    $("value").oninput = () => this.#showReadable();
     $("reload").onclick = guarded(async () => {
       if (!this.#edited() || await confirmed("Discard your edit?", "Discard", ["The editor then shows the stored value."])) await this.#load();
     });
@@ -99,6 +100,7 @@ class Editor {
       this.#describe(unsaved.stored);
       this.#showAs(unsaved.form, unsaved.draft);
       control("value").value = unsaved.text;
+      this.#showReadable();
       show("value-note", "This is your unsaved edit. Reload discards it.");
     } else if (key) this.#load();
   }
@@ -164,6 +166,18 @@ class Editor {
     control("value").value = textOf(data, form);
     [this.#draft, this.#form] = [data, form];
     patch($("forms"), ...segments(["Text", "JSON", "Hex"], form, other => this.#switchTo(other)));
+    this.#showReadable();
+  }
+
+  /** Shows the text within the bytes of the hex editor. The text is only displayed, so it never affects what is saved. */
+  #showReadable() {
+    $("readable").hidden = this.#form !== "Hex";
+    if (this.#form !== "Hex") return;
+    try {
+      $("readable-text").replaceChildren(readableOf(this.#typed()));
+    } catch (error) {
+      $("readable-text").replaceChildren(hint(messageOf(error)));
+    }
   }
 
   /** @param {ValueForm} form */
