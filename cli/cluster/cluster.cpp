@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 
+#include "cli/cluster/setting_text.hpp"
 #include "cli/verb.hpp"
 #include "observe/health/questions.hpp"
 #include "observe/health/trouble.hpp"
@@ -68,11 +69,15 @@ void note_settings(const Output& output, const std::vector<NodeView>& views) {
     const auto view =
         std::ranges::find_if(views, [](const NodeView& one) { return one.status.has_value(); });
     if (view == views.end()) return;
-    for (const Value& setting : (*view->status)["settings"].list())
-        if (setting["revision"].number() > 0 && setting["value"].number() > 0)
-            output.note(fmt::format("{} is {} on all nodes, set by raftbus config at revision {}",
-                                    setting["name"].text(), setting["value"].number(),
-                                    setting["revision"].number()));
+    for (const Value& setting : (*view->status)["settings"].list()) {
+        const std::string_view name = setting["name"].text();
+        const std::uint64_t value = setting["value"].number();
+        if (setting["revision"].number() > 0 && value > 0)
+            output.note(
+                fmt::format("{} is {} on all nodes, set by raftbus config at revision {}", name,
+                            output.err_terminal ? setting_text(name, value) : std::to_string(value),
+                            setting["revision"].number()));
+    }
 }
 
 // For a terminal that is too narrow for the whole table. Each node keeps its one line, and numbers

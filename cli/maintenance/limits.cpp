@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cli/cluster/setting_text.hpp"
 #include "cli/data/requests.hpp"
 #include "node/config/history.hpp"
 #include "toolkit/client/survey.hpp"
@@ -21,10 +22,14 @@ namespace {
 Exit list_quotas(Session& session) {
     const Value reply = session.client->ask({{"op", "QUOTAS"}});
     const auto limit = [](const Value& most) { return most.number() ? most : Value(); };
+    const bool with_units = session.output.out_terminal && session.output.format != Format::json;
+    const auto size = [&](const Value& bytes) {
+        return with_units && !bytes.empty() ? Value(bytes_text(bytes.number())) : bytes;
+    };
     Records records{{"prefix", "keys", "keys_max", "bytes", "bytes_max"}, {}};
     for (const Value& quota : reply["quotas"].list())
         records.rows.push_back({quota["prefix"], quota["keys"], limit(quota["keys_max"]),
-                                quota["bytes"], limit(quota["bytes_max"])});
+                                size(quota["bytes"]), size(limit(quota["bytes_max"]))});
     print_list(session.output, records);
     return Exit::done;
 }
@@ -68,6 +73,7 @@ Value tuned_value(const Output& output, const Value& setting) {
     const Tunable* tunable = find_tunable(setting["name"].text());
     const std::uint64_t value = setting["value"].number();
     if (output.format == Format::json || !tunable) return value;
+    if (output.out_terminal) return setting_text(tunable->name, value);
     if (value == 0) return "off";
     if (tunable->unit == SettingUnit::on_off) return "on";
     if (tunable->unit == SettingUnit::bytes) return bytes_text(value);
@@ -163,6 +169,16 @@ Value::Map settings_from(Session& session, const std::string& name,
     return {{name, static_cast<std::uint64_t>(time.count())}};
 }
 
+// The node refuses such a value too, but states the range in plain numbers.
+void expect_within_range(const std::string& name, std::uint64_t value) {
+    const Tunable* tunable = find_tunable(name);
+    if (!tunable || tunable->admits(value)) return;
+    const bool too_low = value < tunable->least;
+    throw Failure(Exit::refused,
+                  fmt::format("{} must be at {} {}", name, too_low ? "least" : "most",
+                              setting_text(name, too_low ? tunable->least : tunable->most)));
+}
+
 Exit run_config(Session& session) {
     const auto& words = session.options.words;
     if (words.empty() || (words.size() == 1 && words[0] == "list")) return list_settings(session);
@@ -170,9 +186,12 @@ Exit run_config(Session& session) {
     if (!sets && (words.size() != 2 || words[0] != "unset"))
         throw Failure(Exit::refused, "config expects list, set OPTION VALUE, or unset OPTION",
                       "for example: raftbus config set history 1h");
+    const Value::Map changes =
+        settings_from(session, words[1], sets ? std::optional(words[2]) : std::nullopt);
+    if (sets && session.output.err_terminal && session.output.format != Format::json)
+        for (const auto& [name, value] : changes) expect_within_range(name, value.number());
     Value reply;
-    for (const auto& [name, value] :
-         settings_from(session, words[1], sets ? std::optional(words[2]) : std::nullopt))
+    for (const auto& [name, value] : changes)
         reply = write(session, {{"op", "CONFIG"}, {"name", name}, {"value", value}});
     print_record(session.output, {{"ok", true}, {"revision", reply["revision"]}},
                  fmt::format("OK revision {}", reply["revision"].number()));

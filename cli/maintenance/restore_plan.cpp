@@ -115,7 +115,7 @@ private:
         if (needed <= limit) return;
         if (!plan_.settings.contains(name))
             refuse_restore(
-                fmt::format("{}{} has {} bytes, but the cluster's {} is {}", what,
+                fmt::format("{}{} has {} bytes, but the cluster's {} is {} bytes", what,
                             in_quotes(key.substr(0, 64)), needed, name, limit),
                 fmt::format("raise the limit with: raftbus config set {} {}", name, needed));
         plan_.limits_meanwhile[name] = needed;

@@ -202,5 +202,41 @@ class Inspection(OnTerminal):
         plain.read_until("Applied")
 
 
+class Settings(OnTerminal):
+    # The name, the typed value, and the value on a terminal, in `config` in a pipe, and in `status` in a pipe.
+    VALUES = (("history-bytes", "256MiB", "256.0 MiB", "256.0 MiB", 268435456),
+              ("history-time", "1d1h30m500ms", "1d1h30m500ms", "91800500ms", 91800500),
+              ("history-revisions", "5000", "5,000 revisions", "5000", 5000),
+              ("watches-per-client-max", "1", "1 watch", "1", 1),
+              ("collect-rate", "8MiB", "8.0 MiB/s", "8.0 MiB", 8388608),
+              ("key-versions", "on", "on", "on", 1))
+
+    def test_settings_have_units_on_a_terminal_and_are_unchanged_in_a_pipe(self) -> None:
+        cluster = self.cluster()
+        for name, typed, *_ in self.VALUES:
+            self.cli(cluster, "config", "set", name, typed)
+        config, status = (self.screen(cluster, verb, columns=120) for verb in ("config", "status"))
+        piped_config, piped_status = self.cli(cluster, "config").stdout, self.cli(cluster, "status").stderr
+        as_json = {row["option"]: row["value"] for row in json.loads(self.screen(cluster, "config", "-o", "json"))}
+        for name, _, shown, piped, number in self.VALUES:
+            self.assertRegex(config, f"{name} +│ {re.escape(shown)} +│")
+            self.assertIn(f"{name} is {shown} on all nodes", status)
+            self.assertRegex(piped_config, f"{name} +{re.escape(piped)}  ")
+            self.assertIn(f"{name} is {number} on all nodes", piped_status)
+            self.assertEqual(as_json[name], number)
+        self.assertNotRegex(config, r"│ +[\d,]+ +│", "a setting has no unit")
+
+    def test_the_range_of_a_setting_has_its_unit(self) -> None:
+        code, text = self.terminal(self.cluster(), "config", "set", "value-bytes-max", "1GiB").finish()
+        self.assertEqual(code, 2)
+        self.assertIn("value-bytes-max must be at most 15.0 MiB", text)
+
+    def test_quotas_have_units_only_on_a_terminal(self) -> None:
+        cluster = self.cluster()
+        self.cli(cluster, "quota", "set", "app/", "--bytes", "1GiB")
+        self.assertIn("1.0 GiB", self.screen(cluster, "quota"))
+        self.assertIn("1073741824", self.cli(cluster, "quota").stdout)
+
+
 if __name__ == "__main__":
     unittest.main()
