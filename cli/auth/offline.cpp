@@ -9,6 +9,7 @@
 #include "messages/raft/membership.hpp"
 #include "os/curve.hpp"
 #include "os/text_file.hpp"
+#include "toolkit/display.hpp"
 #include "toolkit/files.hpp"
 #include "toolkit/ids.hpp"
 #include "toolkit/key_files.hpp"
@@ -77,7 +78,7 @@ void init(Session& session) {
         "created the key files of cluster {}. Copy each file with scp -p, and keep it secret.\n"
         "Once the nodes are running, create a user for each application: raftbus keys add NAME "
         "--write PREFIX",
-        file.cluster));
+        session.output.err_terminal ? in_quotes(file.cluster) : file.cluster));
 }
 
 void recover(Session& session) {

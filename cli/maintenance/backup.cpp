@@ -17,8 +17,14 @@ Value::Map record_of(BackupHead head) {
     return fields_of(head);
 }
 
-std::string line_of(const BackupHead& head) {
-    return fmt::format("cluster {} up to revision {}, {}, made {}", in_quotes(head.cluster),
+// Other commands quote the cluster's name. On a terminal, the ID must not look like a second name.
+std::string cluster_text(const BackupHead& head, bool on_terminal) {
+    if (!on_terminal) return in_quotes(head.cluster);
+    return "with ID " + escaped(head.cluster);
+}
+
+std::string line_of(const BackupHead& head, bool on_terminal) {
+    return fmt::format("cluster {} up to revision {}, {}, made {}", cluster_text(head, on_terminal),
                        head.at ? head.at : head.revision, bytes_text(head.size),
                        auth::date_text(WallTime(static_cast<std::int64_t>(head.made_ms * 1000))));
 }
@@ -29,8 +35,10 @@ Exit verify(Session& session, const std::string& path) {
     Value::Map record = record_of(copy.head());
     record.emplace_back("keys", copy.counts().keys);
     record.emplace_back("sound", true);
-    print_record(session.output, record,
-                 fmt::format("sound: {}, {} keys", line_of(copy.head()), copy.counts().keys));
+    print_record(
+        session.output, record,
+        fmt::format("sound: {}, {} keys", line_of(copy.head(), session.output.out_terminal),
+                    copy.counts().keys));
     return Exit::done;
 }
 
@@ -55,12 +63,13 @@ Exit run_backup(Session& session) {
             [&](std::string_view bytes) { writer.add(bytes); });
     writer.finish();
     if (path == "-") {
-        session.output.note(line_of(kept));
+        session.output.note(line_of(kept, session.output.err_terminal));
         return Exit::done;
     }
     Value::Map record = record_of(kept);
     record.emplace_back("file", path);
-    print_record(session.output, record, fmt::format("{}: {}", path, line_of(kept)));
+    print_record(session.output, record,
+                 fmt::format("{}: {}", path, line_of(kept, session.output.out_terminal)));
     return Exit::done;
 }
 

@@ -10,6 +10,7 @@
 #include "messages/crc32c.hpp"
 #include "toolkit/client/cluster_facts.hpp"
 #include "toolkit/display.hpp"
+#include "toolkit/ids.hpp"
 #include "toolkit/json.hpp"
 
 namespace raftbus::cli::moving {
@@ -70,7 +71,7 @@ SourceState state_of(Client& cluster, const std::string& prefix) {
     if (status.endpoint != read.endpoint)
         throw Failure(Exit::not_executed, "a node has stopped answering", "try again");
     return {std::string(status.body["cluster"].text()), status.body["incarnation"].number(),
-            status.body["applied"].number()};
+            status.body["applied"].number(), cluster_name(status.body)};
 }
 
 Mirror::Mirror(Client& source, Client& target, MirrorSettings settings,
@@ -159,10 +160,12 @@ void Mirror::expect_safe(const SourceState& source) {
         "the target was not changed; if this is the right source, start the mirror "
         "with --replace to make the target equal to it";
     if (!replace && place && place->cluster != source.cluster)
-        throw Failure(Exit::refused,
-                      fmt::format("the target mirrors the cluster {}, but the source is {}",
-                                  escaped(place->cluster), escaped(source.cluster)),
-                      next);
+        throw Failure(
+            Exit::refused,
+            fmt::format("the target mirrors the cluster with ID {}, but the source is cluster {} "
+                        "with ID {}",
+                        escaped(place->cluster), in_quotes(source.name), escaped(source.cluster)),
+            next);
     if (!replace && place && place->belongs_to(source))
         throw Failure(Exit::refused,
                       fmt::format("the source has lost changes: it is at revision {}, but the "

@@ -38,6 +38,7 @@ struct SourceState {
     std::string cluster;
     std::uint64_t incarnation = 0;
     std::uint64_t revision = 0;  // no acknowledged write is newer
+    std::string name = {};       // The name is for messages; `cluster` is the ID.
 };
 SourceState state_of(Client& cluster, const std::string& prefix);
 

@@ -238,5 +238,14 @@ class Settings(OnTerminal):
         self.assertIn("1073741824", self.cli(cluster, "quota").stdout)
 
 
+class ClusterName(OnTerminal):
+    def test_a_backup_does_not_present_the_id_as_a_name(self) -> None:
+        cluster = self.cluster("--cluster", "production")
+        identifier = cluster.status(1)["cluster"]
+        for words in ["backup", "--force", self.file], ["backup", "--verify", self.file]:
+            self.assertIn(f"cluster with ID {identifier} up to", self.screen(cluster, *words))
+            self.assertIn(f'cluster "{identifier}" up to', self.cli(cluster, *words).stdout)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -59,6 +59,7 @@ class ClusterState {
     show("health", state);
     const name = this.frame?.nodes.find(node => node.cluster_name)?.cluster_name ?? "";
     show("cluster-name", name);
+    $("cluster-name").title = `Cluster name: ${name}`;  // The header cuts a long name.
     document.title = `raftbus${name && ` ${name}`}: ${state}`;
     document.body.classList.toggle("stale", !!this.trouble);
     $("stale").hidden = !this.trouble;
