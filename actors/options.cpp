@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/options.hpp"
 
+#include <algorithm>
+
 #include "messages/check.hpp"
 #include "messages/duration.hpp"
 
@@ -31,20 +33,13 @@ std::optional<OptionFault> fault_in_timing(const RaftOptions& options) {
     return std::nullopt;
 }
 
-// Diss. §6.4.1: a lease that ends by a slow clock must end before any voter's promise does by a
-// fast one.
-Duration longest_lease(const RaftOptions& options) {
-    const auto drift = static_cast<Duration::rep>(options.clock_drift_percent);
-    return std::chrono::duration_cast<std::chrono::milliseconds>(options.election_timeout_min *
-                                                                 (100 - drift) / (100 + drift));
-}
-
 std::optional<OptionFault> fault_in_lease(const RaftOptions& options) {
     if (options.clock_drift_percent > kClockDriftPercentMax)
         return OptionFault{{"clock-drift"},
                            "is a percentage, at most " + std::to_string(kClockDriftPercentMax)};
     if (!options.lease) return std::nullopt;
-    const Duration longest = longest_lease(options);
+    const Duration longest =
+        longest_lease(options.election_timeout_min, options.clock_drift_percent);
     if (*options.lease > longest || *options.lease <= options.heartbeat)
         return OptionFault{
             {"lease-duration"},
@@ -62,6 +57,13 @@ std::optional<OptionFault> fault_in_lease(const RaftOptions& options) {
 }
 
 }  // namespace
+
+// The arguments may come from a peer, so they are clamped first.
+Duration longest_lease(Duration promise, std::uint64_t drift_percent) {
+    const auto drift = static_cast<Duration::rep>(std::min<std::uint64_t>(drift_percent, 100));
+    const Duration length = std::clamp(promise, Duration(), Duration(kIndexEnd));
+    return std::chrono::floor<std::chrono::milliseconds>(length * (100 - drift) / (100 + drift));
+}
 
 std::optional<OptionFault> fault_in(const RaftOptions& options) {
     if (auto fault = fault_in_timing(options)) return fault;

@@ -85,6 +85,9 @@ struct RaftOptions {
                   tail_bytes_max, tail_batches_max, uncommitted_bytes_max, apply_bytes_max,
                   incarnation_gap, pieces, throttle);
 };
+// Returns the longest lease that ends before a promise of that length does, if the leader's clock
+// is slow and the follower's is fast by `drift_percent` (Diss. §6.4.1).
+Duration longest_lease(Duration promise, std::uint64_t drift_percent);
 // nullopt if a node may run with them.
 std::optional<OptionFault> fault_in(const RaftOptions& options);
 // CHECKs only what the actors rely on: tests and the simulator go beyond what fault_in() allows.

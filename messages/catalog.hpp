@@ -64,7 +64,8 @@ using LocalMessages =
              WatchEnded, LogCompacted, StreamReplies, StreamsTaken, ReadBackup, BackupRead,
              StateJudged, RepliesTaken, ClientsConnected, PeerSpeaks, LongestTurn, PeersUnreachable,
              KeptOut, ClusterChanged, Sideload, Sideloaded, KeyringChanged, KeysInForce, ReadAudit,
-             AuditRead, GatewayReport, SettingsChanged, LogRoom, DropRead>;
+             AuditRead, GatewayReport, SettingsChanged, LogRoom, DropRead, SavePromise,
+             PromiseSaved>;
 
 using AllMessages = decltype(PeerMessages() + LocalMessages());
 inline constexpr MessageType kPeerMessageCount = PeerMessages::kCount;

@@ -123,10 +123,13 @@ private:
             if (name == "promised" && f == Duration()) return;
         if constexpr (std::is_same_v<F, bool>)
             if (!f && (name == "overloaded" || name == "nearly_full" || name == "reverse" ||
-                       name == "previous" || name == "room_wanted" || name == "declined"))
+                       name == "previous" || name == "room_wanted" || name == "declined" ||
+                       name == "handover" || name == "new_term"))
                 return;
         if constexpr (std::is_same_v<F, std::optional<std::uint64_t>>)
-            if (name == "room" && !f) return;
+            if ((name == "room" || name == "drift") && !f) return;
+        if constexpr (std::is_same_v<F, std::optional<Term>>)
+            if (name == "repeated_in" && !f) return;
         if constexpr (std::is_same_v<F, std::string> || std::is_same_v<F, SharedBytes>)
             if ((name == "by" || name == "public_key") && f.empty()) return;
         if (text.size() > begin) text += ' ';

@@ -128,6 +128,8 @@ public:
     std::optional<NodeId> leader() const;
 
     // From now on no read of a disk stalls.
+    // Changes to these options take effect at the node's next start.
+    NodeOptions& options_of(std::uint32_t node) { return node_options_.at(node - 1); }
     void end_read_stalls() { options_.pace.read_stall_max = {}; }
 
     // ---- network

@@ -63,7 +63,7 @@ Broken check_turn(const SimNode& node) {
 }
 
 // A voter is bound if it has promised not to vote and has not voted in a newer term. A voter that
-// is down is bound too, because it promises before it does anything else.
+// is down is bound too, because it honours its stored promise before it does anything else.
 Broken check_leases(const std::vector<std::unique_ptr<SimNode>>& nodes) {
     for (const auto& node : nodes) {
         const Leader* leading = node->alive() ? node->replicator().leading() : nullptr;
@@ -71,6 +71,9 @@ Broken check_leases(const std::vector<std::unique_ptr<SimNode>>& nodes) {
         const auto bound = [&](NodeId voter) {
             const SimNode& other = *nodes.at(voter.value - 1);
             if (voter == node->id() || !other.acts()) return true;
+            // An old directory knows nothing of the promise, but its votes do not count either.
+            const std::uint64_t on_record = node->configuration().disk_of(voter);
+            if (on_record != 0 && on_record != other.directory_id()) return true;
             const Election& election = other.election();
             const bool voted_since = election.term() > leading->term() && election.vote();
             return other.replicator().promises() && !voted_since;

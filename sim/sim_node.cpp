@@ -92,6 +92,10 @@ std::shared_ptr<SimBase> SimNode::new_base() {
     return base;
 }
 
+std::uint64_t SimNode::directory_id() const {
+    return process_->raft.disk;
+}
+
 std::uint64_t SimNode::log_identity() const {
     return identity_hash(Identity{.cluster = {}, .node = id_, .members = {}});
 }
@@ -194,6 +198,17 @@ void SimNode::boot() {
         start_actors();
 }
 
+RaftOptions SimNode::draw_raft_options() {
+    RaftOptions raft = options_.raft;
+    if (options_.timings.empty()) return raft;
+    const Timing& timing = options_.timings[random_.below(options_.timings.size())];
+    raft.election_timeout_min = timing.election_timeout_min;
+    raft.election_timeout_max = timing.election_timeout_max;
+    raft.lease = timing.lease;
+    raft.fast_failover = timing.fast_failover;
+    return raft;
+}
+
 void SimNode::open_process() {
     Disk& disk = wrapped_disk_ ? *wrapped_disk_ : disk_;
     const auto identity = identify(disk);
@@ -211,7 +226,7 @@ void SimNode::open_process() {
     auto process = std::make_unique<Process>(id_, replays_data, world_.observer());
     process->log = std::move(*opened);
     process->owner = identity->node;
-    process->raft = options_.raft;
+    process->raft = draw_raft_options();
     process->raft.disk = identity->disk;
     process->raft.rejoin_at = identity->rejoin_at;
     recording::DataRecorder& data = process->data;

@@ -38,9 +38,17 @@ namespace raftbus::sim {
 
 class SimBase;
 
+// The options of RaftOptions that may differ between nodes, and between the starts of one node.
+struct Timing {
+    Duration election_timeout_min{}, election_timeout_max{};
+    std::optional<Duration> lease;
+    bool fast_failover = false;
+};
+
 struct NodeOptions {
     RaftOptions raft;         // `disk` and, with `identified`, `rejoin_at` come from the directory
     bool identified = false;  // data directories have ids, in their files `identity`
+    std::vector<Timing> timings;  // If there are any, each start draws one of them.
     GatewayOptions gateway;
     std::uint64_t segment_bytes = 64 << 10;
     std::uint64_t keep_bytes = 1 << 20;  // of the log, when the state is flushed
@@ -82,6 +90,8 @@ public:
     const std::string& refusal() const { return refusal_; }
     // In the headers of its log's files.
     std::uint64_t log_identity() const;
+    // The id of the data directory on which its process runs; 0 if directories have no ids.
+    std::uint64_t directory_id() const;
     // How often it was started.
     std::uint64_t life() const { return life_; }
 
@@ -162,6 +172,7 @@ private:
     std::uint64_t of_this_life(std::uint64_t which) const;
     Slot& slot(ActorName actor);
     LogOptions log_options() const;
+    RaftOptions draw_raft_options();
     std::shared_ptr<SimBase> new_base();
     std::optional<Identity> identify(Disk& disk);
     void open_process();

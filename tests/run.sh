@@ -169,12 +169,15 @@ suite_sim() {
     # a disk fills at once, and the writes in flight exceed their share of the reserve. In 13001811 a
     # node finds its state damaged while the disks are full. In 15005977 a member is demoted while an
     # old directory of it exists. In 23005893 the snapshot for a damaged node outlasts 30 s. In
-    # 31001939 two snapshots share the lowest rate, and outlast 60 s.
+    # 31001939 two snapshots share the lowest rate, and outlast 60 s. In 56000181 a follower
+    # that has promised not to vote restarts on an old directory.
     local seed short_seeds=(10016871 10018502 11013365 11066604 13000353 13000391 13001811 13004319
         15005977 23005893 31001939)
     local program=${RAFTBUS_BIN:-build/raftbus} failed=0
     run "$log" "$program" sim --seeds 1..200 -j "$jobs" || failed=1
-    run "$log" "$program" sim --seed 10000023 || failed=1
+    for seed in 10000023 56000181; do
+        run "$log" "$program" sim --seed "$seed" || failed=1
+    done
     for seed in "${short_seeds[@]}"; do
         run "$log" "$program" sim --seed "$seed" --duration 10s || failed=1
     done

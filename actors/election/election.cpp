@@ -133,19 +133,19 @@ void Election::on(const PreVoteReply& reply, const Envelope& envelope) {
 void Election::start_election(const StartElection& task, const LogStatus& status) {
     CHECK(term() > saved_.term, "a campaign begins a term");
     CHECK(!vote(), "in which this node has not voted");
-    const bool unfit =
-        status.removed || status.forgetful || !is_bound(status) || (status.diverged && task.forced);
+    const bool unfit = status.removed || status.forgetful || !is_bound(status) ||
+                       (status.diverged && task.forced());
     if (!may_campaign() || unfit) return step_down(StepDown{term()});
     hard_state_.vote = self_;
-    role_ = Candidate{VoteTally(status.configuration), status.last, task.forced};
-    if (task.forced) changes_.lost(LeaderLoss::handover);
+    role_ = Candidate{VoteTally(status.configuration), status.last, task.cause};
+    if (task.forced()) changes_.lost(LeaderLoss::handover);
     transfer_timeout_.stop();
     election_timeout_.start(draw_timeout());
     context_.report(LogLevel::info,
-                    {task.forced ? Incident::campaigns_at_once : Incident::campaigns, term()},
+                    {task.forced() ? Incident::campaigns_at_once : Incident::campaigns, term()},
                     "candidate in " + term_text(term()) +
-                        (task.forced ? ": a leadership transfer or an election was requested"
-                                     : ": won the pre-vote"));
+                        (task.forced() ? ": a leadership transfer or an election was requested"
+                                       : ": won the pre-vote"));
     save(task);  // then request_votes()
 }
 
@@ -156,7 +156,9 @@ void Election::request_votes() {
     CHECK(vote() == self_, "a candidate has voted for itself");
     CHECK(saved_ == hard_state_, "save, then speak");
     candidate->tally.count(self_, true, options_.disk);
-    ask_peers(candidate->tally.voters(), RequestVote{term(), candidate->last, candidate->forced});
+    ask_peers(candidate->tally.voters(),
+              RequestVote{term(), candidate->last, candidate->cause != CampaignCause::pre_vote,
+                          candidate->cause == CampaignCause::handover});
     if (candidate->tally.won()) become_leader();
 }
 
@@ -232,7 +234,7 @@ void Election::wait_for_lease(Duration remaining) {
     leaderless_.not_asking("it is waiting for the leader lease to end");
     context_.note({Incident::lease_awaited, term(), NodeId(), remaining}, {});
     become_follower("the leader lease has not ended");
-    election_timeout_.start(remaining + draw_timeout());
+    election_timeout_.start(remaining + draw_timeout() - options_.election_timeout_min);
 }
 
 void Election::maybe_log_leaderless() {
@@ -257,7 +259,7 @@ void Election::enqueue(Task task) {
 void Election::begin_next() {
     while (std::holds_alternative<std::monostate>(under_way_) && !waiting_.empty()) {
         Task task = waiting_.take();
-        if (!still_valid(task, {term(), role(), stopping_, options_.lease.has_value()})) {
+        if (!still_valid(task, {term(), role(), stopping_})) {
             refuse(task);
             continue;
         }
@@ -406,7 +408,7 @@ void Election::on(const Reconfigured& reconfigured, const Envelope&) {
 void Election::on(const TimeoutNow& now, const Envelope& envelope) {
     if (now.term != term() || envelope.from.node != leader_ || !may_campaign()) return;
     context_.note({Incident::told_to_campaign, term(), leader_}, {});
-    enqueue(StartElection{.forced = true, .asked_in = term()});
+    enqueue(StartElection{CampaignCause::handover, term()});
 }
 
 void Election::on(const Campaign&, const Envelope& envelope) {
@@ -424,7 +426,7 @@ void Election::campaign_on_request() {
     if (options_.lease)
         enqueue(StartPreVote{});
     else
-        enqueue(StartElection{.forced = true, .asked_in = term()});
+        enqueue(StartElection{CampaignCause::request});
 }
 
 void Election::on(const Stop&, const Envelope&) {

@@ -84,9 +84,9 @@ private:
     struct Candidate {
         VoteTally tally;
         EntryId last;  // the log's end, as reported under the fence of this term
-        bool forced;
+        CampaignCause cause;
         bool nearly_full = false;  // the log of a node that has answered
-        RAFTBUS_STATE(tally, last, forced, nearly_full);
+        RAFTBUS_STATE(tally, last, cause, nearly_full);
     };
     struct Leader {};
     using Role = std::variant<Follower, PreCandidate, Candidate, Leader>;
@@ -143,7 +143,8 @@ private:
     // Diss. §4.2.2: until the configuration without it is committed, a node that is leaving may be
     // the only one that can be elected.
     bool may_campaign() const { return voter() || needed_; }
-    bool may_jump_the_timeout() const { return options_.fast_failover && !options_.lease; }
+    // Before the first term, no node has promised anything.
+    bool may_jump_the_timeout() const { return options_.lease ? !term() : options_.fast_failover; }
 
     template <class PeerRequest>
     void reply(const PeerRequest& task, bool granted);

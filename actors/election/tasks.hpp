@@ -24,7 +24,6 @@ struct ElectionState {
     Term term;
     RoleName role = RoleName::follower;
     bool stopping = false;
-    bool leases = false;
 
     bool leads() const { return role == RoleName::leader; }
     bool campaigns_or_leads() const { return leads() || role == RoleName::candidate; }
@@ -59,7 +58,7 @@ struct HandleRequestVote {
     Envelope asked;
     bool nearly_full = false;  // this node's log, when the vote was decided
 
-    Fence fence(Term current) const { return {std::max(request.term, current), request.forced}; }
+    Fence fence(Term current) const { return {std::max(request.term, current), request.handover}; }
     // A candidate or leader has voted for itself in its term.
     bool still_valid(const ElectionState& state) const {
         return request.term > state.term ||
@@ -79,21 +78,27 @@ struct StartPreVote {
     bool replaces(const StartPreVote&) const { return true; }
 };
 
+// The reason why a node becomes a candidate.
+enum class CampaignCause : std::uint8_t {
+    pre_vote,  // A quorum would vote for the node.
+    request,   // An operator has asked for the election. A leader lease may still be in force.
+    handover,  // The leader has asked for the election, and has given up its lease.
+};
+
 // Become a candidate in the next term.
 struct StartElection {
-    bool forced = false;  // asked for by a leader or an operator: without a pre-vote, and in spite
-                          // of a promised lease
-    Term asked_in;        // if forced
+    CampaignCause cause = CampaignCause::pre_vote;
+    Term asked_in;  // The term of the leader that hands over.
 
-    Fence fence(Term current) const { return {current.next(), forced}; }
-    // With leases, only the leader of `asked_in` has given up its lease for this.
+    bool forced() const { return cause != CampaignCause::pre_vote; }
+    Fence fence(Term current) const { return {current.next(), cause == CampaignCause::handover}; }
     bool still_valid(const ElectionState& state) const {
-        const bool wanted = forced ? !state.leases || asked_in == state.term
-                                   : state.role == RoleName::pre_candidate;
-        return wanted && state.may_begin_a_campaign();
+        if (cause == CampaignCause::pre_vote && state.role != RoleName::pre_candidate) return false;
+        if (cause == CampaignCause::handover && asked_in != state.term) return false;
+        return state.may_begin_a_campaign();
     }
     bool replaces(const StartElection&) const { return true; }
-    RAFTBUS_STATE(forced, asked_in);
+    RAFTBUS_STATE(cause, asked_in);
 };
 
 // Be a follower in this term, a newer one or the current one.

@@ -66,16 +66,16 @@ bool Follower::merge_entries(const std::vector<Batch>& batches, RequestId reques
     return true;
 }
 
-void Follower::on(const Heartbeat& heartbeat, NodeId leader, std::uint32_t priority,
-                  Duration promised) {
+void Follower::on(const Heartbeat& heartbeat, NodeId leader, const Offer& offer) {
     leader_ = leader;
     commit_to(heartbeat.commit);
     if (heartbeat.room_wanted) log_.want_room();
     if (std::exchange(answered_, heartbeat.round) == heartbeat.round) return;
     const LogRoom room = log_.room();
-    reply(HeartbeatReply{term_, heartbeat.round, matched_, acknowledged(), priority, disk_,
-                         log_.state_wanted(), promised, log_.state_overloaded(), room.nearly_full,
-                         room.room});
+    const auto drift = offer.promised > 0s ? std::optional(offer.drift) : std::nullopt;
+    reply(HeartbeatReply{term_, heartbeat.round, matched_, acknowledged(), offer.priority, disk_,
+                         log_.state_wanted(), offer.promised, log_.state_overloaded(),
+                         room.nearly_full, room.room, drift});
 }
 
 // ---- snapshots

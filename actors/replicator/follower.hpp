@@ -24,9 +24,14 @@ public:
 
     // False if the message contradicts itself, or does not fit this log.
     bool on(const AppendEntries& append, const Envelope& envelope);
-    // Answers each round once: when it comes again, only its commit index is new. `priority`: of
-    // this node as a leader, for the answer.
-    void on(const Heartbeat& heartbeat, NodeId leader, std::uint32_t priority, Duration promised);
+    // The fields of a HeartbeatReply that the caller decides.
+    struct Offer {
+        std::uint32_t priority = 0;
+        Duration promised{};
+        std::uint64_t drift = 0;
+    };
+    // Answers each round once: when it comes again, only its commit index is new.
+    void on(const Heartbeat& heartbeat, NodeId leader, const Offer& offer);
     // Hands the piece to the state machine, unless this node does not need the snapshot.
     void on(const InstallSnapshot& piece, NodeId leader);
     // Acknowledges the piece, or has a complete snapshot installed.

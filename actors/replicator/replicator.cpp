@@ -23,6 +23,7 @@ Replicator::Replicator(Context& context, const RaftOptions& options, const BodyP
       log_(context, options, recovered, applied, clock, configured),
       fence_(recovered.hard_state.term),
       role_(std::in_place_type<Follower>, context, log_, recovered.hard_state.term, options.disk),
+      promise_(context, options, recovered),
       newcomer_(options.members.empty() ? 0 : options.members.size() - 1,
                 context.now() + Newcomer::kPatience * options.election_timeout_max),
       news_(context, log_),
@@ -32,8 +33,7 @@ Replicator::Replicator(Context& context, const RaftOptions& options, const BodyP
 }
 
 void Replicator::start() {
-    // This node may have promised a lease before it was restarted.
-    if (options_.lease) promised_until_ = context_.now() + options_.election_timeout_min;
+    promise_.start();
     heartbeat_timer_.start(options_.heartbeat);
     news_.tell(partners());
 }
@@ -41,15 +41,14 @@ void Replicator::start() {
 // ---- the fence
 
 // Design rules 1 and 6. A promise forbids votes, in this term and in newer ones. A forced fence is
-// not refused: it may only enter a term, which gives no vote, or an operator or the leader wants
-// it. Leadership ends in the same step, even if the term stays the same: that is how election has
-// this node step down.
+// not refused: it may only enter a term, which gives no vote, or the leader has given up its
+// lease. Leadership ends in the same step, even if the term stays the same: that is how election
+// has this node step down.
 void Replicator::on(const Fence& fence, const Envelope&) {
     CHECK(fence.term >= fence_, "election alone raises the fence");
     const bool raises = fence.term > fence_;
     if (!fence.forced && promises()) {
-        context_.tell(ActorName::election,
-                      Fenced{fence.term, Promised{promised_until_ - context_.now()}});
+        context_.tell(ActorName::election, Fenced{fence.term, Promised{promise_.remaining()}});
         return;
     }
     stop_leading();
@@ -191,8 +190,8 @@ void Replicator::on(const Heartbeat& heartbeat, const Envelope& envelope) {
     if (reject_rival_leader(envelope)) return;
     const bool fit =
         log_.storage_answers(options_.storage_stall) && !log_.out_of_space() && !diverged_;
-    const Duration promised = options_.lease ? options_.election_timeout_min : Duration();
-    following().on(heartbeat, envelope.from.node, fit ? options_.priority : 0, promised);
+    following().on(heartbeat, envelope.from.node,
+                   {fit ? options_.priority : 0, promise_.offer(), options_.clock_drift_percent});
     leader_heard(envelope.from.node);
 }
 
@@ -211,7 +210,7 @@ void Replicator::leader_heard(NodeId leader) {
     const bool news = !leader_heard_ || now - leader_told_ >= options_.heartbeat / 2;
     leader_heard_ = now;
     log_.time_ran_until(now);
-    if (options_.lease) promised_until_ = now + options_.election_timeout_min;
+    promise_.renew();
     if (!news) return;
     leader_told_ = now;
     context_.tell(ActorName::election, LeaderHeard{fence_, leader});
@@ -466,6 +465,7 @@ void Replicator::on_timer(TimerId timer) {
     heartbeat_timer_.start(options_.heartbeat);
     log_.retry_after_refusal();
     bodies_.forget_old();
+    promise_.save_if_due();
     if (Leader* leading = this->leading()) leading->on_heartbeat_timer();
 }
 

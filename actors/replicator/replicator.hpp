@@ -6,15 +6,15 @@
 // the fence allows it.
 //
 // Takes: Fence, TermSaved, Lead (election); Appended, AppendRefused, LogRoom, LogRead, Compacted,
-//   Sideloaded (storage); Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled,
-//   StateJudged (state machine); CompareDigestReply (state machines of all nodes); AppendEntries,
-//   AppendEntriesReply, Heartbeat, HeartbeatReply, InstallSnapshot, InstallSnapshotReply,
-//   NewerTerm, TransferLeadership, BodyPiece, BodyPieceReply (network); Propose, ReadIndex,
-//   ChangeMembers (gateways of all nodes); AskReport (gateway); PeerUp, PeerLost, PeerSpeaks,
-//   RemovalTold, KeptOut (bus).
+//   Sideloaded, PromiseSaved (storage); Applied, Flushed, SnapshotRead, SnapshotWritten,
+//   StateInstalled, StateJudged (state machine); CompareDigestReply (state machines of all nodes);
+//   AppendEntries, AppendEntriesReply, Heartbeat, HeartbeatReply, InstallSnapshot,
+//   InstallSnapshotReply, NewerTerm, TransferLeadership, BodyPiece, BodyPieceReply (network);
+//   Propose, ReadIndex, ChangeMembers (gateways of all nodes); AskReport (gateway); PeerUp,
+//   PeerLost, PeerSpeaks, RemovalTold, KeptOut (bus).
 // Sends: Fenced, TermSeen, LeaderHeard (election); NewerTerm (peers); ProposeRefused, ReadRefused,
 //   ChangeRefused (gateways of all nodes); ReplicatorReport, StateFlushed (gateway); LogCompacted
-//   (state machine); and what Follower, Leader, RaftLog and ConfigurationNews send.
+//   (state machine); and what Follower, Leader, RaftLog, VotePromise and ConfigurationNews send.
 // Implements: the fence of docs/internals/architecture.md, rules 1 to 8. There are two terms:
 // `fence`, below
 //   which nothing is done, and `saved`, the newest that election has saved. Work is done only in a
@@ -35,6 +35,7 @@
 #include "actors/replicator/leader/proposal_dedup.hpp"
 #include "actors/replicator/newcomer.hpp"
 #include "actors/replicator/raft_log.hpp"
+#include "actors/replicator/vote_promise.hpp"
 #include "actors/timer.hpp"
 
 namespace raftbus {
@@ -45,7 +46,7 @@ using ReplicatorInbox =
              ReadIndex, AskReport, PeerUp, PeerLost, InstallSnapshot, InstallSnapshotReply,
              SnapshotRead, SnapshotWritten, StateInstalled, Flushed, Compacted, ChangeMembers,
              RemovalTold, CompareDigestReply, StateJudged, PeerSpeaks, KeptOut, BodyPiece,
-             BodyPieceReply, Sideloaded, LogRoom>;
+             BodyPieceReply, Sideloaded, LogRoom, PromiseSaved>;
 
 class Replicator : public ActorOf<Replicator, ReplicatorInbox> {
 public:
@@ -66,6 +67,7 @@ public:
     void on(const Appended& done, const Envelope&) { log_.on(done); }
     void on(const AppendRefused& refused, const Envelope&) { log_.on(refused); }
     void on(const LogRoom& room, const Envelope&) { log_.on(room); }
+    void on(const PromiseSaved& saved, const Envelope&) { promise_.on(saved); }
     void on(const LogRead&, const Envelope&);
     void on(const Applied&, const Envelope&);
     void on(const AppendEntries&, const Envelope&);
@@ -102,8 +104,8 @@ public:
     const RaftLog& log() const { return log_; }
     bool leads() const { return leading() != nullptr; }
     const Leader* leading() const { return std::get_if<Leader>(&role_); }
-    // With leases: this node has promised a leader not to vote now, in any term.
-    bool promises() const { return context_.now() < promised_until_; }
+    // This node has promised a leader not to vote now, in any term.
+    bool promises() const { return promise_.holds(); }
     // It works in the term of its fence, holds no messages back, and installs no snapshot.
     bool settled() const { return fence_ == saved_term_ && held_.empty() && !log_.installing(); }
     // How far the log is known to match the leader's; 0 while leading.
@@ -152,7 +154,7 @@ private:
     std::variant<Follower, Leader> role_;
     std::optional<Moment> leader_heard_;  // when, in the term of the fence
     Moment leader_told_;                  // when election was last told of it
-    Moment promised_until_;               // with leases: no vote before this
+    VotePromise promise_;
     Newcomer newcomer_;
     // Proposals that wait until the cluster is formed.
     std::deque<std::pair<Propose, Envelope>> before_formation_;
@@ -166,7 +168,7 @@ private:
     ConfigurationNews news_;
     Timer heartbeat_timer_;
     RAFTBUS_STATE(started_in_, log_, fence_, saved_term_, term_told_, leader_heard_, leader_told_,
-                  promised_until_, newcomer_, before_formation_, proposals_, held_, removed_,
+                  promise_, newcomer_, before_formation_, proposals_, held_, removed_,
                   leader_commit_, diverged_, speaks_, bodies_, news_, heartbeat_timer_, role_);
 };
 

@@ -52,6 +52,10 @@ void StorageActor::on(const SaveHardState& save, const Envelope& envelope) {
     stage_saves();
 }
 
+void StorageActor::on(const SavePromise& save, const Envelope& envelope) {
+    context_.reply(envelope, PromiseSaved{log_.store_promise(save.length)});
+}
+
 void StorageActor::on(const Append& append, const Envelope& envelope) {
     if (waiting_changes_.empty()) return take(append, envelope);
     CHECK(std::holds_alternative<RestartLog>(waiting_changes_.front().change),

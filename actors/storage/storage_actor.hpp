@@ -4,10 +4,10 @@
 //
 // Owns: the requests of the current burst, in order, and those that the disk has no room for.
 // Must not know: roles, what a term means, files.
-// Takes: SaveHardState (election); Append, RestartLog, Compact, Sideload (replicator); ReadLog
-//   (replicator, gateway, state machine).
-// Sends: HardStateSaved (election); Appended, AppendRefused, LogRoom, Compacted, Sideloaded
-//   (replicator); LogRead (replicator, gateway, state machine).
+// Takes: SaveHardState (election); Append, RestartLog, Compact, Sideload, SavePromise (replicator);
+//   ReadLog (replicator, gateway, state machine).
+// Sends: HardStateSaved (election); Appended, AppendRefused, LogRoom, Compacted, Sideloaded,
+//   PromiseSaved (replicator); LogRead (replicator, gateway, state machine).
 //
 // A burst costs one sync. Its changes are staged as they come, written together when the burst is
 // drained, and only then answered, in the order of the requests. If the disk fails, DiskFailed is
@@ -27,7 +27,8 @@
 
 namespace raftbus {
 
-using StorageInbox = Messages<SaveHardState, Append, ReadLog, RestartLog, Compact, Sideload>;
+using StorageInbox =
+    Messages<SaveHardState, Append, ReadLog, RestartLog, Compact, Sideload, SavePromise>;
 
 class StorageActor : public ActorOf<StorageActor, StorageInbox> {
 public:
@@ -44,6 +45,7 @@ public:
     void on(const RestartLog& restart, const Envelope& envelope);
     void on(const Compact& compact, const Envelope& asked) { burst_.push_back({asked, compact}); }
     void on(const Sideload& sideload, const Envelope& envelope);
+    void on(const SavePromise& save, const Envelope& envelope);
     void on_job_done(JobId job) override;
     void on_timer(TimerId id) override;
     void on_drained() override;

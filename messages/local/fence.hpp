@@ -18,7 +18,7 @@ namespace raftbus {
 // status. May repeat the term in force, to step down in it. At most one fence is outstanding.
 struct Fence {
     Term term;
-    bool forced = false;  // an operator or a leader wants it: a promised lease does not refuse it
+    bool forced = false;  // No lease depends on the node's promise, so the promise does not apply.
     RAFTBUS_FIELDS(Fence, term, forced);
 };
 

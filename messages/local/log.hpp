@@ -26,6 +26,17 @@ struct HardStateSaved {
     RAFTBUS_FIELDS(HardStateSaved, request);
 };
 
+// replicator -> storage: store how long the node must not vote after a restart.
+struct SavePromise {
+    Duration length{};
+    RAFTBUS_FIELDS(SavePromise, length);
+};
+// storage -> replicator: this length is durable. It is the previous one if the disk is full.
+struct PromiseSaved {
+    Duration length{};
+    RAFTBUS_FIELDS(PromiseSaved, length);
+};
+
 // replicator -> storage: truncate the log from `truncate_from` on (0: truncate nothing), then
 // append the batches.
 struct Append {

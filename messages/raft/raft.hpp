@@ -42,9 +42,10 @@ struct PreVoteReply {
 struct RequestVote {
     Term term;
     EntryId last;  // the end of the candidate's log, as its replicator reported it under the fence
-    // An operator, or a leader that hands over, wants this: leases do not delay it.
-    bool forced = false;
-    RAFTBUS_FIELDS(RequestVote, term, last, forced);
+    bool forced = false;  // An operator or a leader has asked for the election.
+    // The leader of the previous term has given up its lease, so promises do not delay the vote.
+    bool handover = false;
+    RAFTBUS_FIELDS(RequestVote, term, last, forced, handover);
 };
 // election -> peer's election: the vote, or a refusal.
 struct RequestVoteReply {
@@ -127,14 +128,16 @@ struct HeartbeatReply {
     // The follower's state is damaged: it needs a snapshot that reaches at least this index; 0: it
     // needs none. Leaders of older releases ignore this.
     LogIndex state_wanted = {};
-    // How long this node votes for nobody from now on, so that the leader may count on a lease; 0:
-    // it runs without leases, or is of an older release.
+    // The node votes for nobody for this long from now on; 0 if it makes no such promise.
     Duration promised{};
     bool overloaded = false;                 // as in Applied
     bool nearly_full = false;                // as in LogRoom
     std::optional<std::uint64_t> room = {};  // likewise; older releases send none
+    // The node's bound on its clock drift, in percent. It accompanies only a promise that survives
+    // a restart, which older releases do not make.
+    std::optional<std::uint64_t> drift = {};
     RAFTBUS_FIELDS(HeartbeatReply, term, round, last, matched, priority, disk, state_wanted,
-                   promised, overloaded, nearly_full, room);
+                   promised, overloaded, nearly_full, room, drift);
 };
 
 // replicator -> peer's replicator: "Your term is over." The answer to a leader of an older term.

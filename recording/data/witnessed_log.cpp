@@ -34,6 +34,10 @@ public:
     void seal() override {
         witness_.tell("log.seal", [&] { real_->seal(); });
     }
+    Duration store_promise(Duration length) override {
+        return witness_.ask(
+            "log.store_promise", [&] { return real_->store_promise(length); }, length);
+    }
     void compact(LogIndex flushed, Keep keep) override {
         witness_.tell(
             "log.compact", [&] { real_->compact(flushed, keep); }, flushed, keep);

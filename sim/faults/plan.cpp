@@ -114,6 +114,7 @@ NodeOptions draw_node(std::uint64_t seed) {
     if (style == 1) {
         raft.fast_failover = false;
         raft.lease = raft.election_timeout_min * 65 / 100;
+        raft.clock_drift_percent = 20;
     }
     node.gateway.leases = raft.lease.has_value();
     node.keep_bytes = 1'024 << random.below(9);
@@ -125,6 +126,21 @@ NodeOptions draw_node(std::uint64_t seed) {
     node.gateway.session_life_ms =
         one_of(random, std::array<std::uint64_t, 4>{kSessionLifeMs, kSessionLifeMs, 1'000, 5'000});
     return node;
+}
+
+// In half of the runs with leases, each start of a node draws its own timeouts, with or without a
+// lease. Long leases are the most frequent choice, so that a quorum often promises one.
+void draw_timings(std::uint64_t seed, NodeOptions& node) {
+    const RaftOptions& raft = node.raft;
+    if (!raft.lease || stream(seed, 17).below(2) == 0) return;
+    const Duration least = raft.election_timeout_min, most = raft.election_timeout_max;
+    const Timing long_lease{3 * least, 2 * least + most, 3 * *raft.lease, false};
+    node.timings = {long_lease,
+                    long_lease,
+                    long_lease,
+                    {least, most, raft.lease, false},
+                    {least, most, std::nullopt, false},
+                    {least, most, std::nullopt, true}};
 }
 
 // And limits that few clients ever reach: of the pieces of the past that a watch reads, of the
@@ -353,6 +369,7 @@ Plan make_plan(const RunOptions& options) {
     if (has(plan.faults, Fault::hang) && stream(options.seed, 14).below(4) == 0)
         plan.pace.read_stall_max = 2s;
     plan.node = draw_node(options.seed);
+    draw_timings(options.seed, plan.node);
     draw_small_limits(options.seed, plan.node);
     plan.node.state.values = draw_values(options.seed);
     draw_work(options.seed, plan);

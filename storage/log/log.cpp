@@ -10,6 +10,7 @@
 #include "storage/log/format.hpp"
 #include "storage/log/reader.hpp"
 #include "storage/log/recovery.hpp"
+#include "storage/log/stored_promise.hpp"
 #include "storage/log/writer.hpp"
 #include "storage/values/files.hpp"
 
@@ -69,6 +70,7 @@ public:
           reader_(disk, options.identity) {
         const EntryId applied = load_applied_mark(disk, options.identity);
         if (reaches(recovered_, applied)) recovered_.committed = applied;
+        recovered_.promise = load_promise(disk);
         std::for_each(index_.find(index_.first()), index_.end(),
                       [this](const BatchLocation& batch) { announce(batch); });
     }
@@ -77,6 +79,11 @@ public:
     EntryId before_first() const override { return index_.before_first(); }
     LogIndex first() const override { return index_.first(); }
     EntryId last() const override { return index_.last(); }
+
+    Duration store_promise(Duration length) override {
+        if (save_promise(disk_, length)) recovered_.promise = length;
+        return recovered_.promise;
+    }
 
     bool stage(const HardState& hard_state) override {
         CHECK(hard_state.term >= hard_state_.term, "the term never falls");
@@ -168,7 +175,8 @@ public:
         recovered_ = {.hard_state = recovered_.hard_state,
                       .before_first = entry,
                       .last = entry,
-                      .torn_bytes = recovered_.torn_bytes};
+                      .torn_bytes = recovered_.torn_bytes,
+                      .promise = recovered_.promise};
         if (recovered_.hard_state.term < entry.term) recovered_.hard_state = {entry.term, NodeId{}};
         return true;
     }

@@ -74,6 +74,8 @@ struct RecoveredLog {
     EntryId committed;
     // Batches of more than one entry, ascending. The log cannot be truncated inside them.
     std::vector<IndexRange> long_batches;
+    // An earlier process may have promised a leader not to vote for this long.
+    Duration promise{};
 };
 
 // True if the log holds that very entry, or has dropped its index already: terms before its first
@@ -122,6 +124,10 @@ public:
     // it in recovered().committed if the log holds that entry. A hint: if the disk is full, nothing
     // is saved.
     virtual void note_applied(EntryId applied) = 0;
+
+    // Stores what the next start reports in recovered().promise. Returns the length that is durable
+    // now, which is the previous one if the disk is full.
+    virtual Duration store_promise(Duration length) = 0;
 
     enum class Keep : std::uint8_t { tail, nothing };  // the tail is as long as LogOptions say
     // Drops whole segments from the log's beginning that hold nothing after `flushed`, which is at

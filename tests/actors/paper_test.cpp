@@ -477,8 +477,17 @@ TEST_F(Figure2, Read_WithALeaseTheRoundIsSkippedWhileItHolds) {
     give(reply, replicator(2));
     give(ReadIndex{ReadNumber(9), ReadMode::lease}, gateway(1));
     EXPECT_TRUE(context_.take<ReadIndexReply>().empty()) << "that node promises nothing";
-    reply.promised = 200ms;
-    give(reply, replicator(2));
+    const auto grants_lease = [&](Duration promised, std::optional<std::uint64_t> drift) {
+        reply.promised = promised;
+        reply.drift = drift;
+        give(reply, replicator(2));
+        return std::as_const(*replicator_).leading()->lease_holds();
+    };
+    EXPECT_FALSE(grants_lease(10s, std::nullopt)) << "an older release forgets its promise";
+    EXPECT_FALSE(grants_lease(204ms, 0)) << "the leader's clock may drift by 1 %";
+    EXPECT_FALSE(grants_lease(299ms, 20)) << "the follower's clock may drift by 20 %";
+    EXPECT_FALSE(grants_lease(Duration::max(), UINT64_MAX));
+    EXPECT_TRUE(grants_lease(300ms, 20));
     context_.sent.clear();
     give(ReadIndex{ReadNumber(1), ReadMode::lease}, gateway(1));
     EXPECT_EQ(only<ReadIndexReply>().index, LogIndex(1));

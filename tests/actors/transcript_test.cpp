@@ -59,7 +59,9 @@ private:
         if (verb == "nodes") {
             const std::size_t count = std::stoul(w.at(1));
             RaftOptions options = stage_options(count);
-            if (w.size() > 2 && w[2] == "lease") options.lease = options.election_timeout_min;
+            if (w.size() > 2 && w[2] == "lease")
+                options.lease =
+                    longest_lease(options.election_timeout_min, options.clock_drift_percent);
             if (w.size() > 2 && w[2] == "one-batch-a-message")
                 options.append_bytes_max = options.catch_up_bytes_max = 1;
             stage_.emplace(count, options, [this](std::string line) {

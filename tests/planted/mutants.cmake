@@ -60,6 +60,13 @@ mutate(lease_too_long actors/replicator/leader/heartbeat_rounds.cpp
     REPLACE [[now < promised_at_ + lease]] BY [[now < promised_at_ + lease * 3]])
 mutate(lease_kept_in_transfer actors/replicator/leader/leadership_transfer.cpp
     REPLACE [[lease_given_up_ = true;]])
+mutate(promise_forgotten actors/replicator/vote_promise.cpp
+    REPLACE [[std::max(stored_, length())]] BY [[length()]])
+mutate(short_promise_counts actors/replicator/leader/leader.cpp
+    REPLACE [[*options.lease <= longest_lease(reply.promised, drift)]] BY [[drift > 0]])
+mutate(request_ignores_promises actors/election/election.cpp
+    REPLACE [[StartElection{CampaignCause::request}]]
+    BY [[StartElection{CampaignCause::handover, term()}]])
 mutate(promise_of_newer_terms actors/replicator/replicator.cpp
     REPLACE [[!fence.forced]] BY [[raises && !fence.forced]])
 

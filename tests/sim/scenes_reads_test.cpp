@@ -217,5 +217,73 @@ TEST_P(Reads, L4_AVoterThatRestartsKeepsThePromiseThatItForgot) {
     expect_refused_or("new", stale);
 }
 
+// The followers restart without leases and with short timeouts, while a long lease is in force.
+class ChangedOptions {
+public:
+    explicit ChangedOptions(std::uint64_t seed) : scene(long_leases(seed)) {
+        scene.client.set("k", "old");
+        scene.cluster.run(200ms);
+        scene.isolate({leader});
+        for (const std::uint32_t voter : scene.others(leader)) restart_without_lease(voter);
+    }
+
+    void restart_without_lease(std::uint32_t node) {
+        scene.cluster.options_of(node).timings = {{300ms, 600ms, std::nullopt, true}};
+        scene.cluster.crash(node);
+        scene.cluster.start(node);
+    }
+    Value read_by_lease() {
+        return scene.client.ask(NodeId(leader), Get{}, "k", 2ms, Reading::lease);
+    }
+
+    Scene scene;
+    const std::uint32_t leader = scene.wait_for_leader();
+
+private:
+    static ClusterOptions long_leases(std::uint64_t seed) {
+        ClusterOptions options = with_leases(seed);
+        options.node.timings = {{6s, 7s, 4s, false}};
+        return options;
+    }
+};
+
+TEST_P(Reads, L4_AVoterKeepsItsPromiseAfterRestartsWithOtherOptions) {
+    ChangedOptions changed(seed());
+    const Term term = changed.scene.term();
+    changed.scene.cluster.run(1s);
+    for (const std::uint32_t voter : changed.scene.others(changed.leader))
+        changed.restart_without_lease(voter);
+    changed.scene.cluster.run(2s);
+
+    EXPECT_EQ(changed.read_by_lease()["value"].text(), "old");
+    EXPECT_EQ(changed.scene.term(), term);
+
+    changed.scene.wait_for_leader_other_than(changed.leader, 10s);
+    changed.scene.client.set("k", "new");
+    expect_refused_or("new", changed.read_by_lease());
+}
+
+TEST_P(Reads, L4_AnOperatorsElectionDoesNotOverrideAPromise) {
+    ChangedOptions changed(seed());
+    const Term term = changed.scene.term();
+    changed.scene.cluster.run(100ms);
+    changed.scene.cluster.campaign(NodeId(changed.scene.others(changed.leader).front()));
+    changed.scene.cluster.run(2s);
+
+    EXPECT_EQ(changed.read_by_lease()["value"].text(), "old");
+    EXPECT_EQ(changed.scene.term(), term);
+}
+
+TEST_P(Reads, L4_AnExpiredPromiseDoesNotDelayTheNextStart) {
+    ChangedOptions changed(seed());
+    changed.scene.wait_for_leader_other_than(changed.leader, 10s);
+    changed.scene.cluster.run(1s);
+    const std::uint32_t voter = changed.scene.others(changed.leader).front();
+    changed.restart_without_lease(voter);
+    changed.scene.cluster.run(100ms);
+
+    EXPECT_FALSE(changed.scene.cluster.node(voter).replicator().promises());
+}
+
 }  // namespace scenes_reads_test
 }  // namespace raftbus::sim

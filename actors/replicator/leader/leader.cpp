@@ -14,6 +14,14 @@ namespace {
 // knows: one that is up needs far less.
 constexpr int kDepartingTimeouts = 10;
 
+// Returns true if the reply has a stored promise that outlasts this node's lease. The larger of the
+// two nodes' bounds on the clock drift applies to both clocks.
+bool covers_lease(const HeartbeatReply& reply, const RaftOptions& options) {
+    if (!options.lease || !reply.drift) return false;
+    const std::uint64_t drift = std::max(*reply.drift, options.clock_drift_percent);
+    return *options.lease <= longest_lease(reply.promised, drift);
+}
+
 }  // namespace
 
 Leader::Leader(Context& context, const RaftOptions& options, const BodyPolicy& policy, RaftLog& log,
@@ -490,8 +498,7 @@ void Leader::on(const HeartbeatReply& reply, NodeId from) {
     peer.overloaded = reply.overloaded;
     peer.room = {reply.nearly_full, reply.room};
     peer.state_damaged = bool(reply.state_wanted);
-    if (options_.lease && reply.promised >= *options_.lease)
-        peer.promised = std::max(peer.promised, reply.round);
+    if (covers_lease(reply, options_)) peer.promised = std::max(peer.promised, reply.round);
     if (reply.state_wanted) snapshots_.begin_repair(from, reply.state_wanted);
     if (reply.matched > peer.match()) acknowledged(from, peer, reply.matched);
     if (peer.answered(reply.round, reply.last)) {
@@ -506,11 +513,7 @@ Moment Leader::quorum_heard() const {
 
 void Leader::on(const ReadIndex& read, const Envelope& envelope) {
     WaitingRead waiting{envelope, read.read, context_.now(), log_.commit()};
-    if (read.mode == ReadMode::lease) {
-        if (!options_.lease)
-            return context_.reply(envelope, ReadRefused{read.read, Refusal::unsupported});
-        if (lease_holds()) return answer(waiting);
-    }
+    if (read.mode == ReadMode::lease && lease_holds()) return answer(waiting);
     rounds_.add(std::move(waiting));
 }
 
