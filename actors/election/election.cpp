@@ -411,14 +411,23 @@ void Election::on(const TimeoutNow& now, const Envelope& envelope) {
     enqueue(StartElection{CampaignCause::handover, term()});
 }
 
-void Election::on(const Campaign&, const Envelope& envelope) {
-    context_.reply(envelope, CampaignReply{term(), is<Leader>()});
-    if (is<Leader>() || !may_campaign()) return;
-    context_.note({Incident::asked_to_lead, term(), envelope.from.node}, {});
-    if (!leader_) return campaign_on_request();
+void Election::on(const Campaign& campaign, const Envelope& envelope) {
+    if (campaign.repeated_in.value_or(term()) < term()) return;
+    const bool nothing_to_do = is<Leader>() && !campaign.new_term;
+    context_.reply(envelope, CampaignReply{term(), nothing_to_do});
+    if (nothing_to_do || !may_campaign()) return;
+    if (!campaign.repeated_in)
+        context_.note({Incident::asked_to_lead, term(), envelope.from.node}, {});
+    if (is<Leader>()) {
+        enqueue(StepDown{term()});  // This ends the lease.
+        return enqueue(StartElection{CampaignCause::handover, term()});
+    }
+    // A node that has just started may not have heard the leader yet.
+    const NodeId leader = leader_ ? leader_ : campaign.leader;
+    if (!leader || leader == self_) return campaign_on_request();
     // The leader hands over once this node has all entries.
-    context_.send({leader_, ActorName::replicator}, TransferLeadership{self_});
-    transfer_timeout_.start(options_.election_timeout_min);
+    context_.send({leader, ActorName::replicator}, TransferLeadership{self_});
+    if (!transfer_timeout_.running()) transfer_timeout_.start(options_.election_timeout_min);
 }
 
 // No leader has handed over. With leases one may still be in force, so the voters are asked first.

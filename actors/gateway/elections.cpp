@@ -8,6 +8,8 @@
 namespace raftbus {
 namespace {
 
+constexpr Duration kFirstCampaignPause = 200ms;
+
 client::Failure not_a_member(NodeId target, const std::vector<Member>& members) {
     std::string ids;
     for (const Member& member : members)
@@ -35,15 +37,14 @@ void GatewayElections::add(RequestKey key, const client::Elect& elect) {
         return replies_.give(
             key, client::Failure{client::ErrorCode::busy,
                                  "64 ELECTs are waiting at this node: try again later"});
-    wanted_.push_back({key, elect.node.value_or(context_.self().node)});
+    wanted_.push_back({key, elect.node.value_or(context_.self().node), elect.new_term});
     context_.tell(ActorName::replicator, AskReport{});
 }
 
 // Any report will do, also one for STATUS: the membership may change right after it anyway.
 void GatewayElections::on_members(const ReplicatorReport& report) {
     for (Wanted& wanted : wanted_) {
-        const InFlightRequest* request = in_flight_.find(wanted.key);
-        if (wanted.asked || request == nullptr) continue;
+        if (wanted.asked || !in_flight_.has(wanted.key)) continue;
         const auto known =
             std::find_if(report.members.begin(), report.members.end(),
                          [&](const Member& member) { return member.node == wanted.target; });
@@ -56,10 +57,28 @@ void GatewayElections::on_members(const ReplicatorReport& report) {
             continue;
         }
         wanted.asked = true;
-        context_.send({wanted.target, ActorName::election}, Campaign{},
-                      context_.cause_for(request->request));
+        wanted.asked_in = leader_.term;
+        send_campaign(wanted);
+        pause_ = kFirstCampaignPause;
+        repeat_.start(pause_);
     }
     prune();
+}
+
+void GatewayElections::send_campaign(const Wanted& wanted) {
+    context_.send({wanted.target, ActorName::election},
+                  Campaign{leader_.leader, wanted.new_term, wanted.above},
+                  context_.cause_for(in_flight_.find(wanted.key)->request));
+}
+
+void GatewayElections::on_timer(TimerId id) {
+    if (!repeat_.fired(id)) return;
+    prune();
+    if (wanted_.empty()) return;
+    for (const Wanted& wanted : wanted_)
+        if (wanted.asked) send_campaign(wanted);
+    pause_ *= 2;
+    repeat_.start(pause_);
 }
 
 void GatewayElections::on_campaign(const CampaignReply& reply, NodeId from) {
@@ -68,7 +87,7 @@ void GatewayElections::on_campaign(const CampaignReply& reply, NodeId from) {
         if (reply.leading)
             replies_.give(wanted.key, client::ElectReply{from, reply.term});
         else
-            wanted.above = reply.term;
+            wanted.above = std::max(reply.term, wanted.asked_in);  // The target may be behind.
     }
     answer_won();
 }

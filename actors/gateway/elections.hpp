@@ -3,6 +3,9 @@
 //
 // Owns: the requests for elections. Takes ReplicatorReport, CampaignReply, LeaderChanged; sends
 // AskReport, Campaign. Must not know: how a leader is elected.
+//
+// Messages to and from a node that has just started may be lost, so a Campaign is repeated. The
+// pauses double, because each attempt to transfer the leadership delays writes.
 #pragma once
 
 #include <optional>
@@ -11,13 +14,14 @@
 #include "actors/context.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
+#include "actors/timer.hpp"
 
 namespace raftbus {
 
 class GatewayElections {
 public:
-    GatewayElections(Context& context, const InFlight& in_flight, Replies& replies)
-        : context_(context), in_flight_(in_flight), replies_(replies) {}
+    GatewayElections(Context& context, const InFlight& in_flight, Replies& replies, TimerId repeat)
+        : context_(context), in_flight_(in_flight), replies_(replies), repeat_(context, repeat) {}
 
     // Takes an ELECT request that is in flight. Nodes that are not members are refused.
     void add(RequestKey key, const client::Elect& elect);
@@ -25,6 +29,7 @@ public:
     void on_members(const ReplicatorReport& report);
     void on_campaign(const CampaignReply& reply, NodeId from);
     void on_leader_changed(const LeaderChanged& leader);
+    void on_timer(TimerId id);
     // Drops the requests that were answered at their deadlines.
     void prune();
 
@@ -32,11 +37,14 @@ private:
     struct Wanted {
         RequestKey key;
         NodeId target;
+        bool new_term = false;
         bool asked = false;         // the target was told to campaign
+        Term asked_in = {};         // The term that this node knew at that time.
         std::optional<Term> above;  // it campaigns; the new leader's term is above this one
-        RAFTBUS_STATE(key, target, asked, above);
+        RAFTBUS_STATE(key, target, new_term, asked, asked_in, above);
     };
 
+    void send_campaign(const Wanted& wanted);
     void answer_won();
 
     Context& context_;
@@ -44,7 +52,9 @@ private:
     Replies& replies_;
     std::vector<Wanted> wanted_;
     LeaderChanged leader_;
-    RAFTBUS_STATE(wanted_, leader_);
+    Timer repeat_;
+    Duration pause_{};  // The time for which `repeat_` was last started.
+    RAFTBUS_STATE(wanted_, leader_, repeat_, pause_);
 };
 
 }  // namespace raftbus

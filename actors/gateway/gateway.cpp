@@ -39,7 +39,8 @@ enum GatewayTimer : TimerId {
     kPieces,
     kConfirm,
     kRenewals,
-    kCatchUp
+    kCatchUp,
+    kRepeatCampaign
 };
 
 // Requests that are answered at their deadlines in one turn, which then takes some milliseconds.
@@ -95,7 +96,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
                 kRenewals),
       status_(context, options_, in_flight_, replies_, versions_),
       log_(context, options_, in_flight_, replies_),
-      elections_(context, in_flight_, replies_),
+      elections_(context, in_flight_, replies_, kRepeatCampaign),
       snapshots_(context, in_flight_, replies_),
       backups_(context, replies_),
       audits_(context, replies_),
@@ -512,6 +513,7 @@ void Gateway::on_timer(TimerId id) {
     reads_.on_timer(id);
     renewals_.on_timer(id);
     members_.on_timer(id);
+    elections_.on_timer(id);
     watches_.on_timer(id);
 }
 

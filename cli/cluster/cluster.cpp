@@ -203,6 +203,7 @@ Exit run_elect(Session& session) {
                    "use an ID such as 2 or n2");
         request.emplace_back("node", node);
     }
+    if (session.options.on("new-term")) request.emplace_back("new_term", true);
     const Value body = session.client->ask(std::move(request), Effect::writes);
     print_record(session.output, {{"leader", body["leader"]}, {"term", body["term"]}},
                  fmt::format("leader {} term {}", node_name(body["leader"].number()),
@@ -260,7 +261,10 @@ Verb elect_verb() {
         .summary = "make a node start an election now",
         .details =
             "Without NODE, the node that receives the request starts the election. Prints the "
-            "resulting leader and term.",
+            "resulting leader and term. A node that is the leader already does nothing, unless "
+            "--new-term is given.",
+        .options = {{.name = "new-term",
+                     .help = "hold an election even if the node is the leader already"}},
         .examples = {{{"raftbus elect 2", "make n2 the leader"},
                       {"raftbus elect -e :7258", "start an election on the node at this address"},
                       {"raftbus elect n1 -o json", "print the leader and term as JSON"}}},

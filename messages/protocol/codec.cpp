@@ -405,7 +405,7 @@ private:
     Log read(As<Log>) { return {LogIndex(number(Field::from)), limit(Log().limit)}; }
     Elect read(As<Elect>) {
         const auto node = fields_.number(Field::node);
-        return {node ? std::optional(node_id(*node)) : std::nullopt};
+        return {node ? std::optional(node_id(*node)) : std::nullopt, flag(Field::new_term)};
     }
     // The leader judges the endpoints: it knows the membership.
     Add read(As<Add>) {

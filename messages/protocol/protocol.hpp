@@ -39,7 +39,7 @@ RAFTBUS_REQUEST_FIELDS(op, id, timeout_ms, trace, session, seq, key, value, if_r
                        prev, lease, leases, sequence, ephemeral, reverse, min_revision,
                        max_revision, only, after, keys_max, bytes_max, no_end, left_ms, owner,
                        skip_only, with_ttl, keep_ttl, with_version, keep_value, existing, whole,
-                       lease_id, all_ids, with_progress, revision, compare, is, to, sort);
+                       lease_id, all_ids, with_progress, revision, compare, is, to, sort, new_term);
 #undef RAFTBUS_REQUEST_FIELDS
 
 enum class Consistency : std::uint8_t { linearizable, lease, local };
@@ -200,6 +200,7 @@ struct Log {
 };
 struct Elect {
     std::optional<NodeId> node;  // nullopt: the node that is asked
+    bool new_term = false;       // A node that leads already campaigns for the next term.
 };
 struct Members {};
 struct Snapshot {};

@@ -65,7 +65,11 @@ struct TimeoutNow {
 
 // gateway -> any node's election: an operator wants that node to lead.
 struct Campaign {
-    RAFTBUS_FIELDS(Campaign);
+    NodeId leader = {};     // The leader that the sender knows; 0 if it knows none.
+    bool new_term = false;  // A node that leads already campaigns for the next term.
+    // Set in a repetition: the receiver ignores it if a later term has begun since.
+    std::optional<Term> repeated_in = {};
+    RAFTBUS_FIELDS(Campaign, leader, new_term, repeated_in);
 };
 // election -> gateway: it tries to, or leads already.
 struct CampaignReply {

@@ -277,6 +277,29 @@ TEST(GatewayElections, TheNodeCampaignsAndTheReplyNamesTheNewLeader) {
     EXPECT_EQ(node.reply(), (Json{{"ok", true}, {"leader", 2}, {"term", 8}}));
 }
 
+TEST(GatewayElections, ACampaignIsRepeatedUntilALaterTermHasALeader) {
+    GatewayScene node;
+    node.leader(7, 3);
+    node.ask(Json{{"op", "ELECT"}, {"node", 2}});
+    ReplicatorReport voters = members_report(node.sent<AskReport>().ask);
+    voters.members[1].voter = true;
+    node.deliver(voters);
+    EXPECT_EQ(node.sent<Campaign>(), Campaign{NodeId(3)});
+    node.pass(200ms);
+    EXPECT_EQ(node.sent<Campaign>(), Campaign{NodeId(3)});
+
+    // The target has just started, and is still in an older term.
+    node.deliver(CampaignReply{Term(5), false}, {NodeId(2), ActorName::election});
+    EXPECT_TRUE(node.take_replies().empty());
+    node.pass(400ms);
+    EXPECT_EQ(node.sent<Campaign>(), (Campaign{NodeId(3), false, Term(7)}));
+
+    node.leader(8, 2);
+    EXPECT_EQ(node.reply(), (Json{{"ok", true}, {"leader", 2}, {"term", 8}}));
+    node.pass(5s);
+    EXPECT_EQ(node.count<Campaign>(), 0u);
+}
+
 TEST(GatewayElections, ANodeThatLeadsAlreadyIsNamedAtOnce) {
     GatewayScene node;
     node.ask(Json{{"op", "ELECT"}});
