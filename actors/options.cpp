@@ -10,26 +10,36 @@ namespace raftbus {
 namespace {
 
 constexpr std::uint32_t kPriorityMax = 1'000'000;
-constexpr std::uint64_t kClockDriftPercentMax = 90;
 
+// Returns the time as the value of an option, rounded down to milliseconds.
+std::string as_option(Duration time) {
+    return std::to_string(std::max<Duration::rep>(time / 1ms, 1)) + "ms";
+}
+
+// A timeout that is not set follows from the others, so the removal of one resolves a conflict.
 std::optional<OptionFault> fault_in_timing(const RaftOptions& options) {
     const Duration timeout = options.election_timeout_min;
     if (timeout >= options.election_timeout_max)
         return OptionFault{
             {"election-timeout"},
-            "the first must be less than the second",
-            "nodes choose random timeouts between them, so that two rarely campaign at once"};
+            "the first must be less than the second, because nodes choose random timeouts between "
+            "them",
+            "use a range such as " + as_option(timeout) + "-" + as_option(2 * timeout + 1ms)};
     if (options.heartbeat <= 0s || 2 * options.heartbeat >= timeout)
-        return OptionFault{{"heartbeat", "election-timeout"},
-                           "a heartbeat of " + in_words(options.heartbeat) +
-                               " must be more than zero and less than half of the minimum election "
-                               "timeout, " +
-                               in_words(timeout),
-                           "shorten --heartbeat or raise --election-timeout"};
+        return OptionFault{
+            {"heartbeat", "election-timeout"},
+            "a heartbeat of " + in_words(options.heartbeat) +
+                " must be more than zero and less than half of the minimum election "
+                "timeout, " +
+                in_words(timeout),
+            options.heartbeat <= 0s
+                ? "remove --heartbeat"
+                : "remove --election-timeout, so that it follows from the heartbeat"};
     if (options.storage_stall < timeout)
         return OptionFault{{"storage-stall"},
-                           "must be at least the minimum election timeout",
-                           "a shorter time would change the leader after every brief disk stall"};
+                           "must be at least the minimum election timeout, " + in_words(timeout) +
+                               ", or every brief disk stall would change the leader",
+                           "remove --storage-stall, so that it follows from the election timeout"};
     return std::nullopt;
 }
 
@@ -40,14 +50,20 @@ std::optional<OptionFault> fault_in_lease(const RaftOptions& options) {
     if (!options.lease) return std::nullopt;
     const Duration longest =
         longest_lease(options.election_timeout_min, options.clock_drift_percent);
-    if (*options.lease > longest || *options.lease <= options.heartbeat)
+    if (*options.lease <= options.heartbeat)
         return OptionFault{
             {"lease-duration"},
-            "must be more than the heartbeat, " + in_words(options.heartbeat) + ", and at most " +
-                in_words(longest) + ": the minimum election timeout, " +
+            "a lease of " + in_words(*options.lease) + " must be longer than the heartbeat, " +
+                in_words(options.heartbeat),
+            "use a longer lease, such as " + as_option(options.heartbeat * 3 / 2 + 1ms) +
+                "; a number without a unit means milliseconds, so write 5s for five seconds"};
+    if (*options.lease > longest)
+        return OptionFault{
+            {"lease-duration", "election-timeout"},
+            "must be at most " + in_words(longest) + ": the minimum election timeout, " +
                 in_words(options.election_timeout_min) + ", with clocks that are off by " +
                 std::to_string(options.clock_drift_percent) + " %",
-            "shorten it, or raise --election-timeout"};
+            "remove --election-timeout, so that it follows from the lease"};
     if (options.fast_failover)
         return OptionFault{{"fast-failover", "lease-duration"},
                            "cannot be used together with leases (--lease-duration): a lease "

@@ -18,6 +18,8 @@ using namespace std::chrono_literals;
 // per microsecond. A forged term just below the greatest number would leave no term after it.
 inline constexpr Term kTermMax{1ULL << 62};
 
+inline constexpr std::uint64_t kClockDriftPercentMax = 90;
+
 // How huge bodies travel (actors/body_transfer.hpp).
 struct PieceOptions {
     std::uint64_t huge_bytes = 2 << 20;  // a body is huge from this size on; > 0

@@ -10,6 +10,7 @@
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/fnv.hpp"
 #include "node/config/table.hpp"
+#include "node/config/timing.hpp"
 #include "node/etcd_port.hpp"
 #include "node/http/ports.hpp"
 #include "node/memory_budget.hpp"
@@ -40,14 +41,14 @@ void refuse_fault(const Options& options, std::optional<OptionFault> fault) {
     if (!fault) return;
     for (const std::string_view name : fault->options) {
         const std::string flag = fmt::format("--{}", name);
-        const std::size_t at = fault->reason.find(flag);
-        if (at != std::string::npos)
-            fault->reason.replace(at, flag.size(), where_of(options, name));
+        for (std::string* text : {&fault->reason, &fault->next})
+            if (const std::size_t at = text->find(flag); at != std::string::npos)
+                text->replace(at, flag.size(), where_of(options, name));
     }
     const auto given = std::ranges::find_if(
         fault->options, [&](std::string_view name) { return options.given(name); });
     const std::string_view name = given != fault->options.end() ? *given : fault->options.back();
-    refuse(where_of(options, name), options.text(name), fault->reason, std::string(fault->next));
+    refuse(where_of(options, name), options.text(name), fault->reason, fault->next);
 }
 
 [[noreturn]] void refuse_missing(OptionName name, std::string next) {
@@ -186,8 +187,7 @@ void complete_memory(const Options& options, NodeSettings& settings, const HostM
 
 // Copies the values that several actors need, and checks the actors' own preconditions.
 void complete_actors(const Options& options, NodeSettings& settings) {
-    if (settings.raft.lease && !is_given(options, "fast-failover"))
-        settings.raft.fast_failover = false;
+    derive_timing(options, settings);
     settings.gateway.leases = settings.raft.lease.has_value();
     settings.gateway.history = settings.state.history;
     settings.gateway.collect_rate = settings.state.values.collect_rate;

@@ -51,6 +51,13 @@ struct BackupSettings {
     std::uint64_t keep = 8;
 };
 
+// An option that the user has not set, and whose default conflicts with another option.
+struct DerivedOption {
+    std::string_view name;
+    std::string value;       // The value as a user would write it.
+    std::string_view cause;  // The name of the other option.
+};
+
 struct NodeSettings {
     NodeId id;
     std::string data;                    // directory
@@ -96,6 +103,7 @@ struct NodeSettings {
     std::uint64_t record_values = 0;           // bytes of values.rbt; 0: there is no such file
     bool allow_faults = false;
     std::vector<Ambiguity> ambiguities;  // of all sources and values
+    std::vector<DerivedOption> derived;
 };
 
 // Their help texts name the defaults.

@@ -494,6 +494,8 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
     NodeLogger logger(settings.log_level, settings.log_format);
     const std::shared_ptr<spdlog::logger>& log = logger.logger();
     for (const Ambiguity& ambiguity : settings.ambiguities) log->warn("{}", ambiguity.warning());
+    for (const DerivedOption& option : settings.derived)
+        log->info("{} is {}, which follows from {}", option.name, option.value, option.cause);
     if (const std::string warning = memory_warning(settings); !warning.empty())
         log->warn("{}", warning);
     await_listen_addresses(settings, *log);

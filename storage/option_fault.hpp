@@ -13,8 +13,8 @@ struct OptionFault {
     // The options concerned, as `raftbus node` names them. The first one that was given is to
     // blame.
     std::vector<std::string_view> options;
-    std::string reason;       // names other options as "--name"; no trailing full stop
-    std::string_view next{};  // what to do about it; may be empty
+    std::string reason;  // names other options as "--name"; no trailing full stop
+    std::string next{};  // what to do about it, in the same form; may be empty
 };
 
 }  // namespace raftbus

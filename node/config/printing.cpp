@@ -41,11 +41,16 @@ std::string_view how_to_change(const node_config::Row& row) {
 }  // namespace
 
 std::string printed_config(const Options& options) {
+    const std::vector<DerivedOption> derived = partial_node_settings(options).derived;
     std::string text;
     for (const node_config::Row& row : node_config::kRows) {
+        const auto follows = std::ranges::find(derived, row.name, &DerivedOption::name);
         if (const Setting* setting = options.find(row.name))
             text += fmt::format("{} = {}  # {}\n", row.name, as_config_value(setting->value),
                                 setting->where);
+        else if (follows != derived.end())
+            text += fmt::format("{} = {}  # follows from {}\n", row.name, follows->value,
+                                follows->cause);
         else
             text += fmt::format("# {} =  # {}\n", row.name, help_text(row));
     }

@@ -206,19 +206,19 @@ inline constexpr Row kRows[] = {
     {.name = "heartbeat",
      .kind = Time{RAFTBUS_AT(raft.heartbeat)},
      .help = "interval between the leader's heartbeats; must be less than half of the minimum "
-             "election timeout",
+             "election timeout (default {}; less for a short election timeout or lease)",
      .section = "elections"},
     {.name = "election-timeout",
      .kind = Custom{"MIN-MAX", read_election_timeout, {}, show_election_timeout},
      .help = "time without contact from the leader after which a follower starts an election, "
-             "chosen randomly from this range"},
+             "chosen randomly from this range (default {}; more for a long heartbeat or lease)"},
     {.name = "lease-duration",
      .kind = Custom{"TIME", read_lease_duration},
-     .help = "duration of leader leases, which enable lease reads; set it on all nodes or on none "
-             "(default: disabled)",
+     .help = "duration of leader leases, which let reads with consistency lease skip the heartbeat "
+             "round; every failover then takes at least this long (default: disabled)",
      .example = "250ms",
-     .note = "The maximum is the minimum election timeout, reduced by the clock drift. A leader "
-             "lease is valid only while a quorum honours it."},
+     .note = "The maximum is the minimum election timeout, reduced by the clock drift. The leader "
+             "has a lease only while a quorum runs with this option."},
     {.name = "clock-drift",
      .kind = Custom{"PERCENT", read_clock_drift, {}, show_clock_drift},
      .help = "with leader leases: maximum clock drift of a node, in percent"},
@@ -339,7 +339,9 @@ inline constexpr Row kRows[] = {
              "behind"},
     {.name = "storage-stall",
      .kind = Time{RAFTBUS_AT(raft.storage_stall)},
-     .help = "how long a leader waits for a stalled disk before it transfers leadership"},
+     .help =
+         "how long a leader waits for a stalled disk before it transfers leadership (default {}; "
+         "at least the minimum election timeout)"},
     {.name = "spin",
      .kind = Time{RAFTBUS_AT(threads.spin), 1us, 100ms},
      .help = "how long idle threads poll before they sleep; reduces latency but uses more CPU",

@@ -128,10 +128,8 @@ TEST(NodeOptions, ANodeMayListenElsewhereThanItIsReached) {
 
 TEST(NodeOptions, AHeartbeatMustLeaveTimeBeforeAnElection) {
     EXPECT_THAT(
-        refusal_with({"--heartbeat", "150ms"}),
+        refusal_with({"--heartbeat", "150ms", "--election-timeout", "300ms-600ms"}),
         AllOf(HasSubstr("--heartbeat 150ms"), HasSubstr("less than half"), HasSubstr("300 ms")));
-    EXPECT_THAT(refusal_with({"--election-timeout", "80ms-200ms"}),
-                AllOf(HasSubstr("--election-timeout 80ms-200ms"), HasSubstr("50 ms")));
     EXPECT_THAT(refusal_with({"--election-timeout", "600-300"}),
                 HasSubstr("the first must be less"));
     EXPECT_THAT(refusal_with({"--election-timeout", "soon"}), HasSubstr("is not MIN-MAX"));
@@ -159,11 +157,12 @@ TEST(NodeOptions, LeasesAndFastFailoverExcludeEachOther) {
 TEST(NodeOptions, ALeaseLeavesRoomForTheDriftOfClocks) {
     EXPECT_EQ(settings_with({"--lease-duration", "294ms"}).raft.lease,
               std::chrono::milliseconds(294));
-    EXPECT_THAT(refusal_with({"--lease-duration", "295ms"}),
+    EXPECT_THAT(refusal_with({"--lease-duration", "295ms", "--election-timeout", "300-600"}),
                 AllOf(HasSubstr("at most 294 ms"), HasSubstr("off by 1 %")));
     EXPECT_TRUE(settings_with({"--lease-duration", "300ms", "--clock-drift", "0"}).raft.lease);
     EXPECT_TRUE(settings_with({"--lease-duration", "200ms", "--clock-drift", "20"}).raft.lease);
-    EXPECT_THAT(refusal_with({"--lease-duration", "201ms", "--clock-drift", "20"}),
+    EXPECT_THAT(refusal_with({"--lease-duration", "201ms", "--clock-drift", "20",
+                              "--election-timeout", "300-600"}),
                 HasSubstr("at most 200 ms"));
     EXPECT_THAT(refusal_with({"--clock-drift", "91"}), HasSubstr("percentage, at most 90"));
 }
@@ -234,7 +233,7 @@ TEST(NodeOptions, TheStorageNeedsSomeRoom) {
     for (const char* limit : {"--flush-bytes", "--flush-entries", "--collect-rate"})
         EXPECT_THAT(refusal_with({limit, "0"}), HasSubstr("at least 1"));
     EXPECT_THAT(refusal_with({"--snapshot-rate", "1KiB"}), HasSubstr("at least 64KiB"));
-    EXPECT_THAT(refusal_with({"--storage-stall", "299ms"}),
+    EXPECT_THAT(refusal_with({"--storage-stall", "299ms", "--election-timeout", "300ms-600ms"}),
                 HasSubstr("at least the minimum election timeout"));
 }
 
