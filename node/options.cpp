@@ -185,10 +185,22 @@ void complete_memory(const Options& options, NodeSettings& settings, const HostM
     MemoryBudget(settings.memory).apply(settings, options, host);
 }
 
+// A difference in these options is safe, but makes the cluster's behaviour depend on its leader.
+std::vector<client::CommonOption> common_options_of(NodeSettings& settings) {
+    const std::optional<Duration>& lease = settings.raft.lease;
+    std::vector<client::CommonOption> common{
+        {"election-timeout", node_config::show_election_timeout(settings)},
+        {"lease-duration", lease ? node_config::time_text(*lease) : "off"}};
+    if (!settings.discovery.name.empty())
+        common.push_back({"initial-nodes", std::to_string(settings.discovery.initial_nodes)});
+    return common;
+}
+
 // Copies the values that several actors need, and checks the actors' own preconditions.
 void complete_actors(const Options& options, NodeSettings& settings) {
     derive_timing(options, settings);
     settings.gateway.leases = settings.raft.lease.has_value();
+    settings.gateway.common_options = common_options_of(settings);
     settings.gateway.history = settings.state.history;
     settings.gateway.collect_rate = settings.state.values.collect_rate;
     refuse_fault(options, fault_in(settings.raft));

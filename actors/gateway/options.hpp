@@ -8,6 +8,7 @@
 #include "actors/gateway/requests/streams.hpp"
 #include "actors/options.hpp"
 #include "messages/auth/key_files.hpp"
+#include "messages/protocol/answers.hpp"
 #include "messages/settings.hpp"
 #include "storage/kv/metadata/sessions.hpp"
 
@@ -21,6 +22,7 @@ struct GatewayOptions {
     std::string trace;              // the endpoint for traces; empty: none
     std::string etcd;               // The URL of the etcd port; empty if the port is off.
     std::string page;               // The URL of the web UI; empty if it is off.
+    std::vector<client::CommonOption> common_options;  // STATUS reports them.
     // This node's new address, which the cluster may not know yet; nullopt if it has not moved.
     std::optional<Member> moved;
     // Drawn when the process started, below 2^16: the upper bits of request ids.

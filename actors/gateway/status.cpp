@@ -137,6 +137,7 @@ void GatewayStatus::answer(const Asked& asked) {
         .counts = asked.state->counts,
         .settings = settings_,
         .page = options_.page,
+        .options = options_.common_options,
     };
     if (asked.for_bus) tell_bus(asked, status);
     for (const RequestKey key : asked.keys) {

@@ -8,6 +8,7 @@
 
 #include "cli/cluster/setting_text.hpp"
 #include "cli/verb.hpp"
+#include "observe/health/mismatch.hpp"
 #include "observe/health/questions.hpp"
 #include "observe/health/trouble.hpp"
 #include "toolkit/client/survey.hpp"
@@ -54,6 +55,23 @@ std::vector<Value> status_row(const NodeView& view) {
             hidden ? Value() : s["keys"],
             hidden ? Value() : s["digest"],
             versions_text(s)};
+}
+
+// Returns the text of each node's column "trouble".
+std::vector<std::string> trouble_cells(const std::vector<NodeView>& views) {
+    std::vector<const Value*> statuses;
+    for (const NodeView& view : views)
+        if (view.status) statuses.push_back(&*view.status);
+    const std::vector<Mismatch> mismatches = mismatches_among(statuses);
+    std::vector<std::string> cells;
+    for (const NodeView& view : views) {
+        std::vector<std::string> troubles =
+            view.status ? troubles_of(*view.status) : std::vector{view.reason};
+        for (const Mismatch& mismatch : mismatches)
+            if (mismatch.node == view.node) troubles.push_back(mismatch.text);
+        cells.push_back(fmt::to_string(fmt::join(troubles, "; ")));
+    }
+    return cells;
 }
 
 // True if any member leads or hears a leader.
@@ -119,13 +137,8 @@ void print_status(const Output& output, const std::vector<NodeView>& views) {
     Records records{{"node", "role", "term", "leader", "first", "last", "commit", "applied", "keys",
                      "digest", "speaks"},
                     {}};
-    std::vector<std::string> troubles;
-    for (const NodeView& view : views) {
-        records.rows.push_back(status_row(view));
-        troubles.push_back(view.status
-                               ? fmt::format("{}", fmt::join(troubles_of(*view.status), "; "))
-                               : view.reason);
-    }
+    for (const NodeView& view : views) records.rows.push_back(status_row(view));
+    const std::vector<std::string> troubles = trouble_cells(views);
     const bool any = std::any_of(troubles.begin(), troubles.end(),
                                  [](const std::string& trouble) { return !trouble.empty(); });
     Records whole = records;

@@ -78,6 +78,11 @@ struct MemberInfo {
 struct MembersReply {
     const std::vector<MemberInfo>& members;
 };
+// An option that should have the same value on all nodes.
+struct CommonOption {
+    std::string name, value;
+    RAFTBUS_STATE(name, value);
+};
 struct StatusReply {
     NodeId node;
     std::string_view cluster;
@@ -118,6 +123,7 @@ struct StatusReply {
     std::vector<SettingValue> settings = {};  // in force on this node
     std::string_view page = {};               // The URL of the web UI; empty if it is off.
     std::string_view user = {};               // The user who asks; empty without a credential.
+    std::vector<CommonOption> options = {};
 };
 
 // A watch has begun: every change after the revision will be reported.

@@ -99,6 +99,11 @@ public:
             .field("expected", std::string_view(hex(diverged.expected)))
             .field("by_majority", diverged.by_majority);
     }
+    void write(const CommonOption& option) {
+        MapWriter(sink_.flushed())
+            .field("name", std::string_view(option.name))
+            .field("value", std::string_view(option.value));
+    }
     void write(const UnreachablePeer& peer) {
         MapWriter(sink_.flushed())
             .field("node", peer.peer)

@@ -84,6 +84,7 @@ void append_reply(std::string& out, const ReplyHead& head, const StatusReply& re
     map.field("settings", reply.settings);
     if (reply.counts.history_cut != HistoryCut::none)
         map.field("history_cut", name_of(reply.counts.history_cut));
+    if (!reply.options.empty()) map.field("options", reply.options);
     if (!reply.page.empty()) map.field("page", reply.page);
     if (!reply.user.empty()) map.field("user", reply.user);
     if (reply.diverged) map.field("diverged", *reply.diverged);

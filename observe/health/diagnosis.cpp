@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "messages/check.hpp"
+#include "observe/health/mismatch.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/progress.hpp"
 
@@ -35,6 +36,7 @@ public:
         for (const auto rule : {&E::lag, &E::clock, &E::clients, &E::garbage, &E::version})
             for (const NodeLook& node : now_.nodes)
                 if (node.status) (this->*rule)(node);
+        options();
         for (const NodeLook& node : now_.nodes)
             if (node.status && !node.vitals.error.empty())
                 made_.unknown.push_back(fmt::format(
@@ -291,6 +293,15 @@ private:
                     " holds the cluster back at version {}; other nodes support version {}.", its,
                     newest),
                 "Restart the node with the newer release. `raftbus status` shows the versions.");
+    }
+
+    void options() {
+        std::vector<const Value*> statuses;
+        for (const NodeLook& node : now_.nodes)
+            if (node.status) statuses.push_back(&*node.status);
+        for (const auto& [node, text] : mismatches_among(statuses))
+            made_.findings.push_back({"options", node, fmt::format("n{}'s {}.", node, text),
+                                      "Give all nodes the same value, and restart them in turn."});
     }
 
     void conclude() {

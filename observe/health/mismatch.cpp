@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "observe/health/mismatch.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+
+#include "observe/health/trouble.hpp"
+#include "toolkit/display.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using NodesByValue = std::map<std::string, std::vector<std::uint64_t>>;
+
+std::map<std::string, std::string> common_options_in(const Value& status) {
+    std::map<std::string, std::string> options;
+    for (const Value& option : status["options"].list())
+        options[escaped(option["name"].text())] = escaped(option["value"].text());
+    if (status["cluster_name"].empty()) return options;
+    options["cluster"] = escaped(status["cluster_name"].text());
+    // Once the cluster has an id, its members come from the log instead of --peers.
+    if (status["cluster"] == status["cluster_name"] && status["last"].number() == 0) {
+        std::vector<std::string> peers;
+        for (const Value& member : status["members"].list())
+            peers.push_back(
+                fmt::format("{}={}", member["node"].number(), escaped(member["peer"].text())));
+        options["peers"] = fmt::to_string(fmt::join(peers, ","));
+    }
+    return options;
+}
+
+}  // namespace
+
+std::vector<Mismatch> mismatches_among(const std::vector<const Value*>& statuses) {
+    std::map<std::string, NodesByValue> options;
+    for (const Value* status : statuses) {
+        if (NodeHealth(*status).removed) continue;
+        for (const auto& [name, value] : common_options_in(*status))
+            options[name][value].push_back((*status)["node"].number());
+    }
+    std::vector<Mismatch> mismatches;
+    for (const auto& [name, values] : options) {
+        const auto& [usual, majority] = *std::ranges::max_element(
+            values, {}, [](const auto& one) { return one.second.size(); });
+        for (const auto& [value, nodes] : values) {
+            if (value == usual) continue;
+            for (const std::uint64_t node : nodes)
+                mismatches.push_back({node, fmt::format("{} is {}, but {} on n{}", name, value,
+                                                        usual, fmt::join(majority, ", n"))});
+        }
+    }
+    return mismatches;
+}
+
+}  // namespace raftbus::cli
