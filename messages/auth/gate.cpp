@@ -2,64 +2,30 @@
 #include "messages/auth/gate.hpp"
 
 #include "messages/protocol/op_kinds.hpp"
+#include "messages/protocol/operation_keys.hpp"
 
 namespace raftbus::auth {
 namespace {
 
-// Adds the permissions on the keys that an operation reads or writes.
-struct KeyNeeds {
-    const client::Limits& limits;
-    Needs& needs;
-
-    void operator()(const client::Get& get) { needs.read(get.key); }
-    void operator()(const client::Scan& scan) {
-        if (const auto* range = std::get_if<client::Range>(&scan.keys))
-            needs.read_range(range->start, range->end);
-        else
-            needs.read_prefix(std::get<client::Prefix>(scan.keys).prefix);
+void add_key_needs(const client::KeyUse& use, Needs& needs) {
+    switch (use.extent) {
+        case client::KeyUse::Extent::key:
+            use.writes ? needs.write(use.key) : needs.read(use.key);
+            return;
+        case client::KeyUse::Extent::prefix:
+            use.writes ? needs.write_range(use.key, client::end_of_prefix(use.key))
+                       : needs.read_prefix(use.key);
+            return;
+        case client::KeyUse::Extent::range:
+            use.writes ? needs.write_range(use.key, use.end) : needs.read_range(use.key, use.end);
+            return;
     }
-    void operator()(const client::Count& count) { (*this)(count.scan); }
-    void operator()(const client::History& history) { (*this)(history.get); }
-    void operator()(const client::Watch& watch) {
-        if (watch.range) return void(needs.read_range(watch.key, watch.end));
-        watch.prefix ? needs.read_prefix(watch.key) : needs.read(watch.key);
-    }
-    void operator()(const client::ListLeases& list) {
-        if (list.span) (*this)(client::Scan{.keys = *list.span});
-    }
-    void operator()(const client::DeleteRange& erase) {
-        if (const auto* range = std::get_if<client::Range>(&erase.keys)) {
-            needs.write_range(range->start, range->end);
-        } else {
-            const std::string_view prefix = std::get<client::Prefix>(erase.keys).prefix;
-            needs.write_range(prefix, client::end_of_prefix(prefix));
-        }
-    }
-    // Both branches count: a refusal must not tell which one would have been taken.
-    void operator()(const client::Txn& txn) {
-        const client::TxnParts parts = client::read_txn(txn, limits);
-        for (const client::TxnCondition& condition : parts.conditions) add_needs(condition, needs);
-        for (const auto* steps : {&parts.then, &parts.otherwise})
-            for (const client::TxnStep& step : *steps) std::visit(*this, step);
-    }
-    // Any other operation writes one key, or accesses no particular key.
-    template <class T>
-    void operator()(const T& operation) {
-        constexpr client::OpInfo info = client::kInfo<T>;
-        if constexpr (client::HasKey<T> && info.kind == client::OpKind::write)
-            needs.write(operation.key);
-        else
-            static_assert(info.has(client::kAllKeys) || !client::NamesKeys<T>,
-                          "add an overload that requires permission for the operation's keys");
-    }
-};
+}
 
 }  // namespace
 
 void add_needs(const client::TxnCondition& condition, Needs& needs) {
-    if (condition.on_key()) needs.read(condition.key);
-    if (condition.on_prefix()) needs.read_prefix(condition.key);
-    if (condition.on_range()) needs.read_range(condition.key, condition.comparison->end);
+    if (const auto use = client::use_of(condition)) add_key_needs(*use, needs);
 }
 
 Certainty gate(const client::Operation& operation, const client::Limits& limits, Needs& needs) {
@@ -68,7 +34,8 @@ Certainty gate(const client::Operation& operation, const client::Limits& limits,
     const auto* grant = std::get_if<client::GrantLease>(&operation);
     needs.role(grant && grant->lease ? Role::admin : info.role);
     if (info.has(client::kAllKeys)) needs.inspect();
-    std::visit(KeyNeeds{limits, needs}, operation);
+    // Both branches of a TXN count: a refusal must not tell which one would have been taken.
+    client::for_each_key(operation, limits, [&](const auto& use) { add_key_needs(use, needs); });
     const bool local = client::view_of(operation).consistency == client::Consistency::local;
     return local ? Certainty::recent : info.certainty;
 }

@@ -6,15 +6,6 @@
 
 namespace raftbus::client {
 
-template <class T>
-concept HasKey = requires(T operation) {
-    operation.key;
-};
-template <class T>
-concept NamesKeys = HasKey<T> || requires(T operation) {
-    operation.keys;
-};
-
 inline bool takes_session(Op op) {
     return info_of(op).kind == OpKind::write;
 }

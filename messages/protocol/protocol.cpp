@@ -6,7 +6,7 @@
 #include <cctype>
 #include <span>
 
-#include "messages/protocol/op_kinds.hpp"
+#include "messages/protocol/operation_keys.hpp"
 
 namespace raftbus::client {
 namespace {
@@ -37,39 +37,23 @@ std::string camel_case(std::string_view name) {
     return text;
 }
 
-std::string span_text(const KeySpan& keys) {
-    if (const auto* prefix = std::get_if<Prefix>(&keys)) return printable(prefix->prefix) + "*";
-    const Range& range = std::get<Range>(keys);
-    return printable(range.start) + ".." + printable(range.end.value_or(""));
-}
-
 struct Line {
-    // By default, a line has the operation's name, its key or node, and the size of its value.
+    // By default, a line has the operation's name, its keys or node, and the size of its value.
     template <class T>
     std::string operator()(const T& operation) const {
         std::string line = camel_case(kInfo<T>.name);
-        if constexpr (HasKey<T>) line += " " + printable(operation.key);
+        if (const auto keys = keys_of(operation)) line += " " + to_text(*keys);
         if constexpr (requires { operation.node; })
             line += " n" + std::to_string(operation.node.value);
         if constexpr (requires { operation.value; })
             line += " (" + std::to_string(operation.value.size()) + " B)";
         return line;
     }
-    std::string operator()(const Scan& scan) const { return "Scan " + span_text(scan.keys); }
     std::string operator()(const DeleteRange& erase) const {
-        return "Delete " + span_text(erase.keys);
-    }
-    std::string operator()(const Count& count) const {
-        return "Count " + span_text(count.scan.keys);
-    }
-    std::string operator()(const History& history) const {
-        return "History " + printable(history.get.key);
+        return "Delete " + to_text(use_of(erase.keys));
     }
     std::string operator()(const GrantLease& lease) const {
         return "Lease of " + std::to_string(lease.ttl_ms) + " ms";
-    }
-    std::string operator()(const SetQuota& quota) const {
-        return "Quota " + printable(quota.prefix) + "*";
     }
     std::string operator()(const Configure& setting) const {
         return "Config " + printable(setting.name);
@@ -88,11 +72,9 @@ struct Line {
                std::to_string(txn.then) + " or " + std::to_string(txn.otherwise) + " steps";
     }
     std::string operator()(const Watch& watch) const {
-        return "Watch " + printable(watch.key) + (watch.prefix ? "*" : "") +
-               (watch.range ? ".." + printable(watch.end.value_or("")) : "") +
+        return "Watch " + to_text(use_of(watch)) +
                (watch.from ? " from " + std::to_string(*watch.from) : "");
     }
-    std::string operator()(const Audit&) const { return "Audit"; }
     std::string operator()(const KeepAlive&) const { return "KeepAlive"; }
     std::string operator()(const Incarnate& incarnate) const {
         return "Incarnate above " + std::to_string(incarnate.above.value);
@@ -108,6 +90,13 @@ std::string operation_names() {
 std::string step_names() {
     std::string names = joined_names(rows_of(TxnStep()));
     return names.replace(names.rfind(','), 1, " or");
+}
+
+std::string to_text(const KeyUse& use) {
+    const std::string first = printable(use.key, kShownKeyBytes);
+    if (use.extent == KeyUse::Extent::range)
+        return first + ".." + printable(use.end.value_or(""), kShownKeyBytes);
+    return use.extent == KeyUse::Extent::prefix ? first + "*" : first;
 }
 
 std::string to_text(const Operation& operation) {

@@ -274,7 +274,7 @@ mutate(gate_forgets_log messages/auth/gate.cpp
 mutate(gate_forgets_log messages/auth/gate.cpp
     REPLACE info.role BY [[info.has(client::kAllKeys) ? Role::watcher : info.role]])
 mutate(range_checked_at_start messages/auth/gate.cpp
-    REPLACE [[needs.read_range(range->start, range->end);]] BY [[needs.read(range->start);]])
+    REPLACE [[needs.read_range(use.key, use.end)]] BY [[needs.read(use.key)]])
 mutate(lagging_node_reads actors/gateway/auth/access.cpp
     REPLACE [[return keys.recent();]] BY [[return true;]])
 mutate(lagging_node_refuses actors/gateway/auth/access.cpp
