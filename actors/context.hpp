@@ -90,8 +90,9 @@ public:
 
     // True while somebody listens to the trace; otherwise there is no need for marks.
     virtual bool traced() const = 0;
-    // Adds an event of this actor to the trace, under `request`: "Set colour (3 B)".
-    virtual void mark(RequestId request, std::string_view text) = 0;
+    // Adds an event of this actor to the trace, under `request`: "Set colour (3 B)". `keys` is
+    // empty, or as in TraceEvent.
+    virtual void mark(RequestId request, std::string_view text, std::string_view keys) = 0;
 
 protected:
     virtual void post(Address to, AnyMessage&& message, const Cause& cause) = 0;

@@ -3,6 +3,7 @@
 // made which no listener wants.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <bit>
@@ -24,6 +25,7 @@ public:
         std::atomic<std::uint64_t> term{0}, request{0};  // 0: all
         std::atomic<std::uint64_t> sequence{0};          // of the last event that it wanted
         std::atomic<std::uint64_t> allowed{UINT64_MAX};  // later events are left out
+        std::atomic<bool> with_keys{false};              // as in TraceQuery
 
         bool wants(Term of_term, RequestId of_request) const {
             return (!term || term == of_term.value) && (!request || request == of_request.number);
@@ -34,6 +36,11 @@ public:
     // A bit for each tap.
     std::atomic<std::uint32_t>& taps_of(ActorName actor, MessageType type) {
         return wanted_[static_cast<std::size_t>(actor)][type];
+    }
+
+    bool wants_keys(std::uint64_t query) const {
+        return std::ranges::any_of(
+            taps, [&](const Tap& tap) { return tap.query == query && tap.with_keys; });
     }
 
     // Calls publish(query, sequence) for each tap that gets such an event now.

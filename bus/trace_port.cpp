@@ -102,6 +102,7 @@ void TracePort::begin(const TraceQuery& query) {
     tap.query = query.id;
     tap.term = query.term.value;
     tap.request = query.request.number;
+    tap.with_keys = query.with_keys;
     tap.sequence = 0;
     tap.allowed = UINT64_MAX;
     served_[free] = {.query = query, .recalled = query.past_us == 0};

@@ -27,6 +27,16 @@ std::uint64_t bytes_in(const std::vector<T>& v) {
     return sum;
 }
 
+// Presents TraceEvent::keys to the decoder as the event's last field.
+struct EventWithKeys {
+    static constexpr std::string_view kFieldNames = {};
+    template <class Use>
+    void with_fields(Use use) {
+        event.with_fields([&](auto&... field) { use(field..., event.keys); });
+    }
+    TraceEvent& event;
+};
+
 }  // namespace
 
 std::string query_topic(const TraceQuery& query) {
@@ -54,14 +64,20 @@ std::string topic_of(const TraceEvent& event) {
 
 std::string encode_trace(const TraceEvent& event) {
     EncodedMessage out;
-    wire::Packer(out).put(event);
+    event.with_fields([&](const auto&... field) {
+        wire::Packer packer(out);
+        packer.array(sizeof...(field) + (event.keys.empty() ? 0 : 1));
+        packer.put(field...);
+        if (!event.keys.empty()) packer.put(event.keys);
+    });
     return std::move(out.head);
 }
 
 Result<TraceEvent> decode_trace(std::string_view bytes) {
     TraceEvent event;
+    EventWithKeys with_keys{event};
     const auto error = wire::unpack(bytes, {}, {}, [&](wire::Unpacker& unpacker) {
-        unpacker.get(event);
+        unpacker.get(with_keys);
         for (const ActorName actor :
              {event.actor, event.other.actor, event.message.sender.actor, event.cause.sender.actor})
             if (actor > ActorName::bus) throw wire::Malformed{"no such actor"};

@@ -36,6 +36,10 @@ struct TraceEvent {
     // handled: from sending to the start of handling; between nodes as wrong as their clocks.
     std::int64_t took_us = 0;
     std::string text;  // one line, values and keys redacted (messages/text.hpp)
+    // The mark that begins a request has the request's keys (messages/protocol/traced_keys.hpp).
+    // Released readers expect exactly the fields above, so only a query that asks for this one
+    // receives it.
+    std::string keys = {};
     RAFTBUS_FIELDS(TraceEvent, node, sequence, wall, steady_us, kind, actor, other, type, term,
                    message, cause, request, bytes, took_us, text);
 };
@@ -54,7 +58,9 @@ struct TraceQuery {
         0;  // 0: events as they happen; else only the recorded ones of that time
     // Not empty: no events are wanted, but the answer to this, in the texts of kTraceAnswer events.
     std::string question;
-    RAFTBUS_FIELDS(TraceQuery, id, actors, types, term, request, rate, past_us, question);
+    bool with_keys = false;  // Marks carry TraceEvent::keys as an additional field.
+    RAFTBUS_FIELDS(TraceQuery, id, actors, types, term, request, rate, past_us, question,
+                   with_keys);
 };
 // The type of the event that a query gets when it has all events so far, and then once a second.
 // Its text is empty, or says why the query gets less than it asked for.

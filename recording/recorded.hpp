@@ -66,7 +66,9 @@ private:
         world_.note(incident, text);
     }
     bool traced() const override { return world_.traced(); }
-    void mark(RequestId request, std::string_view text) override { world_.mark(request, text); }
+    void mark(RequestId request, std::string_view text, std::string_view keys) override {
+        world_.mark(request, text, keys);
+    }
 
     [[nodiscard]] Listening begin(decltype(Turn::given) given);
     [[nodiscard]] Listening begin_with(auto write_it);

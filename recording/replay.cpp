@@ -114,7 +114,7 @@ public:
     void read_in_background(JobId, std::function<void()>) override {}
     void log(LogLevel, std::string_view) override {}
     bool traced() const override { return false; }
-    void mark(RequestId, std::string_view) override {}
+    void mark(RequestId, std::string_view, std::string_view) override {}
 
 private:
     void post(Address to, AnyMessage&& message, const Cause& cause) override {

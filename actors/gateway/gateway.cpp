@@ -184,7 +184,7 @@ RequestKey Gateway::admit(const ClientFrame& frame, const client::Decoded& decod
     const RequestId name = next_request();
     // The mark names keys, and the tracer's own may have been revoked.
     if (context_.traced() && (!access_ || access_->keys.recent()))
-        context_.mark(name, client::to_text(request.operation));
+        mark_request(context_, name, request.operation, limits_);
     return in_flight_.add({
         .route = frame.route,
         .id = std::string(decoded.id),

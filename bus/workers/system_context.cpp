@@ -127,7 +127,7 @@ void SystemContext::trace_message(TraceKind kind, const Envelope& envelope,
     shared_.tracing.offer(self_.actor, message.type(), term_of(message), envelope.request, publish);
 }
 
-void SystemContext::mark(RequestId request, std::string_view text) {
+void SystemContext::mark(RequestId request, std::string_view text, std::string_view keys) {
     if (parts_.trace == nullptr) return;
     const auto publish = [&](std::uint64_t query, std::uint64_t sequence) {
         TraceEvent event = new_event(TraceKind::mark, sequence);
@@ -137,6 +137,7 @@ void SystemContext::mark(RequestId request, std::string_view text) {
         event.cause = cause_.message;
         event.request = request;
         event.text = text;
+        if (shared_.tracing.wants_keys(query)) event.keys = keys;
         parts_.trace->publish(query, event);
     };
     shared_.tracing.offer(self_.actor, kMarkType, Term(), request, publish);

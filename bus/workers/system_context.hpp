@@ -53,7 +53,7 @@ public:
         shared_.journal.add(now_, incident, text);
     }
     bool traced() const override { return shared_.tracing.taps_of(self_.actor, kMarkType) != 0; }
-    void mark(RequestId request, std::string_view text) override;
+    void mark(RequestId request, std::string_view text, std::string_view keys) override;
 
 protected:
     void post(Address to, AnyMessage&& message, const Cause& cause) override;

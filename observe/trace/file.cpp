@@ -18,6 +18,7 @@ namespace {
 constexpr std::string_view kTraceFormat = "raftbus-trace";
 // observe/page/web/recording.js reads these files, too.
 constexpr std::uint64_t kTraceVersion = 3;  // 1 has no recordings, 2 none of data actors
+constexpr std::string_view kMarkKeysType = "MarkKeys";
 constexpr std::size_t kRecordingPieceBytes = 256 << 10;
 
 }  // namespace
@@ -33,6 +34,17 @@ TraceWriter::TraceWriter(std::string path) : path_(std::move(path)) {
                              {"build", build_id()},
                              {"actors", actors}});
     flush();
+}
+
+// Released readers expect a fixed number of fields, so the keys precede their mark as an event.
+void TraceWriter::add(TraceEvent event) {
+    if (!event.keys.empty())
+        file_ << encode_trace({.node = event.node,
+                               .wall = event.wall,
+                               .actor = event.actor,
+                               .type = std::string(kMarkKeysType),
+                               .text = std::exchange(event.keys, {})});
+    file_ << encode_trace(event);
 }
 
 void TraceWriter::add_steps(Whose whose, std::string_view build, std::string_view steps) {
@@ -108,6 +120,14 @@ std::map<Whose, Recording> TraceReader::recordings() {
 }
 
 std::optional<TraceEvent> TraceReader::next() {
+    std::string keys;
+    std::optional<TraceEvent> event = next_stored();
+    for (; event && event->type == kMarkKeysType; event = next_stored()) keys = event->text;
+    if (event) event->keys = std::move(keys);
+    return event;
+}
+
+std::optional<TraceEvent> TraceReader::next_stored() {
     std::string_view bytes = next_value();
     for (; take_piece(bytes); bytes = next_value()) file_.skip(bytes.size());
     Result<TraceEvent> event = decode_trace(bytes);

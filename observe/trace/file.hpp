@@ -32,7 +32,7 @@ class TraceWriter {
 public:
     // Refuses a file that exists. Only its owner may read it, since marks name keys.
     explicit TraceWriter(std::string path);
-    void add(const TraceEvent& event) { file_ << encode_trace(event); }
+    void add(TraceEvent event);
     // Continues that recording.
     void add_steps(Whose whose, std::string_view build, std::string_view steps);
     void flush();
@@ -57,6 +57,7 @@ public:
 private:
     std::string_view next_value();
     bool take_piece(std::string_view bytes);
+    std::optional<TraceEvent> next_stored();
 
     Input file_;
     std::optional<std::map<Whose, Recording>> recordings_;  // nullopt: they are skipped

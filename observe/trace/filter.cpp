@@ -8,6 +8,7 @@
 #include <functional>
 
 #include "messages/protocol/protocol.hpp"
+#include "messages/protocol/traced_keys.hpp"
 #include "messages/text.hpp"
 #include "observe/health/questions.hpp"
 #include "toolkit/suggest.hpp"
@@ -50,12 +51,13 @@ NodeId traced_node(std::string_view word) {
     return NodeId(static_cast<std::uint32_t>(node));
 }
 
-// A mark reads "Set colour (3 B)": the operation, then the key.
-bool names_key(std::string_view mark, std::string_view key) {
-    const std::size_t space = mark.find(' ');
-    if (space == std::string_view::npos) return false;
-    const std::string_view rest = mark.substr(space + 1);
-    return rest == key || rest.starts_with(std::string(key) + " (");
+// The marks of older releases have only their text, "Set colour (3 B)", which no longer changes.
+bool names_key(const TraceEvent& mark, std::string_view key) {
+    if (!mark.keys.empty()) return traced_keys_include(mark.keys, key);
+    const std::size_t space = mark.text.find(' ');
+    if (space == std::string::npos) return false;
+    const std::string rest = mark.text.substr(space + 1), shown = client::printable(key);
+    return rest == shown || rest.starts_with(shown + " (");
 }
 
 }  // namespace
@@ -81,7 +83,10 @@ const std::vector<OptionSpec>& trace_filter_specs() {
          .value = "GLOB,…",
          .help = "show only these message types, for example 'RequestVote*'"},
         {.name = "term", .value = "N", .help = "show only messages of this term"},
-        {.name = "key", .value = "KEY", .help = "show only requests for this key"},
+        {.name = "key",
+         .value = "KEY",
+         .help =
+             "show only requests that read or write this key, also in a range or a transaction"},
         {.name = "request",
          .value = "ID",
          .help = "show only this request, for example n1-7f3a-42"},
@@ -99,7 +104,7 @@ TraceFilter TraceFilter::from(const Options& options) {
     filter.types_ = split_list(options.text("type"));
     for (const std::string& type : filter.types_) check_type(type);
     filter.term_ = Term(options.number("term").value_or(0));
-    filter.key_ = client::printable(options.text("key"));
+    filter.key_ = options.text("key");
     if (const Setting* request = options.find("request")) {
         const auto id = request_from_text(request->value);
         if (!id) refuse(*request, "is not a request ID", "a request ID looks like n1-7f3a-42");
@@ -139,8 +144,7 @@ TraceQuery TraceFilter::query() const {
 }
 
 bool TraceFilter::of_wanted_request(const TraceEvent& event) {
-    if (!key_.empty() && event.kind == TraceKind::mark && event.request &&
-        names_key(event.text, key_)) {
+    if (!key_.empty() && event.kind == TraceKind::mark && event.request && names_key(event, key_)) {
         requests_.insert(event.request);
     }
     return event.request && requests_.contains(event.request);

@@ -39,7 +39,7 @@ private:
     std::vector<std::string> actors_;  // empty: all
     std::vector<std::string> types_;   // globs; empty: all
     Term term_;                        // 0: all
-    std::string key_;                  // as marks write it; empty: all
+    std::string key_;                  // empty: all
     std::set<RequestId> requests_;     // requested, or found to be for the key
     bool by_request_ = false;
     bool heartbeats_ = false;

@@ -26,7 +26,7 @@ protected:
         };
         node.scripts[C].receive = [](Context& me, const Envelope& from, const AnyMessage& m) {
             if (!m.is<SaveHardState>()) return;
-            me.mark(from.request, "the vote is cast");
+            me.mark(from.request, "the vote is cast", {});
             me.send(from.from, HardStateSaved{});
         };
     }

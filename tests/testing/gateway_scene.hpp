@@ -21,7 +21,7 @@ class TracedContext : public FakeContext {
 public:
     using FakeContext::FakeContext;
     bool traced() const override { return true; }
-    void mark(RequestId request, std::string_view text) override {
+    void mark(RequestId request, std::string_view text, std::string_view) override {
         marks.emplace_back(request, text);
     }
 

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "actors/gateway/requests/deadlines.hpp"
+#include "actors/gateway/requests/request_keys.hpp"
 #include "messages/bytes.hpp"
 #include "messages/local/reports.hpp"
 #include "messages/protocol/protocol.hpp"

@@ -75,7 +75,7 @@ public:
         if constexpr (std::is_same_v<Reply, client::Failure>) note_refusal(reply, &*request);
         if (took >= kSlowFrom) note_slow(*request);
         if (context_.traced())
-            context_.mark(request->request, "Reply (" + std::to_string(size) + " B)");
+            context_.mark(request->request, "Reply (" + std::to_string(size) + " B)", {});
     }
 
     // Answers a request that was never in flight. `id` as in client::ReplyHead. A long refusal is

@@ -37,7 +37,7 @@ function readRecording(buffer) {
       if (!Array.isArray(value)) continue;  // for raftbus replay
       const [node, , at, , kind, actor, other, type, , id, cause, , , , text] = value;
       if (type === "Gap") gaps.push(`n${node}: ${text}.`);
-      else events.push([+at, kind, address([node, actor]), address(other), name(id), name(cause), String(text)]);
+      else if (type !== "MarkKeys") events.push([+at, kind, address([node, actor]), address(other), name(id), name(cause), String(text)]);
     }
   } catch {
     gaps.unshift("The file is truncated; the rest cannot be read.");

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: MPL-2.0
+// request_keys: describes the keys of a request for traces, the journal and the load statistics.
+#pragma once
+
+#include <array>
+
+#include "actors/context.hpp"
+#include "messages/protocol/operation_keys.hpp"
+
+namespace raftbus {
+
+// Adds the mark that begins a request to the trace.
+void mark_request(Context& context, RequestId request, const client::Operation& operation,
+                  const client::Limits& limits);
+
+// A copy of the first keys of a request, which outlives the request's frame. Every request has one,
+// so it has a fixed size and allocates nothing. Written keys come first, and no key comes twice.
+class KeySummary {
+public:
+    void clear() {
+        size_ = 0;
+        omitted_ = false;
+    }
+    // Call one of these methods on an empty summary.
+    void describe(const client::Operation& operation, const client::Limits& limits);
+    void describe(const client::TxnParts& parts);
+
+    // Returns the first key, prefix or start of a range; nullopt if the request has no keys.
+    std::optional<std::string_view> first() const;
+    // Returns "colour, user/* and more"; empty if the request has no keys.
+    std::string text() const;
+
+private:
+    // The byte after those that are shown makes the text end in dots.
+    static constexpr std::size_t kPartBytesMax = client::kShownKeyBytes + 1;
+    static constexpr std::size_t kHeadBytes = 3;
+
+    void append(const client::KeyUse& use);
+    std::vector<client::KeyUse> uses() const;
+
+    // Each use is its extent, the sizes of its key and its end, and then their bytes.
+    std::array<char, 222> bytes_;
+    std::uint8_t size_ = 0;
+    bool omitted_ = false;  // Some keys did not fit.
+};
+
+}  // namespace raftbus
