@@ -62,6 +62,7 @@ struct Incident {
     std::string code = {};  // as in the client protocol: "NO_SPACE", "SET"
     Reason reason = Reason::none;
     std::vector<NodeId> voters = {};
+    std::string keys = {};  // The keys of `request`, as displayed text.
 };
 
 inline constexpr std::string_view kIncidentNames[] = {

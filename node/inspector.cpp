@@ -59,8 +59,15 @@ Value vitals_answer(const http::Observed& observed) {
                       {"status", http::status_in(vitals.get())}};
 }
 
+// A node without contact to a quorum cannot know whether the asker's credential was revoked.
+bool shows_keys(const http::Observed& observed) {
+    if (observed.settings.keys.empty()) return true;
+    const auto vitals = observed.node.vitals(std::chrono::milliseconds(200));
+    return vitals && vitals->gateway.shows_keys;
+}
+
 // Times are counted back from now, so that the asker needs no clock of this node.
-Value journal_answer(const Journal& journal) {
+Value journal_answer(const Journal& journal, bool with_keys) {
     const std::vector<Journal::Entry> entries = journal.all();
     const Moment now = steady_now();
     Value::List list;
@@ -76,6 +83,7 @@ Value journal_answer(const Journal& journal) {
                                      {"code", incident.code},
                                      {"reason", kIncidentReasonNames[std::size_t(incident.reason)]},
                                      {"voters", voters},
+                                     {"keys", with_keys ? incident.keys : ""},
                                      {"text", text}});
     }
     return list;
@@ -188,7 +196,7 @@ bool Inspector::on_question(const TraceQuery& query) {
     return true;
 }
 
-void Inspector::on_slow(const SlowRequest& request) {
+void Inspector::on_slow(const SlowRequest& request, const KeySummary& keys) {
     if (const Duration from = slow_from_; from == Duration() || request.took < from) return;
     const Moment now = request.taken + request.took;
     if (now < next_slow_line_) {
@@ -197,7 +205,7 @@ void Inspector::on_slow(const SlowRequest& request) {
     }
     next_slow_line_ = now + std::chrono::seconds(1);
     const std::scoped_lock lock(mutex_);
-    slow_.emplace(request, std::exchange(slow_unsaid_, 0));
+    slow_ = {request, keys.text(), std::exchange(slow_unsaid_, 0)};
     sem_post(&work_);
 }
 
@@ -246,17 +254,7 @@ void Inspector::work(const http::Observed& observed, TraceOutlet& outlet) {
     if (query.id) questions_.pop_front();
     lock.unlock();
 
-    if (slow) {
-        const SlowRequest& request = slow->first;
-        const Recorded meanwhile = observed.node.recorded([&](const FlightEvent& event) {
-            return event.when >= request.taken && event.when <= request.taken + request.took;
-        });
-        log_.logger()->warn(
-            "n{}.gateway: slow request {}: {} took {} ms: {}{}", settings_.id.value,
-            to_text(request.request), info_of(request.op).name, milliseconds_text(request.took),
-            slow_path(request, meanwhile.events),
-            slow->second ? fmt::format(" (and {} more since the last line)", slow->second) : "");
-    }
+    if (slow) log_slow(observed.node, *slow);
     if (!query.id) return;
     Value::Map reply;
     try {
@@ -270,11 +268,25 @@ void Inspector::work(const http::Observed& observed, TraceOutlet& outlet) {
     publish_answer(outlet, settings_.id, query.id, to_json(reply));
 }
 
+// The lines that a debug bundle collects have no key names.
+void Inspector::log_slow(const Node& node, const SlowLine& line) {
+    const SlowRequest& request = line.request;
+    const Recorded meanwhile = node.recorded([&](const FlightEvent& event) {
+        return event.when >= request.taken && event.when <= request.taken + request.took;
+    });
+    const std::string text = fmt::format(
+        "n{}.gateway: slow request {}: {} took {} ms: {}{}", settings_.id.value,
+        to_text(request.request), info_of(request.op).name, milliseconds_text(request.took),
+        slow_path(request, meanwhile.events),
+        line.omitted ? fmt::format(" (and {} more since the last line)", line.omitted) : "");
+    log_.warn_with_keys(text, line.keys);
+}
+
 Value Inspector::answer(const http::Observed& observed, const Value& question) {
     const std::string_view ask = question["ask"].text();
     if (ask == "vitals") return vitals_answer(observed);
     if (ask == "options") return printed_config(options_);
-    if (ask == "journal") return journal_answer(*journal_);
+    if (ask == "journal") return journal_answer(*journal_, shows_keys(observed));
     if (ask == "recording") {
         if (!settings_.recording_bytes)
             throw Failure(Exit::refused, "it runs with --recording-bytes 0");

@@ -34,7 +34,7 @@ public:
     // Null if that part is not recorded. Call it once the data directory is locked. Throws Failure.
     recording::Tape* tape(recording::Part part);
     // For the gateway.
-    void on_slow(const SlowRequest& request);
+    void on_slow(const SlowRequest& request, const KeySummary& keys);
     // For the storage actor: syncs, and measures that.
     void sync(Log& log);
     const TimeMeter& syncs() const { return syncs_; }
@@ -46,6 +46,13 @@ public:
     void dump_crash() noexcept;
 
 private:
+    struct SlowLine {
+        SlowRequest request;
+        std::string keys;
+        std::uint64_t omitted = 0;  // The number of slow requests since the previous line.
+    };
+
+    void log_slow(const Node& node, const SlowLine& line);
     bool on_question(const TraceQuery& query);
     void work(const http::Observed& observed, TraceOutlet& outlet);
     Value answer(const http::Observed& observed, const Value& question);
@@ -69,7 +76,7 @@ private:
     sem_t work_{};
     std::mutex mutex_;  // of what follows
     std::deque<TraceQuery> questions_;
-    std::optional<std::pair<SlowRequest, std::uint64_t>> slow_;  // and how many were left out
+    std::optional<SlowLine> slow_;
 };
 
 }  // namespace raftbus::cli

@@ -92,7 +92,12 @@ void reopen_log_file() {
 // Needs no lock: the two sinks behind it have theirs.
 class NodeLogger::Sink : public spdlog::sinks::dist_sink_st {
 public:
-    Sink() { set_sinks({end, std::make_shared<spdlog::sinks::stderr_color_sink_mt>()}); }
+    Sink() { set_sinks({end, output}); }
+
+    bool wants(const spdlog::details::log_msg& message) const {
+        const LogLine line = parse_log_line({message.payload.data(), message.payload.size()});
+        return message.level >= levels[place_of(line.actor)];
+    }
 
     // In `levels`; kActorCount: no actor has that name.
     static std::size_t place_of(std::string_view actor) {
@@ -103,12 +108,12 @@ public:
 
     using Ring = spdlog::sinks::ringbuffer_sink_mt;
     const std::shared_ptr<Ring> end = std::make_shared<Ring>(1'000);
+    const spdlog::sink_ptr output = std::make_shared<spdlog::sinks::stderr_color_sink_mt>();
     std::array<std::atomic<spdlog::level::level_enum>, kActorCount + 1> levels;
 
 private:
     void sink_it_(const spdlog::details::log_msg& message) override {
-        const LogLine line = parse_log_line({message.payload.data(), message.payload.size()});
-        if (message.level >= levels[place_of(line.actor)]) dist_sink::sink_it_(message);
+        if (wants(message)) dist_sink::sink_it_(message);
     }
 };
 
@@ -137,6 +142,15 @@ void NodeLogger::set_level(const std::string& level, std::string_view actor) {
     else
         throw Failure(Exit::refused, in_quotes(actor) + " is not an actor");
     logger_->set_level(*std::min_element(sink_->levels.begin(), sink_->levels.end()));
+}
+
+void NodeLogger::warn_with_keys(std::string_view text, std::string_view keys) {
+    const spdlog::details::log_msg without_keys(logger_->name(), spdlog::level::warn, text);
+    if (!sink_->wants(without_keys)) return;
+    sink_->end->log(without_keys);
+    const std::string whole =
+        keys.empty() ? std::string(text) : fmt::format("{}; keys: {}", text, keys);
+    sink_->output->log({logger_->name(), spdlog::level::warn, whole});
 }
 
 std::string NodeLogger::levels() const {

@@ -20,6 +20,8 @@ public:
     const std::shared_ptr<spdlog::logger>& logger() const { return logger_; }
     // Of one actor; without one, of all lines. Throws Failure if there is no such level or actor.
     void set_level(const std::string& level, std::string_view actor = {});
+    // Logs the warning with the keys appended, if there are any. end() has it without them.
+    void warn_with_keys(std::string_view text, std::string_view keys);
     // "info, election debug"
     std::string levels() const;
     // The last thousand lines.

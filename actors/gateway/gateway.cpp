@@ -146,29 +146,39 @@ void Gateway::take(const ClientFrame& frame, std::optional<Moment> held_until) {
     }
     if (const auto* failure = std::get_if<Failure>(&decoded.outcome))
         return replies_.refuse(frame.route, decoded.id, *failure);
-    if (stopping())
-        return replies_.refuse(
-            frame.route, decoded.id,
-            {ErrorCode::busy, "this node is stopping: send the request to another one"});
-    if (const auto full = in_flight_.full(frame.route.view(), bytes_of(frame, decoded)))
-        return replies_.refuse(frame.route, decoded.id, {ErrorCode::busy, *full});
-
     const auto& request = std::get<client::Request>(decoded.outcome);
     const bool waits = awaits_version(request);
+    if (const std::optional<Failure> failure = refusal_of(frame, decoded, waits)) {
+        KeySummary keys;
+        keys.describe(request.operation, limits_);
+        return replies_.refuse(frame.route, decoded.id, *failure, keys);
+    }
+    const RequestKey key = admit(frame, decoded, deadline, caller);
+    if (!waits) return begin(key, request, caller);
+    in_flight_.keys(key).describe(request.operation, limits_);
+    version_wait_.add(key, frame.body->view());
+    if (catch_up_.done()) version_wait_.start_timer();
+}
+
+// Returns why a valid request is not taken in flight. `waits`: it would wait for the version.
+std::optional<Failure> Gateway::refusal_of(const ClientFrame& frame, const client::Decoded& decoded,
+                                           bool waits) const {
+    if (stopping())
+        return Failure{ErrorCode::busy, "this node is stopping: send the request to another one"};
+    if (const auto full = in_flight_.full(frame.route.view(), bytes_of(frame, decoded)))
+        return Failure{ErrorCode::busy, *full};
+    const auto& request = std::get<client::Request>(decoded.outcome);
     if (request.needs_version && !waits)
         if (const auto refusal = versions_.refusal(*request.needs_version))
-            return replies_.refuse(frame.route, decoded.id, {ErrorCode::unsupported, *refusal});
+            return Failure{ErrorCode::unsupported, *refusal};
     const Op op = client::op_of(request.operation);
     if (info_of(op).has(client::kLong) || decoded.id.size() >= kInlineBytesMax)
         if (const auto full = replies_.unread().full(frame.route.view()))
-            return replies_.refuse(frame.route, decoded.id, {ErrorCode::busy, *full});
+            return Failure{ErrorCode::busy, *full};
     const bool damaged = unserved_ && unserved_->code == ErrorCode::damaged;
     if (unserved_ && (needs_state(op) || (damaged && op == kOp<client::Snapshot>)))
-        return replies_.refuse(frame.route, decoded.id, *unserved_);
-    const RequestKey key = admit(frame, decoded, deadline, caller);
-    if (!waits) return begin(key, request, caller);
-    version_wait_.add(key, frame.body->view());
-    if (catch_up_.done()) version_wait_.start_timer();
+        return unserved_;
+    return std::nullopt;
 }
 
 Moment Gateway::deadline_of(const client::Decoded& decoded) const {
@@ -219,13 +229,14 @@ std::uint32_t Gateway::lease_user_of(auth::Caller caller) const {
 void Gateway::begin(RequestKey key, const client::Request& request, auth::Caller caller) {
     const client::Operation& operation = request.operation;
     const Op op = client::op_of(operation);
+    const bool is_command = takes_session(op) || op == kOp<client::OpenSession>;
+    if (!is_command) in_flight_.keys(key).describe(operation, limits_);
     if (is_query(op))
         return reads_.add(key, consistency_of(operation),
                           query_of(operation, options_, lease_user_of(caller), read_keys_));
-    if (!takes_session(op) && op != kOp<client::OpenSession>)
-        return begin_other(key, operation, caller);
+    if (!is_command) return begin_other(key, operation, caller);
     std::string bytes;
-    Command command = command_of(operation, options_, limits_, bytes);
+    Command command = command_of(operation, options_, limits_, bytes, in_flight_.keys(key));
     command.author = author(caller);
     if (takes_session(op)) command.traceparent = request.traceparent;
     if (request.session) {

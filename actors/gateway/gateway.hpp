@@ -135,6 +135,8 @@ private:
     void restart_deadlines();
 
     void take(const ClientFrame& frame, std::optional<Moment> held_until = {});
+    std::optional<client::Failure> refusal_of(const ClientFrame& frame,
+                                              const client::Decoded& decoded, bool waits) const;
     Moment deadline_of(const client::Decoded& decoded) const;
     RequestKey admit(const ClientFrame& frame, const client::Decoded& decoded, Moment deadline,
                      auth::Caller caller);

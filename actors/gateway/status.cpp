@@ -168,7 +168,8 @@ void GatewayStatus::tell_bus(const Asked& asked, const client::StatusReply& stat
             asked.for_bus->ask, SharedBytes::own(std::move(packed)), replies_.tally().all(),
             asked.replicator->followers, asked.for_bus->watches, asked.election->leader_changes,
             asked.replicator->end, asked.state->counts, in_flight_.busiest(),
-            access_ ? next_expiry(access_->keys.keyring(), context_.wall_time()) : WallTime()});
+            access_ ? next_expiry(access_->keys.keyring(), context_.wall_time()) : WallTime(),
+            !access_ || access_->keys.recent()});
 }
 
 std::vector<client::MemberInfo> GatewayStatus::described(const std::vector<Member>& members) const {

@@ -19,8 +19,9 @@ KeyInterval interval_of(const client::KeySpan& keys) {
 
 class CommandMaker {
 public:
-    CommandMaker(const GatewayOptions& options, const client::Limits& limits, std::string& bytes)
-        : options_(options), limits_(limits), bytes_(bytes) {}
+    CommandMaker(const GatewayOptions& options, const client::Limits& limits, std::string& bytes,
+                 KeySummary& keys)
+        : options_(options), limits_(limits), bytes_(bytes), keys_(keys) {}
 
     Command operator()(const client::Set& set) {
         if (!set.plain()) return alone(step_of(set), set.condition);
@@ -43,6 +44,7 @@ public:
     Command operator()(const client::NoOp&) { return {}; }
     Command operator()(const client::Txn& txn) {
         client::TxnParts parts = client::read_txn(txn, limits_);
+        keys_.describe(parts);
         return packed({options_.scan_items_max, options_.scan_bytes_max,
                        std::move(parts.conditions), steps_of(parts.then),
                        steps_of(parts.otherwise)});
@@ -169,6 +171,7 @@ private:
     const GatewayOptions& options_;
     const client::Limits& limits_;
     std::string& bytes_;
+    KeySummary& keys_;
     std::forward_list<KeyInterval> intervals_;  // steps point into them
 };
 
@@ -232,8 +235,9 @@ struct QueryMaker {
 }  // namespace
 
 Command command_of(const client::Operation& operation, const GatewayOptions& options,
-                   const client::Limits& limits, std::string& bytes) {
-    return std::visit(CommandMaker(options, limits, bytes), operation);
+                   const client::Limits& limits, std::string& bytes, KeySummary& keys) {
+    if (!std::holds_alternative<client::Txn>(operation)) keys.describe(operation, limits);
+    return std::visit(CommandMaker(options, limits, bytes, keys), operation);
 }
 
 std::uint64_t expensive_steps(const Command& command) {

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "actors/gateway/options.hpp"
+#include "actors/gateway/requests/request_keys.hpp"
 #include "messages/protocol/codec.hpp"
 #include "messages/short_copies.hpp"
 #include "storage/kv/commands/command.hpp"
@@ -16,8 +17,9 @@ namespace raftbus {
 
 // For an op that takes a session, or a SESSION; without session, author and trace context. The
 // command points into the request, and into `bytes`.
+// The function also describes the operation in `keys`, so that a TXN is parsed only once.
 Command command_of(const client::Operation& operation, const GatewayOptions& options,
-                   const client::Limits& limits, std::string& bytes);
+                   const client::Limits& limits, std::string& bytes, KeySummary& keys);
 
 // For an op that is a query; copies what it needs. `lease_user`: see Leases::Lease::usable_by().
 Query query_of(const client::Operation& operation, const GatewayOptions& options,

@@ -30,7 +30,7 @@ struct TopTables {
                    {}};
     Records peers{{"leader", "peer", "lag", "credit_bytes"}, {}};
     Records clients{{"node", "client", "in_flight"}, {}};
-    Records slowest{{"node", "request", "took_ms", "ago_s", "what"}, {}};
+    Records slowest{{"node", "request", "took_ms", "ago_s", "what", "keys"}, {}};
 
     Value lag_of(const NodeLook& peer, const Look& now) const {
         const auto lag = lags.of(peer.node, now);
@@ -85,9 +85,9 @@ struct TopTables {
             for (const Value& entry : journal.value.list())
                 if (const auto clue = clue_from({}, entry, journal.came);
                     clue && clue->kind == Incident::slow_request && journal.came - clue->at < 1min)
-                    slowest.rows.push_back({node, entry["request"],
-                                            entry["took_us"].number() / 1'000,
-                                            entry["ago_us"].number() / 1'000'000, clue->code});
+                    slowest.rows.push_back(
+                        {node, entry["request"], entry["took_us"].number() / 1'000,
+                         entry["ago_us"].number() / 1'000'000, clue->code, clue->keys});
         std::ranges::stable_sort(slowest.rows, std::greater(),
                                  [](const auto& row) { return row[2].number(); });
         slowest.rows.resize(std::min(slowest.rows.size(), kShown));

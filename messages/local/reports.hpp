@@ -157,8 +157,10 @@ struct GatewayReport {
     StateCounts counts;
     std::vector<ClientLoad> busiest = {};
     WallTime credential_expiry = {};  // When the next credential expires; 0 if none does.
+    // The node knows of recent revocations, so it may show key names to those who trace it.
+    bool shows_keys = true;
     RAFTBUS_FIELDS(GatewayReport, ask, status, requests, followers, watches, leader_changes, end,
-                   counts, busiest, credential_expiry);
+                   counts, busiest, credential_expiry, shows_keys);
 };
 
 }  // namespace raftbus

@@ -102,9 +102,14 @@ void explain_wait(const Evidence& evidence, const Clue& request, Chain& chain) {
                       to_text(request.request) + " shows its messages, and raftbus top the load");
 }
 
+// Returns "n1-7f3a-42 for colour".
+std::string request_text(const Clue& clue) {
+    return (clue.request ? to_text(clue.request) : "a request") +
+           (clue.keys.empty() ? "" : " for " + clue.keys) + (clue.request ? "" : " on arrival");
+}
+
 std::string refusal_line(const Clue& refusal) {
-    return fmt::format("{} refused {}: {}", to_text(refusal.node),
-                       refusal.request ? to_text(refusal.request) : "a request on arrival",
+    return fmt::format("{} refused {}: {}", to_text(refusal.node), request_text(refusal),
                        refusal.text);
 }
 
@@ -211,7 +216,7 @@ Chain why_slow(const Evidence& evidence, NodeId node, RequestId request) {
     Chain chain;
     const Clue* slow = request_in(evidence, node, request, Incident::slow_request, chain);
     if (!slow) return chain;
-    chain.add(slow->at, fmt::format("{} took {} at {}: {}", to_text(slow->request),
+    chain.add(slow->at, fmt::format("{} took {} at {}: {}", request_text(*slow),
                                     lasting_text(slow->took), to_text(slow->node), slow->text));
     explain_wait(evidence, *slow, chain);
     return chain;

@@ -35,10 +35,12 @@ RequestKey InFlight::add(InFlightRequest request) {
         CHECK(slots_.size() < std::numeric_limits<std::uint32_t>::max());
         free_.push_back(static_cast<std::uint32_t>(slots_.size()));
         slots_.emplace_back();
+        keys_.emplace_back();
     }
     const std::uint32_t place = free_.back();
     free_.pop_back();
     Slot& slot = slots_[place];
+    keys_[place].clear();
     ++slot.generation;
     CHECK(slot.generation % 2 == 1, "a free slot has an even generation");
     CHECK(slot.client == nullptr);
@@ -111,6 +113,7 @@ std::vector<ClientLoad> InFlight::busiest() const {
 }
 
 void InFlight::link_again() {
+    keys_.resize(slots_.size());
     for (Slot& slot : slots_) {
         if (slot.generation % 2 == 0) continue;
         const auto client = clients_.find(client_of(slot.request.route.view()));

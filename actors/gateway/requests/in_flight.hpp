@@ -82,6 +82,8 @@ public:
     bool has(RequestKey key) const { return find(key) != nullptr; }
     // Notes the batch that the request was put into. CHECKs that the request is in flight.
     void set_batch(RequestKey key, BatchNumber batch);
+    // The summary is empty at first, and stays valid after take() until the next add().
+    KeySummary& keys(RequestKey key) { return keys_[key.slot]; }
     // Removes the request; nullopt if it is no longer in flight.
     std::optional<InFlightRequest> take(RequestKey key);
 
@@ -132,6 +134,8 @@ private:
 
     InFlightLimits limits_;
     std::vector<Slot> slots_;
+    std::vector<KeySummary>
+        keys_;  // One per slot. They influence no message, so no picture has them.
     std::vector<std::uint32_t> free_;
     Clients clients_;
     struct Share {

@@ -20,10 +20,10 @@ client::Failure state_damaged(const std::string& what) {
             .reason = Incident::Reason::state_wrong};
 }
 
-void Replies::refuse(const SharedBytes& route, std::string_view id,
-                     const client::Failure& failure) {
+void Replies::refuse(const SharedBytes& route, std::string_view id, const client::Failure& failure,
+                     const KeySummary& keys) {
     tally_.add(std::nullopt, failure.code, Duration(0));
-    note_refusal(failure, nullptr);
+    note_refusal(failure, nullptr, keys);
     const std::size_t begin = bytes_.size();
     client::append_reply(bytes_, {id, {}}, failure);
     const std::size_t size = bytes_.size() - begin;
@@ -40,25 +40,28 @@ bool Replies::worth_a_note(Moment& next, const InFlightRequest* request) const {
     return true;
 }
 
-void Replies::note_refusal(const client::Failure& failure, const InFlightRequest* request) {
+void Replies::note_refusal(const client::Failure& failure, const InFlightRequest* request,
+                           const KeySummary& keys) {
     constexpr std::size_t kMessageMax = 500;                          // it may quote the request
     if (failure.code == client::ErrorCode::condition_failed) return;  // an answer like any other
     if (!worth_a_note(next_refusal_note_[failure.code], request)) return;
     Incident incident{.kind = Incident::refused,
                       .code = std::string(to_string(failure.code)),
-                      .reason = failure.reason};
+                      .reason = failure.reason,
+                      .keys = keys.text()};
     if (request)
         incident.took = context_.now() - request->taken, incident.request = request->request;
     context_.note(incident, incident.code + ": " + failure.message.substr(0, kMessageMax));
 }
 
-void Replies::note_slow(const InFlightRequest& request) {
+void Replies::note_slow(const InFlightRequest& request, const KeySummary& keys) {
     if (!worth_a_note(next_slow_note_, &request)) return;
     const std::string op(info_of(request.op).name);
     context_.note({.kind = Incident::slow_request,
                    .took = context_.now() - request.taken,
                    .request = request.request,
-                   .code = op},
+                   .code = op,
+                   .keys = keys.text()},
                   op + ", with " + std::to_string(in_flight_.size()) + " other requests in flight");
 }
 

@@ -70,17 +70,19 @@ public:
         if constexpr (std::is_same_v<Reply, client::Failure>) error = reply.code;
         const Duration took = context_.now() - request->taken;
         tally_.add(request->held ? std::nullopt : std::optional(request->op), error, took);
+        const KeySummary& keys = in_flight_.keys(key);
         if (took >= SlowRequest::kLeast && on_slow_)
-            on_slow_({request->request, request->op, request->taken, took});
-        if constexpr (std::is_same_v<Reply, client::Failure>) note_refusal(reply, &*request);
-        if (took >= kSlowFrom) note_slow(*request);
+            on_slow_({request->request, request->op, request->taken, took}, keys);
+        if constexpr (std::is_same_v<Reply, client::Failure>) note_refusal(reply, &*request, keys);
+        if (took >= kSlowFrom) note_slow(*request, keys);
         if (context_.traced())
             context_.mark(request->request, "Reply (" + std::to_string(size) + " B)", {});
     }
 
     // Answers a request that was never in flight. `id` as in client::ReplyHead. A long refusal is
     // dropped if the client has too many unread replies.
-    void refuse(const SharedBytes& route, std::string_view id, const client::Failure& failure);
+    void refuse(const SharedBytes& route, std::string_view id, const client::Failure& failure,
+                const KeySummary& keys = KeySummary());
 
     // Is told the size of each reply to a client that has a name.
     using Charge = std::function<void(auth::Caller, std::uint64_t bytes)>;
@@ -110,8 +112,9 @@ private:
 
     // For the journal: a few a second, and each one whose client has asked for its name. `request`:
     // null if it was refused on arrival.
-    void note_refusal(const client::Failure& failure, const InFlightRequest* request);
-    void note_slow(const InFlightRequest& request);
+    void note_refusal(const client::Failure& failure, const InFlightRequest* request,
+                      const KeySummary& keys);
+    void note_slow(const InFlightRequest& request, const KeySummary& keys);
     bool worth_a_note(Moment& next, const InFlightRequest* request) const;
 
     // Returns the reply's size in bytes.

@@ -60,8 +60,27 @@ void mark_request(Context& context, RequestId request, const client::Operation& 
 }
 
 void KeySummary::describe(const client::Operation& operation, const client::Limits& limits) {
+    if (const auto* set = std::get_if<client::Set>(&operation)) return describe_key(set->key);
+    if (const auto* get = std::get_if<client::Get>(&operation)) return describe_key(get->key);
+    describe_other(operation, limits);
+}
+
+// Nearly every request takes this path, which costs a third of the general one.
+void KeySummary::describe_key(std::string_view key) {
+    const std::size_t size = std::min(key.size(), kPartBytesMax);
+    bytes_[0] = static_cast<char>(KeyUse::Extent::key);
+    bytes_[1] = static_cast<char>(size);
+    bytes_[2] = 0;
+    size_ = static_cast<std::uint8_t>(kHeadBytes + size);
+    omitted_ = false;
+    key.copy(&bytes_[kHeadBytes], size);
+}
+
+[[gnu::noinline]] void KeySummary::describe_other(const client::Operation& operation,
+                                                  const client::Limits& limits) {
     if (const auto* txn = std::get_if<client::Txn>(&operation))
         return describe(client::read_txn(*txn, limits));
+    clear();
     std::visit(
         [this](const auto& one) {
             if (const auto use = client::keys_of(one)) append(*use);
@@ -70,6 +89,7 @@ void KeySummary::describe(const client::Operation& operation, const client::Limi
 }
 
 void KeySummary::describe(const client::TxnParts& parts) {
+    clear();
     const FirstKeys first(parts);
     for (const KeyUse& use : first.shown()) append(use);
     omitted_ = omitted_ || first.has_more();

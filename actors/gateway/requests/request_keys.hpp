@@ -21,7 +21,7 @@ public:
         size_ = 0;
         omitted_ = false;
     }
-    // Call one of these methods on an empty summary.
+    // These methods replace the summary.
     void describe(const client::Operation& operation, const client::Limits& limits);
     void describe(const client::TxnParts& parts);
 
@@ -35,6 +35,8 @@ private:
     static constexpr std::size_t kPartBytesMax = client::kShownKeyBytes + 1;
     static constexpr std::size_t kHeadBytes = 3;
 
+    void describe_key(std::string_view key);
+    void describe_other(const client::Operation& operation, const client::Limits& limits);
     void append(const client::KeyUse& use);
     std::vector<client::KeyUse> uses() const;
 

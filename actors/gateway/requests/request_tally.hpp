@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 
+#include "actors/gateway/requests/request_keys.hpp"
 #include "messages/local/reports.hpp"
 #include "messages/protocol/protocol.hpp"
 
@@ -15,7 +16,7 @@ namespace raftbus {
 // A request that has just been answered.
 struct SlowRequest {
     static constexpr Duration kLeast = std::chrono::milliseconds(1);
-    using Listener = std::function<void(const SlowRequest&)>;
+    using Listener = std::function<void(const SlowRequest&, const KeySummary&)>;
 
     RequestId request;
     client::Op op{};
