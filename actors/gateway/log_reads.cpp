@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "messages/check.hpp"
+#include "messages/protocol/operation_keys.hpp"
 #include "messages/text.hpp"
 #include "storage/kv/commands/command_body.hpp"
 #include "storage/kv/commands/transaction.hpp"
@@ -14,6 +15,36 @@ namespace {
 // Of one ReadLog: small, so that storage soon returns to the writes that wait for it.
 constexpr std::uint64_t kPieceBytes = 256 << 10;
 
+// The log stores a prefix as its range.
+client::KeyUse logged_keys(const TransactionStep& step) {
+    using enum client::KeyUse::Extent;
+    if (!step.on_range()) return {key, step.key};
+    if (client::end_of_prefix(step.key) == step.end) return {prefix, step.key};
+    return {range, step.key, step.end};
+}
+
+std::vector<client::LogStep> logged_steps(const Transaction& transaction) {
+    std::vector<client::LogStep> steps;
+    for (const TransactionCondition& condition : transaction.conditions)
+        if (const auto keys = client::use_of(condition)) steps.push_back({"if", {}, *keys});
+    const auto add = [&](std::string_view branch, const std::vector<TransactionStep>& all) {
+        for (const TransactionStep& step : all)
+            if (step.kind != StepKind::nested)
+                steps.push_back({branch, info_of(step.kind).name, logged_keys(step)});
+    };
+    add("then", transaction.then);
+    add("else", transaction.otherwise);
+    return steps;
+}
+
+std::uint64_t logged_bytes(const client::LogEntry& entry) {
+    constexpr std::uint64_t kStepBytes = 64;
+    std::uint64_t bytes = entry.key.value_or("").size() + entry.value.value_or("").size();
+    for (const client::LogStep& step : entry.steps)
+        bytes += kStepBytes + step.keys.key.size() + step.keys.end.value_or("").size();
+    return bytes;
+}
+
 // A write that is a transaction only to the state is shown as its client has sent it.
 client::LogEntry entry_of(const Command& command) {
     const CommandInfo info = info_of(command.kind);
@@ -22,10 +53,11 @@ client::LogEntry entry_of(const Command& command) {
     if (command.kind == CommandKind::set) entry.value = command.value;
     if (command.kind != CommandKind::transaction) return entry;
     const Transaction transaction = read_transaction(command.value).value();
-    if (!transaction.alone) return entry;
+    if (!transaction.alone) return {.kind = entry.kind, .steps = logged_steps(transaction)};
     const TransactionStep& step = transaction.then.at(0);
     entry = {.kind = info_of(step.kind).name, .key = step.key};
     if (info_of(step.kind).has(StepInfo::kHasValue)) entry.value = step.value;
+    if (step.on_range()) entry.steps = logged_steps(transaction);
     return entry;
 }
 
@@ -111,7 +143,7 @@ client::LogEntry GatewayLogReads::config_entry(const SharedBytes& body) {
 // False if the entry no longer fits.
 bool GatewayLogReads::add_entry(const client::LogEntry& entry) {
     CHECK(!reading_->full);
-    const std::uint64_t bytes = entry.key.value_or("").size() + entry.value.value_or("").size();
+    const std::uint64_t bytes = logged_bytes(entry);
     const bool fits = reading_->bytes + bytes <= options_.scan_bytes_max;
     if (reading_->entries.size() == reading_->limit || (!fits && !reading_->entries.empty())) {
         reading_->full = true;

@@ -40,18 +40,16 @@ std::size_t value_columns(const Output& output, const Records& records) {
     return output.columns - std::min(taken, output.columns);
 }
 
-// Scripts look for the header line, so it is padded only on a terminal, and only if the index or
-// another number is wider than its heading.
+// Scripts look for the header line, so it is padded only on a terminal.
 void print_plain(const Output& output, const Records& records) {
     const std::vector<std::size_t> widths = widths_of(output, records);
     const auto line = [&](std::vector<std::string> cells) {
         for (std::size_t i = 0; i + 1 < cells.size(); ++i) cells[i] = padded(cells[i], widths[i]);
         return fmt::format("{}", fmt::join(cells, kSeparator));
     };
-    std::string header = fmt::format("{}", fmt::join(records.columns, kSeparator));
-    for (std::size_t i = 0; i < kValue; ++i)
-        if (output.out_terminal && widths[i] > width(records.columns[i]))
-            header = line(records.columns);
+    const std::string header = output.out_terminal
+                                   ? line(records.columns)
+                                   : fmt::to_string(fmt::join(records.columns, kSeparator));
     output.out << output.painted(header, Colour::bold) << '\n';
     for (const auto& row : records.rows) {
         std::vector<std::string> cells;
@@ -91,16 +89,43 @@ void print_side_by_side_json(const Output& output, const std::vector<NodeLog>& l
     print_json(output, nodes);
 }
 
+// Returns "colour", "user/*" or "a..b".
+std::string step_keys_text(const Value& step) {
+    if (!step["key"].empty()) return escaped(step["key"].text());
+    if (!step["prefix"].empty()) return escaped(step["prefix"].text()) + "*";
+    return escaped(step["start"].text()) + ".." + escaped(step["end"].text());
+}
+
+// Returns " if colour then set colour, delete user/* else get colour".
+std::string steps_text(const Value::List& steps) {
+    std::string text;
+    std::string_view branch;
+    for (const Value& step : steps) {
+        if (step["branch"].text() == branch)
+            text += ",";
+        else if (!text.empty() || step["branch"].text() != "then")
+            text += " " + escaped(step["branch"].text());
+        branch = step["branch"].text();
+        if (!step["kind"].empty()) text += " " + escaped(step["kind"].text());
+        text += " " + step_keys_text(step);
+    }
+    return text;
+}
+
 }  // namespace
 
 std::string entry_text(const Value& entry) {
-    const std::string_view kind = entry["kind"].text();
-    if (kind == "set") {
-        return fmt::format("set {} = {}", escaped(entry["key"].text()),
-                           escaped(entry["value"].text()));
-    }
-    if (kind == "delete") return fmt::format("delete {}", escaped(entry["key"].text()));
-    return std::string(kind);
+    std::string text = escaped(entry["kind"].text());
+    const Value::List& steps = entry["steps"].list();
+    const bool is_quota = text == "quota", may_be_empty = text == "set" || text == "append";
+    const bool has_key =
+        !entry["key"].text().empty() || is_quota || (!entry["key"].empty() && !steps.empty());
+    if (!has_key) return text + steps_text(steps);
+    text += " " + (steps.empty() ? escaped(entry["key"].text()) : step_keys_text(steps.front()));
+    if (is_quota) text += "*";
+    if (entry["value"].text().empty() && !may_be_empty) return text;
+    return text + (entry["kind"].text() == "append" ? " += " : " = ") +
+           escaped(entry["value"].text());
 }
 
 void print_log(const Output& output, std::uint64_t node, const Value::List& entries) {

@@ -154,6 +154,12 @@ struct IncarnateReply {
     LogIndex revision;  // with which it began
 };
 
+// A condition or a step of a transaction in the log.
+struct LogStep {
+    std::string_view branch;  // "if", "then" or "else"
+    std::string_view kind;    // As in LogEntry; empty for a condition.
+    KeyUse keys;
+};
 struct LogEntry {
     LogIndex index;
     Term term;
@@ -161,6 +167,7 @@ struct LogEntry {
     std::string_view kind;                  // "set", "delete", "no-op", "config", "session", …
     std::optional<std::string_view> key;    // set, delete
     std::optional<std::string_view> value;  // set
+    std::vector<LogStep> steps = {};        // An operation on a range has one step.
 };
 struct LogReply {
     const std::vector<LogEntry>& entries;

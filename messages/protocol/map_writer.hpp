@@ -154,13 +154,22 @@ public:
         if (!info.etcd.empty()) map.field("etcd", std::string_view(info.etcd));
     }
     void write(const LogEntry& entry) {
-        MapWriter(sink_.flushed())
-            .field("index", entry.index)
+        MapWriter map(sink_.flushed());
+        map.field("index", entry.index)
             .field("term", entry.term)
             .field("leader", entry.leader)
             .field("kind", entry.kind)
             .field("key", entry.key)
             .field("value", entry.value);
+        if (!entry.steps.empty()) map.field("steps", entry.steps);
+    }
+    void write(const LogStep& step) {
+        MapWriter map(sink_.flushed());
+        map.field("branch", step.branch);
+        if (!step.kind.empty()) map.field("kind", step.kind);
+        constexpr std::string_view kNames[] = {"key", "prefix", "start"};
+        map.field(kNames[static_cast<std::size_t>(step.keys.extent)], Binary{step.keys.key});
+        if (step.keys.end) map.field("end", step.keys.end);
     }
     void write(const Quota& quota) {
         MapWriter(sink_.flushed())

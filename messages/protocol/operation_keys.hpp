@@ -7,19 +7,6 @@
 
 namespace raftbus::client {
 
-// One key, or a set of adjacent keys. It points into the request.
-struct KeyUse {
-    enum class Extent : std::uint8_t { key, prefix, range };
-    Extent extent = Extent::key;
-    std::string_view key;                      // The key, the prefix, or the start of the range.
-    std::optional<std::string_view> end = {};  // A range without an end includes the last key.
-    bool writes = false;
-
-    bool same_keys_as(const KeyUse& other) const {
-        return extent == other.extent && key == other.key && end == other.end;
-    }
-};
-
 // A key is displayed with at most this many bytes.
 inline constexpr std::size_t kShownKeyBytes = 128;
 

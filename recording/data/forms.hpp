@@ -39,7 +39,9 @@ RAFTBUS_PARTS(GatewayOptions, cluster, version, versions, client, trace, moved, 
 RAFTBUS_PARTS(client::Limits, key_bytes_max, value_bytes_max, leases, key_versions);
 RAFTBUS_PARTS(client::Failure, code, message, current, unknown, first, told, seq, incarnation,
               needs, time, reason);
-RAFTBUS_PARTS(client::LogEntry, index, term, leader, kind, key, value);
+RAFTBUS_PARTS(client::LogEntry, index, term, leader, kind, key, value, steps);
+RAFTBUS_PARTS(client::LogStep, branch, kind, keys);
+RAFTBUS_PARTS(client::KeyUse, extent, key, end, writes);
 
 RAFTBUS_PARTS(OutcomeNoteLimits, page_bytes, bytes_max, inline_bytes_max, appended_bytes_max);
 RAFTBUS_PARTS(CommandLimits, leases_max, quotas_max, lease_expiry_max, portion_before_commands,
