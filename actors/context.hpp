@@ -13,6 +13,7 @@
 
 #include "messages/catalog.hpp"
 #include "messages/incident.hpp"
+#include "messages/load_sample.hpp"
 
 namespace raftbus {
 
@@ -87,6 +88,9 @@ public:
         log(level, text);
         note(incident, text);
     }
+
+    // Adds a sample to the node's statistics of the busiest prefixes and clients.
+    virtual void add_load(const LoadSample&) {}
 
     // True while somebody listens to the trace; otherwise there is no need for marks.
     virtual bool traced() const = 0;

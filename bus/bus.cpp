@@ -110,7 +110,8 @@ Status Bus::open() {
                        [this](ClientRequests requests) {
                            context_.send(shared_.address(ActorName::gateway), std::move(requests));
                        },
-                       [this](const RepliesTaken& taken) { tell({ActorName::gateway}, taken); }});
+                       [this](const RepliesTaken& taken) { tell({ActorName::gateway}, taken); },
+                       std::bind_front(&ClientSockets::note, &shared_.load.local_sockets())});
         worker_.add(*local, Rank::clients);
     }
     return Done{};

@@ -57,6 +57,7 @@ public:
 
     BusCounts counts() const { return shared_.counters.read(); }
     const NodeMeters& meters() const { return shared_.meters; }
+    LoadMeter& load() { return shared_.load; }
     Journal& journal() { return shared_.journal; }
     // Blocks until the actors have reported; null if they do not in time. From any other thread.
     std::shared_ptr<const Vitals> vitals(Duration patience) {

@@ -13,11 +13,13 @@
 #include "bus/config.hpp"
 #include "bus/flight_recorder.hpp"
 #include "bus/metrics/journal.hpp"
+#include "bus/metrics/load_meter.hpp"
 #include "bus/metrics/meters.hpp"
 #include "bus/metrics/vitals.hpp"
 #include "bus/node_log.hpp"
 #include "bus/trace_outlet.hpp"
 #include "bus/workers/job_runner.hpp"
+#include "os/clock.hpp"
 #include "os/memory_limit.hpp"
 
 namespace raftbus {
@@ -105,6 +107,7 @@ struct NodeShared {
     BusCounters counters;
     NodeMeters meters;
     Journal journal;
+    LoadMeter load{steady_now()};
     VitalsExchange vitals;
     std::function<bool(const TraceQuery&)> on_question;  // see Node::take_questions()
     std::atomic<std::uint64_t> deaf_to{0};               // see Node::drop_messages_of()

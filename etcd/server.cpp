@@ -135,7 +135,9 @@ void Server::admit(int socket) {
     const std::uint64_t route = translator_.new_route();
     clients_[route].connection = std::make_unique<Connection>(
         socket, tls_ ? tls_->get() : nullptr,
-        SessionContext{translator_, {route}, [this, route] { with_output_.insert(route); }},
+        SessionContext{translator_,
+                       {.number = route, .socket = socket},
+                       [this, route] { with_output_.insert(route); }},
         [this](const std::string& reason) { complain("refused a TLS handshake: " + reason); });
     poll(EPOLL_CTL_ADD, socket, route, EPOLLIN);
 }

@@ -44,6 +44,23 @@ bool may_commit(std::string_view type) {
     return type.starts_with("AppendEntries") || type == "Appended" || type == "Heartbeat";
 }
 
+// Returns [name, requests per second, bytes per second] for each name. Names are escaped, except
+// for the tabs between the parts of a client's name.
+Value load_rows(const LoadTable& table, Duration covered, bool has_parts) {
+    const double seconds = std::max(std::chrono::duration<double>(covered).count(), 1.0);
+    Value::List rows;
+    for (const auto& [name, load] : table.names())
+        rows.emplace_back(Value::List{has_parts ? name : escaped(name), load.requests / seconds,
+                                      load.bytes / seconds});
+    return rows;
+}
+
+Value load_answer(const LoadReport& report, bool with_keys) {
+    return Value::Map{
+        {"prefixes", with_keys ? load_rows(report.prefixes, report.covered, false) : Value()},
+        {"clients", load_rows(report.clients, report.covered, true)}};
+}
+
 Value vitals_answer(const http::Observed& observed) {
     const auto vitals = observed.node.vitals(std::chrono::seconds(1));
     Value::List terms, clients;
@@ -56,6 +73,8 @@ Value vitals_answer(const http::Observed& observed) {
     return Value::Map{{"metrics", http::metrics_text(observed, vitals.get())},
                       {"terms", terms},
                       {"clients", clients},
+                      {"load", load_answer(observed.node.load().report(steady_now()),
+                                           vitals && vitals->gateway.shows_keys)},
                       {"status", http::status_in(vitals.get())}};
 }
 

@@ -27,12 +27,19 @@ int backlog(const ClientPortOptions& options) {
 
 }  // namespace
 
-SharedBytes RouteCache::shared(std::string_view packed, bool parcel) {
+SharedBytes RouteCache::shared(std::string_view packed) {
     if (packed.size() > kBytesMax) return SharedBytes::copy(packed);
     Kept& kept = kept_[place_of(packed)];
     if (kept.route.view() != packed) kept.route = SharedBytes::copy(packed);
-    kept.parcel = parcel;
     return kept.route;
+}
+
+RouteCache::Arrival RouteCache::arrived(std::string_view packed, bool parcel) {
+    if (packed.size() > kBytesMax) return {SharedBytes::copy(packed), true};
+    Kept& kept = kept_[place_of(packed)];
+    if (kept.route.view() != packed) kept = {SharedBytes::copy(packed)};
+    kept.parcel = parcel;
+    return {kept.route, kept.arrivals++ == 0};
 }
 
 bool RouteCache::takes_parcels(std::string_view packed) const {
@@ -122,8 +129,8 @@ void ClientPort::add_message(std::vector<ClientFrame>& requests, bool whole) {
     packed_.clear();
     append_frame(packed_, view_of(incoming_[0]));
     const std::size_t connection = packed_.size();
-    if (short_messages_.scarce())
-        short_messages_.heard(packed_, zmq_msg_get(incoming_[0].handle(), ZMQ_SRCFD));
+    const auto socket = [this] { return zmq_msg_get(incoming_.back().handle(), ZMQ_SRCFD); };
+    if (short_messages_.scarce()) short_messages_.heard(packed_, socket());
     std::size_t next = 1;  // the frame after the delimiter
     bool delimited = false;
     while (next < incoming_.size() && !delimited) {
@@ -143,7 +150,9 @@ void ClientPort::add_message(std::vector<ClientFrame>& requests, bool whole) {
     const auto body = request.fault == ClientFault::none ? view_of(incoming_[next]) : "";
     const bool parcel = is_parcel(body) && open_parcel(body, opened_);
     if (is_parcel(body) && !parcel) request.fault = ClientFault::parcel;
-    request.route = routes_.shared(packed_, parcel);
+    RouteCache::Arrival arrival = routes_.arrived(packed_, parcel);
+    if (arrival.socket_unknown) shared_.load.native_sockets().note(packed_, socket());
+    request.route = std::move(arrival.route);
     if (parcel) {
         for (const std::string_view one : opened_) add_copy(requests, request, one);
     } else if (request.fault != ClientFault::none) {

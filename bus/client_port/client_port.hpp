@@ -28,8 +28,15 @@ namespace raftbus {
 // Recent routes: most requests come by one of them, and share its memory.
 class RouteCache {
 public:
+    SharedBytes shared(std::string_view packed);
+    struct Arrival {
+        SharedBytes route;
+        // It is true for a new route, and regularly afterwards, because a client that has chosen
+        // its routing id may have reconnected.
+        bool socket_unknown;
+    };
     // A message has come by this route; `parcel`: it was one.
-    SharedBytes shared(std::string_view packed, bool parcel = false);
+    Arrival arrived(std::string_view packed, bool parcel);
     // True only if the last message by this route was a parcel; false also if that is forgotten.
     bool takes_parcels(std::string_view packed) const;
 
@@ -38,10 +45,13 @@ private:
     struct Kept {
         SharedBytes route;
         bool parcel = false;
+        std::uint8_t arrivals = 0;  // It wraps around.
     };
     std::size_t place_of(std::string_view packed) const;
 
-    std::array<Kept, 256> kept_;
+    static constexpr std::size_t kPlaces = 256;
+
+    std::array<Kept, kPlaces> kept_;
 };
 
 class ClientPort final : public EventSource {

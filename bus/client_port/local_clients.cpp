@@ -95,6 +95,7 @@ bool LocalClients::take(std::size_t) {
         const LocalRoute& route = burst[i].route;
         if (i == 0 || route.number != burst[i - 1].route.number) {
             frame.route = packed(route.number);
+            handlers_.on_route(frame.route.view(), route.socket);
             frame.public_key =
                 route.user.empty() ? SharedBytes() : SharedBytes::own(handlers_.key_of(route.user));
         }

@@ -40,6 +40,7 @@ public:
         std::function<std::string(std::string_view user)> key_of;
         std::function<void(ClientRequests)> on_requests;
         std::function<void(const RepliesTaken&)> on_taken;
+        std::function<void(std::string_view route, int socket)> on_route;
     };
     void attach(Handlers handlers) { handlers_ = std::move(handlers); }
     // These two methods keep the messages of local routes, and return the others. The second one

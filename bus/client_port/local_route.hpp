@@ -13,6 +13,7 @@ struct LocalRoute {
     // The translator has authenticated this user of the keyring. It is empty without TLS, and for
     // the translator's own requests.
     std::string user = {};
+    int socket = -1;  // The client's connection, for statistics; -1 for the node's own requests.
 };
 
 // Whether a route takes the events of watches. A route is closed at first.

@@ -52,6 +52,7 @@ public:
     void note(const Incident& incident, std::string_view text) override {
         shared_.journal.add(now_, incident, text);
     }
+    void add_load(const LoadSample& sample) override { shared_.load.add(sample, now_); }
     bool traced() const override { return shared_.tracing.taps_of(self_.actor, kMarkType) != 0; }
     void mark(RequestId request, std::string_view text, std::string_view keys) override;
 

@@ -9,6 +9,7 @@
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "messages/text.hpp"
+#include "observe/health/busiest.hpp"
 #include "observe/health/diagnosis.hpp"
 #include "observe/health/lag.hpp"
 #include "observe/why/evidence.hpp"
@@ -31,6 +32,7 @@ struct TopTables {
     Records peers{{"leader", "peer", "lag", "credit_bytes"}, {}};
     Records clients{{"node", "client", "in_flight"}, {}};
     Records slowest{{"node", "request", "took_ms", "ago_s", "what", "keys"}, {}};
+    Busiest busiest = {};
 
     Value lag_of(const NodeLook& peer, const Look& now) const {
         const auto lag = lags.of(peer.node, now);
@@ -114,6 +116,10 @@ void print_titled(const Output& output, std::size_t columns, std::string_view ti
 void print_tables(const Output& output, std::size_t columns, const TopTables& tables) {
     print_titled(output, columns, "Nodes (lag: entries, requests: per second, cpu: %)",
                  tables.nodes);
+    print_titled(output, columns, "Busiest prefixes (requests, bytes: per second)",
+                 tables.busiest.prefixes);
+    print_titled(output, columns, "Busiest clients (requests, bytes: per second)",
+                 tables.busiest.clients);
     print_titled(output, columns, "Actors (messages: per second, busy: %, queued: messages)",
                  tables.actors);
     print_titled(output, columns, "Replication (lag: entries)", tables.peers);
@@ -125,12 +131,15 @@ void print_top(const Session& session, const Looks& looks, const PeerLags& lags,
                const std::vector<NodeView>& only) {
     TopTables tables{lags};
     std::vector<NodeView> shown;
+    std::vector<const NodeLook*> loaded;
     for (const NodeLook& node : looks.back().nodes) {
         if (!is_among(node, only)) continue;
         tables.add(node, looks[looks.size() - 2], looks.back());
         tables.add_peers_and_clients(node, looks.back());
+        loaded.push_back(&node);
         if (!node.figures.empty()) shown.push_back(static_cast<const NodeView&>(node));
     }
+    tables.busiest = busiest_of(loaded);
     tables.add_slowest(*session.client, shown);
     auto& [columns, rows] = tables.actors;
     if (const Setting* actor = session.options.find("actor"))
@@ -148,7 +157,9 @@ void print_top(const Session& session, const Looks& looks, const PeerLags& lags,
                                       {"actors", tables.actors.as_maps()},
                                       {"peers", tables.peers.as_maps()},
                                       {"clients", tables.clients.as_maps()},
-                                      {"slowest", tables.slowest.as_maps()}});
+                                      {"slowest", tables.slowest.as_maps()},
+                                      {"busiest_prefixes", tables.busiest.prefixes.as_maps()},
+                                      {"busiest_clients", tables.busiest.clients.as_maps()}});
     } else {
         if (output.out_terminal && !session.options.given("count")) output.out << "\x1b[H\x1b[J";
         output.out << diagnosis_text(diagnosis);
@@ -234,7 +245,7 @@ Exit run_top(Session& session) {
 Verb top_verb() {
     return {.name = "top",
             .group = "Inspection",
-            .summary = "show the cluster's health and the load on its nodes and actors",
+            .summary = "show the cluster's health, its load, and who causes it",
             .details =
                 "The report starts with any problems and their remedies. Nodes must run with "
                 "--trace. The columns are:\n"
@@ -245,6 +256,9 @@ Verb top_verb() {
                 "  sync_us              p99 latency of log syncs\n"
                 "  wait_us              p99 time that a message waits in a mailbox\n"
                 "  disk_ms              duration so far of the current disk operation\n"
+                "The busiest prefixes and clients are estimated from samples of the last 5 to 10 "
+                "seconds, for both protocols. A name that ends in * includes the rows that begin "
+                "like it. Bytes include replies and watch events.\n"
                 "Below the tables are the leader's remaining send window for each peer, the "
                 "connections with the most requests in flight, and the slowest requests of the "
                 "last minute, which raftbus trace why slow can explain.",

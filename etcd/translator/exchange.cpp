@@ -122,7 +122,7 @@ void Exchange::tell(Value::Map request) {
 std::uint64_t Exchange::watch(Value::Map request, OnReply on_message) {
     NativeClient& native = translator_.native();
     if (!watch_route_) {
-        watch_route_ = {translator_.new_route(), call_.route.user};
+        watch_route_ = {translator_.new_route(), call_.route.user, call_.route.socket};
         native.set_flow(*watch_route_, LocalFlow::open);
     }
     request.emplace_back("op", "WATCH");

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "messages/text.hpp"
+#include "observe/health/busiest.hpp"
 #include "observe/health/diagnosis.hpp"
 #include "observe/trace/draw.hpp"
 #include "os/clock.hpp"
@@ -45,6 +46,14 @@ Value node_record(const NodeLook& node, const Looks& looks) {
     return record;
 }
 
+Value busiest_record(const Look& look) {
+    std::vector<const NodeLook*> nodes;
+    for (const NodeLook& node : look.nodes) nodes.push_back(&node);
+    const Busiest busiest = busiest_of(nodes);
+    return Value::Map{{"prefixes", busiest.prefixes.as_maps()},
+                      {"clients", busiest.clients.as_maps()}};
+}
+
 // As web/timeline.js reads it.
 Value event_row(const TraceEvent& event) {
     return Value::List{event.wall.value,
@@ -78,6 +87,7 @@ void Feed::add(WallTime at, const Looks& looks, const Happenings& happenings) {
     const std::string json = to_json(Value::Map{{"at", at.value},
                                                 {"diagnosis", diagnose(looks).record()},
                                                 {"nodes", nodes},
+                                                {"busiest", busiest_record(looks.back())},
                                                 {"events", events},
                                                 {"not_shown", happenings.not_shown},
                                                 {"news", news}});

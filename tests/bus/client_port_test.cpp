@@ -371,11 +371,19 @@ TEST(RouteCache, SharesTheMemoryOfRoutesThatAreAlike) {
 
 TEST(RouteCache, NoRouteInheritsTheParcelsOfAnother) {
     RouteCache routes;
-    routes.shared("one", /*parcel=*/true);
+    routes.arrived("one", /*parcel=*/true);
     EXPECT_TRUE(routes.takes_parcels("one"));
     for (int i = 0; i < 10'000; ++i) ASSERT_FALSE(routes.takes_parcels(std::to_string(i)));
-    routes.shared("one");
+    routes.arrived("one", /*parcel=*/false);
     EXPECT_FALSE(routes.takes_parcels("one"));
+}
+
+TEST(RouteCache, AsksForTheSocketAtFirstAndThenRarely) {
+    RouteCache routes;
+    EXPECT_TRUE(routes.arrived("one", false).socket_unknown);
+    int asked = 0;
+    for (int i = 0; i < 512; ++i) asked += routes.arrived("one", false).socket_unknown ? 1 : 0;
+    EXPECT_EQ(asked, 2);
 }
 
 TEST(Route, PacksFramesAndUnpacksThemAgain) {

@@ -31,6 +31,8 @@ GatewayAccess::GatewayAccess(Context& context, const auth::Founding& founding,
       watches_(watches),
       confirm_(context, confirm) {
     replies.charge_by([this](auth::Caller caller, std::uint64_t bytes) { charge(caller, bytes); });
+    replies.name_users_by(
+        [this](auth::Caller caller) { return std::string_view(holder(caller).name); });
 }
 
 auth::Caller GatewayAccess::pass(const Arrival& arrival) {

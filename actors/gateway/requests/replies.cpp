@@ -28,9 +28,16 @@ void Replies::refuse(const SharedBytes& route, std::string_view id, const client
     client::append_reply(bytes_, {id, {}}, failure);
     const std::size_t size = bytes_.size() - begin;
     CHECK(size > 0);
+    if (const double weight = sampler_.weight_of(size, context_.now()); weight > 0)
+        add_load(route, {}, keys.first(), weight, weight * static_cast<double>(size));
     if (unread_.beyond(route.view(), size)) return bytes_.resize(begin);
     frames_.push_back({route, begin, {}});
     unread_.given(route.view(), size);
+}
+
+void Replies::add_load(const SharedBytes& route, auth::Caller caller,
+                       std::optional<std::string_view> key, double requests, double bytes) {
+    context_.add_load({route.view(), caller ? user_name_(caller) : "", key, requests, bytes});
 }
 
 bool Replies::worth_a_note(Moment& next, const InFlightRequest* request) const {

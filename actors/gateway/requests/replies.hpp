@@ -16,6 +16,7 @@
 
 #include "actors/context.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
+#include "actors/gateway/requests/load_sampler.hpp"
 #include "actors/gateway/requests/request_tally.hpp"
 #include "actors/gateway/requests/unread_replies.hpp"
 #include "messages/protocol/replies.hpp"
@@ -71,6 +72,10 @@ public:
         const Duration took = context_.now() - request->taken;
         tally_.add(request->held ? std::nullopt : std::optional(request->op), error, took);
         const KeySummary& keys = in_flight_.keys(key);
+        if (const double weight = sampler_.weight_of(request->bytes + size, context_.now());
+            weight > 0)
+            add_load(request->route, request->caller, keys.first(), weight,
+                     weight * static_cast<double>(request->bytes + size));
         if (took >= SlowRequest::kLeast && on_slow_)
             on_slow_({request->request, request->op, request->taken, took}, keys);
         if constexpr (std::is_same_v<Reply, client::Failure>) note_refusal(reply, &*request, keys);
@@ -83,6 +88,15 @@ public:
     // dropped if the client has too many unread replies.
     void refuse(const SharedBytes& route, std::string_view id, const client::Failure& failure,
                 const KeySummary& keys = KeySummary());
+
+    // Counts a message of a watch on that key, prefix or range in the load statistics.
+    void count_event(const SharedBytes& route, auth::Caller caller, std::string_view key,
+                     std::uint64_t bytes) {
+        if (const double weight = sampler_.weight_of(bytes, context_.now()); weight > 0)
+            add_load(route, caller, key, 0, weight * static_cast<double>(bytes));
+    }
+    using UserName = std::function<std::string_view(auth::Caller)>;
+    void name_users_by(UserName name) { user_name_ = std::move(name); }
 
     // Is told the size of each reply to a client that has a name.
     using Charge = std::function<void(auth::Caller, std::uint64_t bytes)>;
@@ -115,6 +129,8 @@ private:
     void note_refusal(const client::Failure& failure, const InFlightRequest* request,
                       const KeySummary& keys);
     void note_slow(const InFlightRequest& request, const KeySummary& keys);
+    void add_load(const SharedBytes& route, auth::Caller caller,
+                  std::optional<std::string_view> key, double requests, double bytes);
     bool worth_a_note(Moment& next, const InFlightRequest* request) const;
 
     // Returns the reply's size in bytes.
@@ -143,6 +159,8 @@ private:
     std::vector<Frame> frames_;
     UnreadReplies unread_;
     Charge charge_;
+    UserName user_name_;
+    LoadSampler sampler_;  // It influences no message, so no picture has it.
     OwnFailure on_own_failure_;
     SlowRequest::Listener on_slow_;
     RequestTally tally_;

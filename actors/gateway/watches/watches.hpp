@@ -212,6 +212,7 @@ void GatewayWatches::say(const Watched& watched, const Reply& reply, WatchNumber
         bytes.reserve(watched.id.size() + reply.event.pairs.size() + kFieldsBytes);
     }
     client::append_reply(bytes, {watched.id, {}}, reply);
+    replies_.count_event(watched.route, watched.caller, watched.key.view(), bytes.size());
     streams_.add(watched.route, SharedBytes::own(std::move(bytes)), mark);
 }
 

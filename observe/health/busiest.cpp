@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "observe/health/busiest.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <sstream>
+
+namespace raftbus::cli {
+namespace {
+
+constexpr std::size_t kRowsByRequests = 6, kRowsByBytes = 4;
+// A single key inside a listed prefix needs this share, or such keys would crowd out other
+// prefixes.
+constexpr double kHotKeyShare = 0.2;
+
+struct Rate {
+    std::string name;
+    double requests = 0, bytes = 0;
+};
+using Rates = std::vector<Rate>;
+
+double rate_in(const Value& value) {
+    const auto* rate = std::get_if<double>(&value.data);
+    return rate != nullptr ? *rate : static_cast<double>(value.number());
+}
+
+Rates summed_rates(const std::vector<const NodeLook*>& nodes, std::string_view table) {
+    std::map<std::string, Rate> sums;
+    for (const NodeLook* node : nodes)
+        for (const Value& row : node->vitals.value["load"][table].list()) {
+            Rate& sum = sums[std::string(row[0].text())];
+            sum = {std::string(row[0].text()), sum.requests + rate_in(row[1]),
+                   sum.bytes + rate_in(row[2])};
+        }
+    Rates rates;
+    for (const auto& [name, sum] : sums) rates.push_back(sum);
+    return rates;
+}
+
+bool is_group_of(const Rate& group, const Rate& member) {
+    return group.name.ends_with('*') && group.name != member.name &&
+           member.name.starts_with(std::string_view(group.name).substr(0, group.name.size() - 1));
+}
+
+// Removes each group whose load is nearly all that of one member, because the member says more.
+Rates without_repeating_groups(const Rates& all) {
+    const auto is_near = [](double part, double whole) {
+        return std::abs(part - whole) <= whole / 10;
+    };
+    Rates kept = all;
+    std::erase_if(kept, [&](const Rate& group) {
+        return std::ranges::any_of(all, [&](const Rate& member) {
+            return is_group_of(group, member) && is_near(member.requests, group.requests) &&
+                   is_near(member.bytes, group.bytes);
+        });
+    });
+    return kept;
+}
+
+Rates without_ordinary_keys(const Rates& all) {
+    Rates kept = all;
+    std::erase_if(kept, [&](const Rate& key) {
+        return !key.name.ends_with('*') && std::ranges::any_of(all, [&](const Rate& group) {
+            return is_group_of(group, key) && key.requests <= kHotKeyShare * group.requests &&
+                   key.bytes <= kHotKeyShare * group.bytes;
+        });
+    });
+    return kept;
+}
+
+// Returns the rows with the most requests, and then the others among those with the most bytes.
+Rates largest_rates(Rates rates) {
+    std::ranges::stable_sort(rates, std::greater(), &Rate::bytes);
+    const double many_bytes = rates.size() > kRowsByBytes ? rates[kRowsByBytes].bytes : -1;
+    std::ranges::stable_sort(rates, std::greater(), &Rate::requests);
+    Rates largest;
+    for (std::size_t i = 0; i < rates.size(); ++i)
+        if (i < kRowsByRequests || rates[i].bytes > many_bytes) largest.push_back(rates[i]);
+    return largest;
+}
+
+// A rate above zero stays above zero.
+Value whole_rate(double rate) {
+    return static_cast<std::uint64_t>(rate > 0 ? std::clamp(std::round(rate), 1.0, 1e18) : 0);
+}
+
+}  // namespace
+
+Busiest busiest_of(const std::vector<const NodeLook*>& nodes) {
+    Busiest busiest{{{"prefix", "requests", "bytes"}, {}},
+                    {{"client", "protocol", "user", "requests", "bytes"}, {}}};
+    const Rates prefixes = without_repeating_groups(summed_rates(nodes, "prefixes"));
+    for (const Rate& rate : largest_rates(without_ordinary_keys(prefixes)))
+        busiest.prefixes.rows.push_back(
+            {rate.name, whole_rate(rate.requests), whole_rate(rate.bytes)});
+    for (const Rate& rate :
+         largest_rates(without_repeating_groups(summed_rates(nodes, "clients")))) {
+        std::istringstream name(rate.name);
+        std::string protocol, user, address;
+        for (std::string* part : {&protocol, &user, &address}) std::getline(name, *part, '\t');
+        const auto cell = [](const std::string& part) {
+            return part.empty() ? Value() : Value(part);
+        };
+        busiest.clients.rows.push_back({cell(address), protocol, cell(user),
+                                        whole_rate(rate.requests), whole_rate(rate.bytes)});
+    }
+    return busiest;
+}
+
+}  // namespace raftbus::cli

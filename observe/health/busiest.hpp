@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: MPL-2.0
+// busiest: the key prefixes and the clients that load a cluster most, from the nodes' statistics.
+#pragma once
+
+#include <vector>
+
+#include "observe/health/look.hpp"
+#include "toolkit/output.hpp"
+
+namespace raftbus::cli {
+
+// The rows have rates per second, and are sorted by requests. A name that ends in `*` includes the
+// load of the rows that begin like it.
+struct Busiest {
+    Records prefixes;  // prefix, requests, bytes
+    Records clients;   // client, protocol, user, requests, bytes
+};
+
+// Adds up the statistics in the nodes' answers to the question `vitals`.
+Busiest busiest_of(const std::vector<const NodeLook*>& nodes);
+
+}  // namespace raftbus::cli
