@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "cli/help/help.hpp"
+#include "cli/observe/traced_request.hpp"
 #include "cli/shell/aliases.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
@@ -260,7 +261,8 @@ Exit Runner::run_verb(const Verb& verb, const std::vector<std::string>& argument
     }
     prepare_standard_input(verb.name);
     Session session{options, output, client, *this};
-    return verb.run(session);
+    return verb.is_data_command() && options.on("trace") ? run_traced(verb, session)
+                                                         : verb.run(session);
 }
 
 void Runner::resolve_common(Options& options) const {

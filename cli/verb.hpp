@@ -49,6 +49,9 @@ struct Verb {
     bool in_shell = true;
     bool (*offline)(const Options&) = nullptr;  // true: this time it needs no client
     Exit (*run)(Session&) = nullptr;
+
+    // Every data command takes --trace.
+    bool is_data_command() const { return group == "Data"; }
 };
 
 const std::vector<Verb>& all_verbs();

@@ -66,7 +66,7 @@ Exit run_get(Session& session) {
     add_view(request, session.options);
     if (session.output.format == Format::json && !session.options.given("at"))
         request.emplace_back("with_ttl", true);
-    const Value reply = send_request(session, std::move(request), Effect::reads);
+    const Value reply = session.client->ask(std::move(request));
     if (!reply["found"].is_true()) return not_found(session, key);
     if (!session.options.on("trace")) print_value(session, key, reply);
     return Exit::done;
@@ -208,7 +208,7 @@ Verb get_verb() {
                 "the revision and, unless --at is given, the remaining time to live and the "
                 "lease.\n"
                 "Exit code 1: the key does not exist.",
-            .options = {kConsistency, kAt, kTrace},
+            .options = {kConsistency, kAt},
             .examples = {{{"raftbus get colour", "print the value"},
                           {"raftbus get colour -o json",
                            "print the value with its revision, time to live and lease"},

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/data/requests.hpp"
 
-#include "cli/observe/traced_request.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "toolkit/client/cluster_facts.hpp"
 
@@ -20,8 +19,6 @@ const OptionSpec kStart{
 const OptionSpec kEnd{.name = "end", .value = "KEY", .help = "end of the key range (exclusive)"};
 const OptionSpec kNoRetry{.name = "no-retry",
                           .help = "send the request once, without a session, and do not retry"};
-const OptionSpec kTrace{.name = "trace",
-                        .help = "show the request's path through the actors and nodes"};
 
 void add_view(Value::Map& request, const Options& options) {
     if (const Setting* level = options.find("consistency"))
@@ -29,14 +26,9 @@ void add_view(Value::Map& request, const Options& options) {
     if (const auto at = options.number("at")) request.emplace_back("at", *at);
 }
 
-Value send_request(Session& session, Value::Map request, Effect effect) {
-    if (!session.options.on("trace")) return session.client->ask(std::move(request), effect);
-    return succeeded(traced_request(session, std::move(request), effect)).body;
-}
-
 Value write(Session& session, Value::Map request) {
     const Effect effect = session.options.on("no-retry") ? Effect::writes : Effect::writes_once;
-    return send_request(session, std::move(request), effect);
+    return session.client->ask(std::move(request), effect);
 }
 
 std::uint64_t ttl_from(const Setting& setting) {

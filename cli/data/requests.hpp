@@ -6,13 +6,11 @@
 
 namespace raftbus::cli {
 
-extern const OptionSpec kConsistency, kAt, kStart, kEnd, kNoRetry, kTrace;
+extern const OptionSpec kConsistency, kAt, kStart, kEnd, kNoRetry;
 
 // Adds what --consistency and --at say.
 void add_view(Value::Map& request, const Options& options);
-// Sends a request, and shows its path if --trace is given. Throws Failure unless it succeeds.
-Value send_request(Session& session, Value::Map request, Effect effect);
-// Sends a write, as --no-retry and --trace say. Throws Failure unless it succeeds.
+// Sends a write, and retries it unless --no-retry is given. Throws Failure unless it succeeds.
 Value write(Session& session, Value::Map request);
 // In milliseconds, rounded up; a plain number is seconds. Throws Failure.
 std::uint64_t ttl_from(const Setting& setting);

@@ -188,8 +188,7 @@ Verb set_verb() {
                     {.name = "sequence",
                      .help = "append the 16-digit revision to KEY, and print the resulting key"},
                     kPrevious,
-                    kNoRetry,
-                    kTrace},
+                    kNoRetry},
         .examples = {{{"raftbus set colour red", "write one key"},
                       {"raftbus set lock me --if-absent --ttl 10s",
                        "create a key that expires in 10 seconds; exit with 1 if it exists"},
@@ -223,8 +222,7 @@ Verb delete_verb() {
                         {.name = "batch",
                          .value = "N",
                          .help = "delete a range in batches of N keys, each at its own revision"},
-                        kNoRetry,
-                        kTrace},
+                        kNoRetry},
             .examples =
                 {{{"raftbus delete colour", "delete one key"},
                   {"raftbus delete lock --if-value me", "delete a key only if it has this value"},
@@ -242,7 +240,7 @@ Verb increment_verb() {
             .details =
                 "The value must be a decimal 64-bit integer; a missing key counts as 0. BY "
                 "defaults to 1 and may be negative. The key keeps its time to live or lease.",
-            .options = {kIfRevision, kIfValue, kNoRetry, kTrace},
+            .options = {kIfRevision, kIfValue, kNoRetry},
             .examples = {{{"raftbus increment visits", "add 1"},
                           {"raftbus increment stock -3", "subtract 3"},
                           {"raftbus increment ticket -o json",
@@ -261,7 +259,7 @@ Verb append_verb() {
             .details =
                 "VALUE is interpreted as in raftbus set: - reads stdin and @FILE reads a file. A "
                 "missing key counts as empty. The key keeps its time to live or lease.",
-            .options = {kIfRevision, kIfValue, kNoRetry, kTrace},
+            .options = {kIfRevision, kIfValue, kNoRetry},
             .examples = {{{"raftbus append guests ,ada", "append to a list"},
                           {"date | raftbus append visits -", "append a line from stdin"},
                           {"raftbus append notes @more.txt --if-revision 1043",
@@ -277,7 +275,7 @@ Verb no_op_verb() {
             .group = "Data",
             .summary = "commit an empty log entry",
             .details = "Checks that a quorum currently accepts writes, without changing any key.",
-            .options = {kNoRetry, kTrace},
+            .options = {kNoRetry},
             .examples = {{{"raftbus no-op", "check that the cluster accepts writes"},
                           {"raftbus no-op --trace", "show the path of a minimal write"},
                           {"raftbus no-op -t 500ms",

@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <set>
+#include <streambuf>
 
 #include "messages/text.hpp"
 #include "observe/trace/draw.hpp"
@@ -24,6 +26,7 @@ constexpr auto kSurveyPatience = 300ms;
 constexpr auto kSubscribePatience = 1500ms;  // for the subscriptions to take effect
 constexpr auto kQuiet = 50ms;                // then no more events of the request are expected
 constexpr auto kGatherMost = 1s;
+constexpr std::size_t kTracedRequestsMax = 8;
 
 std::vector<NodeView> connect_to_traces(Client& client, TraceSource& source) {
     std::vector<NodeView> views = survey(client, kSurveyPatience);
@@ -36,7 +39,8 @@ std::vector<NodeView> connect_to_traces(Client& client, TraceSource& source) {
     return views;
 }
 
-void wait_until_heard(Session& session, TraceSource& source, const std::vector<NodeView>& views) {
+void wait_until_heard(const Output& output, TraceSource& source,
+                      const std::vector<NodeView>& views) {
     std::set<std::uint64_t> silent;
     for (const NodeView& view : views) silent.insert(view.node);
     const auto deadline = Clock::now() + kSubscribePatience;
@@ -45,7 +49,7 @@ void wait_until_heard(Session& session, TraceSource& source, const std::vector<N
             if (event.type == kTraceProgress && event.text.empty()) silent.erase(event.node.value);
     }
     for (const std::uint64_t node : silent) {
-        session.output.note(
+        output.note(
             fmt::format("n{} publishes no events, so its part of the path is missing", node));
     }
 }
@@ -67,9 +71,12 @@ std::vector<TraceEvent> gather(TraceSource& source, RequestId request) {
 }
 
 std::string outcome_text(const Reply& reply) {
+    if (!reply.ok()) return escaped(reply.error());
     const Value& found = reply.body["found"];
     if (!found.empty() && !found.is_true()) return "not found";
-    std::string text = fmt::format("OK revision {}", reply.body["revision"].number());
+    std::string text = "OK";
+    if (const Value& revision = reply.body["revision"]; !revision.empty())
+        text += fmt::format(" revision {}", revision.number());
     if (!reply.body["value"].empty())
         text = in_quotes(shortened(reply.body["value"].text(), 40)) + "  " + text;
     return text;
@@ -92,31 +99,73 @@ void print_as_json(const Output& output, const Reply& reply, const TracePath& pa
         Value::Map{{"reply", reply.body}, {"took_us", reply.took.count()}, {"events", events}});
 }
 
+// Prints the paths of a client's requests while it exists. It is subscribed to the nodes' traces
+// from before the first request until after the last traced one.
+class RequestTracer final : public CallObserver {
+public:
+    RequestTracer(Client& client, const Output& output) : client_(client), output_(output) {
+        client_.set_observer(this);
+    }
+    ~RequestTracer() override { client_.set_observer(nullptr); }
+    RequestTracer(const RequestTracer&) = delete;
+    RequestTracer& operator=(const RequestTracer&) = delete;
+
+    void prepare(Value::Map& request) override {
+        // A command asks for the status only to learn what the cluster supports.
+        const Value::Map::value_type status("op", "STATUS");
+        awaits_reply_ = traced_ < kTracedRequestsMax && std::ranges::count(request, status) == 0;
+        if (!awaits_reply_) return;
+        if (!source_) {
+            views_ = connect_to_traces(client_, source_.emplace(client_));
+            wait_until_heard(output_, *source_, views_);
+        }
+        request.emplace_back("trace", true);
+    }
+
+    void replied(const Reply& reply) override {
+        if (!awaits_reply_) return;
+        if (const auto id = request_from_text(reply.body["request"].text()))
+            print(reply, *id);
+        else if (reply.ok())
+            output_.note("the node did not return the request's trace ID");
+        if (++traced_ == kTracedRequestsMax) source_.reset();
+    }
+
+private:
+    void print(const Reply& reply, RequestId id) {
+        const TracePath path = trace_path(gather(*source_, id), id);
+        if (output_.format == Format::json)
+            print_as_json(output_, reply, path);
+        else
+            output_.out << fmt::format("{} in {} ms   request {}   {}\n", outcome_text(reply),
+                                       milliseconds_text(reply.took), to_text(id),
+                                       leader_text(views_))
+                        << draw_path(output_, path);
+        output_.out.flush();
+    }
+
+    Client& client_;
+    const Output& output_;
+    std::optional<TraceSource> source_;
+    std::vector<NodeView> views_;  // The nodes that publish a trace.
+    std::size_t traced_ = 0;
+    bool awaits_reply_ = false;  // The current request is traced.
+};
+
+class DiscardingBuffer final : public std::streambuf {
+    int_type overflow(int_type byte) override { return traits_type::not_eof(byte); }
+};
+
 }  // namespace
 
-Reply traced_request(Session& session, Value::Map request, Effect effect) {
-    TraceSource source(*session.client);
-    const std::vector<NodeView> views = connect_to_traces(*session.client, source);
-    wait_until_heard(session, source, views);
-    request.emplace_back("trace", true);
-    const Reply reply = session.client->call(std::move(request), effect);
-    if (!reply.ok()) return reply;
-
-    const auto id = request_from_text(reply.body["request"].text());
-    if (!id) {
-        session.output.note("the node did not return the request's trace ID");
-        return reply;
-    }
-    const TracePath path = trace_path(gather(source, *id), *id);
-    if (session.output.format == Format::json) {
-        print_as_json(session.output, reply, path);
-        return reply;
-    }
-    session.output.out << fmt::format("{} in {} ms   request {}   {}\n", outcome_text(reply),
-                                      milliseconds_text(reply.took), to_text(*id),
-                                      leader_text(views))
-                       << draw_path(session.output, path);
-    return reply;
+Exit run_traced(const Verb& verb, Session& session) {
+    RequestTracer tracer(*session.client, session.output);
+    if (session.output.format != Format::json) return verb.run(session);
+    DiscardingBuffer buffer;
+    std::ostream discarded(&buffer);
+    Output quiet{discarded, session.output.err, Format::json, /*format_given=*/true};
+    Session quiet_session{session.options, quiet, session.client, session.runner};
+    return verb.run(quiet_session);
 }
 
 }  // namespace raftbus::cli

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: MPL-2.0
-// traced_request: one request whose path through all actors and nodes is shown afterwards.
+// traced_request: shows the paths of a command's requests through all actors and nodes.
 #pragma once
 
 #include "cli/verb.hpp"
 
 namespace raftbus::cli {
 
-// Subscribes to all nodes' traces, sends the request, and prints its path if it succeeds. Throws as
-// Client::call does, and Failure{refused} if no node publishes a trace.
-Reply traced_request(Session& session, Value::Map request, Effect effect);
+inline constexpr OptionSpec kTraceRequests{
+    .name = "trace", .help = "show the request's path through the actors and nodes"};
+
+// Runs the verb, and prints the path of each of its first eight requests as the reply arrives. As
+// JSON, the paths replace the verb's own output. Throws as the verb does, and Failure{refused} if
+// no node publishes a trace.
+Exit run_traced(const Verb& verb, Session& session);
 
 }  // namespace raftbus::cli

@@ -109,6 +109,13 @@ const std::string& Client::preferred() const {
 }
 
 Reply Client::call(Value::Map request, Effect effect) {
+    if (observer_ != nullptr) observer_->prepare(request);
+    Reply reply = reply_to(request, effect);
+    if (observer_ != nullptr) observer_->replied(reply);
+    return reply;
+}
+
+Reply Client::reply_to(const Value::Map& request, Effect effect) {
     if (effect == Effect::writes_once && !knows_sessions_) effect = Effect::writes;
     Fate fate = fate_of(request, effect);
     if (fate.body.empty()) throw_unanswered(fate, effect);
@@ -120,7 +127,7 @@ Reply Client::call(Value::Map request, Effect effect) {
     if (fate.last.for_session &&
         (reply.error() == "UNSUPPORTED" || reply.error() == "BAD_REQUEST")) {
         knows_sessions_ = false;
-        return call(std::move(request), effect);
+        return reply_to(request, effect);
     }
     if (fate.doubtful && fate.last.refused)
         throw Failure(Exit::unknown,

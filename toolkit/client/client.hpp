@@ -53,6 +53,14 @@ struct Answer {
     bool refused = false;       // the reason is a refused connection
 };
 
+// Sees each request of Client::call() before it is sent, and then its reply, if one arrives.
+class CallObserver {
+public:
+    virtual ~CallObserver() = default;
+    virtual void prepare(Value::Map& request) = 0;
+    virtual void replied(const Reply& reply) = 0;
+};
+
 class Client {
 public:
     // `endpoints` as tcp://host:port, at least one.
@@ -76,6 +84,9 @@ public:
     // reply, or an empty value.
     Value ask_any(const Value::Map& request, std::chrono::microseconds timeout);
 
+    // The observer must outlive its use. Null removes it.
+    void set_observer(CallObserver* observer) { observer_ = observer; }
+
     const std::vector<std::string>& endpoints() const { return endpoints_; }
     // The endpoint that is asked first: the last that answered.
     const std::string& preferred() const;
@@ -85,6 +96,7 @@ public:
 
 private:
     struct Fate;
+    Reply reply_to(const Value::Map& request, Effect effect);
     Fate fate_of(Value::Map request, Effect effect);
     [[noreturn]] void throw_unanswered(const Fate& fate, Effect effect) const;
 
@@ -93,6 +105,7 @@ private:
     auth::ClientKey key_;
     SharedContext context_;
     std::unique_ptr<Core> core_;
+    CallObserver* observer_ = nullptr;
     bool knows_sessions_ = true;  // whether the cluster has sessions, as far as is known
 };
 
