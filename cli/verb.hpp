@@ -124,6 +124,7 @@ Verb demo_verb();
 Verb watch_verb();
 Verb lock_verb();
 Verb shell_verb();
+Verb menu_verb();
 Verb sim_verb();
 Verb bench_verb();
 Verb help_verb();

@@ -106,19 +106,28 @@ void open_in_browser(const Session& session, const std::string& link) try {
 } catch (const Failure&) {  // the link is printed, too
 }
 
-Exit run_demo_line(Session& session, const std::string& line, page::Faults& faults,
-                   const page::ClientPage& page) try {
+// Returns nullopt for `quit` and `exit`.
+std::optional<Exit> run_demo_line(Session& session, const std::string& line, page::Faults& faults,
+                                  const page::ClientPage& page) try {
     std::vector<std::string> words = or_refuse(split_words(line));
     if (!words.empty() && words.front() == "raftbus") words.erase(words.begin());
     if (words.empty()) return Exit::done;
+    if (words.front() == "quit" || words.front() == "exit") {
+        if (const std::string warning = ignored_words_warning(words); !warning.empty())
+            session.output.note(warning);
+        return std::nullopt;
+    }
+    if (words.front() == "page" && words.size() > 1)
+        throw Failure(Exit::refused, "page takes no arguments in the demo");
     if (page::Faults::knows(words.front())) {
-        faults.cause(line);
+        faults.cause(fmt::to_string(fmt::join(words, " ")));
         session.output.note("done");
         return Exit::done;
     }
     if (words.front() == "page")
         session.output.out << page.link() << '\n';
-    else if (words.front() == "help" && (words.size() == 1 || page::Faults::knows(words.back())))
+    else if (words.front() == "help" &&
+             (words.size() == 1 || (words.size() == 2 && page::Faults::knows(words[1]))))
         session.output.out << page::kFaultCommands
                            << "page                 print a new link to the web UI\n"
                               "set k v, status, …   run any command of raftbus shell\n"
@@ -142,11 +151,10 @@ Exit run_demo_prompt(Session& session, page::Faults& faults, const page::ClientP
         clear_interrupt();
         session.output.out.flush();
         std::optional<std::string> line = editor ? editor->read("demo> ") : "";
-        if (!line || (!editor && !std::getline(std::cin, *line)) || line == "quit" ||
-            line == "exit")
-            break;
-        const Exit ended = run_demo_line(session, *line, faults, page);
-        if (!editor && exit == Exit::done) exit = ended;
+        if (!line || (!editor && !std::getline(std::cin, *line))) break;
+        const std::optional<Exit> ended = run_demo_line(session, *line, faults, page);
+        if (!ended) break;
+        if (!editor && exit == Exit::done) exit = *ended;
     }
     return exit;
 }

@@ -8,6 +8,7 @@
 #include "cli/runner.hpp"
 #include "cli/shell/completion.hpp"
 #include "cli/shell/line_editor.hpp"
+#include "cli/shell/menu.hpp"
 #include "cli/shell/words.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/interrupt.hpp"
@@ -19,13 +20,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto kPromptPatience = 200ms;
-constexpr std::string_view kMenu =
-    "  1  start an election\n"
-    "  2  propose a value\n"
-    "  3  heartbeat\n"
-    "  4  print the log\n"
-    "  5  exit the menu\n";
-constexpr const char* kMenuEntries = "20";  // of the log: about a screen
 
 std::string history_file(const Environment& environment) {
     if (const auto state = environment("XDG_STATE_HOME")) return *state + "/raftbus/history";
@@ -41,35 +35,42 @@ std::vector<std::string> complete_line(const std::string& before, std::size_t& s
     if (!words || !last) return {};
     const std::string word = last->empty() ? "" : last->front();
     std::vector<std::string> candidates = completions(*words, word, client);
-    if (words->empty()) {
-        for (const std::string extra : {"exit", "menu"}) {
-            if (extra.starts_with(word)) candidates.push_back(extra);
-        }
-    }
+    if (words->empty() && std::string_view("exit").starts_with(word))
+        candidates.emplace_back("exit");
     for (std::string& candidate : candidates) candidate = quoted_word(candidate);
     return candidates;
 }
 
+// Gives `use` a shell that reads from the terminal or from the pipe.
+Exit with_shell(Session& session, const std::function<void(Shell&)>& use) {
+    const bool interactive = session.runner.terminal().in;
+    std::optional<LineEditor> editor;
+    if (interactive)
+        editor.emplace(history_file(session.runner.environment()),
+                       [client = session.client](const std::string& before, std::size_t& start) {
+                           return complete_line(before, start, client);
+                       });
+    const LineSource lines = [&](const std::string& prompt) -> std::optional<std::string> {
+        if (editor) return editor->read(prompt);
+        std::string line;
+        if (!std::getline(std::cin, line)) return std::nullopt;
+        return line;
+    };
+    Shell shell(session, lines, interactive);
+    use(shell);
+    return shell.exit_code();
+}
+
 Exit run_shell(Session& session) {
     if (session.runner.in_shell()) throw Failure(Exit::refused, "the shell is already open");
-    if (!session.runner.terminal().in) {
-        const LineSource lines = [](const std::string&) -> std::optional<std::string> {
-            std::string line;
-            if (!std::getline(std::cin, line)) return std::nullopt;
-            return line;
-        };
-        return Shell(session, lines, false).run();
-    }
-    session.output.note("raftbus " RAFTBUS_VERSION
-                        ": type help for all commands, menu for common ones, exit to quit");
-    Client* client = session.client;
-    LineEditor editor(history_file(session.runner.environment()),
-                      [client](const std::string& before, std::size_t& start) {
-                          return complete_line(before, start, client);
-                      });
-    return Shell(
-               session, [&](const std::string& prompt) { return editor.read(prompt); }, true)
-        .run();
+    if (session.runner.terminal().in)
+        session.output.note("raftbus " RAFTBUS_VERSION
+                            ": type help for all commands, menu for common ones, exit to quit");
+    return with_shell(session, [](Shell& shell) { shell.run(); });
+}
+
+Exit run_menu_verb(Session& session) {
+    return with_shell(session, [](Shell& shell) { run_menu(shell); });
 }
 
 }  // namespace
@@ -81,32 +82,47 @@ Shell::Shell(Session& session, LineSource lines, bool interactive)
 
 std::optional<std::string> Shell::next_line(const std::string& prompt) {
     std::optional<std::string> line = lines_(interactive_ ? prompt : "");
-    if (line) ++line_number_;
+    if (!line) return line;
+    ++line_number_;
+    if (line->ends_with('\r')) line->pop_back();
     return line;
 }
 
-Exit Shell::run() {
+void Shell::run() {
     while (const auto line = next_line(interactive_ ? prompt() : ""))
         if (!take(*line)) break;
-    return interactive_ ? Exit::done : first_failure_;
 }
 
 bool Shell::take(const std::string& line) {
+    if (trim_blanks(line).starts_with('#')) return true;
     const auto words = split_words(line);
     if (!words) {
-        session_.output.note("raftbus: " + words.error().message);
-        if (first_failure_ == Exit::done) first_failure_ = Exit::refused;
+        refuse_line(words.error().message);
         return true;
     }
-    if (words->empty() || words->front().starts_with('#')) return true;
     std::vector<std::string> command = *words;
-    if (command.front() == "raftbus") command.erase(command.begin());
+    if (!command.empty() && command.front() == "raftbus") command.erase(command.begin());
     if (command.empty()) return true;
     const std::string verb = to_lower_case(command.front());
-    if (verb == "exit" || verb == "quit") return false;
-    if (verb == "menu") return menu();
+    if (verb == "exit" || verb == "quit") {
+        warn_of_ignored_words(command);
+        return false;
+    }
+    if (verb == "menu" && (command.size() == 1 || command[1].starts_with('#')))
+        return run_menu(*this);
     run_command(command);
     return true;
+}
+
+void Shell::refuse_line(std::string_view reason) {
+    session_.output.note(interactive_ ? fmt::format("raftbus: {}", reason)
+                                      : fmt::format("raftbus: line {}: {}", line_number_, reason));
+    if (first_failure_ == Exit::done) first_failure_ = Exit::refused;
+}
+
+void Shell::warn_of_ignored_words(const std::vector<std::string>& words) const {
+    if (const std::string warning = ignored_words_warning(words); !warning.empty())
+        session_.output.note(warning);
 }
 
 void Shell::run_command(const std::vector<std::string>& words) {
@@ -117,41 +133,6 @@ void Shell::run_command(const std::vector<std::string>& words) {
     }
     if (first_failure_ == Exit::done) first_failure_ = exit;
     if (interactive_) clear_interrupt();
-}
-
-bool Shell::menu() {
-    for (;;) {
-        session_.output.out << kMenu << std::flush;
-        const auto line = next_line("choice> ");
-        if (!line) return false;
-        const auto words = split_words(*line);
-        const std::string choice = words && !words->empty() ? to_lower_case(words->front()) : "";
-        if (choice == "5") return true;
-        if (choice == "exit" || choice == "quit") return false;
-        if (choice == "1")
-            run_command({"elect"});
-        else if (choice == "2")
-            propose();
-        else if (choice == "3")
-            run_command({"heartbeat"});
-        else if (choice == "4")
-            run_command({"log", "--limit", kMenuEntries});
-        else if (!choice.empty())
-            session_.output.note("type a number from 1 to 5; exit leaves the shell");
-    }
-}
-
-void Shell::propose() {
-    const auto line = next_line("key and value> ");
-    if (!line) return;
-    auto words = split_words(*line);
-    if (!words || words->empty()) return;
-    if (words->size() == 1) {
-        const auto value = next_line("value> ");
-        if (!value) return;
-        words->push_back(*value);
-    }
-    run_command({"set", "--", words->front(), words->at(1)});
 }
 
 // "n1 leader t7> ", from the node that answered last, or else from any that answers.
@@ -182,6 +163,22 @@ Verb shell_verb() {
                       {"printf 'set a 1\\nget a\\n' | raftbus shell",
                        "run commands from a script"}}},
         .run = run_shell};
+}
+
+Verb menu_verb() {
+    return {
+        .name = "menu",
+        .group = "Inspection",
+        .summary = "choose common commands from a numbered menu",
+        .details =
+            "The choices are 1 (start an election), 2 (SET), 3 (heartbeat), 4 (print the log), 5 "
+            "(exit), 6 (GET) and 7 (NO-OP). A key and a value may follow the number. The value is "
+            "the rest of the line, so it needs no quotes. The menu also reads choices from a "
+            "pipe, and then exits with the code of the first line that failed.",
+        .examples = {{{"raftbus menu", "open the menu"},
+                      {"printf '2 city New York\\n6 city\\n' | raftbus menu",
+                       "set a key and read it"}}},
+        .run = run_menu_verb};
 }
 
 }  // namespace raftbus::cli

@@ -18,9 +18,11 @@ bool is_blank(char c) {
 
 class Splitter {
 public:
-    explicit Splitter(std::string_view line) : rest_(line) {}
+    explicit Splitter(std::string_view line) : rest_(line) {
+        while (!rest_.empty() && is_blank(rest_.back())) rest_.remove_suffix(1);
+    }
 
-    Result<std::vector<std::string>> split() {
+    Result<std::vector<std::string>> split(std::size_t count) {
         std::vector<std::string> words;
         for (;;) {
             while (!rest_.empty() && is_blank(rest_.front())) rest_.remove_prefix(1);
@@ -32,7 +34,11 @@ public:
                 return Error{fmt::format(
                     "the quote {} is not closed, or is not followed by a space", quote)};
             }
-            if (!is_quoted) take_plain(word);
+            const bool is_last = words.size() + 1 == count;
+            if (!is_quoted) take_plain(word, is_last);
+            if (is_last && !rest_.empty())
+                return Error{fmt::format(
+                    "text follows the closing quote {}; put quotes around all of it", quote)};
             words.push_back(std::move(word));
         }
     }
@@ -53,8 +59,8 @@ private:
         return rest_.empty() || is_blank(rest_.front());
     }
 
-    void take_plain(std::string& word) {
-        while (!rest_.empty() && !is_blank(rest_.front())) {
+    void take_plain(std::string& word, bool with_blanks) {
+        while (!rest_.empty() && (with_blanks || !is_blank(rest_.front()))) {
             if (take_hex(word)) continue;
             if (rest_.starts_with("\\\\")) rest_.remove_prefix(1);
             word += take();
@@ -98,7 +104,18 @@ private:
 }  // namespace
 
 Result<std::vector<std::string>> split_words(std::string_view line) {
-    return Splitter(line).split();
+    return split_words(line, SIZE_MAX);
+}
+
+Result<std::vector<std::string>> split_words(std::string_view line, std::size_t count) {
+    return Splitter(line).split(count);
+}
+
+std::string ignored_words_warning(const std::vector<std::string>& words) {
+    if (words.size() < 2 || words[1].starts_with('#')) return {};
+    return fmt::format(
+        "raftbus: warning: {} takes no arguments, so the rest of its line has no effect",
+        words.front());
 }
 
 std::string quoted_word(std::string_view word) {

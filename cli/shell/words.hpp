@@ -15,6 +15,13 @@ namespace raftbus::cli {
 // escapes, because values are printed with them. The error says which quote is not closed.
 Result<std::vector<std::string>> split_words(std::string_view line);
 
+// Splits a line into at most `count` words, of which the last takes the rest of the line with its
+// inner blanks. If that last word begins with a quote, nothing may follow the closing quote.
+Result<std::vector<std::string>> split_words(std::string_view line, std::size_t count);
+
+// Returns a warning for `exit` or `quit` with further words, and an empty text without them.
+std::string ignored_words_warning(const std::vector<std::string>& words);
+
 // Quotes the word so that split_words returns it unchanged.
 std::string quoted_word(std::string_view word);
 

@@ -67,7 +67,11 @@ bool SimConsole::take(const std::string& line) {
     auto words = split_words(content);
     if (words && words->empty()) return true;
     if (words) words->front() = to_lower_case(words->front());
-    if (words && (words->front() == "quit" || words->front() == "exit")) return false;
+    if (words && (words->front() == "quit" || words->front() == "exit")) {
+        if (const std::string warning = ignored_words_warning(*words); !warning.empty())
+            output_.note(warning);
+        return false;
+    }
     Exit exit = Exit::refused;
     if (words)
         exit = run_command(*words);

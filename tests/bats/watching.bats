@@ -105,6 +105,38 @@ END
         "leader n" "OK revision" "confirmed by a majority" "Machine ID | Index | Term | Value | Leader Id" by-menu
 }
 
+@test "menu: SET stores the whole value, and GET and NO-OP work" {
+    run -0 --separate-stderr raftbus menu <<'END'
+2
+city New  York
+2 "two words" "quoted value"
+6
+two words
+7
+5
+END
+    says "6  read a value (GET)" "7  commit an empty entry (NO-OP)" "quoted value"
+    [ "$(grep -c '^OK revision' <<<"$output")" = 3 ]
+    [ "$(raftbus get city)" = "New  York" ]
+}
+
+@test "menu: piped lines lose their CR" {
+    printf '2\r\ncrlf\r\na value\r\n5\r\n' | raftbus menu
+    [ "$(raftbus get crlf)" = "a value" ]
+}
+
+@test "menu: a piped line that fails gives an error and an exit code" {
+    local input
+    for input in '2\nlost "five\n' '2\nlost "a" b\n' '2\nlost\n' '2\n' '8\n' '3 more\n' '5 more\n'; do
+        run -2 --separate-stderr raftbus menu < <(printf '%b' "$input")
+        [[ $stderr == "raftbus: line "[12]:* ]]
+    done
+    run -1 raftbus get lost
+    run -1 raftbus menu <<<'6 lost'
+    run -0 --separate-stderr raftbus shell <<<'exit now'
+    [[ $stderr == *"exit takes no arguments"* ]]
+}
+
 @test "shell: the menu shows the end of a long log" {
     local i
     for i in {1..30}; do echo no-op; done | raftbus shell >/dev/null

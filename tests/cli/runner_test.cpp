@@ -218,7 +218,8 @@ TEST_F(Commands, AShellOnAPipeFailsWithItsFirstFailure) {
             return next < lines.size() ? std::optional(lines[next++]) : std::nullopt;
         },
         false);
-    EXPECT_EQ(shell.run(), Exit::answered_no);
+    shell.run();
+    EXPECT_EQ(shell.exit_code(), Exit::answered_no);
     EXPECT_EQ(out.str(), "OK revision 8\nv\n");
     EXPECT_THAT(err.str(),
                 AllOf(HasSubstr("line 4: get failed (exit 1)"), HasSubstr("frobnicate")));
