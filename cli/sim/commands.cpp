@@ -12,6 +12,7 @@
 #include "cli/sim/words.hpp"
 #include "messages/text.hpp"
 #include "storage/kv/commands/command.hpp"
+#include "storage/kv/commands/transaction.hpp"
 #include "storage/log/log.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/failure.hpp"
@@ -28,6 +29,20 @@ constexpr Duration kEffectPatience = 10s;  // virtual, for an answer or an effec
 constexpr std::size_t kEntriesShown = 20;
 constexpr std::size_t kAnyNumber = SIZE_MAX;  // of words, for an argument that may contain blanks
 
+// Returns "txn set a, get b", from the steps of both branches.
+std::string transaction_text(std::string_view bytes) {
+    const Result<Transaction> transaction = read_transaction(bytes);
+    if (!transaction) return "damaged";
+    std::vector<std::string> steps;
+    for (const auto* branch : {&transaction->then, &transaction->otherwise})
+        for (const TransactionStep& step : *branch)
+            if (step.kind != StepKind::nested)
+                steps.push_back(
+                    fmt::format("{} {}{}", info_of(step.kind).name, escaped(step.key),
+                                step.on_range() ? ".." + escaped(step.end.value_or("")) : ""));
+    return fmt::format("txn {}", fmt::join(steps, ", "));
+}
+
 std::string text_of(const Command& command) {
     switch (command.kind) {
         case CommandKind::set:
@@ -37,7 +52,7 @@ std::string text_of(const Command& command) {
         case CommandKind::session:
             return "session";
         case CommandKind::transaction:
-            return "txn";
+            return transaction_text(command.value);
         case CommandKind::keys:
             return "keys";
         case CommandKind::lease:
@@ -159,17 +174,21 @@ Exit finish(SimConsole& console, const Words&) {
 
 // ---- clients
 
-Exit ask(SimConsole& console, sim::Ask ask, const std::string& key) {
-    if (key.empty()) throw Failure(Exit::refused, "the key is empty", "use at least one byte");
-    check_size("key", key, GatewayOptions().key_bytes_max);
+// Returns the outcome of the client's operation, once the client has a definite answer.
+std::optional<sim::Outcome> outcome_of(const sim::Workload& workload, std::uint32_t client) {
+    if (const std::uint64_t revision = workload.no_op_revision(client)) return Written{revision};
+    for (const sim::Operation& operation : workload.history())
+        if (operation.client == client && !operation.is_unknown()) return operation.outcome;
+    return std::nullopt;
+}
+
+Exit run_operation(SimConsole& console, sim::Ask ask, const std::string& key) {
+    sim::Workload& workload = console.simulation().workload();
     std::uint32_t client = 0;
-    console.act([&] { client = console.simulation().workload().add(std::move(ask), key); });
-    std::optional<sim::Operation> answer;
+    console.act([&] { client = workload.add(std::move(ask), key); });
+    std::optional<sim::Outcome> answer;
     const auto answered = [&] {
-        // An attempt whose outcome is unknown does not count as an answer.
-        for (const sim::Operation& operation : console.simulation().workload().history())
-            if (!answer && operation.client == client && !operation.is_unknown())
-                answer = operation;
+        answer = outcome_of(workload, client);
         return answer.has_value();
     };
     console.run_until(answered, kEffectPatience);
@@ -180,10 +199,19 @@ Exit ask(SimConsole& console, sim::Ask ask, const std::string& key) {
                       "use show to find the leader; heal, start N or run 5s may help");
     console.print_news();
     Exit exit = Exit::done;
-    console.output().out << std::visit(AnswerText{&exit}, answer->outcome) << '\n';
+    console.output().out << std::visit(AnswerText{&exit}, *answer) << '\n';
     return exit;
 }
 
+Exit ask(SimConsole& console, sim::Ask ask, const std::string& key) {
+    if (key.empty()) throw Failure(Exit::refused, "the key is empty", "use at least one byte");
+    check_size("key", key, GatewayOptions().key_bytes_max);
+    return run_operation(console, std::move(ask), key);
+}
+
+Exit no_op(SimConsole& console, const Words&) {
+    return run_operation(console, sim::NoOperation{}, {});
+}
 Exit set(SimConsole& console, const Words& words) {
     check_size("value", words[1], GatewayOptions().value_bytes_max);
     return ask(console, sim::Set{words[1], {}}, words[0]);
@@ -376,6 +404,7 @@ const std::vector<ConsoleCommand> kAll = {
     {"set", "KEY VALUE", "write a key, and run until the reply arrives", 2, 2, set},
     {"get", "KEY", "read a key", 1, 1, get},
     {"delete", "KEY", "delete a key", 1, 1, erase},
+    {"no-op", "", "commit an empty entry", 0, 0, no_op},
     {"kill", "N", "kill node N's process", 1, 1, on_alive_node(&sim::Cluster::kill)},
     {"crash", "N", "cut the power of node N; unsynced writes are lost", 1, 1,
      on_alive_node([](sim::Cluster& cluster, std::uint32_t node) { cluster.crash(node); })},

@@ -394,6 +394,8 @@ void Workload::record(std::size_t number, const UnderWay& u, const Value& reply)
         client.last_seq = 0;
         client.session_used = u.begin;
         client.session_opened = cluster_.rules().commit();
+    } else if (std::holds_alternative<NoOperation>(u.ask)) {
+        client.no_op_revision = revision;
     } else if (u.timed) {
         record_timed(u, reply);
     } else if (const auto write = write_of(u.ask)) {

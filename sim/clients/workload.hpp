@@ -71,6 +71,11 @@ public:
     // answered. Returns the client's number in the history.
     std::uint32_t add(Ask ask, std::string key);
 
+    // The revision of the last no-op of that client, or 0. The history has no no-ops.
+    std::uint64_t no_op_revision(std::uint32_t client) const {
+        return clients_.at(client - 1).no_op_revision;
+    }
+
     // Every operation so far, with times since the run's beginning; those under way as unknown.
     History history() const;
     std::size_t answered() const { return answered_; }
@@ -107,6 +112,7 @@ private:
         bool repeats = false;                                // writes that are not answered
         std::uint64_t session = 0;                           // that it does so in; 0: none yet
         std::uint64_t last_seq = 0;
+        std::uint64_t no_op_revision = 0;
         Moment session_used;      // at the earliest, by what was answered last
         LogIndex session_asked;   // what was committed when it was asked for,
         LogIndex session_opened;  // and when it was known to be there

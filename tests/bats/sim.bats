@@ -91,6 +91,12 @@ SCRIPT
     [[ $output == *"s> get colour"*blue* ]]
 }
 
+@test "a script commits a no-op" {
+    run -0 raftbus sim --interactive --seed 1 --nodes 3 <<<$'no-op\nrun 1s\nlog 1\nfinish'
+    says "OK revision 2" "passed"
+    [[ $output =~ 2\ +[0-9]+\ +no-op ]]
+}
+
 @test "a script's first failure is its exit code" {
     run -2 --separate-stderr raftbus sim --interactive --seed 1 --nodes 3 <<<$'kil 1\nget nothing'
     says "did you mean kill?" "line 1 failed (exit 2)" "line 2 failed (exit 1)"
