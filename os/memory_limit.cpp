@@ -32,7 +32,8 @@ std::uint64_t control_group_limit(const std::filesystem::path& root) {
     for (std::string line; std::getline(groups, line);) {
         if (line.starts_with(kVersion2))
             least =
-                std::min(least, least_along(mount, line.substr(kVersion2.size()), "memory.max"));
+                std::min({least, least_along(mount, line.substr(kVersion2.size()), "memory.max"),
+                          least_along(mount, line.substr(kVersion2.size()), "memory.high")});
         else if (const std::size_t at = line.find(kVersion1); at != std::string::npos)
             least =
                 std::min(least, least_along(mount / "memory", line.substr(at + kVersion1.size()),

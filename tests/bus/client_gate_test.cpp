@@ -207,6 +207,8 @@ TEST(MemoryLimit, IsTheLeastOfTheControlGroupAndItsAncestors) {
     write("/sys/fs/cgroup/slice/node/memory.max", "max");
     write("/sys/fs/cgroup/slice/memory.max", "5000");
     EXPECT_EQ(memory_limit(root.path()), 5'000u);
+    write("/sys/fs/cgroup/slice/node/memory.high", "4000");
+    EXPECT_EQ(memory_limit(root.path()), 4'000u);
     write("/proc/self/cgroup", "4:memory:/hidden/by/a/container");
     write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "3000");
     EXPECT_EQ(memory_limit(root.path()), 3'000u);
