@@ -10,8 +10,9 @@ namespace {
 
 constexpr std::uint64_t kMiB = 1 << 20, kGiB = 1 << 30;
 
-// libzmq allocates about 85 KiB for each connection. The first gibibyte has room for only half as
-// many connections as each further one.
+constexpr std::uint64_t kConnectionBytes = 85 << 10;  // libzmq allocates about this much.
+
+// The first gibibyte of a budget has room for only half as many connections as each further one.
 std::uint64_t connections_within(std::uint64_t bytes) {
     return (bytes - std::min(bytes, kGiB) / 2) / (512 << 10);
 }
@@ -77,12 +78,13 @@ void MemoryBudget::apply(NodeSettings& settings, const Options& options,
     gateway.streams.bytes_max = buffer_bytes(gateway.streams.bytes_max);
     gateway.watch_bytes_max = buffer_bytes(gateway.watch_bytes_max);
 
-    // A refused client cannot work at all, so a default budget does not limit the connections
-    // further than the host's memory does.
-    const std::uint64_t usable =
-        options.given(node_config::Name("memory").text) ? bytes_ : std::max(bytes_, host.limit);
+    // A refused client cannot work at all, and the other shares are rarely full at the same time.
+    // Without a stated budget, connections may therefore take half of the usable memory.
+    const std::uint64_t connections = options.given(node_config::Name("memory").text)
+                                          ? connections_within(bytes_)
+                                          : std::max(bytes_, host.limit) / 2 / kConnectionBytes;
     set_default("connections-max", settings.connections_max,
-                std::min(settings.connections_max, connections_within(usable)));
+                std::min(settings.connections_max, connections));
 }
 
 }  // namespace raftbus::cli

@@ -63,8 +63,9 @@ TEST(MemoryBudgetTest, AnOptionThatTheUserSetsKeepsItsValue) {
     EXPECT_EQ(settings.connections_max, 9'000U);
 }
 
-TEST(MemoryBudgetTest, ADefaultBudgetLimitsConnectionsByAllUsableMemory) {
-    EXPECT_EQ(settings_with({}, {4 * kGiB, 4 * kGiB}).connections_max, 7'168U);
+TEST(MemoryBudgetTest, ADefaultBudgetGivesConnectionsHalfOfTheUsableMemory) {
+    EXPECT_EQ(settings_with({}, {512 * kMiB, 512 * kMiB}).connections_max, 3'084U);
+    EXPECT_EQ(settings_with({}, {2 * kGiB, 2 * kGiB}).connections_max, 10'000U);
 }
 
 TEST(MemoryBudgetTest, RefusesABudgetBelowTheMinimum) {

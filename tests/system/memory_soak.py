@@ -47,7 +47,7 @@ class Loads(unittest.TestCase):
         zmq.Context.instance().set(zmq.MAX_SOCKETS, 20_000)
 
     def setUp(self):
-        self.cluster = Cluster(3, ["--election-timeout", "2s-4s"])
+        self.cluster = Cluster(3, ["--election-timeout", "2s-4s", "--memory", f"{LIMIT_MIB}MiB"])
         for node in self.cluster.nodes.values():
             node.prefix = ["prlimit", "--core=0", f"--data={LIMIT_MIB * MIB}"]
         self.enterContext(self.cluster)
