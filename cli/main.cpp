@@ -7,6 +7,7 @@
 #include "os/this_process.hpp"
 
 int main(int argc, char** argv) {
+    if (!raftbus::occupy_standard_streams()) return static_cast<int>(raftbus::cli::Exit::refused);
     std::setlocale(LC_CTYPE, "");  // without it the line editor drops every non-ASCII byte
     std::ios::sync_with_stdio(false);
     raftbus::cli::Runner runner(std::cout, std::cerr, raftbus::environment_variable,
