@@ -5,9 +5,10 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <spdlog/details/os.h>
+#include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/dist_sink.h>
 #include <spdlog/sinks/ringbuffer_sink.h>
-#include <spdlog/sinks/stdout_color_sinks.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,8 +16,10 @@
 #include <atomic>
 #include <chrono>
 #include <ctime>
+#include <mutex>
 
 #include "messages/text.hpp"
+#include "node/log_writer.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/files.hpp"
@@ -63,10 +66,23 @@ public:
     std::unique_ptr<formatter> clone() const override { return std::make_unique<LineFormatter>(); }
 };
 
+std::unique_ptr<spdlog::formatter> formatter_for(const std::string& format) {
+    if (format == "text" || (format == "auto" && isatty(STDERR_FILENO) != 0))
+        return std::make_unique<spdlog::pattern_formatter>("%H:%M:%S.%e %^%-7l%$ %v");
+    if (format == "json") return std::make_unique<LineFormatter<as_json>>();
+    return std::make_unique<LineFormatter<as_logfmt>>();
+}
+
+std::string_view colour_of_level(spdlog::level::level_enum level) {
+    if (level >= spdlog::level::err) return "\033[31m\033[1m";
+    if (level == spdlog::level::warn) return "\033[33m\033[1m";
+    return level == spdlog::level::info ? "\033[32m" : "\033[36m";
+}
+
 std::string g_log_file;  // signal handlers can reach only globals
 
-bool open_log_file() {
-    const int fd = ::open(g_log_file.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0640);
+bool open_log_file(int flags) {
+    const int fd = ::open(g_log_file.c_str(), O_WRONLY | O_CREAT | O_APPEND | flags, 0640);
     if (fd < 0 || fd == STDERR_FILENO) return fd >= 0;
     ::dup2(fd, STDERR_FILENO);
     ::close(fd);
@@ -78,21 +94,65 @@ bool open_log_file() {
 void log_to_file(const std::string& path) {
     g_log_file = path;
     if (isatty(STDERR_FILENO)) fmt::print(stderr, "logging to {}, including all errors\n", path);
-    if (!open_log_file())
+    if (!open_log_file(0))
         throw Failure(Exit::refused, with_reason("cannot write the log to " + path),
                       "set --log-file to a path in a directory that this user can write to");
 }
 
 void reopen_log_file() {
     const int error = errno;
-    if (!g_log_file.empty()) open_log_file();
+    // Opening a named pipe must not wait for a reader.
+    if (!g_log_file.empty()) open_log_file(O_NONBLOCK);
     errno = error;
 }
+
+// Formats lines in the caller's thread, and hands them to a LogWriter for stderr.
+class StderrSink final : public spdlog::sinks::sink {
+public:
+    explicit StderrSink(const std::string& format)
+        : formatter_(formatter_for(format)),
+          writer_(STDERR_FILENO, [own =
+                                      std::shared_ptr(formatter_for(format))](std::uint64_t lines) {
+              const std::string text = fmt::format(
+                  "dropped {} lines of the server log, because its output was blocked or failed",
+                  lines);
+              spdlog::memory_buf_t line;
+              own->format({"raftbus", spdlog::level::warn, text}, line);
+              return std::string(line.data(), line.size());
+          }) {}
+
+    void log(const spdlog::details::log_msg& message) override { writer_.write(line_of(message)); }
+    void flush() override { writer_.flush(); }
+    // The format is fixed at construction.
+    void set_pattern(const std::string&) override {}
+    void set_formatter(std::unique_ptr<spdlog::formatter>) override {}
+    std::uint64_t dropped() const { return writer_.dropped(); }
+
+private:
+    std::string line_of(const spdlog::details::log_msg& message) {
+        const std::scoped_lock lock(mutex_);
+        spdlog::memory_buf_t formatted;
+        formatter_->format(message, formatted);
+        std::string line(formatted.data(), formatted.size());
+        if (coloured_ && message.color_range_end > message.color_range_start) {
+            line.insert(message.color_range_end, "\033[m");
+            line.insert(message.color_range_start, colour_of_level(message.level));
+        }
+        return line;
+    }
+
+    const bool coloured_ = isatty(STDERR_FILENO) != 0 && spdlog::details::os::is_color_terminal();
+    std::mutex mutex_;  // It guards the formatter.
+    const std::unique_ptr<spdlog::formatter> formatter_;
+    LogWriter writer_;
+};
 
 // Needs no lock: the two sinks behind it have theirs.
 class NodeLogger::Sink : public spdlog::sinks::dist_sink_st {
 public:
-    Sink() { set_sinks({end, output}); }
+    explicit Sink(const std::string& format) : output(std::make_shared<StderrSink>(format)) {
+        set_sinks({end, output});
+    }
 
     bool wants(const spdlog::details::log_msg& message) const {
         const LogLine line = parse_log_line({message.payload.data(), message.payload.size()});
@@ -108,7 +168,7 @@ public:
 
     using Ring = spdlog::sinks::ringbuffer_sink_mt;
     const std::shared_ptr<Ring> end = std::make_shared<Ring>(1'000);
-    const spdlog::sink_ptr output = std::make_shared<spdlog::sinks::stderr_color_sink_mt>();
+    const std::shared_ptr<StderrSink> output;
     std::array<std::atomic<spdlog::level::level_enum>, kActorCount + 1> levels;
 
 private:
@@ -118,15 +178,9 @@ private:
 };
 
 NodeLogger::NodeLogger(const std::string& level, const std::string& format)
-    : sink_(std::make_shared<Sink>()), logger_(std::make_shared<spdlog::logger>("raftbus", sink_)) {
+    : sink_(std::make_shared<Sink>(format)),
+      logger_(std::make_shared<spdlog::logger>("raftbus", sink_)) {
     set_level(level);
-    logger_->flush_on(spdlog::level::debug);
-    if (format == "text" || (format == "auto" && isatty(STDERR_FILENO) != 0))
-        logger_->set_pattern("%H:%M:%S.%e %^%-7l%$ %v");
-    else if (format == "json")
-        logger_->set_formatter(std::make_unique<LineFormatter<as_json>>());
-    else
-        logger_->set_formatter(std::make_unique<LineFormatter<as_logfmt>>());
     sink_->end->set_formatter(std::make_unique<LineFormatter<as_logfmt>>());
 }
 
@@ -159,6 +213,10 @@ std::string NodeLogger::levels() const {
         if (sink_->levels[i] != sink_->levels.back())
             text += fmt::format(", {} {}", to_string(ActorName(i)), level_name(sink_->levels[i]));
     return text;
+}
+
+std::uint64_t NodeLogger::dropped_lines() const {
+    return sink_->output->dropped();
 }
 
 std::string NodeLogger::end() const {

@@ -10,7 +10,7 @@
 
 namespace raftbus::cli {
 
-// Thread-safe.
+// Thread-safe. A blocked stderr costs lines (log_writer.hpp), but does not block the caller.
 class NodeLogger {
 public:
     // `level` is debug, info, warning or error; `format` auto, text, logfmt or json. Auto is text
@@ -26,6 +26,7 @@ public:
     std::string levels() const;
     // The last thousand lines.
     std::string end() const;
+    std::uint64_t dropped_lines() const;
 
 private:
     class Sink;

@@ -459,7 +459,8 @@ void log_start(spdlog::logger& log, const Parts& parts, const std::string& data)
 // Until the node has stopped. False: it has failed.
 bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& settings,
                        const Parts& parts, const EtcdPort& etcd_port, BackupScheduler* backups,
-                       spdlog::logger& log) {
+                       const NodeLogger& logger) {
+    spdlog::logger& log = *logger.logger();
     http::Observed observed{node,
                             inspector.syncs(),
                             settings.data,
@@ -468,6 +469,7 @@ bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& set
                             parts.rocksdb->record_cache().meter(),
                             parts.state->values(),
                             backups,
+                            logger,
                             {.etcd = etcd_port.tls()}};
     const HttpPorts ports(observed, parts.keys ? public_key_of(parts.keys->file.server_secret) : "",
                           log);
@@ -524,7 +526,7 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
     }));
     etcd_port.start();
     const bool clean =
-        run_until_stopped(*node, inspector, settings, parts, etcd_port, backups.get(), *log);
+        run_until_stopped(*node, inspector, settings, parts, etcd_port, backups.get(), logger);
     const bool caught_up = clean && parts.log->last() == parts.state->applied();
     if (clean)
         finish_trails(parts.recorder->state_machine(), parts.audit, parts.archive, caught_up, *log);

@@ -389,6 +389,8 @@ std::string metrics_text(const Observed& observed, const Vitals* vitals) {
     add_actors(out, observed.node.meters());
     add_disk(out, observed);
     add_backups(out, observed);
+    out.family("log_lines_dropped_total", "Lines of the server log that its output did not accept.")
+        .sample(observed.logger.dropped_lines());
     add_certificates(out, observed.certificates);
     add_process(out);
     return std::move(out.text);

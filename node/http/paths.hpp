@@ -8,6 +8,7 @@
 #include "bus/node.hpp"
 #include "messages/protocol/value.hpp"
 #include "node/backup/scheduler.hpp"
+#include "node/logger.hpp"
 #include "node/options.hpp"
 #include "observe/page/server.hpp"
 #include "storage/kv/rocksdb/state_memory.hpp"
@@ -28,6 +29,7 @@ struct Observed {
     const CacheMeter& records;
     const LargeValues& values;       // Only its meters may be read.
     const BackupScheduler* backups;  // It is null if the node writes no backups.
+    const NodeLogger& logger;
     Certificates certificates;
 };
 
