@@ -19,7 +19,7 @@
 #include <mutex>
 
 #include "messages/text.hpp"
-#include "node/log_writer.hpp"
+#include "node/host/log_writer.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/files.hpp"

@@ -15,6 +15,7 @@
 #include "clients/cpp/core/endpoints.hpp"
 #include "node/discovery.hpp"
 #include "node/etcd_port.hpp"
+#include "node/host/data_watch.hpp"
 #include "node/http/paths.hpp"
 #include "node/http/ports.hpp"
 #include "node/join.hpp"
@@ -480,6 +481,14 @@ bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& set
     node.start();
     if (interrupt_pending()) node.stop();  // The signal came just after the discovery.
     const std::jthread backing_up = backups ? backups->start() : std::jthread();
+    const std::jthread watching = watch_data_directory(settings.data, [&](const std::string& loss) {
+        log.error(
+            "fatal: the data directory {} {} while the node ran. Put it back and restart the node, "
+            "or replace the node (docs/operations/membership.md)",
+            settings.data, loss);
+        log.flush();
+        std::_Exit(static_cast<int>(Exit::fatal));
+    });
     sd_notify("READY=1");
     const bool clean = node.wait();
     sd_notify("STOPPING=1");

@@ -119,7 +119,7 @@ includes() {
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} os/resolver.cpp bus/client_port/receive_hook.cpp \
             bus/client_port/local_clients.hpp etcd/server.?pp \
             storage/values/files.hpp bus/metrics/{journal,vitals}.hpp node/http/metrics.cpp observe/page/{server,login,sampler}.?pp node/backup/scheduler.?pp \
-            storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,inspector.?pp,log_writer.?pp,logger.cpp,process.cpp,value_recording.?pp} \
+            storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,host/{data_watch,log_writer}.?pp,inspector.?pp,logger.cpp,process.cpp,value_recording.?pp} \
             bus/metrics/load_meter.hpp observe/page/{calls,faults,feed,gatherer,site,trends}.hpp cli/running/demo.cpp
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // The server log's writer, against a real pipe that is read, blocked or closed.
-#include "node/log_writer.hpp"
+#include "node/host/log_writer.hpp"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "node/log_writer.hpp"
+#include "node/host/log_writer.hpp"
 
 #include <poll.h>
 #include <unistd.h>
