@@ -3,6 +3,7 @@
 // bugs are CHECKs, and a disk that fails ends the process.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <variant>
@@ -13,7 +14,21 @@ namespace raftbus {
 
 struct Error {
     std::string message;  // the cause and, where there is one, the next step; no trailing full stop
+    // A newer release wrote the data. It is not damaged, so nothing may repair or delete it.
+    bool newer_format = false;
 };
+
+// `what` names the data, and `evidence` says how it is newer.
+inline Error newer_format_error(const std::string& what, const std::string& evidence) {
+    return {what + " was written by a newer release (" + evidence +
+                "); use that release or a later one",
+            true};
+}
+inline Error newer_format_error(const std::string& what, std::uint64_t version,
+                                std::uint64_t newest) {
+    return newer_format_error(what, "its format is version " + std::to_string(version) +
+                                        ", and this program reads up to " + std::to_string(newest));
+}
 
 template <class T>
 class [[nodiscard]] Result {

@@ -533,6 +533,9 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
     auto node = or_refuse(Node::open(config, [&](ActorName name, Context& context) {
         return make_actor(name, context, parts, settings, inspector, recorder);
     }));
+    if (backups)
+        parts.recorder->gateway().on_backup_wanted(
+            std::bind_front(&BackupScheduler::back_up_soon, backups.get()));
     etcd_port.start();
     const bool clean =
         run_until_stopped(*node, inspector, settings, parts, etcd_port, backups.get(), logger);

@@ -5,6 +5,7 @@
 // a backup is made, what it contains.
 #pragma once
 
+#include <functional>
 #include <map>
 
 #include "actors/context.hpp"
@@ -17,8 +18,14 @@ class GatewayBackups {
 public:
     GatewayBackups(Context& context, Replies& replies) : context_(context), replies_(replies) {}
 
+    void on_schedule(std::function<void()> listener) { on_schedule_ = std::move(listener); }
+
     // Takes a BACKUP request that is in flight.
     void add(RequestKey key, const client::Backup& backup) {
+        if (backup.schedule) {
+            if (on_schedule_) on_schedule_();
+            return replies_.give(key, client::BackupScheduledReply{});
+        }
         if (asked_.size() >= kAskedMax)
             return replies_.give(key, client::Failure{client::ErrorCode::busy,
                                                       "too many pieces of backups are being read "
@@ -57,6 +64,7 @@ private:
 
     Context& context_;
     Replies& replies_;
+    std::function<void()> on_schedule_;
     std::map<std::uint64_t, RequestKey> asked_;
     std::uint64_t last_ask_ = 0;
     RAFTBUS_STATE(asked_, last_ask_);

@@ -64,6 +64,10 @@ public:
     Gateway(Context& context, const GatewayOptions& options);
     // The listener hears of each request that took SlowRequest::kLeast or longer. It must not wait.
     void on_slow_request(SlowRequest::Listener listener) { replies_.on_slow(std::move(listener)); }
+    // The listener hears of each BACKUP request with `schedule`. It must not wait.
+    void on_backup_wanted(std::function<void()> listener) {
+        backups_.on_schedule(std::move(listener));
+    }
 
     void on(const ClientRequests& requests, const Envelope& envelope);
     void on(const LeaderChanged& leader, const Envelope& envelope);

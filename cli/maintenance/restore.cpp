@@ -4,6 +4,7 @@
 
 #include "cli/auth/actions.hpp"
 #include "cli/maintenance/restore_writer.hpp"
+#include "cli/maintenance/scheduled_backups.hpp"
 #include "cli/maintenance/state_copy.hpp"
 #include "cli/migrate/revision_floor.hpp"
 #include "toolkit/client/cluster_facts.hpp"
@@ -45,6 +46,7 @@ Exit begin_after_volumes(Session& session) {
     print_record(session.output, {{"restored", "volumes"}},
                  "revisions were raised; earlier sessions and watches end with an error that names "
                  "the restore");
+    renew_scheduled_backups(session);
     return Exit::done;
 }
 
@@ -96,6 +98,7 @@ Exit run_restore(Session& session) {
     for (const std::string& warning : copy.warnings()) session.output.note("warning: " + warning);
     print_restored(session.output, moving::write_restore(session, copy.view(), plan), plan,
                    copy.revision());
+    renew_scheduled_backups(session);
     return Exit::done;
 }
 

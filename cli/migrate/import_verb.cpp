@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "cli/maintenance/scheduled_backups.hpp"
 #include "cli/migrate/dumps.hpp"
 #include "cli/migrate/lanes.hpp"
 #include "cli/migrate/revision_floor.hpp"
@@ -191,6 +192,7 @@ Exit run_import(Session& session) {
                                   ? write_absent(session, intake, window)
                                   : write_all(session, intake, window);
     print_imported(session, imported, intake, lines);
+    if (!session.options.on("dry-run")) renew_scheduled_backups(session);
     return Exit::done;
 }
 

@@ -5,6 +5,7 @@
 
 #include <deque>
 
+#include "cli/maintenance/scheduled_backups.hpp"
 #include "cli/migrate/mirror.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
@@ -165,6 +166,7 @@ private:
 
 Exit run_mirror(Session& session) {
     MirrorRun(session).run();
+    renew_scheduled_backups(session);
     return Exit::done;
 }
 

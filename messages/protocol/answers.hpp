@@ -59,6 +59,8 @@ struct SnapshotReply {
     LogIndex index;  // flushed up to here, and the log compacted if possible
 };
 
+struct BackupScheduledReply {};
+
 struct BackupReply {
     const BackupPiece& piece;
 };

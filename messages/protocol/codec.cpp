@@ -427,7 +427,7 @@ private:
 
     Backup read(As<Backup>) {
         const Backup backup{number(Field::backup), number(Field::offset),
-                            fields_.text(Field::consistency) == "local"};
+                            fields_.text(Field::consistency) == "local", flag(Field::schedule)};
         if (backup.offset >= kIndexEnd) bad("field 'offset' must be below 2^53");
         if (backup.offset != 0 && backup.backup == 0)
             missing("'backup' (uint) along with 'offset': which backup");

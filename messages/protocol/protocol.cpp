@@ -65,6 +65,7 @@ struct Line {
         return elect.node ? "Elect n" + std::to_string(elect.node->value) : "Elect";
     }
     std::string operator()(const Backup& backup) const {
+        if (backup.schedule) return "Backup on schedule";
         return backup.backup ? "Backup from " + std::to_string(backup.offset) : "Backup";
     }
     std::string operator()(const Txn& txn) const {

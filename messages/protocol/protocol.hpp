@@ -39,7 +39,8 @@ RAFTBUS_REQUEST_FIELDS(op, id, timeout_ms, trace, session, seq, key, value, if_r
                        prev, lease, leases, sequence, ephemeral, reverse, min_revision,
                        max_revision, only, after, keys_max, bytes_max, no_end, left_ms, owner,
                        skip_only, with_ttl, keep_ttl, with_version, keep_value, existing, whole,
-                       lease_id, all_ids, with_progress, revision, compare, is, to, sort, new_term);
+                       lease_id, all_ids, with_progress, revision, compare, is, to, sort, new_term,
+                       schedule);
 #undef RAFTBUS_REQUEST_FIELDS
 
 enum class Consistency : std::uint8_t { linearizable, lease, local };
@@ -241,7 +242,8 @@ struct Demote {
 struct Backup {
     std::uint64_t backup = 0;  // 0: begin one, of what this node has applied
     std::uint64_t offset = 0;
-    bool local = false;  // see ReadBackup
+    bool local = false;     // see ReadBackup
+    bool schedule = false;  // The node writes its next scheduled backup now, and sends no piece.
 };
 
 // Compares a property of one key, or of every key in a range, with an operand. If there is no key,

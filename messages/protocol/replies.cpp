@@ -132,6 +132,10 @@ void append_reply(std::string& out, const ReplyHead& head, const IncarnateReply&
     MapWriter(out, head).field("incarnation", reply.incarnation).field("revision", reply.revision);
 }
 
+void append_reply(std::string& out, const ReplyHead& head, const BackupScheduledReply&) {
+    MapWriter(out, head).field("schedule", true);
+}
+
 void append_reply(std::string& out, const ReplyHead& head, const BackupReply& reply) {
     const BackupPiece& piece = reply.piece;
     MapWriter(out, head)

@@ -101,6 +101,7 @@ void append_reply(std::string& out, const ReplyHead& head, const CancelledReply&
 void append_reply(std::string& out, const ReplyHead& head, const KeepAliveReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const IncarnateReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const BackupReply& reply);
+void append_reply(std::string& out, const ReplyHead& head, const BackupScheduledReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const KeysReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const AuditReply& reply);
 

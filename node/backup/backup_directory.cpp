@@ -67,31 +67,36 @@ std::vector<BackupDirectory::File> BackupDirectory::list(std::int64_t now_second
         if (!name.starts_with(prefix_) || !::strptime(&name[prefix_.size()], kTimeInName, &date))
             continue;
         const std::int64_t made = ::timegm(&date);
-        if (name == name_at(made) && made <= now_seconds && entry.is_regular_file() &&
-            ends_like_backup(entry.path()))
-            files.push_back({made, entry.file_size(), entry.path()});
+        if (name == name_at(made) && made <= now_seconds && entry.is_regular_file())
+            files.push_back({made, entry.file_size(), entry.path(), entry.last_write_time()});
     }
     std::ranges::sort(files, {}, &File::made_seconds);
     return files;
 }
 
 // Verification unpacks a second copy. The margin protects a data directory on the same disk.
-void BackupDirectory::require_space(std::uint64_t state_bytes) const {
-    const std::filesystem::space_info space = std::filesystem::space(path_);
-    const std::uint64_t needed =
-        2 * state_bytes + std::min<std::uint64_t>(space.capacity / 10, 1 << 30);
-    if (space.available < needed)
-        throw Failure(Exit::refused,
-                      fmt::format("{} has {} of free space, but a backup needs {}", path_.string(),
-                                  bytes_text(space.available), bytes_text(needed)),
-                      "delete older backups, or enlarge the volume");
+std::uint64_t BackupDirectory::needed_space(std::uint64_t state_bytes) const {
+    return 2 * state_bytes +
+           std::min<std::uint64_t>(std::filesystem::space(path_).capacity / 10, 1 << 30);
+}
+
+std::uint64_t BackupDirectory::missing_space(std::uint64_t state_bytes) const {
+    std::filesystem::remove_all(work_path());
+    const std::uint64_t needed = needed_space(state_bytes);
+    return needed - std::min<std::uint64_t>(needed, std::filesystem::space(path_).available);
 }
 
 BackupDirectory::File BackupDirectory::add(const BackupHead& head,
                                            const std::function<std::string()>& next_piece,
                                            const Checkpoint& checkpoint) const {
-    const WorkDirectory work(path_ / ("." + prefix_ + "unfinished"));
-    require_space(head.size);
+    if (const std::uint64_t missing = missing_space(head.size); missing > 0) {
+        const std::uint64_t needed = needed_space(head.size);
+        throw Failure(Exit::refused,
+                      fmt::format("{} has {} of free space, but a backup needs {}", path_.string(),
+                                  bytes_text(needed - missing), bytes_text(needed)),
+                      "delete other files, or enlarge the volume");
+    }
+    const WorkDirectory work(work_path());
     const std::filesystem::path draft = work.path / "backup";
     std::ostringstream no_output;
     BackupWriter writer(draft, no_output);
@@ -110,15 +115,11 @@ BackupDirectory::File BackupDirectory::add(const BackupHead& head,
     or_refuse(verify_state(*state, stored, on_progress), "run raftbus check on this node's data");
 
     const auto made = static_cast<std::int64_t>(head.made_ms / 1'000);
-    const File file{made, std::filesystem::file_size(draft), path_ / name_at(made)};
+    const File file{made, std::filesystem::file_size(draft), path_ / name_at(made),
+                    std::filesystem::last_write_time(draft)};
     std::filesystem::rename(draft, file.path);
     sync_directory(path_);
     return file;
-}
-
-void BackupDirectory::keep_newest(std::uint64_t count, std::int64_t now_seconds) const {
-    const std::vector<File> files = list(now_seconds);
-    for (std::size_t i = 0; files.size() - i > count; ++i) std::filesystem::remove(files[i].path);
 }
 
 }  // namespace raftbus::cli

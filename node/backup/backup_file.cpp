@@ -56,9 +56,9 @@ public:
             return wrong("it is cut short: its header is incomplete");
         const std::uint32_t version = from_le32(std::string_view(bytes).substr(8));
         const std::uint32_t length = from_le32(std::string_view(bytes).substr(12));
-        if (version == 0 || version > kBackupVersion)
-            return wrong(fmt::format("its format is version {}, and this program reads 1 to {}",
-                                     version, kBackupVersion));
+        if (version > kBackupVersion)
+            return newer_format_error(file_.name(), version, kBackupVersion);
+        if (version == 0) return wrong("its header is damaged");
         if (length > kHeadBytesMax) return wrong("its header is damaged");
         const std::string map = file_.take(length);
         const std::string crc = file_.take(4);
@@ -201,21 +201,25 @@ void BackupWriter::finish() {
 
 // ---- reading
 
-bool ends_like_backup(const std::string& path) {
-    std::ifstream file(path, std::ios::binary);
-    std::string end(kEndMagic.size(), '\0');
-    file.seekg(-std::ssize(end), std::ios::end).read(end.data(), std::ssize(end));
-    return end == kEndMagic;
+bool is_newer_backup(const std::string& path) try {
+    const Result<BackupHead> head = Reader(path).head();
+    return !head && head.error().newer_format;
+} catch (const Failure&) {
+    return false;
 }
 
-Status check_backup_bytes(const std::string& path, const std::function<void()>& checkpoint) try {
+Result<BackupHead> check_backup_bytes(const std::string& path,
+                                      const std::function<void()>& checkpoint) try {
     Reader reader(path);
-    if (const auto head = reader.head(); !head) return head.error();
+    const Result<BackupHead> head = reader.head();
+    if (!head) return head.error();
     for (;; checkpoint()) {
         const auto piece = reader.next();
         if (!piece) return piece.error();
-        if (piece->empty()) return reader.end();
+        if (piece->empty()) break;
     }
+    if (const Status whole = reader.end(); !whole) return whole.error();
+    return head;
 } catch (const Failure& failure) {
     return Error{failure.what()};
 }

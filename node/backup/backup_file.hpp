@@ -74,12 +74,13 @@ private:
     std::uint32_t crc_ = 0;
 };
 
-// True if the file ends as a complete backup does. Nothing else is checked.
-bool ends_like_backup(const std::string& path);
+// Reads only the header. True if the file has a format of a newer release.
+bool is_newer_backup(const std::string& path);
 
 // Reads the whole file and checks its checksums, without unpacking it. Calls `checkpoint` after
 // each piece. The error also covers a file that cannot be read, or is of another kind.
-Status check_backup_bytes(const std::string& path, const std::function<void()>& checkpoint);
+Result<BackupHead> check_backup_bytes(const std::string& path,
+                                      const std::function<void()>& checkpoint);
 
 // Unpacks the state's files into an empty directory, and checks everything that can be checked
 // without opening the state. Calls `done` with the bytes unpacked so far and their total.

@@ -32,7 +32,10 @@ std::int64_t unix_seconds() {
 }  // namespace
 
 BackupScheduler::BackupScheduler(BackupSettings settings, spdlog::logger& log)
-    : settings_(std::move(settings)), log_(log) {
+    : settings_(std::move(settings)),
+      log_(log),
+      retention_(
+          settings_.keep, [this] { pause(0s); }, log) {
     meters_.started_seconds = unix_seconds();
 }
 
@@ -47,11 +50,17 @@ std::jthread BackupScheduler::start() {
     });
 }
 
+void BackupScheduler::back_up_soon() {
+    ++requests_;
+    gateway_.wake_receiver();
+}
+
 void BackupScheduler::run() try {
     for (Duration retry = 5s;;) {
         std::string fault;
         try {
-            pause(std::min(back_up_if_due(), kScheduleCheckEvery));
+            const Duration left = back_up_if_due();
+            pause(std::min(left, kScheduleCheckEvery), /*until_request=*/true);
             retry = 5s;
             continue;
         } catch (const Failure& failure) {
@@ -74,31 +83,50 @@ void BackupScheduler::run() try {
     log_.debug("the backup scheduler has stopped");
 }
 
+BackupDirectory BackupScheduler::directory_for(const Value& status) const {
+    return {settings_.directory, status["cluster"].text(),
+            NodeId(static_cast<std::uint32_t>(status["node"].number()))};
+}
+
+// Returns the time until the next backup is due.
+Duration BackupScheduler::note_newest(const BackupDirectory::File& file) {
+    meters_.bytes = file.bytes;
+    meters_.made_seconds = file.made_seconds;
+    return std::chrono::seconds(file.made_seconds) + settings_.interval -
+           Duration(wall_now().value);
+}
+
+Duration BackupScheduler::time_until_due() {
+    const Value status = ask({{"op", "STATUS"}});
+    const auto files = directory_for(status).list(unix_seconds());
+    if (files.empty()) return 0s;
+    const Result<std::uint64_t> revision = retention_.revision_of(files.back());
+    if (!revision) {
+        log_.warn("the newest backup does not count, and a new one is due: {}",
+                  revision.error().message);
+        return 0s;
+    }
+    const Duration left = note_newest(files.back());
+    // A restore raises the revisions, so a node also notices a restore that it was not told of.
+    const bool restored = status["applied"].number() >= *revision + kIncarnationGap;
+    return restored || requests_ != requests_served_ ? 0s : left;
+}
+
 // Returns the time until the next backup is due.
 Duration BackupScheduler::back_up_if_due() {
-    const auto open_directory = [this](const Value& status) {
-        return BackupDirectory(settings_.directory, status["cluster"].text(),
-                               NodeId(static_cast<std::uint32_t>(status["node"].number())));
-    };
-    const auto note = [this](const BackupDirectory::File& newest) {
-        meters_.bytes = newest.bytes;
-        meters_.made_seconds = newest.made_seconds;
-        return std::chrono::seconds(newest.made_seconds) + settings_.interval -
-               Duration(wall_now().value);
-    };
-    const auto files = open_directory(ask({{"op", "STATUS"}})).list(unix_seconds());
-    if (!files.empty() && is_intact(files.back().path))
-        if (const Duration left = note(files.back()); left > 0s) return left;
-
+    if (const Duration left = time_until_due(); left > 0s) return left;
+    const std::uint64_t requests = requests_;
     // After a linearizable read, this node has applied every acknowledged write.
     ask_patiently({{"op", "SCAN"}, {"start", ""}, {"end", ""}});
     const Value status = ask({{"op", "STATUS"}});
     // A new cluster receives its id, which is part of the files' names, just after its election.
     if (status["cluster"] == status["cluster_name"] && status["uptime_ms"].number() < 10'000)
         return 200ms;
-    const BackupDirectory directory = open_directory(status);
+    const BackupDirectory directory = directory_for(status);
     Value piece = ask_patiently({{"op", "BACKUP"}});
     const BackupHead head = head_of(piece, status, false);
+    if (const std::uint64_t missing = directory.missing_space(head.size); missing > 0)
+        retention_.make_room(directory.list(unix_seconds()), missing);
     const std::uint64_t backup = piece["backup"].number();
     std::uint64_t offset = 0;
     const auto next_piece = [&] {
@@ -109,23 +137,13 @@ Duration BackupScheduler::back_up_if_due() {
         return bytes;
     };
     const BackupDirectory::File file = directory.add(head, next_piece, [this] { pause(0s); });
-    checked_ = {file.path, true};
-    const Duration left = note(file);
+    retention_.note_intact(file, head.revision);
+    requests_served_ = requests;
+    const Duration left = note_newest(file);
     log_.info("wrote and verified the backup {} of revision {} ({})", file.path.string(),
               head.revision, bytes_text(file.bytes));
-    directory.keep_newest(settings_.keep, unix_seconds());
+    retention_.prune(directory.list(unix_seconds()));
     return left;
-}
-
-// A file that an earlier process wrote may have been damaged since. Each file is read only once.
-bool BackupScheduler::is_intact(const std::filesystem::path& path) {
-    if (checked_.path == path) return checked_.intact;
-    const Status checked = check_backup_bytes(path, [this] { pause(0s); });
-    if (!checked)
-        log_.warn("the newest backup does not count, and a new one is due: {}",
-                  checked.error().message);
-    checked_ = {path, checked.ok()};
-    return checked_.intact;
 }
 
 // Throws Failure for a refusal. The gateway answers every request by its deadline.
@@ -161,9 +179,11 @@ Value BackupScheduler::ask_patiently(const Value::Map& request) {
 }
 
 // Throws BackupAbandoned once the thread is to stop.
-void BackupScheduler::pause(Duration longest) {
+void BackupScheduler::pause(Duration longest, bool until_request) {
     pollfd woken{gateway_.reply_descriptor(), POLLIN};
     gateway_.take_replies();  // This resets the descriptor; no request is in flight.
+    if (until_request && requests_ != requests_served_)
+        longest = std::min<Duration>(longest, 200ms);
     if (longest > 0s && !stop_.stop_requested())
         ::poll(&woken, 1, static_cast<int>(milliseconds_of(longest + 999us)));
     if (stop_.stop_requested()) throw BackupAbandoned();

@@ -13,6 +13,7 @@
 
 #include "bus/client_port/local_clients.hpp"
 #include "messages/protocol/value.hpp"
+#include "node/backup/retention.hpp"
 #include "node/options.hpp"
 
 namespace raftbus::cli {
@@ -37,14 +38,18 @@ public:
     const Meters& meters() const { return meters_; }
     // Works until the result is destroyed, which abandons a backup in progress.
     [[nodiscard]] std::jthread start();
+    // Makes the next backup due at once. Any thread may call this method, which does not wait.
+    void back_up_soon();
 
 private:
     void run();
     Duration back_up_if_due();
-    bool is_intact(const std::filesystem::path& path);
+    Duration time_until_due();
+    Duration note_newest(const BackupDirectory::File& file);
+    BackupDirectory directory_for(const Value& status) const;
     Value ask(Value::Map request);
     Value ask_patiently(const Value::Map& request);
-    void pause(Duration longest);
+    void pause(Duration longest, bool until_request = false);
 
     const BackupSettings settings_;
     spdlog::logger& log_;
@@ -52,10 +57,10 @@ private:
     Meters meters_;
     std::stop_token stop_;
     std::uint64_t last_id_ = 0;
-    struct {
-        std::filesystem::path path;
-        bool intact = false;
-    } checked_;  // The file that was written or checked last.
+    BackupRetention retention_;
+    // The calls of back_up_soon() so far, and those that had come before the newest backup began.
+    std::atomic<std::uint64_t> requests_{0};
+    std::uint64_t requests_served_ = 0;
 };
 
 }  // namespace raftbus::cli

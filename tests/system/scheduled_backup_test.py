@@ -67,6 +67,36 @@ class ScheduledBackups(unittest.TestCase):
         self.assertEqual(self.node.log.read_text().count("the newest backup does not count"), 2)
         self.assertEqual(run(PROGRAM, "backup", "--verify", self.files()[-1])[0], 0)
 
+    def newest_has(self, key):
+        return key in run(PROGRAM, "export", "--backup", self.files()[-1])[1]
+
+    def test_a_restore_and_an_import_are_backed_up_at_once(self):
+        self.start(Cluster(3), "1h")
+        source, lines = self.cluster.directory / "source.rbb", self.cluster.directory / "keys.jsonl"
+        with Cluster(1) as old, old.client(1) as client:
+            client.done("SET", key="restored", value="1")
+            self.assertEqual(run(PROGRAM, "backup", source, "-e", old.node(1).client)[0], 0)
+        other_node = self.cluster.node(2).client
+        self.assertEqual(run(PROGRAM, "restore", source, "--keep-revisions", "-e", other_node)[0], 0)
+        eventually(lambda: self.newest_has("restored"), "the newest backup has the restored key")
+        lines.write_text('{"key": "imported", "value": "2"}\n')
+        self.assertEqual(run(PROGRAM, "import", lines, "--keep-revisions", "-e", other_node)[0], 0)
+        eventually(lambda: self.newest_has("imported"), "the newest backup has the imported key")
+
+    def test_a_node_notices_a_restore_that_it_has_missed(self):
+        self.start(Cluster(1), "1h")
+        self.node.kill()
+        with_backups, self.node.options = self.node.options, self.node.options[:-6]
+        self.cluster.start()
+        with self.cluster.client(1) as client:
+            client.done("SET", key="restored", value="1")
+        self.assertEqual(run(PROGRAM, "restore", "--volumes", "-e", self.node.client)[0], 0)
+        self.node.terminate()
+        self.node.process.wait()
+        self.node.options = with_backups
+        self.cluster.start()
+        eventually(lambda: self.newest_has("restored"), "the newest backup has the key")
+
     def test_an_unusable_directory_does_not_keep_a_node_from_starting(self):
         with with_http(Cluster(1, options=["--backup-dir", "/dev/null/backups"])) as cluster:
             cluster.wait_until_ready()

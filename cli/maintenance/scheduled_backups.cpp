@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/maintenance/scheduled_backups.hpp"
+
+#include <algorithm>
+
+#include "toolkit/client/survey.hpp"
+
+namespace raftbus::cli {
+
+void renew_scheduled_backups(Session& session) try {
+    Client& client = *session.client;
+    std::vector<std::string> endpoints;
+    for (const NodeView& node : survey(client, std::chrono::seconds(1)))
+        if (node.status) endpoints.push_back(node.client);
+    // An older node ignores `schedule`. The unused id keeps it from starting a backup for nobody.
+    const Value::Map request{{"op", "BACKUP"}, {"schedule", true}, {"backup", kIndexEnd - 1}};
+    const auto is_denied = [](const Answer& answer) {
+        return answer.reply && answer.reply->error() == "UNAUTHORIZED";
+    };
+    if (std::ranges::any_of(client.ask_each(endpoints, request, client.timeout()), is_denied))
+        session.output.note(
+            "this user may not start backups, so a scheduled backup has the new keys only after "
+            "its "
+            "usual interval");
+} catch (const Failure& failure) {
+    if (failure.exit == Exit::interrupted) throw;
+    session.output.note(std::string("no scheduled backup was started: ") + failure.what());
+}
+
+}  // namespace raftbus::cli
