@@ -8,7 +8,7 @@
 //
 // Takes: PreVote, PreVoteReply, RequestVote, RequestVoteReply, TimeoutNow, Campaign (network);
 //   Fenced, TermSeen, LeaderHeard, QuorumLost, Reconfigured, Resign (replicator);
-//   HardStateSaved (storage); AskReport (gateway); PeerUp, PeerLost, Stop (bus).
+//   HardStateSaved (storage); AskReport (gateway, state machine); PeerUp, PeerLost, Stop (bus).
 // Sends: PreVote, PreVoteReply, RequestVote, RequestVoteReply (peers); CampaignReply (gateways);
 //   Fence, TermSaved, Lead (replicator); SaveHardState (storage); LeaderChanged, ElectionReport
 //   (gateway); TransferLeadership (the leader's replicator); Stopped (bus).

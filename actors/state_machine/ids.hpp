@@ -48,7 +48,8 @@ enum Id : TimerId {
     kGatherAudit,
     kGatherArchive,
     kReleasePins,
-    kPausedTurn
+    kPausedTurn,
+    kConfirmArchive
 };
 }  // namespace state_timer
 

@@ -29,6 +29,7 @@ void StateMachine::start() {
     queries_.applied();
     on_damage(state_.damage());
     if (state_.flushed().index) flusher_.send_flushed(0);
+    confirmer_.start();
     release_early_requests_if_recovered();
 }
 
@@ -53,6 +54,7 @@ void StateMachine::on_timer(TimerId timer) {
     backups_.on_timer(timer);
     audit_.writer().on_timer(timer);
     archive_.writer.on_timer(timer);
+    confirmer_.on_timer(timer);
     collector_.on_timer(timer);
     flusher_.on_timer(timer);
     if (!queries_.release_due(timer)) return;
@@ -157,7 +159,17 @@ void StateMachine::report_applied() {
     queries_.applied();
     watches_.send_applied();
     context_.tell(ActorName::gateway, std::move(ready), apply_cause_);
+    confirm_archive();
     resume_requests();
+}
+
+void StateMachine::on(const ReadIndexReply& reply, const Envelope&) {
+    confirmer_.on(reply);
+    confirm_archive();
+}
+
+void StateMachine::confirm_archive() {
+    if (usable() && !digests_.diverged()) confirmer_.write_if_reached();
 }
 
 void StateMachine::send_keyring_if_changed() {

@@ -5,14 +5,14 @@
 // Takes: Apply, ReadSnapshot, WriteSnapshot, InstallState, LogCompacted (replicator); FlushState
 //   (gateway, replicator); ReadState, DropRead, AskReport, ReadBackup, ReadAudit, Watch, Unwatch,
 //   WatchCredit (gateway); LogRead (storage); CompareDigest, DigestVerdict (the leader's
-//   replicator).
+//   replicator); ElectionReport (election); ReadIndexReply, ReadRefused (the leader's replicator).
 // Sends: Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled (replicator);
 //   OutcomesReady, StateRead, StateReport, BackupRead, AuditRead, KeyringChanged, SettingsChanged,
-//   Watching, WatchEvents, WatchEnded (gateway); ReadLog (storage); CompareDigestReply (the
-//   leader's replicator); StateJudged (replicator, gateway).
+//   Watching, WatchEvents, WatchEnded (gateway); ReadLog (storage); CompareDigestReply, ReadIndex
+//   (the leader's replicator); StateJudged (replicator, gateway); AskReport (election).
 // Owns: whether the state may be used (it may be half applied, damaged, being replaced, or behind
 //   after a restart), and the order in which Applier, ReadQueue, WatchServer and Flusher act.
-// Must not know: why an entry is committed, which node leads, what a client asked.
+// Must not know: why an entry is committed, what a client asked.
 #pragma once
 
 #include <memory>
@@ -23,6 +23,7 @@
 
 #include "actors/actor.hpp"
 #include "actors/state_machine/applier.hpp"
+#include "actors/state_machine/archive_confirmer.hpp"
 #include "actors/state_machine/flusher.hpp"
 #include "actors/state_machine/history/history_writer.hpp"
 #include "actors/state_machine/limits.hpp"
@@ -36,7 +37,7 @@ namespace raftbus {
 using StateMachineInbox =
     Messages<Apply, ReadState, AskReport, FlushState, ReadSnapshot, WriteSnapshot, InstallState,
              ReadBackup, CompareDigest, DigestVerdict, LogCompacted, Watch, Unwatch, WatchCredit,
-             LogRead, ReadAudit, DropRead>;
+             LogRead, ReadAudit, DropRead, ElectionReport, ReadIndexReply, ReadRefused>;
 
 class StateMachine : public ActorOf<StateMachine, StateMachineInbox> {
 public:
@@ -85,6 +86,10 @@ public:
     void on(const LogRead& read, const Envelope& envelope);
     void on(const ReadAudit& query, const Envelope&) { audit_.on(query, state_.applied().index); }
 
+    void on(const ElectionReport& report, const Envelope&) { confirmer_.on(report); }
+    void on(const ReadIndexReply& reply, const Envelope& envelope);
+    void on(const ReadRefused&, const Envelope&) {}  // The confirmer's timer repeats the question.
+
     void start() override;
     void on_timer(TimerId timer) override;
     void on_drained() override;
@@ -122,6 +127,7 @@ private:
 
     void apply_queued();
     void report_applied();
+    void confirm_archive();
     void send_keyring_if_changed();
     void send_settings_if_changed();
     void resume_requests();
@@ -152,6 +158,7 @@ private:
     DigestHistory digests_;
     AuditTrail audit_{context_};
     ArchiveTrail archive_{context_};
+    ArchiveConfirmer confirmer_{context_, archive_.writer};
     ValueReader reader_{context_, state_.values()};
     ValueCollector collector_{context_, state_.values()};
     Prefetcher prefetcher_{context_, state_};

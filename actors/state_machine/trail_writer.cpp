@@ -20,7 +20,7 @@ void TrailWriter::add_part(const BatchHeader& batch, std::string_view lines,
     write();
     std::string text = std::string(part_bytes_ == 0 ? head : "").append(lines);
     const std::uint64_t offset = std::exchange(part_bytes_, part_bytes_ + text.size());
-    submit({batch.first, batch.last(), std::move(text), offset, true});
+    submit({batch.first, batch.last(), std::move(text), offset, true}, context_.wall_time());
 }
 
 void TrailWriter::add(const BatchHeader& batch, std::string_view lines, std::string_view head) {
@@ -28,7 +28,8 @@ void TrailWriter::add(const BatchHeader& batch, std::string_view lines, std::str
     gaps_ += last_ && batch.first != last_.next();
     if (part_bytes_ > 0) {
         last_ = batch.last();
-        return submit({batch.first, last_, std::string(lines), std::exchange(part_bytes_, 0)});
+        return submit({batch.first, last_, std::string(lines), std::exchange(part_bytes_, 0)},
+                      context_.wall_time());
     }
     if (batch.first != last_.next()) write();
     if (!first_) {
@@ -46,21 +47,31 @@ void TrailWriter::on_timer(TimerId id) {
 }
 
 void TrailWriter::write() {
-    if (first_) submit({std::exchange(first_, {}), last_, std::exchange(lines_, {})});
+    if (first_)
+        submit({std::exchange(first_, {}), last_, std::exchange(lines_, {})}, context_.wall_time());
 }
 
-void TrailWriter::submit(TrailPiece piece) {
+bool TrailWriter::mark_complete(WallTime until) {
+    if (part_bytes_ > 0) return false;
+    write();
+    submit({last_.next(), last_, std::string(kConfirmedLine)}, until);
+    return true;
+}
+
+void TrailWriter::submit(TrailPiece piece, WallTime time) {
     const auto writing = std::make_shared<Writing>(Writing{std::move(piece), {}});
     writing_bytes_ += writing->piece.lines.size();
     writing_.push_back(writing);
-    context_.run_in_background(job_, [writing, files = files_, now = context_.wall_time()] {
-        writing->done = files->append(writing->piece, now);
+    context_.run_in_background(job_, [writing, files = files_, time] {
+        writing->done = files->append(writing->piece, time);
     });
 }
 
 Status TrailWriter::finish(TrailFiles& files, WallTime now) {
     for (const auto& writing : std::exchange(writing_, {})) {
-        if (writing->piece.first <= files.through() || (writing->done && *writing->done)) continue;
+        if (writing->is_mark() || writing->piece.first <= files.through() ||
+            (writing->done && *writing->done))
+            continue;
         if (Status done = files.append(writing->piece, now); !done) return done;
     }
     if (!first_) return Done{};
@@ -69,8 +80,10 @@ Status TrailWriter::finish(TrailFiles& files, WallTime now) {
 
 void TrailWriter::on_job_done() {
     const Writing& writing = *writing_.front();
-    if (!writing.piece.more || !*writing.done) report(*writing.done);
-    if (!writing.piece.more && *writing.done) written_ = writing.piece.last;
+    if (!writing.is_mark()) {  // A mark that fails loses no change.
+        if (!writing.piece.more || !*writing.done) report(*writing.done);
+        if (!writing.piece.more && *writing.done) written_ = writing.piece.last;
+    }
     writing_bytes_ -= writing.piece.lines.size();
     writing_.pop_front();
     if (first_ && !gather_.running()) gather_.start(kGatherFor);

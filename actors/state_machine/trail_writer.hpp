@@ -42,6 +42,9 @@ public:
     static constexpr std::uint64_t kWritingBytesMax = 32 << 20;
     // Hands what has gathered to a job.
     void write();
+    // Adds a mark that the files have every change up to that time. Returns false, and adds
+    // nothing, in the middle of a batch.
+    bool mark_complete(WallTime until);
     // Writes all lines that are not in the files yet. Call it after the node's threads have ended,
     // with the files behind those of keep_in().
     Status finish(TrailFiles& files, WallTime now);
@@ -53,8 +56,9 @@ private:
     struct Writing {
         TrailPiece piece;
         std::optional<Status> done;  // set by the job
+        bool is_mark() const { return piece.first > piece.last; }
     };
-    void submit(TrailPiece piece);
+    void submit(TrailPiece piece, WallTime time);
     void report(const Status& status);
 
     Context& context_;

@@ -98,8 +98,12 @@ public:
                          " on may have been written before that moment"};
         if (last) return ArchiveEnd{*last, time_};
         if (!done.fault.empty()) return Error{done.fault};
+        if (done.confirmed >= *span_.until) return ArchiveEnd{done.reached, time_};
         if (done.stopped < *span_.until)
-            return Error{ends_with(done.reached) + ", before that moment"};
+            return Error{ends_with(done.reached) + ", before that moment" +
+                         (done.confirmed ? "; it is known to be complete only up to " +
+                                               auth::date_text(done.confirmed)
+                                         : "")};
         return ArchiveEnd{done.reached, time_, true};
     }
 

@@ -99,10 +99,11 @@ private:
 
     // `first`: the revision that follows the previous write.
     bool write(Write& one, LogIndex first) {
-        const bool marks_stop = one.sound && one.first > one.last;
-        if (marks_stop && one.last > walk.reached) return lacks(one.last);
-        if (marks_stop) walk.stopped = one.time;
-        if (marks_stop) return true;
+        if (one.sound && one.first > one.last) {
+            if (one.last > walk.reached) return lacks(one.last);
+            (one.lines == kConfirmedLine ? walk.confirmed : walk.stopped) = one.time;
+            return true;
+        }
         first =
             std::max({first, one.sound ? one.first.value_or(first) : first, one.take_gap().next()});
         const std::optional<std::uint64_t> incarnation = one.take_incarnation();
@@ -128,7 +129,7 @@ private:
         }
         // Revisions without lines may have changed what an older release did not archive.
         if (all.empty() && !one.first) all.push_back({.revision = walk.reached.next()});
-        walk.stopped = {};
+        walk.stopped = walk.confirmed = {};
         for (const ArchiveLine& line : all) {
             if (visit_(line)) continue;
             walk.reached = line.revision.previous();

@@ -10,8 +10,10 @@
 namespace raftbus {
 
 struct ArchiveWalk {
-    LogIndex reached;   // every line up to this revision was visited
-    WallTime stopped;   // the node was stopped at `reached` at that time; 0: that is not known
+    LogIndex reached;  // every line up to this revision was visited
+    WallTime stopped;  // the node was stopped at `reached` at that time; 0: that is not known
+    WallTime
+        confirmed;  // A quorum had nothing after `reached` up to that time; 0: that is not known.
     std::string fault;  // why the walk could not continue; empty: it ended as asked, or at the end
 };
 

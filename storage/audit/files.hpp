@@ -20,6 +20,8 @@
 namespace raftbus {
 
 inline constexpr std::string_view kThroughMark = "# through ";
+// In a write without revisions: a quorum has confirmed that none is missing up to the write's time.
+inline constexpr std::string_view kConfirmedLine = "# confirmed\n";
 
 struct AuditOptions {
     std::string directory;              // empty: no files are written

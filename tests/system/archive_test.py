@@ -3,11 +3,12 @@
 
 import datetime
 import json
+import re
 import shutil
 import time
 import unittest
 
-from cluster import Cluster
+from cluster import Cluster, eventually
 from commands import HOUR_MS, WithClusters
 
 
@@ -89,9 +90,10 @@ class Archives(WithClusters):
         last = self.write(old, "b", "c", "d")
         late = moment()
         old.kill_all()
-        self.assertIn(f"ends with revision {last}", self.restore(new, "--until", late, exits=2))
         only, = self.archive.glob("*.tsv")
-        sound = only.read_bytes()
+        sound = re.sub(rb"# confirmed\n.*\n", b"", only.read_bytes())
+        only.write_bytes(sound)
+        self.assertIn(f"ends with revision {last}", self.restore(new, "--until", late, exits=2))
         writes = [b"# incarnation" + part for part in sound.split(b"# incarnation")[1:]]
         lines = sound.splitlines(keepends=True)
         for damaged, words in [(sound.replace(b"\tc\tv", bytes(4)), "damaged"),
@@ -109,6 +111,30 @@ class Archives(WithClusters):
         self.write(old, "e")
         self.restore(new)
         self.assertEqual(len(self.contents(new)), 6)
+
+    def confirmed_ms(self) -> int:
+        text = "".join(file.read_text() for file in self.archive.glob("*.tsv"))
+        return max(map(int, re.findall(r"# confirmed\n# through \d+\t\d+\t(\d+)\t\d+\n", text)), default=0)
+
+    def test_the_archive_of_a_quiet_cluster_is_complete_only_while_it_has_a_quorum(self) -> None:
+        self.archive = self.home / "archive"
+        old, new = self.cluster(size=3), self.cluster()
+        follower = old.others(old.wait_until_ready())[0]
+        old.node(follower).kill()
+        old.node(follower).options = ["--archive", str(self.archive)]
+        old.start(follower)
+        self.cli(old, "backup", self.file)
+        self.done(old, "SET", at=follower, key="last", value="v")
+        quiet, now_ms = moment(), time.time() * 1_000
+        eventually(lambda: self.confirmed_ms() > now_ms, "a quorum has confirmed the archive")
+        self.assertNotIn("warning", self.restore(new, "--until", quiet))
+        self.assertEqual(set(self.contents(new)), {b"last"})
+
+        old.kill_all()
+        isolated = moment()
+        old.start(follower)
+        eventually(lambda: (old.status(follower) or {}).get("uptime_ms", 0) > 5_000, "the node has asked twice")
+        self.assertIn("known to be complete only up to", self.restore(new, "--until", isolated, exits=2))
 
     def test_a_new_node_does_not_hide_the_archive(self) -> None:
         old = self.begin()
