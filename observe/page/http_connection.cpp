@@ -4,11 +4,14 @@
 #include <fmt/format.h>
 #include <http_parser.h>
 
+#include <algorithm>
 #include <array>
 #include <cctype>
+#include <charconv>
 #include <utility>
 
 #include "toolkit/failure.hpp"
+#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli::http {
 
@@ -91,10 +94,33 @@ std::string_view Connection::header(const std::string& name) const {
     return found == headers_.end() ? std::string_view() : found->second;
 }
 
+std::string normalized_path(std::string_view target) {
+    if (const std::size_t scheme = target.find("://");
+        !target.starts_with('/') && scheme != target.npos)
+        target.remove_prefix(std::min(target.find('/', scheme + 3), target.size()));
+    std::string decoded;
+    for (; !target.empty(); target.remove_prefix(1)) {
+        unsigned char byte = 0;
+        const bool is_escape =
+            target.size() >= 3 && target[0] == '%' &&
+            std::from_chars(&target[1], &target[2] + 1, byte, 16).ptr == &target[2] + 1;
+        decoded += is_escape ? static_cast<char>(byte) : target[0];
+        if (is_escape) target.remove_prefix(2);
+    }
+    std::string path;
+    for (const std::string& segment : split(decoded, '/')) {
+        if (segment == "..")
+            path.erase(std::min(path.rfind('/'), path.size()));
+        else if (!segment.empty() && segment != ".")
+            path += '/' + segment;
+    }
+    return path.empty() || decoded.ends_with('/') ? path + '/' : path;
+}
+
 Request Connection::request() const {
     const std::string_view target = target_;
     const std::size_t mark = target.find('?');
-    return {method() == "POST", target.substr(0, mark),
+    return {method() == "POST", normalized_path(target.substr(0, mark)),
             mark == std::string_view::npos ? "" : target.substr(mark + 1), header("last-event-id"),
             [this] {
                 if (!body_too_long_) return body_;

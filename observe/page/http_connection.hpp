@@ -17,10 +17,15 @@ namespace raftbus::cli::http {
 
 struct Request {
     bool post = false;  // otherwise GET, or HEAD
-    std::string_view path, query;
+    std::string path;   // It is normalized.
+    std::string_view query;
     std::string_view last_event;             // the header Last-Event-ID
     std::function<std::string()> read_body;  // throws Failure if it is too long
 };
+
+// Returns the path of a request's target without scheme, host, escapes, dot segments and repeated
+// slashes. Proxies and scrapers produce such targets: "//metrics", "http://host/metrics".
+std::string normalized_path(std::string_view target);
 
 struct Response {
     int status = 200;
