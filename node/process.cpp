@@ -31,6 +31,7 @@
 #include "recording/data/recorder.hpp"
 #include "recording/recorder.hpp"
 #include "storage/disk/posix_disk.hpp"
+#include "storage/kv/rocksdb/archive.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "storage/log/identity.hpp"
 #include "storage/log/log.hpp"
@@ -252,20 +253,16 @@ void remember(const Parts& parts, const NodeSettings& settings) {
 }
 
 // A cluster never goes back to an older version, so neither may its data.
-void refuse_newer_data(const Parts& parts, const std::string& data) {
-    std::vector<StoredConfiguration> stored = parts.log->recovered().configurations;
-    stored.push_back(parts.state->configuration());
-    const Versions& own = parts.raft.versions;
-    for (const StoredConfiguration& one : stored) {
-        if (!one.index) continue;
-        const auto configuration = decode_configuration(one.body.view());
-        if (!configuration || configuration->version <= own.newest) continue;
-        throw Failure(
-            Exit::refused,
-            fmt::format("{} belongs to a cluster at version {}, but this release supports {}", data,
-                        configuration->version, to_text(own)),
-            "install a newer release; the cluster version cannot be lowered");
-    }
+std::unique_ptr<Log> open_known_log(const Parts& parts, const LogOptions& options,
+                                    const std::string& data) {
+    auto log = open_log(*parts.disk, parts.identity, options);
+    // After a compaction, only the state may show why the log cannot be read.
+    if (const auto newer = log ? std::nullopt : KvArchive::newer_format(data + "/state"))
+        throw Failure(Exit::refused, data + ": " + *newer);
+    std::unique_ptr<Log> opened = or_refuse(std::move(log));
+    for (const StoredConfiguration& stored : opened->recovered().configurations)
+        or_refuse(check_cluster_version(data, stored.body.view(), parts.raft.versions));
+    return opened;
 }
 
 // Gives an id to a directory that an older release made without one.
@@ -317,6 +314,7 @@ void open_security(Parts& parts, const NodeSettings& settings, spdlog::logger& l
 void open_state(Parts& parts, const NodeSettings& settings, std::shared_ptr<ValueFiles> values,
                 spdlog::logger& log) {
     KvRocksdbOptions state_options;
+    state_options.versions = parts.raft.versions;
     state_options.values = parts.recorder->witnessed(std::move(values));
     state_options.open_files_max = static_cast<int>(tables_open_max(open_files_limit()));
     state_options.layers = settings.state;
@@ -348,7 +346,9 @@ Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::log
     log_options.values =
         std::make_shared<ValueFiles>(open_posix_value_disk(settings.data, parts.disk.get()),
                                      settings.log.segment_bytes, settings.state.values.threshold);
-    parts.log = or_refuse(open_log(*parts.disk, parts.identity, log_options));
+    parts.raft = settings.raft;
+    parts.raft.versions = spoken_versions(log);
+    parts.log = open_known_log(parts, log_options, settings.data);
     parts.recorder =
         std::make_unique<recording::DataRecorder>(std::bind_front(&Inspector::tape, &inspector));
     open_state(parts, settings, log_options.values, log);
@@ -357,12 +357,9 @@ Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::log
     if (const Status together = bring_together(*parts.log, *parts.state); !together)
         throw Failure(Exit::refused, settings.data + ": " + together.error().message);
     parts.address = own_address(parts, settings, log);
-    parts.raft = settings.raft;
     parts.raft.members = parts.identity.members;
     parts.raft.rejoin_at = parts.identity.rejoin_at;
-    parts.raft.versions = spoken_versions(log);
     if (parts.raft.versions.newest >= kKnowsDisks) parts.raft.disk = parts.identity.disk;
-    refuse_newer_data(parts, settings.data);
     parts.gateway = settings.gateway;
     parts.gateway.cluster = parts.identity.cluster;
     parts.gateway.version = RAFTBUS_VERSION;

@@ -45,10 +45,15 @@ private:
         if (!known) found_.damages.push_back(std::move(damage));
     }
 
+    void add_error(const Error& error) {
+        if (!error.newer_format) return add_damage(damage_from(error.message));
+        if (!found_.newer_format) found_.newer_format = error.message;
+    }
+
     void look_at_identity() {
         auto identity = load_identity(disk_);
         if (!identity)
-            add_damage(damage_from(identity.error().message));
+            add_error(identity.error());
         else
             found_.identity = std::move(*identity);
     }
@@ -82,13 +87,17 @@ private:
         auto judged = judge_log(disk_, options);
         if (judged) {
             found_.log = report_of(*judged);
+            for (const StoredConfiguration& stored : found_.log->configurations)
+                if (const Status known = check_cluster_version(directory_, stored.body.view());
+                    !known)
+                    add_error(known.error());
             if (judged->torn_bytes > 0)
                 found_.harmless.push_back(
                     {numbers.empty() ? std::string() : last_used(numbers), judged->end.offset,
                      std::to_string(judged->torn_bytes) +
                          " bytes of an unfinished write that was never acknowledged"});
         } else {
-            add_damage(damage_from(judged.error().message));
+            add_error(judged.error());
         }
         std::uint64_t done = 0;
         for (const std::uint64_t number : numbers) {
@@ -169,8 +178,8 @@ private:
         found_.installed = fs::exists(path + "/INSTALLED", error);
         auto archive = KvArchive::open(path);
         if (archive) return read_state(**archive);
-        found_.newer_format = KvArchive::newer_format(path);
-        if (!found_.newer_format) add_damage({"state", 0, archive.error().message});
+        if (archive.error().newer_format) return add_error(archive.error());
+        add_damage({"state", 0, archive.error().message});
     }
 
     void read_state(KvArchive& archive) {

@@ -33,7 +33,7 @@ struct Inspection {
     ArchiveCounts counts;             // of the state, as far as it could be read
     std::vector<Damage> damages;      // these keep the node from starting, or stop it later
     std::vector<Damage> harmless;     // the next start cleans these up
-    // The error message if the state is too new for this program. Such a state is not examined.
+    // The error message if a newer release wrote the data. `damages` then proves nothing.
     std::optional<std::string> newer_format;
 
     bool empty() const { return !identity && segments == 0 && !has_state; }

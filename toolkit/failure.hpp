@@ -51,10 +51,13 @@ public:
     std::string next;
 };
 
-// Returns the value, or throws the error as Failure{refused}.
+// Returns the value, or throws the error as Failure{refused}. The error for a newer format has its
+// own advice, so `next` does not apply to it.
 template <class T>
 T or_refuse(Result<T> result, const char* next = "") {
-    if (!result) throw Failure(Exit::refused, result.error().message, next);
+    if (!result)
+        throw Failure(Exit::refused, result.error().message,
+                      result.error().newer_format ? "" : next);
     return std::move(*result);
 }
 

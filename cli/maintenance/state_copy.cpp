@@ -158,17 +158,18 @@ StateCopy StateCopy::unpacked(Session& session, const std::string& path) {
 }
 
 void StateCopy::open(Session& session, const std::string& what) {
-    const auto refuse = [&](const std::string& why) {
-        throw Failure(Exit::refused, fmt::format("{}: {}", what, why), "use another backup");
+    const auto refuse = [&](const Error& error) {
+        throw Failure(Exit::refused, fmt::format("{}: {}", what, error.message),
+                      error.newer_format ? "" : "use another backup");
     };
     auto archive = KvArchive::open(files_->directory());
-    if (!archive) refuse(archive.error().message);
+    if (!archive) refuse(archive.error());
     stored_ = std::move(*archive);
     Progress progress(session.output);
     const std::uint64_t all = stored_->bytes();
     const auto counts = verify_state(
         *stored_, head_, [&](std::uint64_t done) { progress.bytes("checking", done, all); });
-    if (!counts) refuse(counts.error().message);
+    if (!counts) refuse(counts.error());
     counts_ = *counts;
     open_view(session.options);
 }

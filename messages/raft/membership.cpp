@@ -6,7 +6,6 @@
 #include "messages/check.hpp"
 #include "messages/endpoint.hpp"
 #include "messages/msgpack/fields.hpp"
-#include "messages/raft/versions.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus {
@@ -274,6 +273,27 @@ Result<Configuration> decode_configuration(std::string_view body) {
         return Error{"removed members out of order"};
     if (configuration.incarnation.id >= kIndexEnd) return Error{"no incarnation has that id"};
     return configuration;
+}
+
+namespace {
+
+struct ConfigurationHead {
+    std::vector<Member> members, before;
+    std::vector<NodeId> removed;
+    std::uint32_t version = 1;
+    RAFTBUS_FIELDS(ConfigurationHead, members, before, removed, version);
+};
+
+}  // namespace
+
+Status check_cluster_version(const std::string& what, std::string_view body, Versions own) {
+    ConfigurationHead head;
+    if (wire::unpack(body, {}, {}, [&](auto& in) { in.get(head); }) || head.version <= own.newest)
+        return Done{};
+    return Error{what + " belongs to a cluster at version " + std::to_string(head.version) +
+                     ", but this release supports " + to_text(own) +
+                     "; install a newer release, because the cluster version cannot be lowered",
+                 /*newer_format=*/true};
 }
 
 bool fulfilled(const Configuration& now, const MemberChange& change) {

@@ -17,6 +17,7 @@
 
 #include "messages/bytes.hpp"
 #include "messages/fields.hpp"
+#include "messages/raft/versions.hpp"
 #include "messages/result.hpp"
 #include "messages/types.hpp"
 
@@ -107,6 +108,10 @@ std::string told(const Incarnation& incarnation);
 // The body of a config batch, and back. The error says why it is no configuration.
 std::string encode_configuration(const Configuration& configuration);
 Result<Configuration> decode_configuration(std::string_view body);
+// Fails if the encoded configuration has a cluster version beyond `own`, even if its later fields
+// cannot be decoded. `what` names the data that has this configuration.
+Status check_cluster_version(const std::string& what, std::string_view body,
+                             Versions own = kVersions);
 
 // A configuration as stored in a log.
 struct StoredConfiguration {

@@ -241,7 +241,7 @@ Result<BackupHead> unpack_backup(const std::string& path, DirectoryIntake& into,
     }
     if (const Status whole = reader.end(); !whole) return whole.error();
     if (const Status complete = into.finish(); !complete)
-        return Error{path + ": " + complete.error().message};
+        return Error{path + ": " + complete.error().message, complete.error().newer_format};
     return head;
 }
 

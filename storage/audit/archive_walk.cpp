@@ -122,8 +122,9 @@ private:
         std::vector<ArchiveLine> all;
         for (std::string_view rest = one.lines; !rest.empty();) {
             const std::optional<ArchiveLine> line = ArchiveLine::parse(take_field('\n', rest));
-            if (!line) return damaged();
+            if (!line) return one.first ? newer() : damaged();  // The write's checksum matches.
             if (line->revision <= walk.reached || line->revision > up_to_) continue;
+            if (!line->known()) return newer();
             all.push_back(*line);
             all.back().complete = one.first.has_value();
         }
@@ -146,6 +147,10 @@ private:
     }
     bool damaged() {
         return stop(End::damage, "it is damaged after revision " + text_of(walk.reached));
+    }
+    bool newer() {
+        const std::string evidence = "an unknown line follows revision " + text_of(walk.reached);
+        return stop(End::damage, newer_format_error("it", evidence).message);
     }
     bool stop(End why, std::string fault) {
         end = why;

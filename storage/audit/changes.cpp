@@ -78,6 +78,11 @@ std::optional<ArchiveLine> ArchiveLine::parse(std::string_view line) {
     return read;
 }
 
+bool ArchiveLine::known() const {
+    return event == kTimeEvent || std::ranges::count(kEventNames, event) > 0 ||
+           std::ranges::count(kPartNames, event) > 0;
+}
+
 std::optional<ArchiveLine::BatchTime> ArchiveLine::batch_time() const {
     if (event != kTimeEvent) return std::nullopt;
     std::string_view rest = value;

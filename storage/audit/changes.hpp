@@ -43,6 +43,8 @@ struct ArchiveLine {
 
     // Nullopt if the line is damaged.
     static std::optional<ArchiveLine> parse(std::string_view line);
+    // False for an event that only a newer release knows.
+    bool known() const;
     // Nullopt unless it is the first line of a batch.
     std::optional<BatchTime> batch_time() const;
     // Reports the change in the line, if it has one.

@@ -27,6 +27,12 @@ inline Error damage(std::string_view file, std::uint64_t offset, std::string_vie
     return Error{damage_text(file, offset, what)};
 }
 
+// Puts the file's name in front of an error that is not about damage.
+inline Error in_file(std::string_view file, Error error) {
+    error.message.insert(0, std::string(file) + ": ");
+    return error;
+}
+
 // The inverse of damage_text. Any other text becomes `what`.
 Damage damage_from(std::string_view text);
 

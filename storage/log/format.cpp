@@ -17,7 +17,7 @@ constexpr std::size_t kSummedAgainMax = 8 << 10;  // bytes; for fewer that is fa
 constexpr char kZeros[kRecordAlignment] = {};
 
 // Added to the length of a batch's header if a BodyFile follows. An older release refuses such a
-// record; one of an unknown kind it would take for an unfinished write.
+// record, but it may take one of an unknown kind for an unfinished write.
 constexpr std::uint32_t kSideloadedFlag = 1U << 31;
 constexpr std::size_t kBatchHeaderAt = kRecordHeaderBytes + 4;
 constexpr std::size_t kFillerMax = kDiskBlockBytes - 1;
@@ -77,12 +77,22 @@ RecordParts begin_record(RecordKind kind) {
 // Cheap tests first: recovery tries every aligned offset after a damaged place.
 bool plausible(std::string_view bytes, std::uint64_t offset) {
     if (bytes.size() < kRecordHeaderBytes) return false;
-    const auto kind = static_cast<std::uint8_t>(bytes[kKindAt]);
-    if (kind < static_cast<std::uint8_t>(RecordKind::batch)) return false;
-    if (kind > static_cast<std::uint8_t>(RecordKind::restart)) return false;
+    if (static_cast<std::uint8_t>(bytes[kKindAt]) < static_cast<std::uint8_t>(RecordKind::batch))
+        return false;
     if (get_int<std::uint32_t>(bytes, kGroupStartAt) > offset) return false;
     const auto length = get_int<std::uint32_t>(bytes, kLengthAt);
     return length <= kRecordPayloadMax && record_bytes(length) <= bytes.size();
+}
+
+bool has_unknown_kind(std::string_view record) {
+    return static_cast<std::uint8_t>(record[kKindAt]) >
+           static_cast<std::uint8_t>(RecordKind::restart);
+}
+
+bool matches_checksum(std::string_view bytes, const SegmentId& id, std::uint64_t offset) {
+    const std::uint64_t total = record_bytes(get_int<std::uint32_t>(bytes, kLengthAt));
+    const std::string_view covered = bytes.substr(kLengthAt, total - kLengthAt);
+    return crc32c(covered, checksum_seed(id, offset)) == get_int<std::uint32_t>(bytes, kCrcAt);
 }
 
 }  // namespace
@@ -112,8 +122,9 @@ Result<std::optional<SegmentHeader>> decode_segment_header(std::string_view byte
     if (!bytes.starts_with(kSegmentMagic)) return Found{};
     if (const auto version = get_int<std::uint32_t>(bytes, 8); version != kLogFormatVersion)
         return Error{"it has log format version " + std::to_string(version) +
-                     ", this program reads version " + std::to_string(kLogFormatVersion) +
-                     ": run the release that wrote it, or a newer one"};
+                         ", this program reads version " + std::to_string(kLogFormatVersion) +
+                         ": it was written by a newer release, so run that one",
+                     /*newer_format=*/true};
     SegmentHeader header;
     header.recycled = get_int<std::uint32_t>(bytes, 12) != 0;
     header.id.identity = get_int<std::uint64_t>(bytes, 16);
@@ -128,16 +139,19 @@ Result<std::optional<SegmentHeader>> decode_segment_header(std::string_view byte
 
 std::optional<RecordView> parse_record(std::string_view bytes, const SegmentId& id,
                                        std::uint64_t offset) {
-    if (!plausible(bytes, offset)) return std::nullopt;
-    const auto length = get_int<std::uint32_t>(bytes, kLengthAt);
-    const std::uint64_t total = record_bytes(length);
-    const std::string_view covered = bytes.substr(kLengthAt, total - kLengthAt);
-    if (crc32c(covered, checksum_seed(id, offset)) != get_int<std::uint32_t>(bytes, kCrcAt))
+    if (!plausible(bytes, offset) || has_unknown_kind(bytes) ||
+        !matches_checksum(bytes, id, offset))
         return std::nullopt;
+    const auto length = get_int<std::uint32_t>(bytes, kLengthAt);
     return RecordView{.kind = static_cast<RecordKind>(bytes[kKindAt]),
                       .group_start = get_int<std::uint32_t>(bytes, kGroupStartAt),
                       .payload = bytes.substr(kRecordHeaderBytes, length),
-                      .bytes = total};
+                      .bytes = record_bytes(length)};
+}
+
+bool is_newer_record(std::string_view bytes, const SegmentId& id, std::uint64_t offset) {
+    return plausible(bytes, offset) && has_unknown_kind(bytes) &&
+           matches_checksum(bytes, id, offset);
 }
 
 std::string_view RecordParts::padding() const {

@@ -84,6 +84,8 @@ struct RecordView {
 // is no valid one.
 std::optional<RecordView> parse_record(std::string_view bytes, const SegmentId& id,
                                        std::uint64_t offset);
+// True if the bytes begin with an intact record of a kind that this release does not know.
+bool is_newer_record(std::string_view bytes, const SegmentId& id, std::uint64_t offset);
 
 // The file that holds the body of a batch in place of its record.
 struct BodyFile {

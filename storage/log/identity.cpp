@@ -86,8 +86,9 @@ Result<Identity> parse(std::string_view text) {
         const std::string_view key = take(value, '=');
         if (key == "format" && value != kVersion)
             return Error{"it has format version " + std::string(value) +
-                         ", this program reads version " + std::string(kVersion) +
-                         ": it was written by a newer release, so run that one"};
+                             ", this program reads version " + std::string(kVersion) +
+                             ": it was written by a newer release, so run that one",
+                         /*newer_format=*/true};
         if (key == "cluster") identity.cluster = value;
         if (key == "joining") identity.joining = value == "yes";
         if (key == "node" && !parse_number(value, identity.node.value))
@@ -118,6 +119,7 @@ Result<std::optional<Identity>> load_identity(Disk& disk) {
     }
     const std::unique_ptr<DiskFile> file = disk.open(kIdentityFile);
     Result<Identity> identity = parse(file->read(0, file->size()));
+    if (!identity && identity.error().newer_format) return in_file(kIdentityFile, identity.error());
     if (!identity) return damage(kIdentityFile, 0, identity.error().message);
     return std::optional<Identity>(std::move(identity.value()));
 }

@@ -39,7 +39,7 @@ public:
         if (Status s = find_segments(); !s) return s.error();
         if (Status s = set_blanks_aside(); !s) return s.error();
         for (std::uint64_t number : segments_)
-            if (Status s = replay_segment(number); !s) return s.error();
+            if (Status s = replay_segment(number); !s) return cause_of(s.error());
         if (!times_.empty()) result_.newest_time = times_.back().time;
         if (Status s = judge_end(); !s) return s.error();
         if (Status s = for_writing ? find_end() : Done{}; !s) return s.error();
@@ -48,6 +48,14 @@ public:
 
 private:
     SegmentId id(std::uint64_t number) const { return {options_.identity, number}; }
+
+    // A newer cluster version explains a record that cannot be read.
+    Error cause_of(const Error& error) const {
+        for (const StoredConfiguration& stored : result_.configurations)
+            if (const Status known = check_cluster_version("the log", stored.body.view()); !known)
+                return known.error();
+        return error;
+    }
 
     std::string content(std::uint64_t number) {
         const std::unique_ptr<DiskFile> file = disk_.open(segment_name(number));
@@ -77,7 +85,7 @@ private:
             const std::uint64_t used = used_bytes(bytes);
             if (used > 0) {
                 const auto header = decode_segment_header(bytes);
-                if (!header) return Error{segment_name(number) + ": " + header.error().message};
+                if (!header) return in_file(segment_name(number), header.error());
                 if (*header && !recycled(**header)) return Done{};
                 if (const auto proof = proof_of_damage(bytes, number, 0))
                     return damage(segment_name(number), 0,
@@ -142,6 +150,10 @@ private:
         CHECK(group_start_ <= at, "apply() refuses such a record");
         last_group_ = bytes.substr(group_start_, at - group_start_);
         if (ended_) return Done{};
+        if (is_newer_record(std::string_view(bytes).substr(at), id(number), at))
+            return newer_format_error(
+                segment_name(number),
+                "the record at offset " + std::to_string(at) + " has an unknown kind");
         if (number != segments_.back() || torn_begin_ > 0)
             return damage(segment_name(number), at,
                           "the record is damaged: the log continues in the next file");
@@ -156,7 +168,7 @@ private:
     Status check_header(std::string_view bytes, std::uint64_t number) {
         const std::string name = segment_name(number);
         const auto decoded = decode_segment_header(bytes);
-        if (!decoded) return Error{name + ": " + decoded.error().message};
+        if (!decoded) return in_file(name, decoded.error());
         if (!*decoded) return damage(name, 0, "the segment's header is damaged");
         const SegmentHeader& header = **decoded;
         if (header.id.identity != options_.identity)

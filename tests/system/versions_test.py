@@ -121,6 +121,7 @@ class FilesOfAReleaseToCome(unittest.TestCase):
             text, mark, _ = before.replace(b"format=1\n", b"format=2\n").partition(b"crc32c=")
             self.refused(cluster, identity, text + mark + b"%08x\n" % crc32c(text),
                          "format version 2", "reads version 1", "newer release")
+            self.called_newer(cluster)
             identity.write_bytes(before)
 
             segment = sorted(cluster.node(1).data.glob("seg-*"))[-1]
@@ -130,6 +131,7 @@ class FilesOfAReleaseToCome(unittest.TestCase):
             struct.pack_into("<I", header, 68, crc32c(bytes(header[:68])))
             self.refused(cluster, segment, bytes(header) + before[72:],
                          "log format version 2", "reads version 1")
+            self.called_newer(cluster)
             segment.write_bytes(before)
 
             cluster.start(1)
@@ -140,6 +142,42 @@ class FilesOfAReleaseToCome(unittest.TestCase):
         done = subprocess.run([PROGRAM, command, cluster.node(1).data], capture_output=True, text=True,
                               env={"RAFTBUS_KEY": "none", "RAFTBUS_ENDPOINTS": cluster.node(1).client}, check=False)
         return done.returncode, done.stdout + done.stderr
+
+    def called_newer(self, cluster):
+        for code, text in (self.offline(cluster, "check"), self.offline(cluster, "repair")):
+            self.assertEqual((code, "newer release" in text, "damaged" in text), (2, True, False), text)
+        self.assertFalse(says(cluster, 1, "damaged") or says(cluster, 1, "raftbus repair"))
+
+    def test_a_log_record_of_an_unknown_kind_is_not_truncated(self):
+        with Cluster(size=1) as cluster:
+            cluster.wait_until_ready()
+            cluster.node(1).kill()
+            segment = min(cluster.node(1).data.glob("seg-*"))
+            content, offset = bytearray(segment.read_bytes()), 72
+            while content[offset + 8]:
+                offset += 16 + (struct.unpack_from("<I", content, offset + 4)[0] + 7) // 8 * 8
+            record = struct.pack("<III", 0, 99, offset)
+            place = bytes(content[16:32]) + struct.pack("<Q", offset)
+            content[offset:offset + 16] = struct.pack("<I", crc32c(place + record)) + record
+            self.refused(cluster, segment, bytes(content), "newer release", "unknown kind")
+            self.called_newer(cluster)
+
+    def test_data_of_a_newer_cluster_version_is_called_newer(self):
+        for flushed in False, True:
+            cluster = Cluster(size=1)
+            pretend(cluster, 1, f"1..{NEWEST + 1}")
+            with self.subTest(flushed=flushed), cluster:
+                eventually(lambda cluster=cluster: spoken(cluster) == {NEWEST + 1}, "the version is raised")
+                if flushed:
+                    backup = cluster.directory / "newer.rbb"
+                    subprocess.run([PROGRAM, "backup", backup, "-e", cluster.node(1).client, "--key-file", "none"],
+                                   capture_output=True, check=True)
+                    done = subprocess.run([PROGRAM, "backup", "--verify", backup], capture_output=True, text=True,
+                                          check=False)
+                    self.assertIn("install a newer release", done.stderr)
+                    self.assertNotIn("another backup", done.stderr)
+                cluster.node(1).kill()
+                self.called_newer(cluster)
 
     def test_a_newer_rocksdb_format_is_told_from_damage(self):
         with Cluster(size=1) as cluster:

@@ -287,11 +287,17 @@ std::optional<std::string> KvArchive::newer_format(const std::string& directory)
     std::string progress;
     if (!db->Get(rocksdb::ReadOptions(), slice(kv::kProgressKey), &progress).ok())
         return std::nullopt;
-    return file_format::newer_records(directory, progress);
+    if (auto newer = file_format::newer_records(directory, progress)) return newer;
+    std::string bytes;
+    if (!db->Get(rocksdb::ReadOptions(), slice(kv::kConfigurationKey), &bytes).ok())
+        return std::nullopt;
+    const auto stored = kv::decode_configuration(bytes);
+    const Status known = check_cluster_version("the state", stored ? stored->body.view() : "");
+    return known ? std::nullopt : std::optional(known.error().message);
 }
 
 Result<std::unique_ptr<KvArchive>> KvArchive::open(const std::string& directory) {
-    if (const auto newer = newer_format(directory)) return Error{*newer};
+    if (const auto newer = newer_format(directory)) return Error{*newer, /*newer_format=*/true};
     std::unique_ptr<rocksdb::DB> db;
     const auto status = file_format::open_read_only(options_to_read(), directory, db);
     if (!status.ok()) return Error{kv::damaged(directory, status.ToString())};

@@ -138,6 +138,9 @@ public:
         if (!opened) return opened.error();
         const Result<KvProgress> progress = read_progress(**opened, directory);
         if (!progress) return progress.error();
+        const Status known =
+            check_cluster_version(directory, progress->configuration.body.view(), ours.versions);
+        if (!known) return known.error();
         return std::shared_ptr<RocksdbBase>(new RocksdbBase(
             directory, env, merge, options, ours.make_room, std::move(*opened), *progress));
     }
@@ -348,10 +351,12 @@ private:
             return Error{inaccessible(directory, "no disk space")};
         if (const std::string missing = state_directory::missing_list(directory); !missing.empty())
             return Error{damaged(directory, missing)};
-        if (const auto newer = file_format::newer_tables(directory)) return Error{*newer};
+        if (const auto newer = file_format::newer_tables(directory))
+            return Error{*newer, /*newer_format=*/true};
         std::unique_ptr<rocksdb::DB> db;
         const rocksdb::Status status = file_format::open(options, directory, db);
-        if (const auto newer = file_format::newer_manifest(directory, status)) return Error{*newer};
+        if (const auto newer = file_format::newer_manifest(directory, status))
+            return Error{*newer, /*newer_format=*/true};
         if (!status.ok()) return Error{explain(directory, status)};
         return db;
     }
@@ -362,7 +367,8 @@ private:
         if (!status.ok() && !status.IsNotFound()) return Error{explain(directory, status)};
         std::optional<KvProgress> found =
             status.IsNotFound() ? KvProgress{} : kv::decode_progress(bytes);
-        if (const auto newer = file_format::newer_records(directory, bytes)) return Error{*newer};
+        if (const auto newer = file_format::newer_records(directory, bytes))
+            return Error{*newer, /*newer_format=*/true};
         if (!found) return Error{damaged(directory, "its applied index cannot be read")};
         return with_configuration(db, directory, std::move(*found));
     }
@@ -385,7 +391,8 @@ private:
     Result<KvProgress> read_copy(const std::string& copy, rocksdb::Status* whole) {
         std::unique_ptr<rocksdb::DB> db;
         const rocksdb::Status opened = file_format::open_read_only(options_, copy, db);
-        if (const auto newer = file_format::newer_manifest(copy, opened)) return Error{*newer};
+        if (const auto newer = file_format::newer_manifest(copy, opened))
+            return Error{*newer, /*newer_format=*/true};
         if (!opened.ok()) return Error{opened.ToString()};
         if (whole) *whole = db->VerifyChecksum();
         return read_progress(*db, copy);
@@ -404,7 +411,8 @@ private:
     // Reads all of it: a snapshot may have been damaged on the other node, or on its way here.
     Result<KvProgress> check_incoming(const std::string& incoming, EntryId last,
                                       std::optional<std::uint64_t> digest) {
-        if (const auto newer = file_format::newer_tables(incoming)) return Error{*newer};
+        if (const auto newer = file_format::newer_tables(incoming))
+            return Error{*newer, /*newer_format=*/true};
         rocksdb::Status whole;
         const Result<KvProgress> progress = read_copy(incoming, &whole);
         if (!progress) return progress.error();

@@ -15,6 +15,7 @@
 namespace raftbus {
 
 struct KvRocksdbOptions {
+    Versions versions = kVersions;  // A state of a newer cluster version is refused.
     KvLayersOptions layers;
     std::shared_ptr<ValueFiles> values;     // see KvLayers
     std::uint64_t memory_bytes = 32 << 20;  // see StateMemory

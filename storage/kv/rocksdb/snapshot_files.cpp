@@ -24,13 +24,18 @@ namespace fs = std::filesystem;
 constexpr std::string_view kMagic = "RBSNAP01";
 constexpr std::uint32_t kFilesMax = 1'000'000;
 
-// The error for bytes that do not begin with kMagic, whose last two digits are the version.
+// The last two digits of kMagic are the version.
+bool has_other_version(std::string_view bytes) {
+    return bytes.starts_with(kMagic.substr(0, kMagic.size() - 2)) && !bytes.starts_with(kMagic);
+}
+
+// The error for bytes that do not begin with kMagic.
 std::string other_version(std::string_view bytes) {
     const std::size_t name = kMagic.size() - 2;
-    if (!bytes.starts_with(kMagic.substr(0, name))) return "it does not begin like a snapshot";
+    if (!has_other_version(bytes)) return "it does not begin like a snapshot";
     return "it has snapshot format version " + std::string(bytes.substr(name, 2)) +
            ", this program reads version " + std::string(kMagic.substr(name)) +
-           ": run the same release on both nodes";
+           ": a newer release wrote it, so run the same release on both sides";
 }
 
 [[noreturn]] void cannot(const std::string& what, const std::string& path, int error) {
@@ -232,7 +237,7 @@ bool DirectoryIntake::fill(std::string_view& bytes) {
 }
 
 Status DirectoryIntake::finish() {
-    if (!wrong_.empty()) return Error{wrong_};
+    if (!wrong_.empty()) return Error{wrong_, has_other_version(list_)};
     // Bytes never come for an empty file, so append() may not have created the last ones.
     for (; part_ < parts_.size() && parts_[part_].size == 0; ++part_)
         std::ofstream(directory_ + "/" + parts_[part_].name, std::ios::binary);
