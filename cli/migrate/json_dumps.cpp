@@ -201,7 +201,8 @@ void take_znode(const Value& znode, const JsonReader& reader, Intake& intake) {
     if (znode["path"].text().empty()) reader.fail("the field 'path' is missing");
     // Earlier versions of zookeeper_dump.py kept the slashes as the user had typed them.
     const std::string path = fmt::format("/{}", fmt::join(split(znode["path"].text(), '/'), "/"));
-    if (path == "/zookeeper" || path.starts_with("/zookeeper/"))
+    // Under a chroot, the name belongs to an ordinary znode.
+    if (znode["chroot"].empty() && (path == "/zookeeper" || path.starts_with("/zookeeper/")))
         return intake.lose(path, "left out: ZooKeeper's own configuration and quotas");
     if (znode_flag(znode, "unreadable", reader))
         return intake.lose(path, "left out with all below it: the dump was not allowed to read it");
