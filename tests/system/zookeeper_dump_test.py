@@ -5,13 +5,14 @@ import contextlib
 import io
 import json
 import runpy
+import subprocess
 import sys
 import types
 import unittest
 from typing import Any
 from unittest import mock
 
-from cluster import ROOT
+from cluster import PROGRAM, ROOT
 
 TREE = ["/", "/app", "/app/zookeeper", "/app/zookeeper/quota", "/my app", "/zookeeper"]
 
@@ -82,6 +83,22 @@ class Paths(unittest.TestCase):
     def test_a_missing_znode_is_reported_with_its_chroot(self) -> None:
         self.assertRaisesRegex(SystemExit, "no znode /absent$", dump, "zk:2181/absent")
         self.assertRaisesRegex(SystemExit, "no znode /app/absent$", dump, "zk:2181/app", "absent")
+
+
+class Import(unittest.TestCase):
+    def dry_run(self, hosts: str) -> str:
+        return subprocess.run([PROGRAM, "import", "--from", "zookeeper", "--dry-run"], input=dump(hosts),
+                              capture_output=True, text=True, check=True).stdout
+
+    def test_a_znode_named_zookeeper_below_a_chroot_is_kept(self) -> None:
+        report = self.dry_run("zk:2181/app")
+        self.assertIn("would write 2 keys", report)
+        self.assertNotIn("ZooKeeper's own", report)
+
+    def test_the_znode_of_the_server_is_left_out(self) -> None:
+        report = self.dry_run("zk:2181")
+        self.assertIn("would write 4 keys", report)
+        self.assertIn("ZooKeeper's own", report)
 
 
 if __name__ == "__main__":
