@@ -17,9 +17,10 @@ Value::Map record_of(BackupHead head) {
     return fields_of(head);
 }
 
-// Other commands quote the cluster's name. On a terminal, the ID must not look like a second name.
+// A pipe gets the ID. A terminal gets the name, unless the backup is too old to have one.
 std::string cluster_text(const BackupHead& head, bool on_terminal) {
     if (!on_terminal) return in_quotes(head.cluster);
+    if (!head.cluster_name.empty()) return in_quotes(head.cluster_name);
     return "with ID " + escaped(head.cluster);
 }
 

@@ -36,7 +36,11 @@ std::uint32_t from_le32(std::string_view bytes) {
 }
 
 std::string encode(const BackupHead& head) {
-    const std::string map = pack(fields_of(head));
+    Value::Map fields = fields_of(head);
+    // The length of a name has no limit, but that of the header has.
+    if (head.cluster_name.size() <= kHeadBytesMax / 2)
+        fields.emplace_back("cluster_name", head.cluster_name);
+    const std::string map = pack(std::move(fields));
     std::string bytes(kMagic);
     bytes += le32(head.at ? kBackupVersion : kBackupVersion - 1) +
              le32(static_cast<std::uint32_t>(map.size())) + map;
@@ -70,9 +74,9 @@ public:
         const auto text = [&](const char* name) { return std::string((*value)[name].text()); };
         const auto number = [&](const char* name) { return (*value)[name].number(); };
         const BackupHead head{
-            text("cluster"), number("node"),    number("revision"),         number("term"),
-            text("digest"),  number("time_us"), number("made_ms"),          number("size"),
-            text("version"), number("at"),      (*value)["local"].is_true()};
+            text("cluster"), number("node"),    number("revision"),          number("term"),
+            text("digest"),  number("time_us"), number("made_ms"),           number("size"),
+            text("version"), number("at"),      (*value)["local"].is_true(), text("cluster_name")};
         left_ = head.size;
         return head;
     }
@@ -138,7 +142,8 @@ BackupHead head_of(const Value& piece, const Value& status, bool local) {
             .made_ms = static_cast<std::uint64_t>(wall_now().value / 1'000),
             .size = piece["size"].number(),
             .version = std::string(status["version"].text()),
-            .local = local};
+            .local = local,
+            .cluster_name = std::string(status["cluster_name"].text())};
 }
 
 std::string local_warning(const BackupHead& head) {

@@ -31,9 +31,11 @@ struct BackupHead {
     std::string version;         // of the program that made it
     std::uint64_t at = 0;        // it stands for this earlier revision; 0: for `revision`
     bool local = false;          // no quorum has confirmed that the node was up to date
+    // The name for people; `cluster` is the ID. The name is empty in an older backup.
+    std::string cluster_name = {};
 };
 
-// Returns the fields as the file stores them.
+// Returns the fields that commands print as JSON. The file stores them and `cluster_name`.
 Value::Map fields_of(const BackupHead& head);
 
 // Returns the header for the first reply to BACKUP. `status` is the same node's reply to STATUS.

@@ -239,12 +239,15 @@ class Settings(OnTerminal):
 
 
 class ClusterName(OnTerminal):
-    def test_a_backup_does_not_present_the_id_as_a_name(self) -> None:
+    def test_a_backup_has_the_name_on_a_terminal_and_the_id_in_a_pipe(self) -> None:
         cluster = self.cluster("--cluster", "production")
         identifier = cluster.status(1)["cluster"]
         for words in ["backup", "--force", self.file], ["backup", "--verify", self.file]:
-            self.assertIn(f"cluster with ID {identifier} up to", self.screen(cluster, *words))
+            self.assertIn('cluster "production" up to', self.screen(cluster, *words))
             self.assertIn(f'cluster "{identifier}" up to', self.cli(cluster, *words).stdout)
+            record = json.loads(self.cli(cluster, *words, "-o", "json").stdout)
+            self.assertEqual(record["cluster"], identifier)
+            self.assertNotIn("cluster_name", record)
 
 
 if __name__ == "__main__":
