@@ -58,12 +58,13 @@ std::string tell_refused(const PeerRefusal& r, NodeId self, std::string_view clu
                    fmt::format("node {} was removed from the cluster; stop it and delete its data",
                                self.value);
         case RefusalCause::another_formation:
-            return who + fmt::format(
-                             "it belongs to cluster {}, but this node's data belongs to a "
-                             "different cluster that was formed from the same --peers. Stop the "
-                             "nodes whose data you do not need, move that data away, and rebuild "
-                             "them: raftbus repair DIR --node N",
-                             id_text(r.formed));
+            return who +
+                   fmt::format(
+                       "it belongs to the cluster with ID {}, but this node's data belongs to a "
+                       "different cluster that was formed from the same --peers. Stop the "
+                       "nodes whose data you do not need, move that data away, and rebuild "
+                       "them: raftbus repair DIR --node N",
+                       id_text(r.formed));
         case RefusalCause::another_disk:
             return who + fmt::format(
                              "it has a different data directory on record for node {}; this "
@@ -113,7 +114,8 @@ std::string tell_refusing(RefusalCause cause, const Preamble& sender, NodeId sel
                                sender.from.value);
         case RefusalCause::another_formation:
             return fmt::format(
-                "refused node {}: its data belongs to cluster {}, a different cluster that was "
+                "refused node {}: its data belongs to the cluster with ID {}, a different cluster "
+                "that was "
                 "formed from the same --peers. If you do not need that data, stop the node and run "
                 "raftbus repair --force on its directory",
                 sender.from.value, id_text(sender.formed));

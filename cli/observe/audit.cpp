@@ -2,6 +2,7 @@
 // audit: who wrote what, and who changed keys and members.
 #include <spdlog/fmt/fmt.h>
 
+#include "cli/cluster/setting_text.hpp"
 #include "cli/verb.hpp"
 #include "storage/audit/files.hpp"
 #include "toolkit/display.hpp"
@@ -37,6 +38,17 @@ AuditRead page_from_files(const std::string& directory, const ReadAudit& query) 
     return page;
 }
 
+// On a terminal, the value of a setting has its unit.
+std::string audit_subject(const Output& output, const AuditRecord& record) {
+    const std::string_view subject = record.subject.view();
+    const std::size_t blank = subject.find(' ');
+    if (output.out_terminal && record.what == "config" && blank != std::string_view::npos)
+        if (const auto value = number_from(subject.substr(blank + 1)))
+            return escaped(subject.substr(0, blank + 1)) +
+                   setting_text(subject.substr(0, blank), *value);
+    return escaped(subject);
+}
+
 void print_audit(const Output& output, const AuditRecord& record) {
     if (output.format == Format::json)
         output.out << to_json(Value::Map{{"revision", record.revision.value},
@@ -48,7 +60,7 @@ void print_audit(const Output& output, const AuditRecord& record) {
         output.out << fmt::format("{:>8}  {:<23}  {:<12}  {:<7}  {}", record.revision.value,
                                   record.time ? auth::date_text(record.time) : "-",
                                   record.by.empty() ? "-" : escaped(record.by),
-                                  escaped(record.what), escaped(record.subject.view()));
+                                  escaped(record.what), audit_subject(output, record));
     output.out << '\n';
 }
 
