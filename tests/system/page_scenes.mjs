@@ -112,6 +112,12 @@ const scenes = {
     await sees("#notice", "took a snapshot");
   },
 
+  async busiest() {
+    await sees("#busiest tr", /<b>hot<\/b>\/.*\*.*\d.*B/);
+    await sees("#busiest tr", /127\.0\.0\.1:\d+ · native/);
+    await examine("busiest");
+  },
+
   async values() {
     await binaryValues();
     await compactedHistory(Number(more[0]));

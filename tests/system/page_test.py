@@ -104,6 +104,17 @@ class Page(unittest.TestCase):
         _, link = self.serve(PROGRAM, "page", "--write", "--http", f"127.0.0.1:{free_ports(1)}", "-e", endpoint)
         self.play("values", link, endpoint, str(first))
 
+    def test_the_busiest_prefixes_and_clients(self):
+        cluster = self.enterContext(Cluster(1))
+        cluster.wait_until_ready()
+        endpoint = cluster.node(1).client
+        load = self.enterContext(subprocess.Popen(
+            [PROGRAM, "bench", "--prefix", "<b>hot</b>/", "--keys", "50", "--rate", "200", "--seconds", "10m", "-e", endpoint],
+            stdout=subprocess.DEVNULL))
+        self.addCleanup(load.kill)
+        _, link = self.serve(PROGRAM, "page", "--http", f"127.0.0.1:{free_ports(1)}", "-e", endpoint)
+        self.play("busiest", link, endpoint)
+
     def test_the_simulator(self):
         _, link = self.serve(PROGRAM, "sim", "--seed", "1", "--nodes", "5", "--duration", "4s", "--page",
                              "--speed", "3")

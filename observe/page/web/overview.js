@@ -66,6 +66,22 @@ function totalsOf(nodes, stale) {
     fact("Leases", hidden ? "–" : figure(best.leases)), fact("Sessions", figure(best?.sessions))].map(each => fill(each, { class: "card" }, []));
 }
 
+/**
+ * Returns no card if there is no load.
+ * @param {string} title
+ * @param {string} column
+ * @param {LoadRow[]} rows
+ */
+function loadCard(title, column, rows) {
+  if (!rows.length) return [];
+  const cellsOf = (/** @type {LoadRow} */ row) => {
+    const name = row.prefix ?? [row.user, row.client, row.protocol].filter(Boolean).join(" · ");
+    return { cells: [html("span", { class: "mono", title: name }, name), figure(row.requests), sizeText(row.bytes)] };
+  };
+  return [html("div", { class: "card" }, html("h2", {}, title),
+    table([[column], ["Requests/s", "number"], ["Bytes/s", "number"]], rows.map(cellsOf), "records"))];
+}
+
 /** @implements {View} */
 class Overview {
   #cluster;
@@ -95,6 +111,8 @@ class Overview {
     drawClusterVerdict(this.#cluster);
     patch($("totals"), ...totalsOf(frame.nodes, !!trouble));
     patch($("nodes"), ...frame.nodes.map((node, position) => nodeCard(node, position, frame.diagnosis, !!trouble)));
+    patch($("busiest"), ...loadCard("Busiest prefixes", "Prefix", frame.busiest?.prefixes ?? []),
+      ...loadCard("Busiest clients", "Client", frame.busiest?.clients ?? []));
     this.#charts.draw(this.#range);
   }
 }

@@ -49,7 +49,18 @@ interface Diagnosis {
   unknown?: string[];
 }
 
+/** A prefix or a client, with its requests and bytes per second. */
+interface LoadRow {
+  prefix?: string;
+  client?: string | null;
+  protocol?: string;
+  user?: string | null;
+  requests: number;
+  bytes: number;
+}
+
 interface Frame {
+  busiest?: { prefixes: LoadRow[]; clients: LoadRow[] };
   at: number;
   nodes: NodeState[];
   diagnosis: Diagnosis;
