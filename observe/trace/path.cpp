@@ -296,6 +296,18 @@ const Hop* completing_quorum(const TracePath& path) {
     return last;
 }
 
+// A slow follower answers for several requests at once, so the chain of causes can lead back into
+// an earlier request. Its steps are removed, unless the reply has waited for them.
+void remove_earlier_hops(std::vector<Hop>& hops) {
+    const auto arrival = std::ranges::find(hops, true, &Hop::mark);
+    if (arrival == hops.end() || arrival->type == "Reply") return;
+    hops.erase(
+        std::remove_if(hops.begin(), arrival, [](const Hop& hop) { return !hop.waited_for; }),
+        arrival);
+    const std::int64_t start = hops.front().at_us;
+    for (Hop& hop : hops) hop.at_us -= start;
+}
+
 }  // namespace
 
 TracePath trace_path(const std::vector<TraceEvent>& events, RequestId request) {
@@ -305,9 +317,9 @@ TracePath trace_path(const std::vector<TraceEvent>& events, RequestId request) {
     path.hops = builder.hops();
     path.clocks_shifted_us = builder.shifted_us();
     if (path.hops.empty()) return path;
-    const std::size_t reply = reply_among(path.hops, request.node);
-    mark_waited_for(path.hops, reply);
-    path.total_us = path.hops[reply].at_us;
+    mark_waited_for(path.hops, reply_among(path.hops, request.node));
+    remove_earlier_hops(path.hops);
+    path.total_us = path.hops[reply_among(path.hops, request.node)].at_us;
     return path;
 }
 

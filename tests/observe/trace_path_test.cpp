@@ -137,6 +137,18 @@ TEST(TracePath, CorrectsAClockThatIsBehind) {
     EXPECT_NEAR(static_cast<double>(path.total_us), 2290, 100);
 }
 
+TEST(TracePath, BeginsWithTheRequestEvenIfASlowFollowerAnswersForAnEarlierOne) {
+    Story story = set_colour();
+    const Address leader = actor(1, ActorName::replicator), slow = actor(3, ActorName::replicator);
+    const std::int64_t arrival_us = story.events.front().wall.value;
+    const MessageId earlier =
+        story.tell(arrival_us - 900, arrival_us - 800, leader, slow, "AppendEntries", {});
+    story.tell(arrival_us + 3'000, arrival_us + 3'100, slow, leader, "AppendEntriesReply", earlier);
+    const TracePath path = trace_path(story.events, kRequest);
+    EXPECT_EQ(path.hops.front().type, "Set");
+    EXPECT_EQ(path.hops.front().at_us, 0);
+}
+
 TEST(TracePath, LeavesOthersRequestsOut) {
     Story story = set_colour();
     TraceEvent other = sent(99, 1000'500, actor(1, ActorName::gateway),
