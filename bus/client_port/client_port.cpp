@@ -49,7 +49,9 @@ bool RouteCache::takes_parcels(std::string_view packed) const {
 }
 
 std::size_t RouteCache::place_of(std::string_view packed) const {
-    return std::hash<std::string_view>()(packed) % kept_.size();
+    if (kept_[last_place_].route.view() != packed)
+        last_place_ = std::hash<std::string_view>()(packed) % kept_.size();
+    return last_place_;
 }
 
 ClientPort::ClientPort(NodeShared& shared, Zap& zap, KnownKeys& keys, Complaints& complaints,

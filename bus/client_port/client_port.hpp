@@ -52,6 +52,7 @@ private:
     static constexpr std::size_t kPlaces = 256;
 
     std::array<Kept, kPlaces> kept_;
+    mutable std::size_t last_place_ = 0;  // Messages of one route tend to come in runs.
 };
 
 class ClientPort final : public EventSource {
