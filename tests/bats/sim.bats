@@ -93,8 +93,8 @@ SCRIPT
 
 @test "a script commits a no-op" {
     run -0 raftbus sim --interactive --seed 1 --nodes 3 <<<$'no-op\nrun 1s\nlog 1\nfinish'
-    says "OK revision 2" "passed"
-    [[ $output =~ 2\ +[0-9]+\ +no-op ]]
+    says "OK revision 3" "passed"
+    [[ $output =~ 3\ +1\ +no-op ]]
 }
 
 @test "a script's first failure is its exit code" {
