@@ -55,6 +55,11 @@ RAFTBUS_LOG_LEVEL. To change them, or to apply an edit of the file, run `down` a
 nodes read a copy of the file, so they still start if the file is moved or deleted. Variables that
 are set for `start` apply to that start only. The launcher always sets the options id, data, peers,
 client, http, trace and allow-faults itself.
+
+Nodes cannot share some paths, so each node gets its own. With archive = DIR or audit = DIR, node 2
+uses DIR/n2, unless its files are already in DIR. `wipe` keeps those files, and renames DIR/n2 to
+DIR/n2.old-1. If there are several nodes, log-file and an ipc:// address of plain-client get the
+node's number, as in server.n2.log. All nodes share backup-dir.
 END
 }
 
@@ -84,6 +89,8 @@ source "$top/launch/ports.sh"
 source "$top/launch/options.sh"
 # shellcheck source=launch/preflight.sh
 source "$top/launch/preflight.sh"
+# shellcheck source=launch/paths.sh
+source "$top/launch/paths.sh"
 # shellcheck source=launch/timing.sh
 source "$top/launch/timing.sh"
 # shellcheck source=launch/nodes.sh
@@ -159,6 +166,7 @@ cmd_status() {
         fi
     done
     describe_options
+    describe_paths
     any_runs || fail "no node is running" "$(advice up)"
     need_program
     if table=$(node_table); then echo "$table"; fi
@@ -199,10 +207,13 @@ cmd_start() {
     if override_options; then overridden=true; fi
     check_options "$1"
     refuse_taken_ports "$1"
+    choose_paths "$(assignments "${given_variables[@]}")$(advice start "$1")" "$1"
+    prepare_paths "$1"
     spawn "$1"
     keep_changes # A node that is slow to answer may be recovering a large log.
     wait_answering "$1"
     echo "node $1 is running: clients 127.0.0.1:$(client_port "$1")"
+    describe_paths "$1"
     ! $overridden || note "only this start of node $1 uses ${given_variables[*]}"
     describe_config_change >&2
 }
@@ -237,7 +248,7 @@ cmd_logs() {
         follow=(-f)
     fi
     [[ -f $home/n$i.log ]] || fail "node $i has no log yet" "$(advice start "$i")"
-    tail -n 100 "${follow[@]}" "$home/n$i.log"
+    tail_logs "$i" -n 100 "${follow[@]}"
 }
 
 # Deletes only what this script makes: RAFTBUS_HOME may point anywhere.
@@ -245,6 +256,7 @@ cmd_wipe() {
     local i
     any_runs && fail "nodes are still running" "$(advice down)"
     for ((i = 1; i <= nodes_max; i++)); do
+        wipe_paths "$i"
         rm -rf "$home/n$i"
         rm -f "$home/n$i.log" "$home/n$i.pid" "$home/n$i.ran"
     done

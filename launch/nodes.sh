@@ -16,15 +16,17 @@ need_program() {
 # The node outlives this script, so it gets its own session, and inherits no open files, in
 # particular not the lock (9).
 exec_node() {
-    local i=$1 options=()
+    local i=$1 options=() paths=()
     apply_options
+    add_path_options "$i"
     [[ ! -e $home/n$i.ran ]] || options+=(--expect-existing)
     ! is_secure || options+=(--keys "$home/keys/n$i.key")
     add_etcd_options "$i"
     close_inherited_files
     exec setsid "$bin" node --id "$i" --data "$home/n$i" --peers "$(peers)" \
         --client "tcp://127.0.0.1:$(client_port "$i")" --http "127.0.0.1:$(http_port "$i")" \
-        --trace "tcp://127.0.0.1:$(trace_port "$i")" --allow-faults "${@:2}" "${options[@]}"
+        --trace "tcp://127.0.0.1:$(trace_port "$i")" "${paths[@]}" --allow-faults \
+        "${@:2}" "${options[@]}"
 }
 
 # Starts node I, which must not be running.
@@ -64,10 +66,20 @@ refuse_taken_ports() {
         "ss -ltnp 'sport = :$taken'   # shows the program" "$next"
 }
 
+# tail_logs I ARGUMENT...: runs tail on node I's log. With the option log-file, the launcher's file
+# receives only what the node writes before it opens its own file.
+tail_logs() {
+    local own files=()
+    own=$(used_path "$1" log-file)
+    [[ -f $own && ! -s $home/n$1.log ]] || files+=("$home/n$1.log")
+    [[ ! -f $own ]] || files+=("$own")
+    tail "${@:2}" -- "${files[@]}"
+}
+
 # fail_with_log I WHY: shows the end of node I's log, and fails.
 fail_with_log() {
     local i others='' next=()
-    tail -n 15 "$home/n$1.log" >&2 || true
+    tail_logs "$1" -n 15 >&2 || true
     if [[ " ${created_paths[*]} " != *" $home/n$1.log "* ]]; then
         next+=("$(advice logs "$1")   # shows more")
         for i in "${started_nodes[@]}"; do

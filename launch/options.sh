@@ -173,8 +173,17 @@ override_options() {
     [[ -n $config_copy ]] || options_directory=$PWD
 }
 
-# Prepares a subshell for running a node, and appends to the caller's array `options`. A node
-# without options keeps no directory of the caller in use.
+# Prints the nodes' working directory. A node without options keeps no directory of the caller in
+# use.
+working_directory() {
+    if [[ -n $(options_fingerprint) && -d $options_directory && -x $options_directory ]]; then
+        echo "$options_directory"
+    else
+        echo "$home"
+    fi
+}
+
+# Prepares a subshell for running a node, and appends to the caller's array `options`.
 apply_options() {
     local name words
     for name in "${!node_variables[@]}"; do
@@ -183,11 +192,7 @@ apply_options() {
     read -r -a words <<<"${node_variables[RAFTBUS_NODE_OPTIONS]:-}"
     options+=("${words[@]}")
     [[ -z $config_copy ]] || options+=(--config "$config_copy")
-    if [[ -n $(options_fingerprint) && -d $options_directory && -x $options_directory ]]; then
-        cd -- "$options_directory" || return
-    else
-        cd -- "$home" || return
-    fi
+    cd -- "$(working_directory)" || return
 }
 
 note_ignored_settings() {

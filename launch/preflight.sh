@@ -7,8 +7,10 @@
 
 effective_config= # the output of --print-config
 
-# configured NAME: prints the value that the option was given, if any.
-configured() { sed -nE "s/^$1 = (.*)  # .*/\1/p" <<<"$effective_config"; }
+# configured NAME: prints the value that the option was given, if any, without quotes.
+configured() {
+    LC_ALL=C sed -nE "/^$1 = (.*)  # .*/{s//\1/; s/^([\"'])(.*)\1\$/\2/; p}" <<<"$effective_config"
+}
 
 # check_options I: fails unless node I accepts its options. Messages refer to the user's file.
 check_options() {

@@ -14,6 +14,9 @@ replaced_files=()     # each has its earlier content in FILE.old
 
 will_start() { started_nodes+=("$1"); }
 
+# is_empty DIRECTORY: true if the directory is absent, or known to be empty.
+is_empty() { [[ ! -e $1 || -z $(find "$1/" -mindepth 1 -print -quit 2>&1) ]]; }
+
 # will_fill DIRECTORY: the rollback deletes the contents. The caller has checked that none exist.
 will_fill() { filled_directories+=("$1"); }
 
@@ -23,6 +26,19 @@ will_create() {
     for path; do
         [[ -e $path || -L $path ]] || created_paths+=("$path")
     done
+}
+
+# will_create_tree DIRECTORY: for a directory that another program creates. If the directory is new,
+# the rollback deletes it with its contents and its new parent directories.
+will_create_tree() {
+    local path=$1 missing=()
+    until [[ -e $path || -L $path ]]; do
+        missing=("$path" "${missing[@]}")
+        path=$(dirname -- "$path")
+    done
+    ((${#missing[@]})) || return 0
+    will_create "${missing[@]}"
+    will_fill "$1"
 }
 
 will_replace() {

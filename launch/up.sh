@@ -35,7 +35,7 @@ build() {
 announce_new_cluster() {
     local i
     for ((i = 1; i <= size; i++)); do
-        [[ ! -e $home/n$i || -z $(find "$home/n$i/" -mindepth 1 -print -quit 2>&1) ]] || return 0
+        is_empty "$home/n$i" || return 0
     done
     for ((i = 1; i <= size; i++)); do
         will_fill "$home/n$i"
@@ -89,7 +89,7 @@ read_up_arguments() {
 }
 
 cmd_up() {
-    local i lead
+    local i lead stopped=()
     read_up_arguments "$@"
     refuse_nodes_without_cluster
     build
@@ -103,12 +103,17 @@ cmd_up() {
     check_cluster_options
     note_ignored_settings
     for ((i = 1; i <= size; i++)); do
-        runs "$i" || refuse_taken_ports "$i"
+        runs "$i" || stopped+=("$i")
     done
+    for i in "${stopped[@]}"; do
+        refuse_taken_ports "$i"
+    done
+    choose_paths "$(up_advice "${up_arguments[@]}")" "${stopped[@]}"
+    prepare_paths "${stopped[@]}"
     save_options
     save_cluster
-    for ((i = 1; i <= size; i++)); do
-        runs "$i" || spawn "$i"
+    for i in "${stopped[@]}"; do
+        spawn "$i"
     done
     for ((i = 1; i <= size; i++)); do
         is_paused "$i" || wait_answering "$i"
@@ -147,6 +152,7 @@ greet() {
     done
     echo
     describe_options
+    describe_paths
     describe_failover
     printf 'Web UI, /metrics and /readyz: http://127.0.0.1:%d/\n' "$(http_port 1)"
     is_secure && printf '\nAll ports are encrypted. The command line uses %s.\n' "$RAFTBUS_KEY"
