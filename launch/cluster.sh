@@ -60,6 +60,10 @@ Nodes cannot share some paths, so each node gets its own. With archive = DIR or 
 uses DIR/n2, unless its files are already in DIR. `wipe` keeps those files, and renames DIR/n2 to
 DIR/n2.old-1. If there are several nodes, log-file and an ipc:// address of plain-client get the
 node's number, as in server.n2.log. All nodes share backup-dir.
+
+For the etcd port, `up` makes the cluster settings key-versions = on, history = 4GiB and
+value-bytes-max = 1536KiB. Your own values of the last two take precedence, whether they come from
+the options or from `raftbus config set`.
 END
 }
 
@@ -215,6 +219,7 @@ cmd_start() {
     echo "node $1 is running: clients 127.0.0.1:$(client_port "$1")"
     describe_paths "$1"
     ! $overridden || note "only this start of node $1 uses ${given_variables[*]}"
+    note_options_overridden_for_etcd
     describe_config_change >&2
 }
 

@@ -49,10 +49,12 @@ close_inherited_files() {
     done
 }
 
-# ask ARGUMENT...: runs a client command without the user's client settings.
+# ask ARGUMENT...: runs a client command without the user's client settings. The output is
+# text, unless the caller sets ask_format.
+ask_format=text
 ask() {
     XDG_CONFIG_HOME=/nonexistent RAFTBUS_WAIT_READY='' \
-        "$bin" "$@" --key-file "$RAFTBUS_KEY" -o text --color never
+        "$bin" "$@" --key-file "$RAFTBUS_KEY" -o "$ask_format" --color never
 }
 
 # An existing cluster cannot move to other ports, because its Raft log contains the addresses.

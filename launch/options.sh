@@ -196,10 +196,16 @@ apply_options() {
 }
 
 note_ignored_settings() {
-    local names
+    local name names overridden=$launcher_options
+    ! is_secure || overridden+='|keys'
+    ! serves_etcd || overridden+='|etcd'
+    if is_secure && serves_etcd; then overridden+='|etcd-cert|etcd-key|etcd-ca'; fi
+    for name in $(tr 'a-z|-' 'A-Z _' <<<"$overridden"); do
+        [[ -z ${node_variables[RAFTBUS_$name]:-} ]] || note "the launcher overrides RAFTBUS_$name"
+    done
     [[ -n $config_copy ]] || return 0
     names=$(LC_ALL=C tr -d '\0\200-\377' <"$config_copy" | LC_ALL=C tr 'A-Z_\r' 'a-z\-\n' |
-        sed -nE "s/^\s*(export )?(--)?(raftbus-)?($launcher_options)\s*=.*/\4/p" | paste -sd ' ')
+        sed -nE "s/^\s*(export )?(--)?(raftbus-)?($overridden)\s*=.*/\4/p" | paste -sd ' ')
     [[ -z $names ]] || note "the launcher overrides these settings of the file: ${names// /, }"
 }
 

@@ -128,7 +128,7 @@ cmd_up() {
         is_paused_any && fail_without_leader "no leader within $leader_seconds s"
         fail_with_log 1 "no leader within $leader_seconds s"
     fi
-    configure_for_etcd
+    configure_for_etcd "$lead"
     keep_changes
     greet "$lead"
 }
