@@ -280,6 +280,7 @@ wait_for_lock() {
     local seconds
     note "waiting for another cluster.sh that is working in $home"
     allow_for_election "$(saved_election_ms)"
+    allow_for_promises
     seconds=$((2 * leader_seconds))
     flock -w "$seconds" 9 ||
         fail "another cluster.sh has been working in $home for $seconds s" "wait for that process, or stop it"

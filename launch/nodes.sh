@@ -150,6 +150,6 @@ wait_leader() {
             runs "$i" || return 1
         done
         ((SECONDS < deadline)) || return 1
-        if ((election_ms > 3000)); then sleep 0.5; else sleep 0.1; fi
+        if ((election_ms > 3000 || promise_ms > 3000)); then sleep 0.5; else sleep 0.1; fi
     done
 }

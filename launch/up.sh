@@ -100,6 +100,7 @@ cmd_up() {
     if $up_secure; then make_keys && use_keys; fi
     if $up_etcd; then enable_etcd; fi
     check_options 1
+    allow_for_promises # before the nodes start and store the promise of their new options
     check_cluster_options
     note_ignored_settings
     for ((i = 1; i <= size; i++)); do
@@ -118,9 +119,7 @@ cmd_up() {
     for ((i = 1; i <= size; i++)); do
         is_paused "$i" || wait_answering "$i"
     done
-    if ((${#started_nodes[@]} == size && election_ms > 3000)); then
-        note "waiting for the first election, which can take $(with_unit "$election_ms")"
-    fi
+    explain_wait $((${#started_nodes[@]} == size))
     if ! lead=$(wait_leader); then
         for ((i = 1; i <= size; i++)); do
             runs "$i" || fail_with_log "$i" "node $i exited immediately after starting"

@@ -179,3 +179,24 @@ WRAPPER
     allow_for_election 600
     ((leader_seconds > 3 * 90 && stop_seconds > 90))
 }
+
+@test "up explains its wait for the lease of the earlier options" {
+    RAFTBUS_LEASE_DURATION=4s run -0 cluster up 2
+    [[ $output != *"not vote"* ]]
+    raftbus set a 1
+    cluster down
+    run -0 cluster up --defaults
+    says "ran with a leader lease" "not vote for 4.09 s"
+    run -0 cluster up
+    [[ $output != *waiting* ]]
+}
+
+@test "the wait for a leader covers the longest stored promise" {
+    # shellcheck source=launch/timing.sh
+    source "$top/launch/timing.sh"
+    local home=$RAFTBUS_HOME
+    mkdir -p "$home"/n{1,2,3}
+    touch "$home"/n1/promise-{5000000us,9000000000us.bak,us} "$home"/n2/promise-{600000000us,7us}
+    allow_for_promises
+    ((promise_ms == 600000 && leader_seconds >= 630))
+}
