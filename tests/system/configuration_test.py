@@ -80,7 +80,7 @@ class Syntax(InDirectory):
 
     def test_print_config_refuses_what_a_node_would_refuse(self):
         for content, message in [("heartbeat = soon", "not a duration"),
-                                 ("heartbeat = 1m30s", "less than half"),
+                                 ("heartbeat = 1m30s\nelection-timeout = 1s-2s", "less than half"),
                                  ("id = 2\npeers = 1=tcp://a:1", "not in the list"),
                                  ("keys = missing.key", "No such file"),
                                  ("data = node.conf", "not a directory"),

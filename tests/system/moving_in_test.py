@@ -174,7 +174,8 @@ class Interruptions(unittest.TestCase):
             self.assertEqual(done.stdout, b"wrote 300 keys\n")
             self.assertIn(b"cannot be resumed", done.stderr)
             done = raftbus(*command, "--notes", "app/notes/", data=lines)
-            self.assertEqual((done.stdout, done.stderr), (b"wrote 300 keys\n", b""))
+            self.assertEqual(done.stdout, b"wrote 300 keys\n")
+            self.assertRegex(done.stderr, rb"\Athis user may not start backups.*\n\Z")
 
 
 if __name__ == "__main__":
