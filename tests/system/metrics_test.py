@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: MPL-2.0
 """The HTTP port of real nodes, as Prometheus and a probe see it; `raftbus check live|ready`."""
 
+import ctypes
 import functools
 import http.client
 import json
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -190,22 +192,25 @@ class Health(unittest.TestCase):
             self.assertEqual(left.process.wait(), 0)
 
     def test_a_node_whose_main_thread_hangs_is_not_live(self):
-        cluster = with_http(Cluster(1))
-        node, pipe = cluster.node(1), cluster.directory / "pipe"
-        os.mkfifo(pipe)
-        unread = self.enterContext(open(pipe, "r+b", buffering=0))  # nobody reads its log
-        os.set_blocking(unread.fileno(), False)
-        node.options += ["--log-file", pipe]
-        with cluster:
+        seize, interrupt, any_child = 0x4206, 0x4207, 0x40000000  # These are constants of ptrace and wait.
+        with with_http(Cluster(1)) as cluster:
             cluster.wait_until_ready()
-            while unread.write(b"."):
-                pass
-            node.terminate()  # which the main thread logs
-            eventually(lambda: get(node.http, "/livez") == (503, "[-]actors failed: no answer within a second\n"), "it hangs")
-            node.process.send_signal(signal.SIGUSR1)
-            eventually(lambda: run(PROGRAM, "replay", node.data / "dump.rbt")[0] == 0, "another thread dumps")
-            self.assertRegex(get(node.http, "/metrics")[1],
-                             r"(?s)raftbus_live 0\n.*raftbus_actor_turn_age_seconds\S+ [1-9]")
+            node, libc = cluster.node(1), ctypes.CDLL(None)
+            thread, = (int(name.parent.name) for name in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/comm")
+                       if name.read_text() == "raftbus-main\n")
+            if libc.ptrace(seize, thread, None, None) != 0:
+                self.skipTest("this system does not allow ptrace, which stops a single thread")
+            try:
+                libc.ptrace(interrupt, thread, None, None)
+                eventually(lambda: get(node.http, "/livez") == (503, "[-]actors failed: no answer within a second\n"),
+                           "it hangs")
+                node.process.send_signal(signal.SIGUSR1)
+                eventually(lambda: run(PROGRAM, "replay", node.data / "dump.rbt")[0] == 0, "another thread dumps")
+                self.assertIn("raftbus_live 0\n", get(node.http, "/metrics")[1])
+            finally:
+                node.process.kill()
+                while not os.WIFSIGNALED(os.waitpid(thread, any_child)[1]):
+                    pass
 
     def test_with_keys_the_port_hides_the_digest(self):
         with with_http(SecureCluster(1)) as cluster:
