@@ -109,7 +109,8 @@ class Page(unittest.TestCase):
         cluster.wait_until_ready()
         endpoint = cluster.node(1).client
         load = self.enterContext(subprocess.Popen(
-            [PROGRAM, "bench", "--prefix", "<b>hot</b>/", "--keys", "50", "--rate", "200", "--seconds", "10m", "-e", endpoint],
+            [PROGRAM, "bench", "--prefix", "<b>hot</b>/", "--keys", "50", "--rate", "200", "--seconds", "10m",
+             "-e", endpoint],
             stdout=subprocess.DEVNULL))
         self.addCleanup(load.kill)
         _, link = self.serve(PROGRAM, "page", "--http", f"127.0.0.1:{free_ports(1)}", "-e", endpoint)

@@ -122,7 +122,7 @@ class Why(unittest.TestCase):
         self.why("commit", "none", "no entry has waited")
         self.fault(one, sync_us=1_500_000)
         request = self.cluster.ask(one, "SET", key="k", value="v", trace=True)["request"]
-        self.why(f"slow {request}", "slow-disk", f"^{request} took .* SET.* < a sync of the disk of n{one} took")
+        self.why(f"slow {request}", "slow-disk", f"^{request} for k took .* SET.* < a sync of the disk of n{one} took")
         self.fault(one, sync_us=0)
 
         self.fault(leader, sync_us=4_000_000)
