@@ -60,7 +60,10 @@ Scheduling SchedulingRule::next(const Turns& turns, Moment now) {
 }
 
 bool ThreadScheduling::begin() {
-    return how_ == Scheduling::normal || set_policy(0, how_);
+    if (how_ == Scheduling::normal) return true;
+    if (!set_policy(0, how_)) return false;
+    set_policy_of_all(how_);
+    return true;
 }
 
 void ThreadScheduling::look(Moment now) {

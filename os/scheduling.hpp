@@ -51,8 +51,8 @@ class ThreadScheduling {
 public:
     explicit ThreadScheduling(Scheduling how) : how_(how) {}
 
-    // Sets the policy of the calling thread, which the threads that it starts inherit. False: the
-    // system refuses.
+    // Sets the policy of all running threads; later threads inherit it. Returns false if the system
+    // refuses.
     bool begin();
     // To be called regularly, always in the same thread, whose waits are taken for those of all.
     void look(Moment now);
