@@ -19,6 +19,7 @@
 #include "messages/local/local.hpp"
 #include "messages/local/reads.hpp"
 #include "messages/local/watches.hpp"
+#include "messages/protocol/errors.hpp"
 #include "messages/protocol/key_prefix.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/raft/versions.hpp"
@@ -497,36 +498,6 @@ struct Request {
 };
 
 // ---- failures
-
-enum class ErrorCode : std::uint8_t {
-    bad_request,
-    too_large,
-    condition_failed,
-    no_leader,
-    busy,
-    no_space,
-    timeout,
-    unsupported,
-    session_expired,
-    compacted,
-    bad_revision,
-    damaged,
-    unauthorized,
-    lease_expired,
-    quota_exceeded,
-};
-// The names on the wire, in the order of ErrorCode.
-inline constexpr std::string_view kErrorNames[] = {
-    "BAD_REQUEST",  "TOO_LARGE", "CONDITION_FAILED", "NO_LEADER",       "BUSY",
-    "NO_SPACE",     "TIMEOUT",   "UNSUPPORTED",      "SESSION_EXPIRED", "COMPACTED",
-    "BAD_REVISION", "DAMAGED",   "UNAUTHORIZED",     "LEASE_EXPIRED",   "QUOTA_EXCEEDED"};
-constexpr std::string_view to_string(ErrorCode code) {
-    return kErrorNames[static_cast<std::size_t>(code)];
-}
-// False: certain not to have been executed, and never to be.
-constexpr bool may_be_executed(ErrorCode code) {
-    return code == ErrorCode::timeout;
-}
 
 struct Failure {
     ErrorCode code = ErrorCode::bad_request;

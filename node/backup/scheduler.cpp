@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "messages/protocol/errors.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "node/backup/backup_directory.hpp"
 #include "os/clock.hpp"
@@ -157,7 +158,7 @@ Value BackupScheduler::ask(Value::Map request) {
             Value reply = unpack(body.view()).value();
             if (reply["ok"].is_true()) return reply;
             const bool passes =
-                reply["error"].text() == "BUSY" || reply["error"].text() == "NO_LEADER";
+                client::retry_after(reply["error"].text()) == client::RetryWhen::soon;
             throw Failure(passes ? Exit::not_executed : Exit::refused,
                           std::string(reply["message"].text()));
         }

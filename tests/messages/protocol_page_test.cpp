@@ -68,8 +68,8 @@ std::string tables_text() {
                  {"since", std::max(op.since, 1U)},
                  {"in_txn", names_in(step_names()).contains(std::string(op.name))}});
     text += "\n  ],\n  \"errors\": [";
-    for (std::uint8_t code = 0; code < std::uint8_t{std::size(kErrorNames)}; ++code)
-        add({{"name", kErrorNames[code]},
+    for (std::uint8_t code = 0; code < std::uint8_t{std::size(kErrors)}; ++code)
+        add({{"name", kErrors[code].name},
              {"executed", may_be_executed(ErrorCode{code}) ? "unknown" : "no"}});
     return text + "\n  ],\n";
 }
@@ -195,7 +195,7 @@ TEST(ProtocolPage, NamesEveryFieldOfRequestsAndEveryError) {
         const std::string name = '`' + std::string(to_string(static_cast<Field>(i))) + '`';
         EXPECT_NE(text.find(name), std::string::npos) << name;
     }
-    for (std::size_t i = 0; i < std::size(kErrorNames); ++i) {
+    for (std::size_t i = 0; i < std::size(kErrors); ++i) {
         const auto code = static_cast<ErrorCode>(i);
         const std::size_t row = text.find("\n| `" + std::string(to_string(code)) + "` |");
         ASSERT_NE(row, std::string::npos) << to_string(code);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "clients/cpp/core/endpoints.hpp"
+#include "messages/protocol/errors.hpp"
 #include "toolkit/client/core.hpp"
 #include "toolkit/display.hpp"
 
@@ -113,8 +114,8 @@ void BulkWriter::settle(const Ended& ended) {
         if (write->on_reply) write->on_reply(reply.body);
         return;
     }
-    if (error == "NO_LEADER" || error == "BUSY" || error == "TIMEOUT" || error == "NO_SPACE" ||
-        error == "DAMAGED")
+    const client::RetryWhen retry = client::retry_after(error);
+    if (retry == client::RetryWhen::soon || retry == client::RetryWhen::with_free_space)
         obstacle_ = fmt::format("{}: {}", short_form(reply.endpoint), error);
     else if (!reply.body.empty())
         throw_refused(*under_way_.at(seq), reply);

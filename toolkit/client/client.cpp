@@ -7,6 +7,7 @@
 
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/duration.hpp"
+#include "messages/protocol/errors.hpp"
 #include "toolkit/client/core.hpp"
 #include "toolkit/display.hpp"
 
@@ -228,12 +229,9 @@ void throw_no_node(const std::string& tried, bool about_keys) {
 Exit exit_of(const Value& reply) {
     const std::string_view error = reply["error"].text();
     if (error == "CONDITION_FAILED" || error == "LEASE_EXPIRED") return Exit::answered_no;
-    if (reply["executed"].text() == "unknown") return Exit::unknown;
-    if (error == "NO_LEADER" || error == "BUSY" || error == "DAMAGED" || error == "NO_SPACE" ||
-        error == "SESSION_EXPIRED")
-        return Exit::not_executed;
+    if (reply["executed"].text() == "unknown" || error == "TIMEOUT") return Exit::unknown;
+    if (client::retry_after(error) != client::RetryWhen::never) return Exit::not_executed;
     if (error == "UNAUTHORIZED") return Exit::unauthorized;
-    if (error == "TIMEOUT") return Exit::unknown;
     return Exit::refused;
 }
 

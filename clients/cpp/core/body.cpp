@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "messages/check.hpp"
+#include "messages/protocol/errors.hpp"
 #include "messages/protocol/value_codec.hpp"
 
 namespace raftbus::v1 {
@@ -27,6 +28,11 @@ constexpr char kMap32 = '\xdf', kFixStr = '\xa0', kUint32 = '\xce', kBin8 = '\xc
 constexpr std::size_t kMapHeadBytes = 5, kFixStrBytesMax = 31;
 constexpr std::size_t kRoom = 128;  // for the names of a usual write, and an attempt's numbers
 
+std::string_view name_of(Code code) {
+    const std::size_t index = static_cast<std::size_t>(code) - 1;
+    return kCodeNames[index < std::size(kCodeNames) ? index : 0];
+}
+
 void put_big_endian(char* to, std::uint32_t number) {
     number = htonl(number);
     std::memcpy(to, &number, sizeof number);
@@ -35,9 +41,8 @@ void put_big_endian(char* to, std::uint32_t number) {
 }  // namespace
 
 std::string Failure::text() const {
-    const std::size_t index = static_cast<std::size_t>(code) - 1;
     std::string name(reply["error"].text());
-    if (name.empty()) name = kCodeNames[index < std::size(kCodeNames) ? index : 0];
+    if (name.empty()) name = name_of(code);
     const char* fate = executed == Executed::no ? "no" : "unknown";
     return name + ": " + message + " (executed: " + fate + ")";
 }
@@ -140,9 +145,8 @@ std::uint64_t to_ms(Duration time) {
 }
 
 bool is_passing(const Failure& failure) {
-    const Code code = failure.code;
-    return code == Code::busy || code == Code::damaged || code == Code::no_leader ||
-           code == Code::timeout || code == Code::unreachable;
+    return failure.code == Code::unreachable ||
+           client::retry_after(name_of(failure.code)) == client::RetryWhen::soon;
 }
 
 Failure closed_failure() {
