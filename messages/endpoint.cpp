@@ -99,13 +99,12 @@ Result<HostKind> host_kind(std::string_view host) {
 }
 
 Result<Endpoint> parse_endpoint(std::string_view text) {
-    const auto fault = [&](std::string_view why) {
-        return Error{quoted(text) + " is not an endpoint: " + std::string(why) +
-                     std::string(why.find("tcp://") == std::string_view::npos ? kHint : "")};
+    const auto fault = [&](std::string_view why, std::string_view hint = kHint) {
+        return Error{quoted(text) + " is not an endpoint: " + std::string(why) + std::string(hint)};
     };
     if (text.empty()) return Error{"the endpoint is missing" + std::string(kHint)};
     if (text.size() > kEndpointBytesMax) return Error{"it is too long for an endpoint"};
-    if (!text.starts_with(kTcp)) return fault("it does not begin with tcp://");
+    if (!text.starts_with(kTcp)) return fault("it does not begin with tcp://", "");
     const std::string_view rest = text.substr(kTcp.size());
     const std::size_t colon = rest.rfind(':');
     const std::size_t bracket = rest.rfind(']');

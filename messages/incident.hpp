@@ -51,8 +51,16 @@ struct Incident {
         slow_request,  // `request`, whose operation is `code`, took `took`
     };
 
-    // Why a request was refused, where the error's code has several causes.
-    enum class Reason : std::uint8_t { none, state_wrong, key_expired };
+    // Why a request was refused, where the error's code has several causes. Clients get it too.
+    enum class Reason : std::uint8_t {
+        none,
+        state_wrong,
+        key_expired,
+        stopping,
+        fell_behind,
+        watch_limit,
+        transaction_limit
+    };
 
     Kind kind = started;
     Term term = {};
@@ -74,8 +82,18 @@ inline constexpr std::string_view kIncidentNames[] = {
     "slow-sync",           "log-full",       "state-wrong",       "refused",       "slow-request"};
 static_assert(std::size(kIncidentNames) == Incident::slow_request + 1);
 
-inline constexpr std::string_view kIncidentReasonNames[] = {"", "state-wrong", "key-expired"};
-static_assert(std::size(kIncidentReasonNames) == std::size_t(Incident::Reason::key_expired) + 1);
+inline constexpr std::string_view kIncidentReasonNames[] = {"",
+                                                            "state-wrong",
+                                                            "key-expired",
+                                                            "stopping",
+                                                            "fell-behind",
+                                                            "watch-limit",
+                                                            "transaction-limit"};
+static_assert(std::size(kIncidentReasonNames) ==
+              std::size_t(Incident::Reason::transaction_limit) + 1);
+constexpr std::string_view to_string(Incident::Reason reason) {
+    return kIncidentReasonNames[static_cast<std::size_t>(reason)];
+}
 
 // A sync or a request is worth an incident from this time on.
 inline constexpr Duration kSlowFrom = std::chrono::milliseconds(50);

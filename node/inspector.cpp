@@ -100,7 +100,7 @@ Value journal_answer(const Journal& journal, bool with_keys) {
                                      {"took_us", std::chrono::abs(incident.took).count()},
                                      {"request", incident.request ? to_text(incident.request) : ""},
                                      {"code", incident.code},
-                                     {"reason", kIncidentReasonNames[std::size_t(incident.reason)]},
+                                     {"reason", to_string(incident.reason)},
                                      {"voters", voters},
                                      {"keys", with_keys ? incident.keys : ""},
                                      {"text", text}});

@@ -164,7 +164,9 @@ void Gateway::take(const ClientFrame& frame, std::optional<Moment> held_until) {
 std::optional<Failure> Gateway::refusal_of(const ClientFrame& frame, const client::Decoded& decoded,
                                            bool waits) const {
     if (stopping())
-        return Failure{ErrorCode::busy, "this node is stopping: send the request to another one"};
+        return Failure{.code = ErrorCode::busy,
+                       .message = "this node is stopping: send the request to another one",
+                       .reason = Incident::Reason::stopping};
     if (const auto full = in_flight_.full(frame.route.view(), bytes_of(frame, decoded)))
         return Failure{ErrorCode::busy, *full};
     const auto& request = std::get<client::Request>(decoded.outcome);

@@ -28,6 +28,13 @@ inline Failure not_executed(ErrorCode code, std::string message) {
     return {code, std::move(message), {}};
 }
 
+// The request is small enough, but its effects or its results are not.
+inline Failure transaction_too_large(std::string message) {
+    return {.code = ErrorCode::too_large,
+            .message = std::move(message),
+            .reason = Incident::Reason::transaction_limit};
+}
+
 // The deadline has passed, and no proposal of the write can be in the log.
 inline Failure not_taken() {
     return not_executed(
@@ -74,10 +81,9 @@ inline Failure not_done(const ConditionFailed& failed) {
 }
 
 inline Failure not_done(const AnswerTooLarge& large) {
-    return not_executed(ErrorCode::too_large,
-                        "the transaction's GETs would return " + std::to_string(large.bytes) +
-                            " bytes; the limit is " + std::to_string(large.limit) +
-                            ": nothing was done");
+    return transaction_too_large("the transaction's GETs would return " +
+                                 std::to_string(large.bytes) + " bytes; the limit is " +
+                                 std::to_string(large.limit) + ": nothing was done");
 }
 
 inline Failure not_done(const Rejected& rejected) {
@@ -135,17 +141,17 @@ inline Failure describe(const Obstructed& refusal) {
                                     "of the cluster's " +
                                     limit + ": revoke some, or let keys share a lease");
         case Obstacle::too_much_written:
-            return not_executed(ErrorCode::too_large,
-                                "the transaction would write more than " + limit +
-                                    " bytes, where each APPEND counts the whole value: combine the "
-                                    "APPENDs to one key, or split the transaction");
+            return transaction_too_large(
+                "the transaction would write more than " + limit +
+                " bytes, where each APPEND counts the whole value: combine the "
+                "APPENDs to one key, or split the transaction");
         case Obstacle::too_much_walked:
-            return not_executed(ErrorCode::too_large,
-                                "the transaction's COUNTs and conditions on prefixes would visit "
-                                "more than " +
-                                    limit +
-                                    " keys besides its largest range: use fewer "
-                                    "or narrower ranges");
+            return transaction_too_large(
+                "the transaction's COUNTs and conditions on prefixes would visit "
+                "more than " +
+                limit +
+                " keys besides its largest range: use fewer "
+                "or narrower ranges");
         case Obstacle::key_not_found:
             return not_executed(ErrorCode::condition_failed,
                                 "the key " + subject +

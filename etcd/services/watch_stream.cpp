@@ -182,7 +182,7 @@ private:
         if (creating_ == id && failed_with(failure, "BAD_REVISION"))
             return subscribe(id, signed_in(failure["revision"]) + 1);
         // Some clients do not resume a stream, so a slow reader's watch continues here.
-        if (failure["message"].text().starts_with("the watch fell behind")) {
+        if (failed_because(failure, Incident::Reason::fell_behind)) {
             const std::int64_t partial = watchers_.at(id).partial_revision;
             return subscribe(id, partial > 0 ? partial : signed_in(failure["revision"]) + 1);
         }
@@ -194,8 +194,7 @@ private:
         }
         const RpcStatus status = status_of(failure);
         const std::string_view message = failure["message"].text();
-        const bool at_limit =
-            failed_with(failure, "BUSY") && message.find(" limit") != message.npos;
+        const bool at_limit = failed_because(failure, Incident::Reason::watch_limit);
         if (status.code == Code::unavailable) return interrupt(status);
         if (failed_with(failure, "BUSY") && !at_limit)
             return interrupt(own_error(Code::unavailable, message));

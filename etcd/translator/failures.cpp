@@ -16,12 +16,14 @@ RpcStatus status_of(const Value& failure) {
     if (error == "NO_SPACE" || error == "QUOTA_EXCEEDED")
         return etcd_error(Code::resource_exhausted, "mvcc: database space exceeded");
     // A node that is stopping or has diverged sends its clients to another node.
-    if (error == "DAMAGED" || (error == "BUSY" && message.find("to another") != std::string::npos))
+    if (error == "DAMAGED" || failed_because(failure, Incident::Reason::stopping) ||
+        failed_because(failure, Incident::Reason::state_wrong))
         return etcd_error(Code::unavailable, "server stopped");
     if (error == "BUSY") return too_many_requests();
     if (error == "TOO_LARGE")
-        return own_error(message.starts_with("the transaction") ? Code::resource_exhausted
-                                                                : Code::invalid_argument,
+        return own_error(failed_because(failure, Incident::Reason::transaction_limit)
+                             ? Code::resource_exhausted
+                             : Code::invalid_argument,
                          message);
     if (error == "UNSUPPORTED") return own_error(Code::failed_precondition, message);
     return own_error(error == "BAD_REQUEST" ? Code::invalid_argument : Code::internal, message);

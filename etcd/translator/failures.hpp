@@ -3,6 +3,7 @@
 #pragma once
 
 #include "etcd/api/rpc_status.hpp"
+#include "messages/incident.hpp"
 #include "messages/protocol/value.hpp"
 
 namespace raftbus::etcd {
@@ -12,6 +13,10 @@ inline bool succeeded(const Value& reply) {
 }
 inline bool failed_with(const Value& reply, std::string_view error) {
     return reply["error"].text() == error;
+}
+
+inline bool failed_because(const Value& reply, Incident::Reason reason) {
+    return reply["reason"].text() == to_string(reason);
 }
 
 // A write whose outcome is unknown always times out, so that no client takes it for refused.

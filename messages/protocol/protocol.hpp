@@ -511,7 +511,7 @@ struct Failure {
     std::uint64_t incarnation = 0;  // of the revisions that are named; 0: not said
     std::string needs = {};         // unauthorized: the missing permission
     WallTime time = {};             // unauthorized: the node's clock, if a key is not honoured
-    Incident::Reason reason = {};   // for the node's journal; not sent to the client
+    Incident::Reason reason = {};   // distinguishes the causes of one code
 };
 
 // ---- words

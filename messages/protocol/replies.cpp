@@ -15,6 +15,7 @@ void append_reply(std::string& out, const ReplyHead& head, const Failure& failur
         .field(
             "executed",
             std::string_view(may_be_executed(failure.code) || failure.unknown ? "unknown" : "no"));
+    if (failure.reason != Incident::Reason::none) map.field("reason", to_string(failure.reason));
     if (failure.current)
         map.field("revision", failure.current->revision).field("found", failure.current->found);
     if (failure.first) map.field("first", *failure.first);

@@ -51,7 +51,8 @@ public:
         : link_(loop, rules, endpoint),
           exchange_(loop, core::Exchange::Replies::one, [this](const Outcome<core::Reply>& reply) {
               if (Value body = body_of(reply); !body.empty())
-                  reply_ = Reply{std::move(body), link_.endpoint(), steady_now() - began_};
+                  reply_ = Reply{std::move(body), link_.endpoint(), steady_now() - began_,
+                                 Effect::reads};
           }) {
         link_.open();
     }
@@ -120,7 +121,7 @@ Reply Client::reply_to(const Value::Map& request, Effect effect) {
     if (effect == Effect::writes_once && !knows_sessions_) effect = Effect::writes;
     Fate fate = fate_of(request, effect);
     if (fate.body.empty()) throw_unanswered(fate, effect);
-    Reply reply{std::move(fate.body), fate.last.endpoint, fate.last.took};
+    Reply reply{std::move(fate.body), fate.last.endpoint, fate.last.took, effect};
     if (fate.last.for_session && reply.error() == "TIMEOUT")
         throw Failure(Exit::not_executed,
                       "TIMEOUT: no session could be opened, and the write was not sent",
@@ -248,7 +249,7 @@ std::string advice_when_unauthorized(const Value& reply) {
            ", which differs from the node's clock; correct the wrong clock";
 }
 
-std::string advice_for(const Value& reply) {
+std::string advice_for(const Value& reply, Effect effect) {
     const std::string_view error = reply["error"].text();
     if (error != "TIMEOUT" && reply["executed"].text() == "unknown")
         return "the request may have been executed: read the key before writing again";
@@ -263,7 +264,7 @@ std::string advice_for(const Value& reply) {
     if (error == "DAMAGED")
         return "nothing was executed; choose another node from `raftbus status`";
     if (error == "NO_SPACE") return "nothing was executed; delete keys, or free space on the disks";
-    if (error == "TIMEOUT" && reply["message"].text().ends_with("safe to retry")) return kMoreTime;
+    if (error == "TIMEOUT" && effect == Effect::reads) return kMoreTime;
     if (error == "TIMEOUT")
         return "the request may still be executed: read the key before writing again";
     if (error == "SESSION_EXPIRED") return "nothing was executed; try again";
@@ -277,7 +278,7 @@ const Reply& succeeded(const Reply& reply) {
     if (reply.ok()) return reply;
     throw Failure(exit_of(reply.body),
                   fmt::format("{}: {}", reply.error(), escaped(reply.body["message"].text())),
-                  advice_for(reply.body));
+                  advice_for(reply.body, reply.effect));
 }
 
 }  // namespace raftbus::cli

@@ -39,6 +39,7 @@ struct Reply {
     Value body;
     std::string endpoint;            // of the node that replied
     std::chrono::microseconds took;  // from sending to receiving
+    Effect effect = Effect::writes;  // of the request
 
     bool ok() const { return body["ok"].is_true(); }
     std::string_view error() const { return body["error"].text(); }

@@ -8,11 +8,12 @@ namespace raftbus::watch_failures {
 using client::ErrorCode;
 using client::Failure;
 
-Failure over(std::string_view why, LogIndex told) {
+Failure over(const Interruption& why, LogIndex told) {
     Failure failure{ErrorCode::busy,
-                    std::string(why) + " from revision " + std::to_string(told.next().value),
+                    std::string(why.text) + " from revision " + std::to_string(told.next().value),
                     {}};
     failure.told = told;
+    failure.reason = why.reason;
     return failure;
 }
 

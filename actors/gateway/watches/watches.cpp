@@ -88,6 +88,11 @@ void GatewayWatches::add(RequestKey key, const client::Watch& watch) {
 std::optional<Failure> GatewayWatches::refusal(const InFlightRequest& request,
                                                const client::Watch& watch) {
     const auto busy = [](std::string why) { return Failure{ErrorCode::busy, std::move(why), {}}; };
+    const auto at_limit = [](std::string why) {
+        return Failure{.code = ErrorCode::busy,
+                       .message = std::move(why),
+                       .reason = Incident::Reason::watch_limit};
+    };
     const std::string_view route = request.route.view();
     if (expelled_) return busy("this node was removed from the cluster: watch at another one");
     if (request.id.size() > options_.watch_id_bytes_max)
@@ -103,27 +108,28 @@ std::optional<Failure> GatewayWatches::refusal(const InFlightRequest& request,
                        {}};
     const auto connection = by_connection_.find(client_of(route));
     if (connection != by_connection_.end() && connection->second >= options_.watches_per_client_max)
-        return busy("this connection has " + std::to_string(connection->second) +
-                    " watches, its limit (node option watches-per-client-max): watch a prefix "
-                    "instead of its keys");
+        return at_limit("this connection has " + std::to_string(connection->second) +
+                        " watches, its limit (node option watches-per-client-max): watch a prefix "
+                        "instead of its keys");
     if (streams_.full(request.route))
         return busy(
             "this client has too many unread events: read them before you start another watch");
     if (watches_.size() >= options_.watches_max && !make_room())
-        return busy("this node has " + std::to_string(watches_.size()) +
-                    " watches, its limit (node option watches-max): watch a prefix instead of its "
-                    "keys, or at another node");
+        return at_limit(
+            "this node has " + std::to_string(watches_.size()) +
+            " watches, its limit (node option watches-max): watch a prefix instead of its "
+            "keys, or at another node");
     if (request.caller && !auth::within_fair_share(by_name_[request.caller.holder], watches_.size(),
                                                    options_.watches_max))
-        return busy(
+        return at_limit(
             "this user has reached the per-user limit of watches on this node (node option "
             "watches-max): watch a prefix instead of its keys");
     const std::uint64_t bytes = bytes_ + watch.key.size() + watch.end.value_or("").size() +
                                 request.id.size() + 2 * route.size() + kWatchOverhead;
     if (bytes > options_.watch_bytes_max)
-        return busy("the watches of this node hold " + std::to_string(bytes_) +
-                    " bytes of keys, ids and routes; the limit is " +
-                    std::to_string(options_.watch_bytes_max) + ": use shorter ones");
+        return at_limit("the watches of this node hold " + std::to_string(bytes_) +
+                        " bytes of keys, ids and routes; the limit is " +
+                        std::to_string(options_.watch_bytes_max) + ": use shorter ones");
     return std::nullopt;
 }
 
@@ -398,14 +404,14 @@ void GatewayWatches::expelled() {
     end_all(watch_failures::kExpelled);
 }
 
-void GatewayWatches::end_all(std::string_view why) {
+void GatewayWatches::end_all(const watch_failures::Interruption& why) {
     while (!watches_.empty()) interrupt(watches_.begin(), why);
     CHECK(bytes_ == 0, "without watches nothing counts for them");
     CHECK(clients_.empty());
 }
 
 // Ends a watch that its client may resume.
-void GatewayWatches::interrupt(ByNumber::iterator at, std::string_view why) {
+void GatewayWatches::interrupt(ByNumber::iterator at, const watch_failures::Interruption& why) {
     end(at, watch_failures::over(why, told(at->second)));
 }
 

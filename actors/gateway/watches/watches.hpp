@@ -34,6 +34,7 @@
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/gateway/requests/streams.hpp"
+#include "actors/gateway/watches/watch_failures.hpp"
 #include "actors/gateway/watches/watch_inbox.hpp"
 #include "actors/timer.hpp"
 
@@ -163,8 +164,8 @@ private:
     // What the gateway ends, the state machine has to be told.
     enum class EndedBy : std::uint8_t { gateway, state_machine };
     void end(ByNumber::iterator at, const client::Failure& failure, EndedBy by = EndedBy::gateway);
-    void interrupt(ByNumber::iterator at, std::string_view why);
-    void end_all(std::string_view why);
+    void interrupt(ByNumber::iterator at, const watch_failures::Interruption& why);
+    void end_all(const watch_failures::Interruption& why);
     Moment last_heard(const Watched& watched) const;
     Watched remove(ByNumber::iterator at, EndedBy by = EndedBy::gateway);
     LogIndex told(const Watched& watched) const;
