@@ -22,13 +22,6 @@ macro(require_module debian prefix module)
     endif()
 endmacro()
 
-macro(require_library debian variable library)
-    find_library(${variable} ${library})
-    if(NOT ${variable})
-        note_missing(lib${library} ${debian})
-    endif()
-endmacro()
-
 macro(require_header debian variable header)
     find_path(${variable} ${header})
     if(NOT ${variable})

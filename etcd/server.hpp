@@ -2,19 +2,14 @@
 // server: the etcd port. One thread handles its sockets, TLS, HTTP and translation, so no client
 // can delay the node's main thread (docs/reference/etcd.md).
 //
-// Owns: that thread, the listening socket and the connections. Must not know: etcd's methods.
+// Owns: which session a client gets, and the translator's turns. Must not know: etcd's methods.
 #pragma once
 
 #include <spdlog/logger.h>
 
-#include <map>
-#include <set>
-#include <thread>
-
 #include "bus/client_port/local_clients.hpp"
-#include "etcd/transport/connection.hpp"
-#include "net/listener.hpp"
-#include "net/tls_context.hpp"
+#include "etcd/translator/translator.hpp"
+#include "net/server.hpp"
 
 namespace raftbus::etcd {
 
@@ -25,49 +20,37 @@ struct ServerOptions {
     TranslatorOptions translator;
 };
 
-class Server {
+// Its destructor sends the replies that have arrived, and closes all connections.
+class Server final : private net::Service {
 public:
     // Binds the port and loads the certificates. `gateway` and `log` must outlive the server.
     static Result<std::unique_ptr<Server>> open(const ServerOptions& options, LocalClients& gateway,
                                                 spdlog::logger& log);
-    Server(Server&&) = delete;
-    // Sends the replies that have arrived, and closes all connections.
-    ~Server();
 
     // Starts the thread. Call it once.
-    void start();
+    void start() { sockets_.start(); }
     // Returns null without TLS.
     const net::TlsContext* tls() const { return tls_ ? &*tls_ : nullptr; }
 
 private:
-    struct Client {
-        std::unique_ptr<Connection> connection;
-        bool polls_write = false;  // epoll reports when the socket is writable.
-    };
-    using Clients = std::map<std::uint64_t, Client>;  // The key is the number of the route.
-
     Server(const ServerOptions& options, LocalClients& gateway, spdlog::logger& log);
-    void poll_listener(int operation, std::uint32_t events) const;
-    void poll(int operation, int descriptor, std::uint64_t tag, std::uint32_t events) const;
-    void run(const std::stop_token& stop);
-    void serve_once(Duration patience);
-    void accept_all(int listener);
-    void admit(int socket);
-    void flush();
-    void check_all();
-    void complain(const std::string& text);
+
+    std::unique_ptr<net::Session> open_session(const net::Stream& stream, std::string_view greeting,
+                                               std::function<void()> on_output) override;
+    int wake_descriptor() const override { return gateway_.reply_descriptor(); }
+    void on_woken() override;
+    void begin_turn(Moment now) override { translator_.advance(now); }
+    void end_turn(Moment now) override;
+    void on_flushed() override { gateway_.flush(); }
+    std::optional<Moment> next_due() const override { return translator_.next_due(); }
+    void on_complaint(const std::string& text) override { log_.warn("etcd port: {}", text); }
+    void on_reload(const Result<bool>& reloaded) override;
 
     LocalClients& gateway_;
     spdlog::logger& log_;
-    const std::size_t connections_max_;
     std::optional<net::TlsContext> tls_;
     Translator translator_;
-    int epoll_ = -1;
-    net::Listener listener_;
-    std::set<std::uint64_t> with_output_;  // These clients are flushed at the end of the turn.
-    Clients clients_;
-    Moment check_at_, complain_at_;
-    std::jthread thread_;
+    net::Server sockets_;  // Its thread uses the other members, so it comes last.
 };
 
 }  // namespace raftbus::etcd

@@ -7,4 +7,4 @@ target_sources(raftbus_observe PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/html.cpp)
 set_property(SOURCE ${CMAKE_CURRENT_BINARY_DIR}/html.cpp PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
 target_include_directories(raftbus_observe SYSTEM PRIVATE ${PROTOZERO})
 target_link_libraries(raftbus_observe
-    PUBLIC raftbus_toolkit raftbus_bus raftbus_net raftbus_recording PRIVATE ${HTTP_PARSER})
+    PUBLIC raftbus_toolkit raftbus_bus raftbus_net raftbus_recording)

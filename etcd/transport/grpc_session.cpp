@@ -278,7 +278,7 @@ public:
                            !nghttp2_session_want_write(connection_.http2));
     }
 
-    void drop_stalled() override {
+    void drop_stalled(Moment) override {
         for (auto& [id, stream] : streams_) {
             if (!stream->stalled()) continue;
             nghttp2_submit_rst_stream(connection_.http2, NGHTTP2_FLAG_NONE, id,

@@ -2,10 +2,8 @@
 // output_queue: the bytes of responses that wait for a client, counted against the budget.
 #pragma once
 
-#include <deque>
-#include <string>
-
 #include "etcd/translator/budget.hpp"
+#include "net/byte_queue.hpp"
 
 namespace raftbus::etcd {
 
@@ -13,37 +11,21 @@ class OutputQueue {
 public:
     explicit OutputQueue(Budget& budget) : charge_(budget) {}
 
-    bool empty() const { return pieces_.empty(); }
-    std::uint64_t size() const { return charge_.bytes(); }
+    bool empty() const { return bytes_.empty(); }
+    std::uint64_t size() const { return bytes_.size(); }
 
-    // Short pieces share their memory, so that the budget stays close to what is allocated.
     void push(std::string piece) {
-        constexpr std::size_t kShortBytes = 4 << 10;
-        charge_.add(piece.size());
-        if (!empty() && pieces_.back().size() + piece.size() <= kShortBytes)
-            pieces_.back() += piece;
-        else if (!piece.empty())
-            pieces_.push_back(std::move(piece));
+        bytes_.push(std::move(piece));
+        charge_.set(size());
     }
-
-    // Moves up to `room` bytes to `out`, and returns their number.
     std::size_t pop(char* out, std::size_t room) {
-        std::size_t copied = 0;
-        while (!empty() && copied < room) {
-            const std::size_t part = pieces_.front().copy(out + copied, room - copied, offset_);
-            copied += part;
-            offset_ += part;
-            if (offset_ < pieces_.front().size()) break;
-            pieces_.pop_front();
-            offset_ = 0;
-        }
-        charge_.set(charge_.bytes() - copied);
+        const std::size_t copied = bytes_.pop(out, room);
+        charge_.set(size());
         return copied;
     }
 
 private:
-    std::deque<std::string> pieces_;
-    std::size_t offset_ = 0;  // The bytes of the first piece that were popped.
+    net::ByteQueue bytes_;
     Charge charge_;
 };
 

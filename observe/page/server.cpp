@@ -2,25 +2,19 @@
 #include "observe/page/server.hpp"
 
 #include <fmt/format.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <poll.h>
 
 #include <algorithm>
 
 #include "messages/check.hpp"
-#include "os/clock.hpp"
+#include "net/http_session.hpp"
 #include "os/thread.hpp"
 #include "toolkit/failure.hpp"
 
 namespace raftbus::cli::http {
 namespace {
 
-using Phase = Connection::Phase;
-
 constexpr int kWorkers = 8;
 constexpr Duration kSilenceMax = std::chrono::seconds(10);
-constexpr Duration kCheckEvery = std::chrono::seconds(1);
 // The bodies of all connections together may have this many times the size of one.
 constexpr std::size_t kBodiesMax = 4;
 
@@ -37,14 +31,74 @@ bool is_local_host(std::string_view host) {
            (kind && *kind == HostKind::ipv4 && host.starts_with("127."));
 }
 
+// One connection and its request. It is listed in the server's visits_ while it exists.
+class Server::Visit final : public net::HttpSession {
+public:
+    Visit(Server& server, std::function<void()> on_output)
+        : HttpSession(std::move(on_output), kSilenceMax),
+          server_(server),
+          number_(++server.last_visit_) {
+        server_.visits_.emplace(number_, this);
+    }
+    Visit(Visit&&) = delete;
+    ~Visit() override { server_.forget(number_); }
+
+    bool wants_input() const override { return !received(); }
+    bool committed() const override { return received() && !answered(); }
+    // Returns the memory that the request's body takes until it is answered.
+    std::size_t body_bytes() const { return answered() ? 0 : body_bytes_; }
+
+    void drop() {
+        job_ = {};
+        body_bytes_ = 0;
+        abort();
+    }
+    void send(Response response) {
+        respond(response.status,
+                fmt::format(
+                    "Content-Type: {}\r\n"
+                    "Allow: GET, HEAD\r\n"
+                    "Cache-Control: no-store\r\n"
+                    "Content-Security-Policy: default-src 'none'; frame-ancestors 'none'; {}\r\n"
+                    "X-Content-Type-Options: nosniff\r\n",
+                    response.type, response.allows),
+                std::move(response.body));
+    }
+
+private:
+    void on_head(const net::HttpHead& head) override {
+        job_ = {number_, head, ""};
+        close_after_response();
+        accept_body();
+    }
+    // A body that is too long is read, but not kept.
+    void on_body(std::string_view bytes) override {
+        if (body_bytes_ + bytes.size() > server_.options_.body_bytes_max) job_.body.reset();
+        body_bytes_ = job_.body ? job_.body->append(bytes).size() : 0;
+    }
+    void on_end() override { server_.submit(std::move(job_)); }
+    void on_malformed(std::string_view reason) override {
+        send({400, fmt::format("the request is not valid HTTP: {}\n", reason)});
+    }
+
+    Server& server_;
+    const std::uint64_t number_;
+    Job job_;
+    std::size_t body_bytes_ = 0;
+};
+
 Server::Server(const Endpoint& endpoint, Handler handler, ServerOptions options)
     : handler_(std::move(handler)),
       options_(std::move(options)),
       host_(endpoint.host == "localhost" ? "127.0.0.1" : endpoint.host),
-      tls_(options_.tls) {
+      sockets_(*this, {.thread_name = "raftbus-http",
+                       .tls = options_.tls,
+                       .connections_max = kConnectionsMax,
+                       .at_limit = net::ServerOptions::AtLimit::evict_oldest,
+                       .stall_max = kSilenceMax}) {
     CHECK(options_.remote || is_local_host(host_), "the port has no authentication");
-    if (tls_) or_refuse(tls_->reload());
-    if (const Status bound = listener_.listen(endpoint); !bound)
+    if (options_.tls) or_refuse(options_.tls->reload());
+    if (const Status bound = sockets_.listen(endpoint); !bound)
         throw Failure(Exit::refused,
                       fmt::format("cannot bind {}:{} for HTTP: {}", host_, endpoint.port,
                                   bound.error().message),
@@ -53,102 +107,56 @@ Server::Server(const Endpoint& endpoint, Handler handler, ServerOptions options)
                                   endpoint.port));
     for (int i = 0; i < kWorkers; ++i)
         workers_.emplace_back([this](const std::stop_token& stop) { work(stop); });
-    polling_ = std::jthread([this](const std::stop_token& stop) {
-        enter_thread("raftbus-http");
-        const std::stop_callback wake(stop, [this] { wakeup_.wake(); });
-        while (!stop.stop_requested()) poll_once();
-    });
-}
-
-Server::~Server() {
-    for (std::jthread& worker : workers_) worker.request_stop();
+    sockets_.start();
 }
 
 std::string Server::url() const {
-    return fmt::format("{}://{}:{}/", tls_ ? "https" : "http", host_, listener_.port());
+    return fmt::format("{}://{}:{}/", options_.tls ? "https" : "http", host_, sockets_.port());
 }
 
 // ---- the polling thread
 
-void Server::poll_once() {
-    std::vector<pollfd> polled;
-    for (const Client& client : clients_) {
-        const net::Stream& stream = client.connection.stream();
-        polled.push_back({client.handled ? -1 : stream.socket(),
-                          static_cast<short>(stream.awaits_writable() ? POLLOUT : POLLIN)});
-    }
-    const bool has_room = std::ranges::count(clients_, true, &Client::handled) <
-                          static_cast<std::ptrdiff_t>(kConnectionsMax);
-    for (const int socket : listener_.sockets()) polled.push_back({has_room ? socket : -1, POLLIN});
-    polled.push_back({wakeup_.fd(), POLLIN});
-    const bool has_timers = tls_ || !clients_.empty();
-    ::poll(polled.data(), polled.size(), has_timers ? int(milliseconds_of(kCheckEvery)) : -1);
-
-    auto result = polled.begin();
-    for (Client& client : clients_)
-        if (result++->revents) advance(client);
-    if (polled.back().revents) wakeup_.take(1);
-    std::unique_lock lock(mutex_);
-    const auto responses = std::exchange(responses_, {});
-    lock.unlock();
-    for (const auto& [client, response] : responses) {
-        client->handled = false;
-        client->deadline = steady_now() + kSilenceMax;
-        client->connection.respond(response);
-    }
-    reload_certificate();
-    for (const int socket : listener_.sockets())
-        if (result++->revents) accept_from(socket);
-    enforce_limits();
+std::unique_ptr<net::Session> Server::open_session(const net::Stream&, std::string_view,
+                                                   std::function<void()> on_output) {
+    return std::make_unique<Visit>(*this, std::move(on_output));
 }
 
-void Server::accept_from(int listener) {
-    const int socket = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    if (socket < 0) {
-        // The listener stays readable while no descriptor is free.
-        if (errno == EMFILE || errno == ENFILE) std::this_thread::sleep_for(kCheckEvery / 10);
-        return;
-    }
-    const int on = 1;
-    ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    clients_.emplace_back(socket, tls_ ? tls_->get() : nullptr, options_.body_bytes_max).deadline =
-        steady_now() + kSilenceMax;
-}
-
-void Server::advance(Client& client) {
-    if (client.connection.transfer()) client.deadline = steady_now() + kSilenceMax;
-    if (client.connection.phase() != Phase::received) return;
-    client.handled = true;
+void Server::submit(Job job) {
     const std::scoped_lock lock(mutex_);
-    requests_.push_back(&client);
-    has_request_.notify_one();
+    jobs_.push_back(std::move(job));
+    has_job_.notify_one();
 }
 
-void Server::enforce_limits() {
-    clients_.remove_if([now = steady_now()](const Client& client) {
-        return !client.handled &&
-               (client.connection.phase() == Phase::ended || now >= client.deadline);
-    });
-    std::size_t body_bytes = 0;
-    for (const Client& client : clients_) body_bytes += client.connection.body_bytes();
-    for (auto client = clients_.begin(); client != clients_.end();) {
-        const std::size_t bytes = client->connection.body_bytes();
-        const bool exceeds = clients_.size() > kConnectionsMax ||
-                             (bytes > 0 && body_bytes > kBodiesMax * options_.body_bytes_max);
-        if (client->handled || !exceeds) {
-            ++client;
-        } else {
-            body_bytes -= bytes;
-            client = clients_.erase(client);
-        }
+void Server::forget(std::uint64_t visit) {
+    visits_.erase(visit);
+    const std::scoped_lock lock(mutex_);
+    std::erase_if(jobs_, [visit](const Job& job) { return job.visit == visit; });
+}
+
+void Server::on_woken() {
+    wakeup_.take(1);
+    std::unique_lock lock(mutex_);
+    auto responses = std::exchange(responses_, {});
+    lock.unlock();
+    for (auto& [number, response] : responses)
+        if (const auto visit = visits_.find(number); visit != visits_.end())
+            visit->second->send(std::move(response));
+}
+
+// Drops the oldest incomplete bodies until all bodies together are within their limit.
+void Server::end_turn(Moment) {
+    std::size_t bytes = 0;
+    for (const auto& [number, visit] : visits_) bytes += visit->body_bytes();
+    for (const auto& [number, visit] : visits_) {
+        if (bytes <= kBodiesMax * options_.body_bytes_max) return;
+        if (visit->committed() || visit->body_bytes() == 0) continue;
+        bytes -= visit->body_bytes();
+        visit->drop();
     }
 }
 
-void Server::reload_certificate() {
-    if (!tls_ || steady_now() < reload_at_) return;
-    reload_at_ = steady_now() + kCheckEvery;
-    const Result<bool> reloaded = tls_->reload();
-    if (options_.on_reload && (!reloaded || *reloaded)) options_.on_reload(reloaded);
+void Server::on_reload(const Result<bool>& reloaded) {
+    if (options_.on_reload) options_.on_reload(reloaded);
 }
 
 // ---- the workers
@@ -156,32 +164,38 @@ void Server::reload_certificate() {
 void Server::work(const std::stop_token& stop) {
     enter_thread("raftbus-http");
     std::unique_lock lock(mutex_);
-    while (has_request_.wait(lock, stop, [this] { return !requests_.empty(); }) &&
-           !stop.stop_requested()) {
-        Client* const client = requests_.front();
-        requests_.pop_front();
+    while (has_job_.wait(lock, stop, [this] { return !jobs_.empty(); }) && !stop.stop_requested()) {
+        const Job job = std::move(jobs_.front());
+        jobs_.pop_front();
         lock.unlock();
-        Response response = answer(client->connection);
+        Response response = answer(job);
         lock.lock();
-        responses_.emplace_back(client, std::move(response));
+        responses_.emplace_back(job.visit, std::move(response));
         wakeup_.wake();
     }
 }
 
-Response Server::answer(const Connection& connection) const {
-    const std::string_view host = connection.header("host"), origin = connection.header("origin");
+Response Server::answer(const Job& job) const {
+    const std::string_view host = job.head.header("host"), origin = job.head.header("origin");
     const bool foreign_origin =
-        !origin.empty() && origin != fmt::format("{}://{}", tls_ ? "https" : "http", host);
+        !origin.empty() && origin != fmt::format("{}://{}", options_.tls ? "https" : "http", host);
     if (options_.remote && foreign_origin)
         return {403, "the Origin header differs from the Host header; a proxy must keep both\n"};
     if (!options_.remote && (foreign_origin || !names_this_machine(host)))
         return {403,
                 "this port accepts only the host names localhost, 127.0.0.1 and [::1]; a proxy "
                 "must send one of them as Host, and no Origin header\n"};
-    const std::string_view method = connection.method();
+    const std::string_view method = job.head.method;
     if (method != "GET" && method != "HEAD" && method != "POST") return {405, "use GET\n"};
+    const auto read_body = [&] {
+        if (job.body) return *job.body;
+        throw Failure(Exit::refused, fmt::format("the request's body exceeds {} MiB",
+                                                 options_.body_bytes_max >> 20));
+    };
     try {
-        return handler_(connection.request());
+        const std::string path = job.head.path();
+        return handler_({method == "POST", path, job.head.query(), job.head.header("last-event-id"),
+                         read_body});
     } catch (const Failure& refused) {
         return {400, fmt::format("{}\n{}", refused.what(), refused.next)};
     } catch (const std::exception& error) {

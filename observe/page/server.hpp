@@ -2,23 +2,33 @@
 // server: an HTTP port. One thread polls all sockets, and workers handle only complete requests, so
 // an idle or slow connection delays no other one.
 //
-// Owns: those threads, the limits on connections, and that pages of other sites cannot read the
-// port through a browser. Must not know: which paths there are.
+// Owns: those workers, the limits on requests, and that pages of other sites cannot read the port
+// through a browser. Must not know: which paths there are.
 #pragma once
 
 #include <condition_variable>
 #include <deque>
-#include <list>
 #include <mutex>
 #include <thread>
 
-#include "messages/types.hpp"
-#include "net/listener.hpp"
-#include "net/tls_context.hpp"
-#include "observe/page/http_connection.hpp"
-#include "os/wakeup.hpp"
+#include "net/http_parser.hpp"
+#include "net/server.hpp"
 
 namespace raftbus::cli::http {
+
+struct Request {
+    bool post = false;  // otherwise GET, or HEAD
+    std::string_view path, query;
+    std::string_view last_event;             // the header Last-Event-ID
+    std::function<std::string()> read_body;  // throws Failure if it is too long
+};
+
+struct Response {
+    int status = 200;
+    std::string body;
+    std::string_view type = "text/plain; charset=utf-8";
+    std::string allows = {};  // in Content-Security-Policy, which forbids everything else
+};
 
 // True for localhost, 127.x.x.x and [::1].
 bool is_local_host(std::string_view host);
@@ -33,7 +43,8 @@ struct ServerOptions {
     std::function<void(const Result<bool>&)> on_reload = {};
 };
 
-class Server {
+// Each connection carries one request. Its destructor waits for the handlers that are running.
+class Server final : private net::Service {
 public:
     // A further connection replaces the oldest one that is not being handled.
     static constexpr std::size_t kConnectionsMax = 64;
@@ -44,47 +55,47 @@ public:
     // Serves until it is destroyed; port 0 selects a free port. Throws Failure if it cannot bind,
     // or cannot load the certificate.
     Server(const Endpoint& endpoint, Handler handler, ServerOptions options = {});
-    // Waits for the handlers that are running.
-    ~Server();
 
     // "http://127.0.0.1:7240/"
     std::string url() const;
 
 private:
-    struct Client {
-        Client(int socket, SSL_CTX* tls, std::size_t body_bytes_max)
-            : connection(socket, tls, body_bytes_max) {}
-
-        Connection connection;
-        Moment deadline;       // The connection is closed unless it makes progress until then.
-        bool handled = false;  // A worker may use the connection, so the polling thread must not.
+    class Visit;
+    // A complete request.
+    struct Job {
+        std::uint64_t visit = 0;
+        net::HttpHead head;
+        std::optional<std::string> body;  // It is nullopt if the body is too long.
     };
 
-    void poll_once();
-    void accept_from(int listener);
-    void advance(Client& client);
-    void enforce_limits();
-    void reload_certificate();
+    std::unique_ptr<net::Session> open_session(const net::Stream&, std::string_view,
+                                               std::function<void()> on_output) override;
+    int wake_descriptor() const override { return wakeup_.fd(); }
+    void on_woken() override;
+    void end_turn(Moment) override;
+    void on_reload(const Result<bool>& reloaded) override;
+
+    void submit(Job job);
+    void forget(std::uint64_t visit);
     void work(const std::stop_token& stop);
-    Response answer(const Connection& connection) const;
+    Response answer(const Job& job) const;
 
     const Handler handler_;
     const ServerOptions options_;
     const std::string host_;
-    net::TlsContext* const tls_;
-    net::Listener listener_;
+    // The open connections, the oldest first. Only the polling thread uses these two members.
+    std::map<std::uint64_t, Visit*> visits_;
+    std::uint64_t last_visit_ = 0;
     Wakeup wakeup_{[] {}};
-    std::list<Client>
-        clients_;  // The oldest comes first. Only the polling thread changes the list.
-    Moment reload_at_;
 
     std::mutex mutex_;  // It guards the two queues.
-    std::condition_variable_any has_request_;
-    std::deque<Client*> requests_;
-    std::vector<std::pair<Client*, Response>> responses_;
+    std::condition_variable_any has_job_;
+    std::deque<Job> jobs_;
+    std::vector<std::pair<std::uint64_t, Response>>
+        responses_;  // Each has the number of its visit.
 
     std::vector<std::jthread> workers_;
-    std::jthread polling_;
+    net::Server sockets_;  // Its thread uses the other members, so it comes last.
 };
 
 }  // namespace raftbus::cli::http

@@ -26,7 +26,7 @@ bool is_reset_without_a_request(const std::string& path, std::size_t missing_byt
     const auto session = etcd::make_grpc_session({translator, {1}, [] {}});
     session->receive(bytes.substr(0, bytes.size() - missing_bytes));
     translator.advance(Moment() + etcd::kStallMax);
-    session->drop_stalled();
+    session->drop_stalled(translator.now());
     std::string output;
     session->produce(output);
     return output.find("\0\0\4\3\0\0\0\0\1"s) != std::string::npos;  // RST_STREAM

@@ -7,6 +7,7 @@ import unittest
 
 from cluster import PATIENCE, Cluster, eventually
 from etcd_port import JsonClient, configure, etcdctl
+from metrics_test import get
 from secure import SecureCluster
 
 
@@ -53,10 +54,12 @@ class Tls(unittest.TestCase):
         self.assertEqual(self.connect("stranger").ask("cluster/member/list").get("code"), 7)
         foreign = self.cluster.directory / "foreign"
         self.issue("admin", directory=foreign)
-        for client in self.connect("admin", foreign), self.connect(None), JsonClient(self.node.etcd):
+        for client in self.connect("admin", foreign), self.connect(None):
             with client, self.assertRaises(OSError):
                 client.ask("kv/range", key="k")
         self.cluster.wait_for_line(1, "refused a TLS handshake")
+        self.assertEqual(get(self.node.etcd, "/version"),
+                         (400, "This port requires TLS. Use https:// instead of http://.\n"))
 
     def test_new_certificates_are_loaded_and_broken_ones_are_not(self):
         def serial_number():

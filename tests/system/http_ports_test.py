@@ -45,7 +45,8 @@ class MetricsPort(unittest.TestCase):
             self.assertEqual(stalled[0].recv(1), b"")
 
     def test_other_protocols_are_refused(self):
-        for garbage in (b"\xff" + bytes(9), b"GET / HTTP/9.9.9\r\n\r\n", b"POST / HTTP/1.1\r\nContent-Length: x\r\n"):
+        for garbage in (b"\xff" + bytes(9), b"GET / HTTP/9.9.9\r\n\r\n",
+                        b"POST / HTTP/1.1\r\nContent-Length: x\r\n\r\n"):
             with socket.create_connection(("127.0.0.1", port_of(self.address)), PATIENCE) as connection:
                 connection.sendall(garbage)
                 self.assertEqual(connection.recv(12), b"HTTP/1.1 400")

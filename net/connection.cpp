@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "net/connection.hpp"
+
+#include <array>
+#include <utility>
+
+namespace raftbus::net {
+namespace {
+
+// A connection may read or write this many buffers before the others have their turn.
+constexpr int kBuffersPerTurn = 4;
+
+}  // namespace
+
+Connection::Connection(int socket, SSL_CTX* tls, OpenSession open, Moment now)
+    : stream_(socket, tls), open_(std::move(open)), progress_at_(now) {}
+
+bool Connection::read() {
+    std::array<char, Stream::kBufferBytes> buffer;
+    for (int turn = 0; turn < kBuffersPerTurn; ++turn) {
+        const std::ptrdiff_t size = stream_.receive(buffer);
+        wants_write_ |= stream_.awaits_writable();
+        if (size < 0)
+            stream_.answer_plain_http(
+                "HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain\r\n\r\n"
+                "This port requires TLS. Use https:// instead of http://.\n");
+        if (size <= 0) return size == 0;
+        if (!take({buffer.data(), static_cast<std::size_t>(size)})) return false;
+        if (!wants_input() || (!stream_.tls() && size < std::ssize(buffer))) break;
+    }
+    return true;
+}
+
+bool Connection::take(std::string_view bytes) {
+    if (session_) {
+        session_->receive(bytes);
+        return true;
+    }
+    greeting_ += bytes;
+    if (greeting_.size() < kGreetingBytes) return true;
+    session_ = open_(stream_, greeting_);
+    if (session_) session_->receive(std::exchange(greeting_, {}));
+    return session_ != nullptr;
+}
+
+bool Connection::write(Moment now) {
+    if (!session_)
+        return !std::exchange(wants_write_, false) || read();  // The handshake continues.
+    wants_write_ = true;
+    for (int turn = 0; turn < kBuffersPerTurn;) {
+        if (written_ == output_.size()) {
+            output_.clear();
+            written_ = 0;
+            session_->produce(output_);
+            progress_at_ = now;
+            ++turn;
+        }
+        if (output_.empty()) {
+            constexpr std::size_t kIdleBytesMax = 32 << 10;
+            if (output_.capacity() > kIdleBytesMax) std::string().swap(output_);
+            wants_write_ = false;
+            return !session_->ended();
+        }
+        const std::ptrdiff_t size = stream_.send(std::string_view(output_).substr(written_));
+        if (size <= 0) return size == 0;
+        written_ += static_cast<std::size_t>(size);
+        progress_at_ = now;
+    }
+    return true;
+}
+
+bool Connection::check_progress(Moment now, Duration stall_max) {
+    const bool stalled = now - progress_at_ >= stall_max;
+    if (!session_) return !stalled;
+    session_->drop_stalled(now);
+    return written_ == output_.size() || !stalled;
+}
+
+}  // namespace raftbus::net
