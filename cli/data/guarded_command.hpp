@@ -35,6 +35,8 @@ public:
     // runs.
     std::optional<int> wait(Clock::time_point until);
     void send(int signal);
+    // It becomes readable when the command has ended. It is -1 on a kernel without pidfd.
+    int descriptor() const { return ended_; }
 
 private:
     pid_t child_ = 0;  // 0: it has ended, and its pid may be reused

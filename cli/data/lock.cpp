@@ -15,106 +15,20 @@
 #include "messages/duration.hpp"
 #include "messages/text.hpp"
 #include "os/clock.hpp"
-#include "os/this_process.hpp"
 #include "toolkit/client/client.hpp"
-#include "toolkit/client/watch_feed.hpp"
+#include "toolkit/client/held_lock.hpp"
 #include "toolkit/display.hpp"
-#include "toolkit/ids.hpp"
 #include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {
 
-// ---- The lock is a key with a time to live, which its holder renews.
-
-class HeldLock {
-public:
-    using Clock = BootClock;
-
-    // Sends nothing yet.
-    HeldLock(const std::string& name, std::chrono::microseconds ttl);
-
-    const std::string& key() const { return key_; }
-
-    // Tries once. Returns nullopt if the lock was acquired, else the revision of the holder's last
-    // renewal. Throws Failure.
-    std::optional<std::uint64_t> acquire(Client& client);
-    // The fencing token: greater than that of every earlier holder.
-    std::uint64_t token() const { return token_; }
-
-    enum class Renewal { done, lost, not_answered };
-    Renewal renew(Client& client);
-    // The lock is held at least until then. Counted from before the last renewal was sent, so it is
-    // early rather than late.
-    Clock::time_point certain_until() const { return certain_until_; }
-    // Tries to release the lock. False: it is left to expire.
-    bool release(Client& client);
-
-private:
-    const std::string key_;
-    const std::chrono::microseconds ttl_;
-    const std::string holder_;  // the value: unlike any other holder's
-    std::uint64_t token_ = 0;
-    Clock::time_point certain_until_{};
-};
-
-HeldLock::HeldLock(const std::string& name, std::chrono::microseconds ttl)
-    : key_("lock/" + name), ttl_(ttl), holder_(describe_holder(hex(draw_id()))) {}
-
-std::optional<std::uint64_t> HeldLock::acquire(Client& client) {
-    const auto sent = Clock::now();
-    const Reply reply = client.call({{"op", "SET"},
-                                     {"key", Blob{key_}},
-                                     {"value", Blob{holder_}},
-                                     {"if_revision", std::uint64_t{0}},
-                                     {"ttl_ms", ttl_ / std::chrono::milliseconds(1)}},
-                                    Effect::writes_once);
-    if (reply.error() == "CONDITION_FAILED") return reply.body["revision"].number();
-    succeeded(reply);
-    token_ = reply.body["revision"].number();
-    certain_until_ = sent + ttl_;
-    return std::nullopt;
-}
-
-// The value stays the same, so a renewal may be repeated whatever its outcome was.
-HeldLock::Renewal HeldLock::renew(Client& client) {
-    const auto sent = Clock::now();
-    try {
-        const Reply reply = client.call({{"op", "SET"},
-                                         {"key", Blob{key_}},
-                                         {"value", Blob{holder_}},
-                                         {"if_value", Blob{holder_}},
-                                         {"ttl_ms", ttl_ / std::chrono::milliseconds(1)}},
-                                        Effect::reads);
-        if (reply.error() == "CONDITION_FAILED") return Renewal::lost;
-        if (!reply.ok()) return Renewal::not_answered;
-    } catch (const Failure&) {
-        return Renewal::not_answered;
-    }
-    certain_until_ = sent + ttl_;
-    return Renewal::done;
-}
-
-bool HeldLock::release(Client& client) {
-    try {
-        const Reply reply = client.call(
-            {{"op", "DELETE"}, {"key", Blob{key_}}, {"if_value", Blob{holder_}}}, Effect::reads);
-        return reply.ok() || reply.error() == "CONDITION_FAILED";
-    } catch (const Failure&) {
-        return false;
-    }
-}
-
-// ---- the command
-
 using namespace std::chrono_literals;
 
 constexpr auto kTtlDefault = 10s;
-constexpr auto kTtlMin = 2s;           // a renewal takes time, and so does ending a command
-constexpr auto kAgainAfter = 100ms;    // after a renewal that got no answer
-constexpr auto kTermPatience = 5s;     // from SIGTERM to SIGKILL if the lock is already lost
-constexpr auto kReleasePatience = 2s;  // then the key is left to expire
-constexpr int kReleaseAttempts = 3;    // if signals interrupt them
+constexpr auto kTtlMin = 2s;         // a renewal takes time, and so does ending a command
+constexpr auto kTermPatience = 5s;   // from SIGTERM to SIGKILL if the lock is already lost
+constexpr int kReleaseAttempts = 3;  // if signals interrupt them
 
 std::chrono::microseconds ttl_from(const Options& options) {
     const auto ttl = options.duration("ttl", 1s).value_or(kTtlDefault);
@@ -125,12 +39,12 @@ std::chrono::microseconds ttl_from(const Options& options) {
     return ttl;
 }
 
-using Deadline = std::chrono::steady_clock::time_point;
+std::optional<Duration> wait_from(const Options& options) {
+    return options.on("no-wait") ? Duration() : options.duration("wait", 1s);
+}
 
-Deadline deadline_from(const Options& options) {
-    if (options.on("no-wait")) return Deadline::clock::now();
-    const auto wait = options.duration("wait", 1s);
-    return wait ? Deadline::clock::now() + *wait : Deadline::max();
+BootClock::time_point on_boot_clock(Moment moment) {
+    return BootClock::time_point(moment.time_since_epoch());
 }
 
 class LockedRun {
@@ -138,15 +52,11 @@ public:
     explicit LockedRun(Session& session)
         : session_(session),
           ttl_(ttl_from(session.options)),
-          deadline_(deadline_from(session.options)),
           words_(session.options.words.begin() + 1, session.options.words.end()),
-          renewing_(session.client->endpoints(), ttl_ / 8, session.client->key()),
-          releasing_(session.client->endpoints(), kReleasePatience, session.client->key()),
-          lock_(session.options.words[0], ttl_) {}
+          lock_(*session.client, session.options.words[0], ttl_, wait_from(session.options)) {}
 
     Exit run() {
-        while (const auto held = acquire())
-            if (!wait_until_free(*held)) return refuse();
+        if (!acquire()) return refuse();
         try {
             GuardedCommand command(words_,
                                    {{"RAFTBUS_LOCK", session_.options.words[0]},
@@ -163,30 +73,15 @@ public:
 private:
     // As HeldLock::acquire. After a failure the lock may have been taken nevertheless, so it is
     // released.
-    std::optional<std::uint64_t> acquire() {
+    bool acquire() {
         try {
-            return lock_.acquire(*session_.client);
+            return lock_.acquire([this] {
+                if (session_.output.err_terminal) announce_wait();
+            });
         } catch (const Failure& failure) {
             if (failure.exit == Exit::unknown || interrupt_pending() != 0) release();
             throw;
         }
-    }
-
-    // False once the time to wait is over.
-    bool wait_until_free(std::uint64_t held) {
-        if (Deadline::clock::now() >= deadline_) return false;
-        if (session_.output.err_terminal) announce_wait();
-        WatchFeed feed(*session_.client, {lock_.key(), false, held + 1},
-                       [&](std::string_view text) { session_.output.note(text); });
-        try {
-            while (const auto change = feed.next(deadline_))
-                if ((*change)["event"].text() != "set") return true;
-        } catch (const Failure& failure) {
-            // The log was compacted: the next attempt shows whether the lock is free.
-            if (failure.exit != Exit::refused) throw;
-            return true;
-        }
-        return false;
     }
 
     // Returns " by HOLDER", or an empty text if the lock has just been released.
@@ -215,22 +110,19 @@ private:
 
     // Returns the command's exit status once it has ended. Throws lock_lost.
     int guard(GuardedCommand& command) {
-        auto renewal = BootClock::now() + ttl_ / 3;
+        // A signal that comes just before a wait is noticed only after it.
+        const Duration turn_max = command.descriptor() >= 0 ? 200ms : 20ms;
         for (;;) {
-            const auto give_up = lock_.certain_until() - ttl_ / 3;
-            // A signal that comes just before the wait is noticed only after it.
-            const auto soon = BootClock::now() + 200ms;
-            if (const auto status = command.wait(std::min({soon, renewal, give_up})))
-                return *status;
+            // The command gets the last third of the time to live to end.
+            const auto time_left = [&] { return lock_.certain_until() - ttl_ / 3 - steady_now(); };
+            lock_.keep(std::min(turn_max, time_left()), command.descriptor());
+            if (const auto status = command.wait(BootClock::now())) return *status;
             forward_signals(command);
-            if (BootClock::now() >= give_up)
-                end(command, lock_.certain_until(), "it could not be renewed in time");
-            if (BootClock::now() < renewal) continue;
-            const auto renewed = lock_.renew(renewing_);
-            if (renewed == HeldLock::Renewal::lost)
+            if (lock_.removed())
                 end(command, BootClock::now() + kTermPatience, "its key was deleted or replaced");
-            const bool done = renewed == HeldLock::Renewal::done;
-            renewal = BootClock::now() + (done ? ttl_ / 3 : kAgainAfter);
+            if (time_left() <= 0s)
+                end(command, on_boot_clock(lock_.certain_until()),
+                    "it could not be renewed in time");
         }
     }
 
@@ -257,7 +149,7 @@ private:
         // A signal that comes now must not leave the key behind.
         for (int attempt = 0; attempt < kReleaseAttempts; ++attempt) {
             clear_interrupt();
-            if (lock_.release(releasing_)) return;
+            if (lock_.release()) return;
             if (interrupt_pending() == 0) break;
         }
         session_.output.note(
@@ -267,10 +159,7 @@ private:
 
     Session& session_;
     const std::chrono::microseconds ttl_;
-    const Deadline deadline_;
     const std::vector<std::string> words_;
-    Client renewing_;  // gives up early enough for another attempt
-    Client releasing_;
     HeldLock lock_;
     std::string announced_holder_;  // the last result of holder() that the user was shown
 };

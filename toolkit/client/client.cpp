@@ -81,15 +81,6 @@ private:
 
 }  // namespace
 
-// How a call has ended.
-struct Client::Fate {
-    Value body;               // of the last reply; empty: there was none
-    core::Attempt last;       // no endpoint: nothing was sent
-    bool doubtful = false;    // an attempt may have been executed
-    Code code = Code::other;  // of a failure,
-    std::string why;          // and the core's words for it
-};
-
 SharedContext started_context() {
     auto context = std::make_shared<zmq::context_t>();
     zmq::socket_t(*context, zmq::socket_type::pair).close();
@@ -120,17 +111,21 @@ Reply Client::call(Value::Map request, Effect effect) {
 Reply Client::reply_to(const Value::Map& request, Effect effect) {
     if (effect == Effect::writes_once && !knows_sessions_) effect = Effect::writes;
     Fate fate = fate_of(request, effect);
+    const std::string_view error = fate.body["error"].text();
+    if (fate.last.for_session && (error == "UNSUPPORTED" || error == "BAD_REQUEST")) {
+        knows_sessions_ = false;
+        return reply_to(request, effect);
+    }
+    return reply_from(std::move(fate), effect);
+}
+
+Reply Client::reply_from(Fate fate, Effect effect) const {
     if (fate.body.empty()) throw_unanswered(fate, effect);
     Reply reply{std::move(fate.body), fate.last.endpoint, fate.last.took, effect};
     if (fate.last.for_session && reply.error() == "TIMEOUT")
         throw Failure(Exit::not_executed,
                       "TIMEOUT: no session could be opened, and the write was not sent",
                       "try again, or check the nodes with `raftbus status`");
-    if (fate.last.for_session &&
-        (reply.error() == "UNSUPPORTED" || reply.error() == "BAD_REQUEST")) {
-        knows_sessions_ = false;
-        return reply_to(request, effect);
-    }
     if (fate.doubtful && fate.last.refused)
         throw Failure(Exit::unknown,
                       fmt::format("{}: {} ({}), and an earlier attempt received no reply; whether "
@@ -154,11 +149,7 @@ Client::Fate Client::fate_of(Value::Map fields, Effect effect) {
     bool ended = false;
     core_->calls.start(std::move(request), [&](const Outcome<core::Reply>& outcome) {
         ended = true;
-        fate.body = body_of(outcome);
-        if (outcome) return;
-        fate.code = outcome.failure().code;
-        fate.why = outcome.failure().message;
-        fate.doubtful = outcome.failure().executed == Executed::unknown;
+        fate.note(outcome);
     });
     try {
         while (!ended)

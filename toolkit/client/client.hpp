@@ -96,8 +96,10 @@ public:
     const SharedContext& context() const { return context_; }
 
 private:
+    friend class HeldLock;  // It sends its requests through this client's core.
     struct Fate;
     Reply reply_to(const Value::Map& request, Effect effect);
+    Reply reply_from(Fate fate, Effect effect) const;
     Fate fate_of(Value::Map request, Effect effect);
     [[noreturn]] void throw_unanswered(const Fate& fate, Effect effect) const;
 

@@ -41,6 +41,14 @@ void Core::throw_unreachable() {
     throw_no_node(trouble.reason, trouble.about_keys);
 }
 
+void Client::Fate::note(const Outcome<core::Reply>& outcome) {
+    body = body_of(outcome);
+    if (outcome) return;
+    code = outcome.failure().code;
+    why = outcome.failure().message;
+    doubtful = outcome.failure().executed == Executed::unknown;
+}
+
 void turn(core::Loop& loop, Duration at_most, const char* interrupted) {
     throw_if_interrupted(interrupted);
     loop.turn(std::min(at_most, kTurnMax));

@@ -28,6 +28,18 @@ struct Core {
     core::Calls calls;
 };
 
+// How a call has ended.
+struct Client::Fate {
+    // Sets all members except for `last`.
+    void note(const Outcome<core::Reply>& outcome);
+
+    Value body;                       // of the last reply; empty: there was none
+    core::Attempt last;               // no endpoint: nothing was sent
+    bool doubtful = false;            // an attempt may have been executed
+    v1::Code code = v1::Code::other;  // of a failure,
+    std::string why;                  // and the core's words for it
+};
+
 // Turns the loop once, and waits for `at_most`. Throws Failure with `interrupted` after a signal.
 void turn(core::Loop& loop, Duration at_most = Duration::max(),
           const char* interrupted = "interrupted");

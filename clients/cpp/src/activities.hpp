@@ -26,9 +26,4 @@ Call<std::vector<std::string>> lease_keys(const SharedEngine& engine, LeaseId le
 
 Call<Lock> lock(const SharedEngine& engine, std::string_view name, const LockOptions& options);
 
-// What Client::set() and Client::erase() do, which locks need, too.
-Call<Revision> set(const SharedEngine& engine, std::string_view key, std::string_view value,
-                   const WriteOptions& options);
-Call<Deleted> erase(const SharedEngine& engine, std::string_view key, const WriteOptions& options);
-
 }  // namespace raftbus::v1::detail

@@ -14,29 +14,47 @@ struct LeaseState : RenewalState {
     LeaseId id = 0;  // set before a Lease exists
 };
 
-class LeaseRenewer final : public Renewer {
+class LeaseRenewer final : public Renewer, private Renewal::Listener {
 public:
     LeaseRenewer(Core& core, const std::shared_ptr<LeaseState>& state, Milliseconds ttl,
                  Callback granted)
-        : Renewer(core, state, ttl, std::move(granted)), state_(*state) {}
+        : Renewer(core, state, std::move(granted)), state_(*state), ttl_(ttl) {}
 
-    void acquire() { send(grant_lease(state_.engine, ttl_, {}), &LeaseRenewer::on_granted); }
+    void acquire() {
+        const auto finish = [this, sent = steady_now()](Outcome<Reply>&& reply) {
+            on_granted(reply, sent);
+        };
+        core_.calls.start(
+            {{{"op", "LEASE"}, {"ttl_ms", ttl_.count()}}, state_.engine->time_for({})},
+            while_alive(alive_, finish));
+    }
 
 private:
-    void on_granted(Outcome<LeaseId> granted) {
+    void on_granted(const Outcome<Reply>& granted, Moment sent) {
         if (!granted) return stop(granted.failure());
-        state_.id = granted.value();
+        state_.id = granted.value()["lease"].number;
         state_.loss = {Code::lease_expired,
                        "lease " + std::to_string(state_.id) + " was lost in use",
                        Executed::unknown};
-        keep("granting the lease");
+        renewal_.emplace(core_.loop, core_.calls, static_cast<Renewal::Listener&>(*this),
+                         Renewal::Terms{Body(Value::Map{{"op", "RENEW"}, {"lease", state_.id}}),
+                                        state_.gone, bounded(ttl_), state_.engine->time_for({})});
+        if (renewal_->begin(sent)) return acquired();
+        stop(Failure{Code::lease_expired,
+                     "granting the lease took longer than it lasts: raise its ttl"});
     }
 
-    void renew() override {
-        send(renew_lease(state_.engine, state_.id, {}), &LeaseRenewer::on_renewed<Milliseconds>);
+    void on_extended(Moment certain_until) override { state_.certain_until = certain_until; }
+    void on_lost(Renewal::Loss) override { stop({}); }
+    void end_requests() override {
+        alive_.reset();
+        renewal_.reset();
     }
 
     LeaseState& state_;  // The base class keeps the state alive.
+    const Milliseconds ttl_;
+    std::optional<Renewal> renewal_;
+    std::shared_ptr<void> alive_ = std::make_shared<char>();
 };
 
 Call<LeaseId> grant_lease(const SharedEngine& engine, Milliseconds ttl, Timeout timeout) {

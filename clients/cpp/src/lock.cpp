@@ -1,92 +1,51 @@
 // SPDX-License-Identifier: MPL-2.0
-// lock: locks, as docs/clients/coordination.md describes them and `raftbus lock` takes them.
-//
-// Owns: taking, renewing and giving back. Must not know: sockets, sessions.
+// lock: the library's Lock, whose requests the core's LockHolder sends on the client's thread.
 
-#include <random>
-
+#include "clients/cpp/core/lock_holder.hpp"
 #include "clients/cpp/src/activities.hpp"
 #include "clients/cpp/src/renewal.hpp"
-#include "os/this_process.hpp"
 
 namespace raftbus::v1 {
 namespace detail {
 
 struct LockState : RenewalState {
-    const std::string key, value;
+    const LockClaim claim;
     Revision token = 0;  // set before a Lock exists
 };
 
-// Waits until the lock is free, takes it, and then renews it.
-class LockRenewer final : public Renewer {
+class LockRenewer final : public Renewer, private LockHolder::Listener {
 public:
     LockRenewer(Core& core, const std::shared_ptr<LockState>& state, const LockOptions& options,
                 Callback taken)
-        : Renewer(core, state, options.ttl, std::move(taken)), state_(*state) {
-        if (options.wait) wait_until_ = steady_now() + bounded(*options.wait);
+        : Renewer(core, state, std::move(taken)), state_(*state) {
+        const Duration timeout = state->engine->time_for({});
+        LockHolder::Terms terms{options.ttl.count(), std::nullopt, timeout, timeout};
+        if (options.wait) terms.wait = bounded(*options.wait);
+        holder_.emplace(core.loop, core.nodes, core.calls,
+                        static_cast<LockHolder::Listener&>(*this), state->claim, terms);
     }
 
-    void acquire() {
-        limit_.stop();  // a SET that is on its way may take the lock
-        send(set(state_.engine, state_.key, state_.value, {.if_revision = 0, .ttl = ttl_}),
-             &LockRenewer::on_tried);
-    }
+    void acquire() { holder_->take(); }
 
 private:
-    static constexpr Duration kRetryAfter = Milliseconds(100);
-
-    void on_tried(Outcome<Revision> tried) {
-        if (!tried && tried.failure().code == Code::condition_failed)
-            return wait_for(tried.failure().reply["revision"].number());
-        if (!tried) return stop(tried.failure());
-        state_.token = tried.value();
-        keep("taking " + state_.key);
+    void on_taken(std::uint64_t token) override {
+        state_.token = token;
+        acquired();
     }
-
-    void wait_for(Revision other) {
-        if (wait_until_)
-            limit_.start(*wait_until_ - steady_now(), [this] {
-                stop(Failure{Code::lock_held, state_.key + " has another holder"});
-            });
-        watch<Change>(state_.engine, {{"key", blob(state_.key)}}, {.after = other})
-            .then(handler(&LockRenewer::on_watching));
-    }
-
-    void on_watching(Outcome<Stream<Change>> changes) {
-        if (!changes) return on_watch_ended(changes.failure());
-        changes_.emplace(std::move(changes).value()).next().then(handler(&LockRenewer::on_change));
-    }
-
-    void on_change(Outcome<std::optional<Change>> change) {
-        if (change && change.value() && change.value()->event == Change::Event::set)
-            return changes_->next().then(handler(&LockRenewer::on_change));
-        changes_.reset();
-        if (!change) return on_watch_ended(change.failure());
-        acquire();
-    }
-
-    void on_watch_ended(const Failure& why) {
-        if (why.code != Code::compacted && why.code != Code::bad_revision) return stop(why);
-        next_.start(kRetryAfter, [this] { acquire(); });
-    }
-
-    void renew() override {
-        send(set(state_.engine, state_.key, state_.value, {.if_value = state_.value, .ttl = ttl_}),
-             &LockRenewer::on_renewed<Revision>);
-    }
+    void on_not_taken(const Failure& failure) override { stop(failure); }
+    void on_extended(Moment certain_until) override { state_.certain_until = certain_until; }
+    void on_lost(Renewal::Loss) override { stop({}); }
+    void end_requests() override { holder_.reset(); }
 
     LockState& state_;  // The base class keeps the state alive.
-    std::optional<Moment> wait_until_;
-    std::optional<Stream<Change>> changes_;
+    std::optional<LockHolder> holder_;
 };
 
 Call<Lock> lock(const SharedEngine& engine, std::string_view name, const LockOptions& options) {
-    const std::string key = "lock/" + std::string(name);
-    const Failure loss{Code::lock_lost, key + " was lost while in use", Executed::unknown};
-    std::random_device random;
-    const std::string id = std::to_string(std::uint64_t{random()} << 32 | random());
+    LockClaim claim = LockClaim::draw(name);
+    const Failure loss{Code::lock_lost, claim.key + " was lost while in use", Executed::unknown};
     const std::shared_ptr<LockState> state(
-        new LockState{{engine, Code::condition_failed, loss}, key, describe_holder(id)});
+        new LockState{{engine, Code::condition_failed, loss}, std::move(claim)});
     return acquire<Lock, LockRenewer>(state, options);
 }
 
@@ -114,7 +73,7 @@ bool Lock::held() const {
 }
 
 When Lock::guard() const {
-    return When::value(state_->key, state_->value);
+    return When::value(state_->claim.key, state_->claim.value);
 }
 
 Call<Nothing> Lock::ended() const {
@@ -123,7 +82,9 @@ Call<Nothing> Lock::ended() const {
 
 Call<Nothing> Lock::release() const {
     return detail::give_back(state_, [state = state_] {
-        return detail::erase(state->engine, state->key, {.if_value = state->value});
+        return detail::call(state->engine,
+                            {state->claim.release_request(), state->engine->time_for({})},
+                            detail::read_deleted);
     });
 }
 

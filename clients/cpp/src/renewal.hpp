@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MPL-2.0
-// renewal: keeps a lease or a lock alive until it is released or lost.
+// renewal: connects a Lease or a Lock with its renewal on the client's thread.
 //
-// Owns: the times of renewals, and the time until which a lease or lock is certainly valid. Must
-// not know: the requests that acquire, renew and release one.
+// Owns: the state that both threads share, and the callbacks that wait for the end. Must not know:
+// the requests that acquire, renew and release one.
 #pragma once
 
 #include <atomic>
 
+#include "clients/cpp/core/renewal.hpp"
 #include "clients/cpp/src/engine.hpp"
 
 namespace raftbus::v1::detail {
@@ -27,88 +28,33 @@ struct RenewalState {
     std::weak_ptr<Renewer> renewer{};   // Only the client's thread uses this pointer.
 };
 
-// A subclass acquires the lease or lock and calls keep(). This class then renews it.
+// A subclass acquires the lease or lock, and then calls acquired(). Its renewals end with stop().
 class Renewer : public Activity {
 public:
     using Callback = Call<Nothing>::Callback;
 
-    Renewer(Core& core, std::shared_ptr<RenewalState> state, Milliseconds ttl, Callback acquired)
-        : Activity(core),
-          ttl_(ttl),
-          next_(core.loop),
-          limit_(core.loop),
-          shared_(std::move(state)),
-          acquired_(std::move(acquired)) {}
+    Renewer(Core& core, std::shared_ptr<RenewalState> state, Callback acquired)
+        : Activity(core), shared_(std::move(state)), acquired_(std::move(acquired)) {}
 
     void notify_at_end(Callback callback) { at_end_.push_back(std::move(callback)); }
 
     void stop(std::optional<Failure> why) override {
         const auto self = leave();
-        stopped_ = true;
+        end_requests();
         shared_->certain_until = Moment();
         if (acquired_) return acquired_(why.value_or(closed_failure()));
         for (const Callback& callback : at_end_) callback(shared_->end());
     }
 
 protected:
-    // Returns a callback that does nothing once this activity has stopped.
-    template <class Self, class T>
-    std::function<void(T)> handler(void (Self::*method)(T)) {
-        return [this, method, alive = weak_from_this()](T outcome) {
-            const auto self = alive.lock();
-            if (self && !stopped_) (static_cast<Self*>(this)->*method)(std::move(outcome));
-        };
-    }
-
-    // Sends a request that starts the time to live anew if it succeeds.
-    template <class Self, class T>
-    void send(Call<T> request, void (Self::*then)(Outcome<T>)) {
-        sent_ = steady_now();
-        std::move(request).then(handler(then));
-    }
-
-    // Begins the renewals, unless the time to live is already over. `what` names the acquisition.
-    void keep(const std::string& what) {
-        extend();
-        if (shared_->valid()) return std::exchange(acquired_, {})(Nothing());
-        stop(Failure{shared_->loss.code, what + " took longer than it lasts: raise its ttl"});
-    }
-
-    // Sends one renewal with send(), and has its outcome passed to on_renewed().
-    virtual void renew() = 0;
-
-    template <class T>
-    void on_renewed(Outcome<T> renewed) {
-        if (!shared_->valid()) return stop({});  // valid() never becomes true again
-        if (renewed) return extend();
-        const Code code = renewed.failure().code;
-        if (code == shared_->gone || code == Code::closed) return stop({});
-        renew_after({});
-    }
-
-    const Milliseconds ttl_;
-    Timer next_;   // fires when the next request is due
-    Timer limit_;  // fires when the wait for a lock or the time to live is over
+    void acquired() { std::exchange(acquired_, {})(Nothing()); }
+    // No request is sent, and no reply is handled, after this call.
+    virtual void end_requests() = 0;
 
 private:
-    // The time counts from before the request was sent, so the client gives up before the cluster.
-    void extend() {
-        const Duration ttl = bounded(ttl_);
-        shared_->certain_until = sent_ + ttl;
-        const Duration left = sent_ + ttl - steady_now();
-        limit_.start(left, [this] { stop({}); });
-        renew_after(left - ttl * 2 / 3);
-    }
-
-    void renew_after(Duration time) {
-        next_.start(std::max(time, bounded(ttl_) / 30), [this] { renew(); });
-    }
-
     const std::shared_ptr<RenewalState> shared_;
     Callback acquired_;  // empty once the lease or lock is acquired
     std::vector<Callback> at_end_;
-    Moment sent_;  // when the last request was sent
-    bool stopped_ = false;
 };
 
 // Starts a `Subclass` of Renewer. The call's result is a Lease or a Lock.

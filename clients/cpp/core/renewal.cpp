@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "clients/cpp/core/renewal.hpp"
+
+#include <algorithm>
+
+namespace raftbus::v1::detail {
+
+Calls::Finish while_alive(const std::shared_ptr<void>& alive, Calls::Finish finish) {
+    return [alive = std::weak_ptr(alive), finish = std::move(finish)](Outcome<Reply>&& reply) {
+        if (!alive.expired()) finish(std::move(reply));
+    };
+}
+
+bool Renewal::begin(Moment sent) {
+    if (steady_now() >= sent + terms_.ttl) return false;
+    extend(sent);
+    return true;
+}
+
+void Renewal::extend(Moment sent) {
+    certain_until_ = sent + terms_.ttl;
+    limit_.start_at(certain_until_, [this] { lose(Loss::unconfirmed); });
+    renew_after(sent + terms_.ttl / 3 - steady_now());
+    listener_.on_extended(certain_until_);
+}
+
+void Renewal::renew_after(Duration delay) {
+    next_.start(std::max(delay, terms_.ttl / 30), [this] {
+        const auto finish = [this, sent = steady_now()](Outcome<Reply>&& reply) {
+            on_reply(reply, sent);
+        };
+        calls_.start({Request::Kind::read, terms_.request, terms_.timeout},
+                     while_alive(alive_, finish));
+    });
+}
+
+void Renewal::on_reply(const Outcome<Reply>& reply, Moment sent) {
+    if (steady_now() >= certain_until_) return lose(Loss::unconfirmed);
+    if (reply) return extend(sent);
+    if (reply.failure().code == terms_.gone) return lose(Loss::gone);
+    if (reply.failure().code == Code::closed) return lose(Loss::unconfirmed);
+    renew_after({});
+}
+
+void Renewal::lose(Loss loss) {
+    next_.stop();
+    limit_.stop();
+    alive_.reset();
+    listener_.on_lost(loss);
+}
+
+}  // namespace raftbus::v1::detail
