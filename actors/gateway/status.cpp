@@ -108,6 +108,7 @@ void GatewayStatus::answer(const Asked& asked) {
         .trace = options_.trace,
         .storage_answers = asked.replicator->storage_answers,
         .storage_full = asked.replicator->storage_full,
+        .promise_ms = static_cast<std::uint64_t>(asked.replicator->promised / 1ms),
         .keys = asked.state->keys,
         .member = asked.replicator->member,
         .kept_out = asked.replicator->kept_out,

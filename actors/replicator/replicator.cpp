@@ -501,7 +501,8 @@ void Replicator::on(const AskReport& ask, const Envelope& envelope) {
                          log_.short_of_space(), cluster, committed.incarnation.id,
                          !removed_ && has_wrong_directory(), leader_commit_, std::move(followers),
                          log_.end_report(),
-                         heard ? std::optional(context_.now() - *heard) : std::nullopt});
+                         heard ? std::optional(context_.now() - *heard) : std::nullopt,
+                         std::max(promise_.remaining(), Duration())});
 }
 
 LogIndex Replicator::matched() const {

@@ -187,10 +187,16 @@ Exit run_status(Session& session) {
     if (const std::string way_back = way_back_text(views); !way_back.empty())
         session.output.note(way_back);
     if (leader_known(views)) return Exit::done;
-    session.output.note(
-        "no leader: writes and linearizable reads fail until a quorum of voters can reach each "
-        "other;\n"
-        "the server log of each node shows what prevents an election");
+    const auto waits = [](const NodeView& view) {
+        return view.status && NodeHealth(*view.status).lease_wait.count() > 0;
+    };
+    session.output.note(std::ranges::any_of(views, waits)
+                            ? "no leader: writes and linearizable reads fail at least until the "
+                              "leader lease has ended"
+                            : "no leader: writes and linearizable reads fail until a quorum of "
+                              "voters can reach each "
+                              "other;\n"
+                              "the server log of each node shows what prevents an election");
     return Exit::not_executed;
 }
 

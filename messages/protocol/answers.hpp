@@ -100,6 +100,7 @@ struct StatusReply {
     std::string_view trace;
     bool storage_answers = true;
     bool storage_full = false;  // no room on the disk for the log
+    std::uint64_t promise_ms = 0;
     std::uint64_t keys = 0;
     bool member = true;
     bool kept_out = false;  // not removed: the cluster knows it by another data directory

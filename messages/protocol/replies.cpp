@@ -55,6 +55,7 @@ void append_reply(std::string& out, const ReplyHead& head, const StatusReply& re
     map.field("trace", reply.trace);
     map.field("storage_answers", reply.storage_answers);
     map.field("storage_full", reply.storage_full);
+    if (reply.promise_ms > 0) map.field("promise_ms", reply.promise_ms);
     map.field("keys", reply.keys);
     map.field("member", reply.member);
     if (reply.kept_out) map.field("kept_out", true);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "messages/check.hpp"
+#include "messages/duration.hpp"
 #include "observe/health/mismatch.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/progress.hpp"
@@ -15,6 +16,13 @@ using namespace std::chrono_literals;
 
 // What a busy cluster shows for a moment is a fault only if it lasts this long.
 constexpr Duration kLasting = 1400ms;
+
+Duration longest_lease_wait(const Look& look) {
+    Duration longest{};
+    for (const NodeLook& node : look.nodes)
+        if (node.status) longest = std::max<Duration>(longest, NodeHealth(*node.status).lease_wait);
+    return longest;
+}
 
 class Examination {
 public:
@@ -184,6 +192,11 @@ private:
                              working_),
                  "Bring the failed nodes back, and do not delete any data. If they are lost "
                  "permanently, read `raftbus recover --help`."});
+        else if (const Duration wait = longest_lease_wait(now_); !leader_ && wait.count() > 0)
+            made_.findings.push_back(
+                {"no-leader", 0,
+                 "there is no leader, because the nodes wait for a leader lease to end.",
+                 fmt::format("They vote again within {}.", in_words(wait))});
         else if (!leader_)
             made_.findings.push_back(
                 {"no-leader", 0, "there is no leader.",
@@ -300,7 +313,7 @@ private:
         for (const NodeLook& node : now_.nodes)
             if (node.status) statuses.push_back(&*node.status);
         for (const auto& [node, text] : mismatches_among(statuses))
-            made_.findings.push_back({"options", node, fmt::format("n{}'s {}.", node, text),
+            made_.findings.push_back({"options", node, fmt::format("on n{}, {}.", node, text),
                                       "Give all nodes the same value, and restart them in turn."});
     }
 

@@ -48,8 +48,8 @@ std::vector<Mismatch> mismatches_among(const std::vector<const Value*>& statuses
         for (const auto& [value, nodes] : values) {
             if (value == usual) continue;
             for (const std::uint64_t node : nodes)
-                mismatches.push_back({node, fmt::format("{} is {}, but {} on n{}", name, value,
-                                                        usual, fmt::join(majority, ", n"))});
+                mismatches.push_back({node, fmt::format("{} is {} instead of {} as on n{}", name,
+                                                        value, usual, fmt::join(majority, ", n"))});
         }
     }
     return mismatches;

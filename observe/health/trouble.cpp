@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "messages/duration.hpp"
 #include "toolkit/display.hpp"
 
 namespace raftbus::cli {
@@ -33,6 +34,9 @@ std::vector<HealthCheck> health_checks(const Value& status) {
             {"room", health.disk_full ? "disk full" : ""},
             {"leader", status["leader"].number() == 0 ? "no known leader" : ""},
             {"applied", behind > kBehindMax ? fmt::format("{} entries behind", behind) : ""},
+            {"", health.lease_wait.count() > 0
+                     ? "waits " + in_words(health.lease_wait) + " for a leader lease to end"
+                     : ""},
             {"", unreachable},
             {"", security == "transition" ? "still accepts unauthenticated connections" : ""},
             {"", security == "insecure" ? "no authentication (--insecure-bind)" : ""}};

@@ -2,6 +2,7 @@
 // trouble: what is wrong with a node, according to its STATUS. Pure.
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -18,11 +19,14 @@ struct NodeHealth {
           diverged(!status["diverged"]["index"].empty()),
           damaged(!status["damaged"].text().empty()),
           disk_silent(status["storage_answers"] == Value(false)),
-          disk_full(status["storage_full"].is_true()) {}
+          disk_full(status["storage_full"].is_true()),
+          lease_wait(status["leader"].number() == 0 ? status["promise_ms"].number() : 0) {}
 
     bool removed;   // The node is not a member.
     bool kept_out;  // The cluster has a different data directory on record for the node.
     bool diverged, damaged, disk_silent, disk_full;
+    // The node knows no leader, but must not vote for this long because of a leader lease.
+    std::chrono::milliseconds lease_wait;
 };
 
 // One text per problem, the gravest first; empty if there is none. Fields that an older node does

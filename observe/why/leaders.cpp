@@ -4,6 +4,7 @@
 
 #include "messages/reminder.hpp"
 #include "messages/text.hpp"
+#include "observe/health/trouble.hpp"
 #include "observe/why/chain.hpp"
 
 namespace raftbus::cli {
@@ -142,8 +143,21 @@ void explain_no_leader(const Evidence& evidence, NodeId node, Chain& chain) {
     const auto since = [&](const Clue& clue) { return !led || clue.at >= led->at; };
     if (const Clue* said = evidence.last(node, {Incident::leaderless}, now, since))
         chain.add(said->at, fmt::format("{} says: {}", to_text(said->node), said->text));
-    if (const Clue* loss = evidence.last(node, kLeaderLosses, now, since))
-        explain_loss(evidence, *loss, chain);
+    const Clue* loss = evidence.last(node, kLeaderLosses, now, since);
+    for (const NodeId voter : voters) {
+        const std::optional<Value>& status = evidence.look_of(voter)->status;
+        const Duration wait = status ? NodeHealth(*status).lease_wait : std::chrono::milliseconds();
+        if (wait.count() == 0) continue;
+        const std::string text =
+            fmt::format("{} does not vote for another {}: it has promised that for a leader lease",
+                        to_text(voter), lasting_text(wait));
+        if (loss)
+            chain.add({}, text);
+        else
+            chain.end("lease", {}, text);
+        break;
+    }
+    if (loss) explain_loss(evidence, *loss, chain);
 }
 
 }  // namespace
@@ -232,7 +246,8 @@ void explain_campaign(const Evidence& evidence, const Clue& campaign, Chain& cha
 
     const Clue* loss = evidence.last(node, kLeaderLosses, campaign.at, since);
     if (!loss) loss = evidence.last({}, kLeaderLosses, campaign.at + kJournalsApart, since);
-    if (const Clue* wait = evidence.last(node, {Incident::lease_awaited}, campaign.at, since))
+    const auto awaited = [&](const Clue& clue) { return !led || since(clue); };
+    if (const Clue* wait = evidence.last(node, {Incident::lease_awaited}, campaign.at, awaited))
         chain.add(
             wait->at,
             fmt::format(

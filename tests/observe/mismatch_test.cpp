@@ -26,7 +26,7 @@ std::string report(const std::vector<Value>& statuses) {
 
 TEST(Mismatch, TheNodeThatDiffersFromMostOthersIsReported) {
     EXPECT_EQ(report({status_of(1, "5s"), status_of(2, "off"), status_of(3, "5s")}),
-              "2: lease-duration is off, but 5s on n1, n3\n");
+              "2: lease-duration is off instead of 5s as on n1, n3\n");
 }
 
 TEST(Mismatch, OlderReleasesAndRemovedNodesAreLeftOut) {
@@ -42,7 +42,8 @@ TEST(Mismatch, PeersAreComparedOnlyUntilTheClusterIsFormed) {
             id, "off",
             {{"cluster", cluster}, {"cluster_name", "shop"}, {"members", Value::List{member}}});
     };
-    EXPECT_EQ(report({node(1, "shop"), node(2, "shop")}), "2: peers is 2=p, but 1=p on n1\n");
+    EXPECT_EQ(report({node(1, "shop"), node(2, "shop")}),
+              "2: peers is 2=p instead of 1=p as on n1\n");
     EXPECT_EQ(report({node(1, "00f1"), node(2, "00f1")}), "");
 }
 

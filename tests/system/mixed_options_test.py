@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Nodes whose options differ, or change at a restart."""
 
+import json
 import unittest
 
 from cluster import Cluster, eventually
@@ -27,6 +28,19 @@ class MixedOptions(WithClusters):
         cluster.node(leader).resume()
         reply = cluster.ask(leader, "GET", key="k", consistency="lease", timeout_ms=500)
         self.assertNotEqual(reply.get("value"), b"old")
+
+    def test_the_wait_for_a_stored_promise_is_explained(self):
+        cluster = self.cluster("--lease-duration", "60s", size=3)
+        self.done(cluster, "HEARTBEAT")
+        eventually(lambda: all(list(node.data.glob("promise-*")) for node in cluster.nodes.values()), "it is stored")
+        cluster.kill_all()
+        cluster.options = []
+        cluster.start()
+        eventually(lambda: all(cluster.status(i) for i in cluster.nodes), "the nodes answer")
+        self.assertIn("for a leader lease to end", self.cli(cluster, "status", exits=4).stdout)
+        self.assertIn("for a leader lease to end", self.cli(cluster, "top", "--count", "1").stdout)
+        why = json.loads(self.cli(cluster, "trace", "why", "leader", "-o", "json").stdout)
+        self.assertEqual(why["cause"], "lease")
 
     def test_status_names_an_option_that_differs(self):
         cluster = Cluster(3)
