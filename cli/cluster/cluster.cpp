@@ -222,8 +222,17 @@ Exit run_elect(Session& session) {
                    "use an ID such as 2 or n2");
         request.emplace_back("node", node);
     }
-    if (session.options.on("new-term")) request.emplace_back("new_term", true);
+    const bool new_term = session.options.on("new-term");
+    if (new_term) request.emplace_back("new_term", true);
+    const Value before = new_term ? session.client->ask({{"op", "STATUS"}}) : Value();
     const Value body = session.client->ask(std::move(request), Effect::writes);
+    if (new_term && body["term"].number() <= before["term"].number())
+        throw Failure(
+            Exit::refused,
+            fmt::format(
+                "{} leads already, and a node of an older release cannot start a new term there",
+                node_name(body["leader"].number())),
+            "upgrade all nodes, or name another node: raftbus elect NODE");
     print_record(session.output, {{"leader", body["leader"]}, {"term", body["term"]}},
                  fmt::format("leader {} term {}", node_name(body["leader"].number()),
                              body["term"].number()));

@@ -120,6 +120,7 @@ void print_tables(const Output& output, std::size_t columns, const TopTables& ta
                  tables.busiest.prefixes);
     print_titled(output, columns, "Busiest clients (requests, bytes: per second)",
                  tables.busiest.clients);
+    if (!tables.busiest.caveat.empty()) output.out << '\n' << tables.busiest.caveat << '\n';
     print_titled(output, columns, "Actors (messages: per second, busy: %, queued: messages)",
                  tables.actors);
     print_titled(output, columns, "Replication (lag: entries)", tables.peers);

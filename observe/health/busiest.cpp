@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/health/busiest.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <cmath>
 #include <map>
 #include <sstream>
+
+#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -93,7 +98,7 @@ Busiest busiest_of(const std::vector<const NodeLook*>& nodes) {
     const Rates prefixes = without_repeating_groups(summed_rates(nodes, "prefixes"));
     for (const Rate& rate : largest_rates(without_ordinary_keys(prefixes)))
         busiest.prefixes.rows.push_back(
-            {rate.name, whole_rate(rate.requests), whole_rate(rate.bytes)});
+            {with_unicode_escapes(rate.name), whole_rate(rate.requests), whole_rate(rate.bytes)});
     for (const Rate& rate :
          largest_rates(without_repeating_groups(summed_rates(nodes, "clients")))) {
         std::istringstream name(rate.name);
@@ -105,6 +110,14 @@ Busiest busiest_of(const std::vector<const NodeLook*>& nodes) {
         busiest.clients.rows.push_back({cell(address), protocol, cell(user),
                                         whole_rate(rate.requests), whole_rate(rate.bytes)});
     }
+    std::vector<std::uint64_t> missing;
+    for (const NodeLook* node : nodes)
+        if (node->status && node->vitals.value["load"].empty()) missing.push_back(node->node);
+    if (!missing.empty())
+        busiest.caveat = fmt::format(
+            "The busiest prefixes and clients omit n{}. A node reports them only with this "
+            "release, with --trace, and to a user who may trace.",
+            fmt::join(missing, ", n"));
     return busiest;
 }
 

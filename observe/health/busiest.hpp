@@ -12,8 +12,9 @@ namespace raftbus::cli {
 // The rows have rates per second, and are sorted by requests. A name that ends in `*` includes the
 // load of the rows that begin like it.
 struct Busiest {
-    Records prefixes;  // prefix, requests, bytes
-    Records clients;   // client, protocol, user, requests, bytes
+    Records prefixes;    // prefix, requests, bytes
+    Records clients;     // client, protocol, user, requests, bytes
+    std::string caveat;  // A sentence that names the nodes whose load is missing, or an empty text.
 };
 
 // Adds up the statistics in the nodes' answers to the question `vitals`.

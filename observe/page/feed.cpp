@@ -51,7 +51,8 @@ Value busiest_record(const Look& look) {
     for (const NodeLook& node : look.nodes) nodes.push_back(&node);
     const Busiest busiest = busiest_of(nodes);
     return Value::Map{{"prefixes", busiest.prefixes.as_maps()},
-                      {"clients", busiest.clients.as_maps()}};
+                      {"clients", busiest.clients.as_maps()},
+                      {"caveat", busiest.caveat}};
 }
 
 // As web/timeline.js reads it.

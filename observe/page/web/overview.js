@@ -112,7 +112,8 @@ class Overview {
     patch($("totals"), ...totalsOf(frame.nodes, !!trouble));
     patch($("nodes"), ...frame.nodes.map((node, position) => nodeCard(node, position, frame.diagnosis, !!trouble)));
     patch($("busiest"), ...loadCard("Busiest prefixes", "Prefix", frame.busiest?.prefixes ?? []),
-      ...loadCard("Busiest clients", "Client", frame.busiest?.clients ?? []));
+      ...loadCard("Busiest clients", "Client", frame.busiest?.clients ?? []),
+      ...frame.busiest?.caveat && frame.busiest.clients.length ? [html("p", { class: "hint wide" }, frame.busiest.caveat)] : []);
     this.#charts.draw(this.#range);
   }
 }

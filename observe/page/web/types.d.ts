@@ -60,7 +60,7 @@ interface LoadRow {
 }
 
 interface Frame {
-  busiest?: { prefixes: LoadRow[]; clients: LoadRow[] };
+  busiest?: { prefixes: LoadRow[]; clients: LoadRow[]; caveat: string };
   at: number;
   nodes: NodeState[];
   diagnosis: Diagnosis;
