@@ -5,6 +5,8 @@
 #include <locale.h>
 #include <wchar.h>
 
+#include <charconv>
+
 namespace raftbus::cli {
 namespace {
 
@@ -106,6 +108,23 @@ std::string with_control_escapes(std::string_view bytes, std::string_view kept) 
             text += c;
     }
     return text;
+}
+
+std::string with_readable_utf8(std::string_view text) {
+    std::string readable;
+    while (!text.empty()) {
+        std::string bytes;
+        for (unsigned char byte = 0; text.size() >= 4 && text.starts_with("\\x");
+             text.remove_prefix(4)) {
+            const char* const end = text.data() + 4;
+            if (std::from_chars(end - 2, end, byte, 16).ptr != end || byte < 0x80) break;
+            bytes += static_cast<char>(byte);
+        }
+        readable += with_unicode_escapes(escaped(bytes));
+        readable += text.substr(0, 1);
+        text.remove_prefix(std::min<std::size_t>(text.size(), 1));
+    }
+    return readable;
 }
 
 std::string in_quotes(std::string_view bytes) {

@@ -26,6 +26,9 @@ std::string with_unicode_escapes(std::string_view bytes);
 // Like with_unicode_escapes(), and ASCII controls other than those in `kept` become \xNN.
 std::string with_control_escapes(std::string_view bytes, std::string_view kept = {});
 
+// Takes a text in which a node has written bytes as \xNN, and restores the printable UTF-8 in it.
+std::string with_readable_utf8(std::string_view text);
+
 // The escaped bytes between double quotes: for messages.
 std::string in_quotes(std::string_view bytes);
 

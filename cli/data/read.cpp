@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/data/requests.hpp"
+#include "cli/observe/traced_request.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/needed_version.hpp"
@@ -68,7 +69,9 @@ Exit run_get(Session& session) {
         request.emplace_back("with_ttl", true);
     const Value reply = session.client->ask(std::move(request));
     if (!reply["found"].is_true()) return not_found(session, key);
-    if (!session.options.on("trace")) print_value(session, key, reply);
+    // The headline of a trace has only the beginning of a long value.
+    if (!session.options.on("trace") || reply["value"].text().size() > kTracedValueColumns)
+        print_value(session, key, reply);
     return Exit::done;
 }
 

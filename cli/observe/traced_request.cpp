@@ -78,7 +78,7 @@ std::string outcome_text(const Reply& reply) {
     if (const Value& revision = reply.body["revision"]; !revision.empty())
         text += fmt::format(" revision {}", revision.number());
     if (!reply.body["value"].empty())
-        text = in_quotes(shortened(reply.body["value"].text(), 40)) + "  " + text;
+        text = in_quotes(shortened(reply.body["value"].text(), kTracedValueColumns)) + "  " + text;
     return text;
 }
 

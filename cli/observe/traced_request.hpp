@@ -9,6 +9,9 @@ namespace raftbus::cli {
 inline constexpr OptionSpec kTraceRequests{
     .name = "trace", .help = "show the request's path through the actors and nodes"};
 
+// The headline of a path shortens a value to this width.
+inline constexpr std::size_t kTracedValueColumns = 40;
+
 // Runs the verb, and prints the path of each of its first eight requests as the reply arrives. As
 // JSON, the paths replace the verb's own output. Throws as the verb does, and Failure{refused} if
 // no node publishes a trace.

@@ -95,6 +95,8 @@ std::string step_names() {
 
 std::string to_text(const KeyUse& use) {
     const std::string first = printable(use.key, kShownKeyBytes);
+    const bool from_start = use.key.empty() || use.key == std::string_view("\0", 1);
+    if (use.extent == KeyUse::Extent::range && from_start && !use.end) return "*";
     if (use.extent == KeyUse::Extent::range)
         return first + ".." + printable(use.end.value_or(""), kShownKeyBytes);
     return use.extent == KeyUse::Extent::prefix ? first + "*" : first;

@@ -94,7 +94,7 @@ std::string event_line(const Output& output, const TraceEvent& event, std::strin
         "{} n{} {} {} {}", time, event.node.value, output.painted(actor, colour_of(event.actor)),
         arrow(output, event.kind), padded(other_name(event), kOtherColumns));
     if (event.kind == TraceKind::mark) {
-        line += fmt::format(" {}", event.text);
+        line += fmt::format(" {}", with_readable_utf8(event.text));
     } else {
         line += fmt::format(" {} {}", output.painted(event.type, Colour::bold), details_of(event));
     }

@@ -127,7 +127,7 @@ private:
                 .mark = true};
         const std::size_t space = std::min(event.text.find(' '), event.text.size());
         hop.type = event.text.substr(0, space);
-        hop.details = event.text.substr(std::min(space + 1, event.text.size()));
+        hop.details = with_readable_utf8(event.text.substr(std::min(space + 1, event.text.size())));
         hop.at_us = clock_.us(event);
         hop.step_us = since_cause_us(hop);
         return hop;

@@ -50,7 +50,7 @@ std::optional<Clue> clue_from(NodeId node, const Value& entry, Moment came) {
     const auto* reason = std::ranges::find(kIncidentReasonNames, entry["reason"].text());
     if (reason != std::end(kIncidentReasonNames))
         clue.reason = Incident::Reason(reason - kIncidentReasonNames);
-    clue.keys = with_control_escapes(entry["keys"].text());
+    clue.keys = with_readable_utf8(with_control_escapes(entry["keys"].text()));
     for (const Value& voter : entry["voters"].list())
         clue.voters.emplace_back(NodeId::rep(voter.number()));
     if (entry["code"] == Value()) read_codes_from_text(clue);

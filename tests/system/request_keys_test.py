@@ -66,6 +66,11 @@ class Traces(WithClusters):
         refused = self.cli(cluster, "set", "k", "v", "--if-value", "other", "--trace", exits=1)
         self.assertRegex(refused.stdout, r"(?s)^CONDITION_FAILED in .*gateway +Reply")
 
+    def test_a_trace_shows_text_keys_as_text_and_a_long_value_whole(self):
+        cluster = self.cluster()
+        self.assertIn("größe\\u202e\\x09", self.cli(cluster, "set", "größe\u202e\t", "v" * 100, "--trace").stdout)
+        self.assertIn("v" * 100, self.cli(cluster, "get", "größe\u202e\t", "--trace").stdout)
+
     def test_slow_and_refused_transactions_show_their_keys(self):
         cluster = self.cluster("--slow-request", "50ms", "--allow-faults")
         self.cli(cluster, "quota", "set", "full/", "--keys", "1")
