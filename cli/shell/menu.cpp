@@ -47,6 +47,8 @@ Result<MenuWords> menu_arguments(Shell& shell, const MenuItem& item, std::string
     const bool with_value = item.input == MenuInput::key_and_value;
     if (given.empty())
         given = shell.next_line(with_value ? "key and value> " : "key> ").value_or("");
+    if (given.find('\r') != std::string::npos)
+        return Error{"the line contains a CR; end lines with LF or CRLF"};
     Result<MenuWords> words = split_words(given, with_value ? 2 : 1);
     if (!words) return words;
     if (words->empty()) return Error{fmt::format("choice {} needs a key", item.number)};

@@ -173,7 +173,8 @@ Verb menu_verb() {
         .details =
             "The choices are 1 (start an election), 2 (SET), 3 (heartbeat), 4 (print the log), 5 "
             "(exit), 6 (GET) and 7 (NO-OP). A key and a value may follow the number. The value is "
-            "the rest of the line, so it needs no quotes. The menu also reads choices from a "
+            "the rest of the line, so it needs no quotes. As in the shell, outer quotes are "
+            "removed, and \\xNN is a byte. The menu also reads choices from a "
             "pipe, and then exits with the code of the first line that failed.",
         .examples = {{{"raftbus menu", "open the menu"},
                       {"printf '2 city New York\\n6 city\\n' | raftbus menu",

@@ -136,6 +136,8 @@ void read_election_timeout(const Setting& setting, NodeSettings& settings) {
 }
 
 void read_lease_duration(const Setting& setting, NodeSettings& settings) {
+    if (setting.value == "off" || duration_of(setting, 1ms) == 0ms)
+        refuse(setting, "is not a lease", "remove --lease-duration to run without a leader lease");
     settings.raft.lease = duration_of(setting, 1ms);
 }
 

@@ -127,7 +127,7 @@ END
 
 @test "menu: a piped line that fails gives an error and an exit code" {
     local input
-    for input in '2\nlost "five\n' '2\nlost "a" b\n' '2\nlost\n' '2\n' '8\n' '3 more\n' '5 more\n'; do
+    for input in '2\nlost "five\n' '2\nlost "a" b\n' '2\nlost\n' '2 lost v\r6 k\r' '2\n' '8\n' '3 more\n' '5 more\n'; do
         run -2 --separate-stderr raftbus menu < <(printf '%b' "$input")
         [[ $stderr == "raftbus: line "[12]:* ]]
     done
