@@ -35,6 +35,12 @@ void BackupRetention::prune(const std::vector<File>& files) {
     }
 }
 
+void BackupRetention::replace(const std::vector<File>& files,
+                              const std::filesystem::path& replaced) const {
+    if (files.size() > keep_ && files[files.size() - 2].path == replaced)
+        std::filesystem::remove(replaced);
+}
+
 void BackupRetention::make_room(const std::vector<File>& files, std::uint64_t bytes) {
     std::vector<File> expendable, intact;
     for (const File& file : files) {

@@ -27,6 +27,8 @@ public:
 
     // Deletes the files that are older than the newest `keep` intact ones.
     void prune(const std::vector<File>& files);
+    // If more than `keep` files exist, deletes this one instead of an older one.
+    void replace(const std::vector<File>& files, const std::filesystem::path& replaced) const;
     // Deletes damaged files, and then the oldest ones, until their sizes add up to `bytes`. If all
     // of them together are smaller, it only prunes.
     void make_room(const std::vector<File>& files, std::uint64_t bytes);

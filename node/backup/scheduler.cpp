@@ -139,7 +139,9 @@ Duration BackupScheduler::back_up_if_due() {
     };
     const BackupDirectory::File file = directory.add(head, next_piece, [this] { pause(0s); });
     retention_.note_intact(file, head.revision);
-    requests_served_ = requests;
+    const bool was_requested = std::exchange(requests_served_, requests) != requests;
+    if (was_requested) retention_.replace(directory.list(unix_seconds()), requested_);
+    requested_ = was_requested ? file.path : std::filesystem::path();
     const Duration left = note_newest(file);
     log_.info("wrote and verified the backup {} of revision {} ({})", file.path.string(),
               head.revision, bytes_text(file.bytes));

@@ -61,6 +61,9 @@ private:
     // The calls of back_up_soon() so far, and those that had come before the newest backup began.
     std::atomic<std::uint64_t> requests_{0};
     std::uint64_t requests_served_ = 0;
+    // The newest backup, if it was requested. The next requested one replaces it, so that a series
+    // of imports cannot displace all the backups from before them.
+    std::filesystem::path requested_;
 };
 
 }  // namespace raftbus::cli

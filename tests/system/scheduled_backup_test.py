@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Backups that a node writes on a schedule, and the metrics of backups and archives."""
 
+import time
 import unittest
 
 from cluster import PROGRAM, Cluster, eventually
@@ -82,6 +83,17 @@ class ScheduledBackups(unittest.TestCase):
         lines.write_text('{"key": "imported", "value": "2"}\n')
         self.assertEqual(run(PROGRAM, "import", lines, "--keep-revisions", "-e", other_node)[0], 0)
         eventually(lambda: self.newest_has("imported"), "the newest backup has the imported key")
+
+    def test_a_series_of_imports_keeps_the_backup_from_before_them(self):
+        first = self.start(Cluster(1), "1h")
+        lines = self.cluster.directory / "keys.jsonl"
+        for key in "one", "two", "three":
+            newest = self.files()[-1].stat().st_mtime
+            eventually(lambda newest=newest: time.time() > newest + 1, "the next file gets another name")
+            lines.write_text(f'{{"key": "{key}", "value": ""}}\n')
+            self.assertEqual(run(PROGRAM, "import", lines, "--keep-revisions", "-e", self.node.client)[0], 0)
+            eventually(lambda key=key: self.newest_has(key) and len(self.files()) == 2, "the import is backed up")
+        self.assertEqual(self.files()[0], first)
 
     def test_a_node_notices_a_restore_that_it_has_missed(self):
         self.start(Cluster(1), "1h")
