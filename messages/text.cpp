@@ -97,7 +97,7 @@ public:
     void fields(const T& v) {
         std::string_view names = T::kFieldNames;
         const std::size_t begin = text.size();
-        v.with_fields([&](const auto&... f) { (field(take_name(names), f, begin), ...); });
+        v.with_fields([&](const auto&... f) { (field(names, f, begin), ...); });
     }
 
 private:
@@ -106,15 +106,18 @@ private:
         text += names.begin()[std::min(static_cast<std::size_t>(v), names.size() - 1)];
     }
     // Removes the first name from "a, b, c".
-    static std::string_view take_name(std::string_view& names) {
+    [[gnu::noinline]] static std::string_view take_name(std::string_view& names) {
         constexpr std::string_view kBetween = ", ";
         const std::string_view name = names.substr(0, names.find(','));
         names.remove_prefix(std::min(name.size() + kBetween.size(), names.size()));
         return name;
     }
-    // `begin`: where the fields of its struct begin in the text.
+    // Appends the field that has the first of `names`, and removes that name. `begin` is where the
+    // fields of its struct begin in the text. All structs share one copy for each type of field.
     template <class F>
-    void field(std::string_view name, const F& f, std::size_t begin) {
+    [[gnu::noinline, gnu::cold]] void field(std::string_view& names, const F& f,
+                                            std::size_t begin) {
+        const std::string_view name = take_name(names);
         if constexpr (std::is_same_v<F, std::uint64_t>)
             if (name == "disk" && f == 0) return;
         if constexpr (std::is_same_v<F, LogIndex>)
@@ -144,10 +147,9 @@ private:
 std::string to_text(const AnyMessage& message) {
     Line line;
     line.text = name_of(message.type());
-    message.visit([&]<class M>(const M& m) {
-        if (!M::kFieldNames.empty()) line.text += ' ';
-        line.fields(m);
-    });
+    line.text += ' ';
+    message.visit([&](const auto& m) { line.fields(m); });
+    if (line.text.size() == name_of(message.type()).size() + 1) line.text.pop_back();
     return std::move(line.text);
 }
 
