@@ -17,8 +17,8 @@ public:
     using std::logic_error::logic_error;
 };
 
-[[noreturn]] void check_failed(std::string_view file, int line, std::string_view condition,
-                               std::string_view why);
+[[noreturn, gnu::cold]] void check_failed(std::string_view file, int line,
+                                          std::string_view condition, std::string_view why);
 
 }  // namespace raftbus
 

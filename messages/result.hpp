@@ -34,7 +34,8 @@ template <class T>
 class [[nodiscard]] Result {
 public:
     Result(T value) : state_(std::move(value)) {}
-    Result(Error error) : state_(std::move(error)) {}
+    // Cold, so that the compiler does not inline the code that builds the message.
+    [[gnu::cold, gnu::noinline]] Result(Error error) : state_(std::move(error)) {}
 
     bool ok() const { return state_.index() == 0; }
     explicit operator bool() const { return ok(); }

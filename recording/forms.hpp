@@ -266,8 +266,9 @@ public:
     // True for the zeros that stand for a body of which only the size was kept.
     static bool is_made_up(const SharedBytes& body);
 
+    // Only replays read, so this function is compiled for a short build rather than for speed.
     template <class T>
-    void get(T& v) {
+    [[gnu::noinline, gnu::cold]] void get(T& v) {
         if constexpr (Plain<T>) {
             in_.get(v);
         } else if constexpr (std::same_as<T, Moment>) {
@@ -299,7 +300,10 @@ public:
             for (std::uint64_t left = in_.array(); left > 0; --left) {
                 auto item = blank(v);
                 get(item);
-                v.insert(v.end(), std::move(item));
+                if constexpr (requires { v.push_back(std::move(item)); })
+                    v.push_back(std::move(item));
+                else
+                    v.insert(v.end(), std::move(item));
             }
         } else {
             with_members(v, [&](std::string_view, auto&... member) {

@@ -23,7 +23,7 @@ using client::Failure;
 
 // ---- `executed`: "no". The write is not in the log, or was applied and did nothing.
 
-inline Failure not_executed(ErrorCode code, std::string message) {
+[[gnu::cold]] inline Failure not_executed(ErrorCode code, std::string message) {
     CHECK(!client::may_be_executed(code), "clients read the code, too");
     return {code, std::move(message), {}};
 }
@@ -90,7 +90,7 @@ inline Failure not_done(const Rejected& rejected) {
     return not_executed(ErrorCode::bad_request, std::string(rejected.why.view()));
 }
 
-inline Failure describe(const Obstructed& refusal) {
+[[gnu::cold]] inline Failure describe(const Obstructed& refusal) {
     const std::string subject = "'" + client::printable(refusal.subject.view()) + "'";
     const std::string limit = std::to_string(refusal.limit),
                       wanted = std::to_string(refusal.wanted);

@@ -50,8 +50,8 @@ struct NodeKeyFile {
     bool operator==(const NodeKeyFile&) const = default;
 };
 
-std::string file_text(const ClientKey& key);
-std::string file_text(const NodeKeyFile& file);
+[[gnu::cold]] std::string file_text(const ClientKey& key);
+[[gnu::cold]] std::string file_text(const NodeKeyFile& file);
 // Errors never repeat a key.
 Result<ClientKey> parse_client_key(std::string_view text);
 Result<NodeKeyFile> parse_node_keys(std::string_view text);

@@ -65,7 +65,7 @@ std::string fault_in(const KeyChange& change);
 std::string encode_change(const KeyChange& change);
 Result<KeyChange> decode_change(std::string_view bytes);
 // "add alice: app, read app/*", for the audit.
-std::string describe(const KeyChange& change);
+[[gnu::cold]] std::string describe(const KeyChange& change);
 
 // 32 bytes in Z85 (rfc.zeromq.org/spec/32).
 inline bool is_key(std::string_view text) {
@@ -85,7 +85,7 @@ inline bool is_key(std::string_view text) {
 // The node that "n4" names; 0 for other names.
 NodeId node_named(std::string_view name);
 // "2026-12-25 09:30:00 UTC"
-std::string date_text(WallTime time);
+[[gnu::cold]] std::string date_text(WallTime time);
 
 class Keyring {
 public:

@@ -174,7 +174,7 @@ enum class Stranger : std::uint8_t { no, another_cluster, another_disk };
 Stranger stranger(const Configuration& own, LogIndex in_force, NodeId node,
                   const Credentials& credentials);
 // The id of a cluster, as operators read it.
-std::string id_text(std::uint64_t id);
+[[gnu::cold]] std::string id_text(std::uint64_t id);
 
 // Why other nodes could not connect to the endpoint; empty: they could.
 std::string endpoint_fault(std::string_view endpoint);

@@ -23,7 +23,7 @@ public:
     using DiskFailed::DiskFailed;
 };
 
-std::string error_text(int error);
+[[gnu::cold]] std::string error_text(int error);
 bool no_room(int error);
 // Throws DiskFailed, or NotAllowed: "what name: why".
 [[noreturn]] void fail(const std::string& what, const std::string& name, int error);

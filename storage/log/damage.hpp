@@ -21,7 +21,8 @@ struct Damage {
 };
 
 // "seg-0000000000000001, offset 4096: <what>. <what to do>"
-std::string damage_text(std::string_view file, std::uint64_t offset, std::string_view what);
+[[gnu::cold]] std::string damage_text(std::string_view file, std::uint64_t offset,
+                                      std::string_view what);
 
 inline Error damage(std::string_view file, std::uint64_t offset, std::string_view what) {
     return Error{damage_text(file, offset, what)};
