@@ -10,12 +10,14 @@ endif()
 target_link_libraries(raftbus_cli PUBLIC raftbus_node raftbus_load PRIVATE PkgConfig::LIBEDIT)
 
 add_executable(raftbus main.cpp)
+raftbus_link_hot_first(raftbus)
 target_link_libraries(raftbus PRIVATE raftbus_cli)
 set_target_properties(raftbus PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 # The same program with hooks for tests/system, which no release contains (docs/internals/development.md). Its
 # test_hooks.cpp comes before the library's, which is compiled alone so that it is not linked.
 add_executable(raftbus_test_program EXCLUDE_FROM_ALL $<TARGET_OBJECTS:raftbus> ../node/test_hooks.cpp)
+raftbus_link_hot_first(raftbus_test_program)
 target_compile_definitions(raftbus_test_program PRIVATE RAFTBUS_TEST_HOOKS)
 target_link_libraries(raftbus_test_program PRIVATE raftbus_cli)
 set_target_properties(raftbus_test_program PROPERTIES

@@ -1,15 +1,36 @@
-# raftbus_sources(variable [EXCEPT regex]): lists the sources in the current folder and below it.
+# raftbus_sources(variable [ONLY regex] [EXCEPT regex]): lists the sources in the current folder and
+# below it.
 function(raftbus_sources variable)
-    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "EXCEPT" "")
+    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "ONLY;EXCEPT" "")
     file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cpp)
+    if(ARG_ONLY)
+        list(FILTER sources INCLUDE REGEX "${ARG_ONLY}")
+    endif()
     if(ARG_EXCEPT)
         list(FILTER sources EXCLUDE REGEX "${ARG_EXCEPT}")
     endif()
     set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 
-# raftbus_library(name [EXCEPT regex]): builds those sources as the static library raftbus_<name>.
+# raftbus_library(name [ONLY regex] [EXCEPT regex] [SECOND_UNIT regex]): builds those sources as the
+# static library raftbus_<name>. They form one unit (cmake/unity.cmake). The sources that match
+# SECOND_UNIT form another, which pays if they need few of the first unit's headers.
 function(raftbus_library name)
-    raftbus_sources(sources ${ARGN})
-    add_library(raftbus_${name} STATIC ${sources})
+    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "ONLY;EXCEPT;SECOND_UNIT" "")
+    raftbus_sources(sources ONLY "${ARG_ONLY}" EXCEPT "${ARG_EXCEPT}")
+    add_library(raftbus_${name} STATIC)
+    set_target_properties(raftbus_${name} PROPERTIES UNITY_BUILD OFF RAFTBUS_SOURCES "${sources}")
+    if(NOT RAFTBUS_UNITY)
+        target_sources(raftbus_${name} PRIVATE ${sources})
+        return()
+    endif()
+    set(second ${sources})
+    if(ARG_SECOND_UNIT)
+        list(FILTER sources EXCLUDE REGEX "${ARG_SECOND_UNIT}")
+    endif()
+    list(REMOVE_ITEM second ${sources})
+    raftbus_unit(raftbus_${name} ${name}_unit ${sources})
+    if(second)
+        raftbus_unit(raftbus_${name} ${name}_unit_2 ${second})
+    endif()
 endfunction()

@@ -6,11 +6,11 @@
 # Owns: that number. Must not know: what is built.
 
 # build_jobs: prints one more than there are processors, and fewer where memory is short: the
-# largest sources take up to 1.5 GB.
+# largest units take up to 2.2 GB.
 build_jobs() {
     local jobs memory
     jobs=$(($(nproc) + 1))
-    memory=$(awk '$1 == "MemAvailable:" { print int($2 / 1500000) }' /proc/meminfo 2>/dev/null)
+    memory=$(awk '$1 == "MemAvailable:" { print int($2 / 2200000) }' /proc/meminfo 2>/dev/null)
     ((${memory:-$jobs} >= jobs)) || jobs=$memory
     echo $((jobs > 0 ? jobs : 1))
 }

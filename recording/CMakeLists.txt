@@ -1,5 +1,7 @@
-raftbus_library(recording)
-target_link_libraries(raftbus_recording PUBLIC raftbus_actors)
-# Pictures are large templates that only this source needs.
-set_source_files_properties(data/pictures.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
-    COMPILE_OPTIONS $<$<CONFIG:Debug>:-O0>)
+# What runs in each turn of an actor, and what runs only for a picture or a replay.
+set(rare "chapters|one_piece_node|replay|data/log_replay|data/pictures")
+raftbus_library(recording EXCEPT "^(${rare}).cpp")
+raftbus_library(replay ONLY "^(${rare}).cpp")
+target_compile_definitions(raftbus_replay PRIVATE $<$<CONFIG:Release>:NDEBUG>)
+target_link_libraries(raftbus_recording PUBLIC raftbus_actors raftbus_replay)
+target_link_libraries(raftbus_replay PUBLIC raftbus_recording)

@@ -31,7 +31,7 @@ constexpr std::size_t kAnyNumber = SIZE_MAX;  // of words, for an argument that 
 
 // Returns "txn set a, get b", from the steps of both branches.
 std::string transaction_text(std::string_view bytes) {
-    const Result<Transaction> transaction = read_transaction(bytes);
+    const Result<Transaction> transaction = raftbus::read_transaction(bytes);
     if (!transaction) return "damaged";
     std::vector<std::string> steps;
     for (const auto* branch : {&transaction->then, &transaction->otherwise})

@@ -6,8 +6,6 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS mutants.cmake)
 # The program has actors of its own, since most mutants are there, also in headers. Of the other
 # floors it has the mutated sources: its objects come first, so the honest ones are not linked.
 set(copies ${CMAKE_CURRENT_BINARY_DIR}/mutated)
-get_target_property(honest raftbus_actors SOURCES)
-list(TRANSFORM honest PREPEND ${CMAKE_SOURCE_DIR}/actors/)
 foreach(file ${mutated_files})
     add_custom_command(
         OUTPUT ${copies}/${file}
@@ -15,21 +13,32 @@ foreach(file ${mutated_files})
             -P ${CMAKE_CURRENT_SOURCE_DIR}/plant.cmake
         DEPENDS ${CMAKE_SOURCE_DIR}/${file} mutants.cmake plant.cmake
         VERBATIM)
-    list(REMOVE_ITEM honest ${CMAKE_SOURCE_DIR}/${file})
-    if(file MATCHES "^actors/")
-        list(APPEND actors ${copies}/${file})
-    else()
-        list(APPEND others ${copies}/${file})
-        list(APPEND replaced ${file})
-    endif()
 endforeach()
-raftbus_apart(${replaced})
+list(TRANSFORM mutated_files PREPEND ${copies}/ OUTPUT_VARIABLE all_copies)
+add_custom_target(planted_copies DEPENDS ${all_copies})
+
 add_compile_options(-O1 -g0)  # compiling takes longer than the hunt
 include_directories(BEFORE ${copies})
 link_libraries(raftbus_sim)
-add_library(planted_actors OBJECT ${honest} ${actors})
-add_library(planted_others OBJECT ${others})
-add_dependencies(planted_others planted_actors)  # for the copies of headers
+
+# A layer is one unit, so each layer with a mutant is compiled again as a whole. Its objects precede
+# the libraries, and the linker therefore never takes the original unit.
+list(TRANSFORM mutated_files REPLACE "/.*" "" OUTPUT_VARIABLE layers)
+list(REMOVE_DUPLICATES layers)
+foreach(layer ${layers})
+    add_library(planted_${layer} OBJECT)
+    add_dependencies(planted_${layer} planted_copies)
+    set_property(TARGET planted_${layer} PROPERTY UNITY_BUILD_BATCH_SIZE 0)
+    get_target_property(sources raftbus_${layer} RAFTBUS_SOURCES)
+    foreach(source ${sources})
+        if(${layer}/${source} IN_LIST mutated_files)
+            target_sources(planted_${layer} PRIVATE ${copies}/${layer}/${source})
+        else()
+            target_sources(planted_${layer} PRIVATE ${CMAKE_SOURCE_DIR}/${layer}/${source})
+        endif()
+    endforeach()
+endforeach()
+list(TRANSFORM layers PREPEND planted_)
 
 add_executable(planted
     bug.cpp
@@ -43,4 +52,4 @@ add_executable(planted
     mutants.cpp
     script.cpp
 )
-target_link_libraries(planted PRIVATE planted_actors planted_others)
+target_link_libraries(planted PRIVATE ${layers})
