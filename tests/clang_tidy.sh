@@ -57,5 +57,5 @@ echo "clang-tidy: $(wc -w <<<"$sources") sources"
 find "$scratch" -name '*.cpp' -print0 | xargs -0 -P "$(nproc)" -I {} \
     "${tidy[@]}" --quiet --config-file=.clang-tidy {} -- -std=c++20 -I. -fno-caret-diagnostics \
     -I./clients/cpp/include -DMSGPACK_NO_BOOST -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
-    -DRAFTBUS_SIM -DRAFTBUS_VERSION='"0"' -DRAFTBUS_SOURCE_DIR='"."' -DSCENARIOS='"."' || exit 1
+    -DRAFTBUS_SIM -DRAFTBUS_VERSION='"0"' || exit 1
 [[ ${1:-} != --record ]] || git rev-parse HEAD >"$record"

@@ -49,4 +49,3 @@ raftbus_test(raft_test
         transcript_test.cpp
     LIBRARIES raftbus_testing raftbus_actors GTest::gmock
 )
-target_compile_definitions(raft_test PRIVATE SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/../scenarios")

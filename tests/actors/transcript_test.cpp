@@ -12,6 +12,7 @@
 #include <sstream>
 
 #include "messages/text.hpp"
+#include "tests/testing/checkout.hpp"
 #include "tests/testing/stage.hpp"
 
 namespace raftbus::testing {
@@ -147,7 +148,8 @@ private:
 
 std::vector<std::filesystem::path> scenarios() {
     std::vector<std::filesystem::path> files;
-    for (const auto& entry : std::filesystem::directory_iterator(SCENARIOS))
+    for (const auto& entry :
+         std::filesystem::directory_iterator(raftbus::testing::in_checkout("tests/scenarios")))
         files.push_back(entry.path());
     std::sort(files.begin(), files.end());
     return files;

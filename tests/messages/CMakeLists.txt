@@ -2,4 +2,3 @@ raftbus_sources(sources)
 raftbus_test(messages_test SOURCES ${sources}
     LIBRARIES raftbus_messages nlohmann_json::nlohmann_json)
 # Tests that read docs/ find it here.
-target_compile_definitions(messages_test PRIVATE RAFTBUS_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

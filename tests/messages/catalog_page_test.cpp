@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "messages/catalog.hpp"
+#include "tests/testing/checkout.hpp"
 
 namespace raftbus {
 namespace catalog_page_test {
@@ -26,7 +27,7 @@ std::vector<std::string> cells(const std::string& row) {
 
 // Message name to fields, in the order of the page.
 std::vector<std::pair<std::string, std::string>> page() {
-    std::ifstream in(RAFTBUS_SOURCE_DIR "/tests/messages/catalog.md");
+    std::ifstream in(raftbus::testing::in_checkout("tests/messages/catalog.md"));
     std::vector<std::pair<std::string, std::string>> rows;
     bool inside = false;
     for (std::string line; std::getline(in, line);) {

@@ -14,6 +14,7 @@
 #include "messages/protocol/fields.hpp"
 #include "messages/protocol/op_kinds.hpp"
 #include "messages/protocol/replies.hpp"
+#include "tests/testing/checkout.hpp"
 
 namespace raftbus::client {
 namespace protocol_page_test {
@@ -36,7 +37,7 @@ std::string to_hex(std::string_view bytes) {
 }
 
 nlohmann::json vectors(const char* part) {
-    std::ifstream file(RAFTBUS_SOURCE_DIR "/docs/protocol-vectors.json");
+    std::ifstream file(raftbus::testing::in_checkout("docs/protocol-vectors.json"));
     return nlohmann::json::parse(file).at(part);
 }
 
@@ -76,13 +77,13 @@ std::string tables_text() {
 
 // RAFTBUS_REWRITE=1 writes the tables into the file.
 TEST(ProtocolVectors, ListTheOperationsAndErrorsOfTheNode) {
-    constexpr const char* kPath = RAFTBUS_SOURCE_DIR "/docs/protocol-vectors.json";
-    std::ifstream file(kPath);
+    const std::filesystem::path path = raftbus::testing::in_checkout("docs/protocol-vectors.json");
+    std::ifstream file(path);
     std::string text(std::istreambuf_iterator<char>(file), {});
     const std::size_t start = text.find("  \"operations\": [");
     const std::size_t size = text.find("  \"requests\": [") - start;
     if (std::getenv("RAFTBUS_REWRITE") != nullptr)
-        std::ofstream(kPath) << text.replace(start, size, tables_text());
+        std::ofstream(path) << text.replace(start, size, tables_text());
     else
         EXPECT_EQ(text.substr(start, size), tables_text());
 }
@@ -185,7 +186,7 @@ TEST(ProtocolVectors, RepliesAreWrittenAsTheySay) {
 // ---- docs/reference/protocol.md
 
 std::string page() {
-    std::ifstream file(RAFTBUS_SOURCE_DIR "/docs/reference/protocol.md");
+    std::ifstream file(raftbus::testing::in_checkout("docs/reference/protocol.md"));
     return {std::istreambuf_iterator<char>(file), {}};
 }
 

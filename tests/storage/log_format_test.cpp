@@ -10,13 +10,14 @@
 
 #include "storage/log/format.hpp"
 #include "storage/log/writer.hpp"
+#include "tests/testing/checkout.hpp"
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
 namespace log_format_test {
 
 std::string the_page() {
-    std::ifstream file(std::string(RAFTBUS_SOURCE_DIR) + "/docs/reference/formats.md");
+    std::ifstream file(raftbus::testing::in_checkout("docs/reference/formats.md"));
     std::ostringstream text;
     text << file.rdbuf();
     return text.str();
