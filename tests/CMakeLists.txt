@@ -16,7 +16,7 @@ endforeach()
 # Instrumentation doubles the time to compile a source. The linker keeps the first copy of an inline
 # function, so the instrumented core layers precede the tests' objects.
 if(RAFTBUS_SANITIZE AND NOT RAFTBUS_SANITIZE_TESTS)
-    set(large actors_test cli_test raft_test storage_test)
+    set(large actors_test cli_test fuzz_test raft_test storage_test)
     set(core $<TARGET_FILE:raftbus_actors> $<TARGET_FILE:raftbus_storage> $<TARGET_FILE:raftbus_messages>)
     # The macro keeps Abseil's types equal in instrumented and other sources.
     set_property(TARGET ${large} raftbus_sim raftbus_testing APPEND PROPERTY COMPILE_OPTIONS

@@ -2,23 +2,21 @@
 # fuzz_test runs all of them on a fixed set of inputs. With RAFTBUS_FUZZ each is a libFuzzer program
 # instead; `tests/soak.sh fuzz` builds and runs those.
 option(RAFTBUS_FUZZ "build the fuzz targets as libFuzzer programs; takes clang" OFF)
-set(CMAKE_UNITY_BUILD OFF)  # each target is a program's only source, too
 set(targets batch_body client_request etcd_call log_recovery peer_message snapshot)
-
-# With the parts of the simulator that are needed here, and no more: clang would have to compile all
-# of it.
-add_library(raftbus_fuzz STATIC
-    corpus.cpp
-    ${CMAKE_SOURCE_DIR}/sim/sim_base.cpp
-    ${CMAKE_SOURCE_DIR}/sim/sim_disk.cpp
-    ${CMAKE_SOURCE_DIR}/sim/sim_file.cpp
-)
-target_link_libraries(raftbus_fuzz PUBLIC raftbus_storage raftbus_etcd)
 
 if(RAFTBUS_FUZZ)
     if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
         message(FATAL_ERROR "libFuzzer comes with clang: use `cmake --preset fuzz`")
     endif()
+    # The targets need only the simulator's disk, and the whole simulator is slow to compile.
+    add_library(raftbus_fuzz STATIC
+        corpus.cpp
+        ${CMAKE_SOURCE_DIR}/sim/sim_base.cpp
+        ${CMAKE_SOURCE_DIR}/sim/sim_disk.cpp
+        ${CMAKE_SOURCE_DIR}/sim/sim_file.cpp
+    )
+    target_compile_definitions(raftbus_fuzz PUBLIC RAFTBUS_LIBFUZZER)
+    target_link_libraries(raftbus_fuzz PUBLIC raftbus_storage raftbus_etcd)
     # Everything links raftbus_messages, and so is instrumented, too.
     set(sanitizers address,undefined)
     target_compile_options(raftbus_messages PUBLIC
@@ -38,8 +36,5 @@ endif()
 
 # In one program each needs a name of its own.
 list(TRANSFORM targets REPLACE "(.+)" "fuzz_\\1.cpp" OUTPUT_VARIABLE sources)
-foreach(name ${targets})
-    set_source_files_properties(fuzz_${name}.cpp PROPERTIES
-        COMPILE_DEFINITIONS LLVMFuzzerTestOneInput=fuzz_${name})
-endforeach()
-raftbus_test(fuzz_test SOURCES found_test.cpp fuzz_test.cpp ${sources} LIBRARIES raftbus_fuzz)
+raftbus_test(fuzz_test SOURCES corpus.cpp found_test.cpp fuzz_test.cpp ${sources}
+    LIBRARIES raftbus_sim raftbus_etcd)

@@ -10,9 +10,14 @@
 #include <cstdint>
 #include <string_view>
 
-// Returns 0, as libFuzzer wants. `data` is exactly `size` bytes, so that the address sanitizer sees
-// a read beyond them.
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
+// The name of a target's function: libFuzzer's entry point, or fuzz_NAME in fuzz_test. The function
+// returns 0, as libFuzzer wants. Its `data` is exactly `size` bytes, so that the address sanitizer
+// sees a read beyond them.
+#ifdef RAFTBUS_LIBFUZZER
+#define RAFTBUS_FUZZ_TARGET(name) LLVMFuzzerTestOneInput
+#else
+#define RAFTBUS_FUZZ_TARGET(name) fuzz_##name
+#endif
 
 namespace raftbus::fuzz {
 

@@ -92,7 +92,7 @@ void check_body(std::uint32_t count, std::string_view body) {
 }  // namespace
 }  // namespace raftbus::fuzz
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+extern "C" int RAFTBUS_FUZZ_TARGET(batch_body)(const std::uint8_t* data, std::size_t size) {
     if (size > 0) raftbus::fuzz::check_body(data[0], raftbus::fuzz::view_of(data + 1, size - 1));
     return 0;
 }

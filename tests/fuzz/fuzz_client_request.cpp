@@ -76,7 +76,7 @@ void check_parcel(std::string_view parcel) {
 }  // namespace
 }  // namespace raftbus::fuzz
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+extern "C" int RAFTBUS_FUZZ_TARGET(client_request)(const std::uint8_t* data, std::size_t size) {
     raftbus::fuzz::check_body(raftbus::fuzz::view_of(data, size));
     raftbus::fuzz::check_parcel(raftbus::fuzz::view_of(data, size));
     return 0;

@@ -84,7 +84,7 @@ void run_connection(etcd::Translator& translator, LeaderlessGateway& gateway,
 }  // namespace
 }  // namespace raftbus::fuzz
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+extern "C" int RAFTBUS_FUZZ_TARGET(etcd_call)(const std::uint8_t* data, std::size_t size) {
     using namespace raftbus;
     fuzz::LeaderlessGateway gateway;
     etcd::Translator translator(gateway, {}, Moment());

@@ -106,7 +106,7 @@ void check_log(std::string_view segments, bool corrected) {
 }  // namespace
 }  // namespace raftbus::fuzz
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+extern "C" int RAFTBUS_FUZZ_TARGET(log_recovery)(const std::uint8_t* data, std::size_t size) {
     if (size > 0)
         raftbus::fuzz::check_log(raftbus::fuzz::view_of(data + 1, size - 1), data[0] % 2 == 1);
     return 0;

@@ -46,7 +46,7 @@ void check_message(std::string_view head) {
 }  // namespace
 }  // namespace raftbus::fuzz
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+extern "C" int RAFTBUS_FUZZ_TARGET(peer_message)(const std::uint8_t* data, std::size_t size) {
     raftbus::fuzz::check_message(raftbus::fuzz::view_of(data, size));
     return 0;
 }

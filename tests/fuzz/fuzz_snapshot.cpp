@@ -52,7 +52,7 @@ void check_snapshot(std::string_view bytes, std::size_t piece) {
 }  // namespace
 }  // namespace raftbus::fuzz
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+extern "C" int RAFTBUS_FUZZ_TARGET(snapshot)(const std::uint8_t* data, std::size_t size) {
     if (size > 0)
         raftbus::fuzz::check_snapshot(raftbus::fuzz::view_of(data + 1, size - 1), data[0] + 1U);
     return 0;
