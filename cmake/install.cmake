@@ -2,6 +2,7 @@
 # in clients/cpp.
 include(GNUInstallDirs)
 set(RAFTBUS_UNIT_DIR lib/systemd/system CACHE STRING "where the systemd unit is installed")
+option(RAFTBUS_SPLIT_DEBUG "install the debug information as a separate file" ON)
 
 install(TARGETS raftbus COMPONENT program)
 install(FILES launch/raftbus.sysusers DESTINATION lib/sysusers.d
@@ -21,3 +22,8 @@ install(CODE "
     set(man_dir \"${CMAKE_INSTALL_MANDIR}\")
     set(unit_dir \"${RAFTBUS_UNIT_DIR}\")
     include(\"${CMAKE_CURRENT_LIST_DIR}/install_generated.cmake\")" COMPONENT program)
+if(RAFTBUS_SPLIT_DEBUG)
+    install(CODE "
+        set(objcopy \"${CMAKE_OBJCOPY}\")
+        include(\"${CMAKE_CURRENT_LIST_DIR}/install_debug.cmake\")" COMPONENT program)
+endif()

@@ -53,3 +53,17 @@ words() { grep -oE '[[:alnum:]-]+' | sort -u; }
     install_to /usr
     [ "$(cat "$BATS_TEST_TMPDIR/etc/raftbus/raftbus.conf")" = 'id = 2' ]
 }
+
+@test "the installed program has its debug information in a separate file, which gdb finds" {
+    local installed=$BATS_TEST_TMPDIR/opt/x/bin/raftbus round
+    install -D "$RAFTBUS_BIN" "$installed"
+    for round in first second; do
+        DESTDIR=$BATS_TEST_TMPDIR cmake -DCMAKE_INSTALL_PREFIX=/opt/x "-Dprogram=$RAFTBUS_BIN" \
+            "-Dscratch=$BATS_TEST_TMPDIR/$round" -Dbin_dir=bin -Dobjcopy=objcopy \
+            -P "$top/cmake/install_debug.cmake"
+    done
+    run -0 readelf --sections --wide "$installed"
+    [[ $output == *.symtab* && $output != *.debug_info* ]]
+    run -0 gdb -batch -ex 'break main' -ex run -ex frame --args "$installed" version
+    says "main.cpp:"
+}
