@@ -9,30 +9,37 @@ usage() {
     cat <<'END'
 usage: tests/clang_tidy.sh [REVISION | --all | --record]
 
-Checks the sources that have changed since REVISION, committed or not. By default it checks those
-that have changed since the last recorded pass, so that no commit escapes the check.
---record does the same, and then records the pass in tests/lint/clang_tidy_passed.txt: commit that file.
-Exit code 1 if anything is found. .clang-tidy is written for version 14. Other versions have other
-checks, so their findings are only warnings, and they cannot record a pass.
+Checks the sources that have changed since REVISION, also those that git does not track yet. The
+default is the commit named in tests/lint/clang_tidy_passed.txt, so that no commit escapes the check.
+--record does the same, and then writes the current commit to that file: commit the file.
+The exit code is 1 if anything is found, and 2 if the revision is missing. .clang-tidy is written for
+version 14. Other versions have other checks, so their findings are only warnings, and they cannot
+record a pass.
 END
 }
 
 cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/.."
 git() { command git -c safe.directory="$PWD" "$@"; }
-paths=('*.?pp' ':!bench' ':!tests/fuzz') # each of those is a program of its own
-
 record=tests/lint/clang_tidy_passed.txt
 
 # changed_since REVISION: lists the sources whose content is new. A file that was only moved is left out.
-changed_since() { git diff --name-only -M100% --diff-filter=dr "$1" -- "${paths[@]}"; }
+changed_since() {
+    if ! git rev-parse --quiet --verify "$1^{commit}" >/dev/null; then
+        echo "tests/clang_tidy.sh: this clone lacks the base commit '$1'." \
+            "Run 'git fetch --unshallow', or check every source with --all." >&2
+        return 2
+    fi
+    git diff --name-only -M100% --diff-filter=dr "$1" -- '*.?pp' &&
+        git ls-files --others --exclude-standard -- '*.?pp'
+}
 
 case ${1:-} in
 -h | --help)
     usage
     exit 0
     ;;
---all) sources=$(git ls-files -- "${paths[@]}") ;;
-'' | --record) sources=$(changed_since "$(git log -1 --format=%H -- "$record")") ;;
+--all) sources=$(git ls-files --cached --others --exclude-standard -- '*.?pp') ;;
+'' | --record) sources=$(changed_since "$(cat "$record")") ;;
 *) sources=$(changed_since "$1") ;;
 esac
 
@@ -49,12 +56,13 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 for source in $sources; do
     floor=${source/#tests\//tests_}
-    [[ $source != clients/cpp/tests/* ]] || floor=${source//\//_} # each is a program of its own
+    # Each of these sources is a program of its own.
+    [[ $source != clients/cpp/tests/* && $source != bench/* ]] || floor=${source//\//_}
     [[ $source != tests/toolkit/core_test.cpp ]] || floor=core_test # it is compiled alone
     echo "#include \"$source\"  // NOLINT" >>"$scratch/${floor%%/*}.cpp"
 done
 echo "clang-tidy: $(wc -w <<<"$sources") sources"
-find "$scratch" -name '*.cpp' -print0 | xargs -0 -P "$(nproc)" -I {} \
+find "$scratch" -name '*.cpp' -print0 | xargs -0 -r -P "$(nproc)" -I {} \
     "${tidy[@]}" --quiet --config-file=.clang-tidy {} -- -std=c++20 -I. -fno-caret-diagnostics \
     -I./clients/cpp/include -DMSGPACK_NO_BOOST -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
     -DRAFTBUS_SIM -DRAFTBUS_VERSION='"0"' || exit 1

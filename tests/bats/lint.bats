@@ -1,6 +1,9 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MPL-2.0
-# Each check of tests/lint/run.py finds a fault in a new file, and ignores exempt files.
+# Each check of tests/lint/run.py and tests/clang_tidy.sh finds a fault in a new file, and ignores
+# exempt files.
+
+# bats file_tags=linters
 
 bats_require_minimum_version 1.5.0
 
@@ -12,10 +15,14 @@ setup() {
     write old.py 'import os' 'def untyped(x): return x + y'
     write old.sh 'cd nowhere'
     write observe/page/web/old.js 'var shared = 1;' 'shared.missing();'
+    write bench/old.cpp 'bool old(int a) { return a == a; }'
     git add .
     git -c user.name=test -c user.email=test@localhost commit --quiet --no-gpg-sign -m old
     mkdir tests
     cp -r "$BATS_TEST_DIRNAME/../lint" tests/
+    cp "$BATS_TEST_DIRNAME/../clang_tidy.sh" tests/
+    cp "$BATS_TEST_DIRNAME/../../.clang-tidy" .
+    git rev-parse HEAD >tests/lint/clang_tidy_passed.txt
     write tests/lint/exempt.txt "commit $(git rev-parse HEAD)" "$(git ls-files)"
 }
 
@@ -61,4 +68,29 @@ reported() {
     echo new.py >>tests/lint/exempt.txt
     run -1 tests/lint/run.py exemptions
     [[ $output == *"new.py is new"* ]]
+}
+
+@test "clang-tidy reports new sources in every folder, tracked or not, and records no pass" {
+    command -v clang-tidy-14 >/dev/null || skip "clang-tidy-14 is not installed"
+    local file
+    for file in messages/a.cpp bench/b.cpp bench/c.cpp tests/fuzz/d.cpp; do
+        write "$file" 'int main(int a, char**) { return a == a; }'
+    done
+    git add bench/b.cpp tests/lint/clang_tidy_passed.txt
+    git -c user.name=test -c user.email=test@localhost commit --quiet --no-gpg-sign -m new
+    run -1 tests/clang_tidy.sh --record
+    output=${output//"$PWD/"/}
+    output=${output//.\//}
+    reported messages/a.cpp:1 bench/b.cpp:1 bench/c.cpp:1 tests/fuzz/d.cpp:1
+    git diff --quiet
+}
+
+@test "a check whose base commit is missing fails" {
+    local missing=0123456789012345678901234567890123456789
+    echo "$missing" >tests/lint/clang_tidy_passed.txt
+    run -2 tests/clang_tidy.sh
+    [[ $output == *"lacks the base commit '$missing'"* ]]
+    sed -i "1s/.*/commit $missing/" tests/lint/exempt.txt
+    run -1 tests/lint/run.py exemptions
+    [[ $output == *"lacks the base commit $missing"* ]]
 }

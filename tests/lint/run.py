@@ -91,7 +91,7 @@ def check_exemptions(tree: Tree) -> None:
     try:
         old = git("ls-tree", "-z", "-r", "--name-only", tree.baseline)
     except Failed:
-        raise Skipped(f"this clone lacks commit {tree.baseline}") from None
+        raise Failed(f"This clone lacks the base commit {tree.baseline}. Run 'git fetch --unshallow'.") from None
     moved = git("diff", "-z", "--name-only", "--find-renames", "-l0", "--diff-filter=R", tree.baseline)
     if added := sorted(tree.exempt.difference(old, moved)):
         raise Failed("\n".join(f"{file} is new and cannot be exempt. Remove it from tests/lint/exempt.txt."
