@@ -9,6 +9,7 @@ import ctypes
 import os
 import pathlib
 import random
+import re
 import shutil
 import signal
 import socket
@@ -26,6 +27,7 @@ NEWEST = 11  # version of the messages between nodes
 PATIENCE = 30  # seconds until "eventually" has failed
 _STEP = 0.01  # seconds between two looks
 _PR_SET_PDEATHSIG = 1
+_SANITIZER_REPORT = re.compile(rb"(ERROR|WARNING): \w+Sanitizer|: runtime error: ")
 _libc = ctypes.CDLL(None)
 
 
@@ -155,6 +157,12 @@ class Node:
         fields = pathlib.Path(f"/proc/{self.process.pid}/statm").read_text().split()
         return int(fields[1]) * os.sysconf("SC_PAGE_SIZE")
 
+    def sanitizer_report(self):
+        """Returns the log from the first finding of a sanitizer on, or an empty string."""
+        log = self.log.read_bytes() if self.log.is_file() else b""
+        found = _SANITIZER_REPORT.search(log)
+        return log[log.rfind(b"\n", 0, found.start()) + 1:][:20_000].decode(errors="replace") if found else ""
+
     def log_tail(self, lines=25):
         if not self.log.exists():
             return "(no log)"
@@ -187,7 +195,9 @@ class Cluster:
             print(self.log_tails())
         for node in self.nodes.values():
             node.kill()
+        reports = "".join(node.sanitizer_report() for node in self.nodes.values())
         shutil.rmtree(self.directory, ignore_errors=True)
+        assert not reports, reports
 
     def node(self, number):
         return self.nodes[number]
