@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MPL-2.0
 # soak.sh: the long tests: simulates new seeds for a given time, and keeps the failures.
-# tests/run.sh is for every change, and ends within 40 minutes.
+# tests/run.sh has the tests for every change.
 #
 # Owns: which seeds come next, and where that is remembered. Must not know: what a run does.
 set -euo pipefail
@@ -29,6 +29,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh clang-tidy
        tests/soak.sh planted
        tests/soak.sh sanitized
+       tests/soak.sh races [SECONDS]
        tests/soak.sh strict
 
   power-cuts  cuts the power of real nodes' disks, ROUNDS times for each file system (default 20)
@@ -66,6 +67,8 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   clang-tidy  looks for suspicious code in all sources (.clang-tidy)
   planted     checks that the simulator finds each deliberate bug of tests/planted
   sanitized   runs all C++ tests with every source instrumented by ASan and all checks of UBSan
+  races       runs whole nodes under TSan, with reader threads, history, etcd calls and HTTP, for
+              SECONDS (default 60)
   strict      compiles each source of the program alone, and treats warnings as errors
 
   TIME    how long: 30m, 8h (default 1h)
@@ -268,6 +271,16 @@ if [[ ${1:-} == sanitized ]]; then
     cmake --preset sanitized >/dev/null
     cmake --build --preset sanitized -j "$(build_jobs)"
     exec ctest --test-dir build/sanitized --output-on-failure -j "$(build_jobs)"
+fi
+
+if [[ ${1:-} == races ]]; then
+    cd "$top"
+    # shellcheck source=launch/jobs.sh
+    source launch/jobs.sh
+    cmake --preset tsan >/dev/null
+    cmake --build --preset tsan --target raftbus -j "$(build_jobs)"
+    TSAN_OPTIONS=suppressions=$PWD/tests/system/tsan_suppressions.txt RAFTBUS_BIN=$PWD/build/tsan/raftbus \
+        RAFTBUS_WHOLE_NODE_SECONDS=${2:-60} exec "$python" tests/system/run.py whole_node_test
 fi
 
 if [[ ${1:-} == strict ]]; then
