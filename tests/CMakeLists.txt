@@ -24,5 +24,5 @@ if(RAFTBUS_SANITIZE AND NOT RAFTBUS_SANITIZE_TESTS)
     set_property(TARGET ${large} APPEND PROPERTY LINK_OPTIONS -Wl,--whole-archive ${core} -Wl,--no-whole-archive)
 endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RAFTBUS_SANITIZE)
-    add_subdirectory(planted)  # they take many runs, which are slow in any other build
+    add_subdirectory(planted EXCLUDE_FROM_ALL)  # they take many runs, which are slow in any other build
 endif()
