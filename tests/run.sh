@@ -4,24 +4,31 @@
 #
 # Owns: the order of the suites and the sum. Must not know: what a test is about.
 #
-# Tests of real processes wait most of the time, compilers and simulated runs never. So both run at
-# the same time, the latter with a lower priority (nice). Each suite runs in a process of its own,
-# writes its output to a log and its counts to a file.
+# Tests of real processes wait most of the time, compilers and simulated runs never. So the suites
+# run in lanes at the same time, and the lane that computes has a lower priority. Each lane is a
+# process group of its own, and its suites write their counts and times to files.
 set -euo pipefail
 
 usage() {
     cat <<'END'
 usage: tests/run.sh [SUITE...]
 
-  unit     the unit tests under ASan and UBSan (build/dev), and those of the bus under TSan (build/tsan)
-  sim      the tests in virtual time; 200 simulated minutes under all faults
-  bats     launch/cluster.sh and the commands, as typed
-  system   real clusters: the protocol, failures, random faults, garbage; with unit, some under ASan too
-  lint     clang-tidy on changed C++ sources; linters and type checkers on new scripts
-  all      all five (default)
+Without arguments, runs these suites on the release build:
+  unit        the unit tests
+  sim         the tests in virtual time; 200 simulated minutes under all faults
+  bats        launch/cluster.sh and the commands, as typed
+  system      real clusters: the protocols, failures, random faults, garbage
 
-Ends with the line "N passed, N failed", and with exit code 1 if anything failed. Asks no questions,
-and leaves no node or file behind. tests/soak.sh runs for hours.
+"extra" runs the other suites, which need more packages and two more builds:
+  sanitizers  the unit tests and whole nodes under ASan and UBSan, and the bus under TSan
+  interop     the clients in other languages, and other programs that read our formats
+  lint        clang-tidy on changed C++ sources; linters and type checkers on new scripts
+
+"all" runs all seven. "quick" checks a small change: it runs the unit tests, the source rules,
+16 seeds and a new user's path.
+
+Ends with the time of each suite and the line "N passed, N failed". The exit code is 1 if anything
+failed. Asks no questions, and leaves no node or file behind. tests/soak.sh has the long tests.
   RAFTBUS_CHAOS_SECONDS, RAFTBUS_CHAOS_SEED   how long random faults last (40), and which ones
 END
 }
@@ -34,7 +41,7 @@ source launch/jobs.sh
 
 jobs=$(build_jobs)
 scratch=
-running=() # the suites' process groups
+running=() # the lanes' process groups
 
 # ---- counting
 
@@ -64,37 +71,66 @@ run() {
     "$@" 2>&1 </dev/null | tee "$log"
 }
 
-# ---- the suites
+# check NAME COMMAND...: counts the command as one test.
+check() {
+    local name=$1
+    shift
+    title "$name"
+    if "$@" 2>&1 </dev/null; then count "$name" 1 0 0; else broken "$name"; fi
+}
 
-# unit_suite PRESET [TARGET...]: builds and runs a preset's unit tests: all, or those of these
-# programs.
-unit_suite() {
-    local preset=$1 suite="unit ($1)" log=$scratch/$1.log results=$scratch/$1
+# timed NAME COMMAND...: runs the command, and keeps its wall and CPU time for the report.
+timed() {
+    local TIMEFORMAT="%0R %0U %0S $1"
+    shift
+    { time "$@" 2>&3 3>&-; } 3>&2 2>>"$scratch/times"
+}
+
+# ---- building, and running unit tests
+
+# build PRESET TARGET...
+build() {
+    local log=$scratch/configure-$1.log
+    cmake --preset "$1" >"$log" 2>&1 || {
+        tail -n 30 "$log"
+        return 1
+    }
+    cmake --build --preset "$1" -j "$jobs" --target "${@:2}" 2>&1 </dev/null
+}
+
+# build_programs SUITE...: builds what the suites' real processes run. RAFTBUS_BIN names another
+# release build, which must have raftbus-test beside it.
+build_programs() {
+    title "building the programs"
+    if [[ -z ${RAFTBUS_BIN:-} && $* =~ sim|bats|system|interop|quick ]]; then
+        build release raftbus raftbus_test_program || return
+    fi
+    [[ $* != *sanitizers* ]] || build dev raftbus
+}
+
+# unit_tests PRESET PROGRAM...: builds and runs these test programs.
+unit_tests() {
+    local preset=$1 suite="unit tests ($1)" results
     shift
     title "$suite"
-    if ! cmake --preset "$preset" >"$log" 2>&1; then
-        tail -n 30 "$log"
+    if ! build "$preset" "$@"; then
         broken "$suite"
         return 0
     fi
-    if ! run "$log" cmake --build --preset "$preset" -j "$jobs" ${1:+--target "$@"}; then
-        broken "$suite"
-        return 0
-    fi
-    mkdir "$results"
+    results=$(mktemp -d)
     local build=build/$preset
     [[ $preset != release ]] || build=build
     shards_of "$build" "$results" "$@" >"$results/list"
-    run "$log" xargs -a "$results/list" -P "$jobs" -L 1 tests/shard.sh || true
+    xargs -a "$results/list" -P "$jobs" -L 1 tests/shard.sh 2>&1 || true
     count_junit "$suite" "$results"
 }
 
-# shards_of BUILD RESULTS [TARGET...]: prints a line for each part of each test program.
+# shards_of BUILD RESULTS PROGRAM...: prints a line for each part of each test program.
 shards_of() {
     local build=$1 results=$2 program shard shards=8
     shift 2
     for program in "$build"/tests/*/*_test; do
-        [[ -x $program && (-z ${1:-} || " $* " == *" $(basename "$program") "*) ]] || continue
+        [[ -x $program && " $* " == *" $(basename "$program") "* ]] || continue
         for ((shard = 0; shard < shards; shard++)); do
             echo "$program $shard $shards $results"
         done
@@ -130,38 +166,40 @@ sum() {
 # test_programs CMAKE_FILE...: prints the names of the test programs that the files define.
 test_programs() { sed -n 's/^raftbus_test(\([a-z_]*\).*/\1/p' "$@"; }
 
-# The tests in virtual time are too slow under the sanitizers, so a few seeds run there instead.
-suite_unit() {
+# unit_tests_in_real_time PRESET: runs every test program except those of the sim suite.
+unit_tests_in_real_time() {
     local programs
     mapfile -t programs < <(test_programs tests/*/CMakeLists.txt |
         grep -vxFf <(test_programs tests/sim/CMakeLists.txt))
-    unit_suite dev raftbus "${programs[@]}"
-    if run "$scratch/sanitized.log" build/dev/raftbus sim --seeds 1..16 --duration 5s -j "$jobs"; then
-        count "sanitized seeds" 1 0 0
-    else
-        broken "sanitized seeds"
-    fi
-    unit_suite tsan bus_test
+    unit_tests "$1" "${programs[@]}"
 }
 
-# Built once for all suites, with the one that tests/system injects faults with. RAFTBUS_BIN names
-# another program, which has that one beside it.
-build_program() {
-    [[ -z ${RAFTBUS_BIN:-} ]] || return 0
-    title "build/raftbus"
-    cmake --preset release >"$scratch/release.log" 2>&1 || {
-        tail -n 30 "$scratch/release.log"
-        return 1
-    }
-    run "$scratch/release.log" cmake --build build --target raftbus raftbus_test_program \
-        -j "$jobs"
+# ---- the suites
+
+suite_unit() { unit_tests_in_real_time release; }
+
+# The tests in virtual time are too slow under the sanitizers, so a few seeds run there instead.
+suite_sanitizers() {
+    unit_tests_in_real_time dev
+    check "seeds under ASan" build/dev/raftbus sim --seeds 1..16 --duration 5s -j "$jobs"
+    unit_tests tsan bus_test
+}
+
+suite_quick() {
+    suite_unit
+    check "16 seeds" "${RAFTBUS_BIN:-build/raftbus}" sim --seeds 1..16 --duration 10s -j "$jobs"
+}
+
+suite_quick_system() {
+    run_bats "source rules" --filter-tags '!linters' tests/bats/tidy.bats
+    run_system system main_path_test
 }
 
 # All seeds together count as one test.
 suite_sim() {
     local log=$scratch/sim.log programs
     mapfile -t programs < <(test_programs tests/sim/CMakeLists.txt)
-    unit_suite release "${programs[@]}"
+    unit_tests release "${programs[@]}"
     title "simulator: seeds 1 to 200, 60 virtual seconds each"
     # In 10000023 snapshots outlast 30 s, in 10018502 a watch at a former member does. In 10016871 a
     # recovered node sends a snapshot right after its start. In 11013365 a second node claims a term.
@@ -182,28 +220,28 @@ suite_sim() {
         run "$log" "$program" sim --seed "$seed" --duration 10s || failed=1
     done
     count sim $((1 - failed)) "$failed" 0
-    title "simulator: seeds 401 to 450, replayed and beside the one-piece node"
-    if run "$log" "$program" sim --seeds 401..450 --refine -j "$jobs"; then
-        count refinement 1 0 0
-    else
-        count refinement 0 1 0
-    fi
+    check "simulator: seeds 401 to 450, replayed and beside the one-piece node" \
+        "$program" sim --seeds 401..450 --refine -j "$jobs"
 }
 
 suite_lint() {
-    title clang-tidy
-    if run "$scratch/lint.log" tests/clang_tidy.sh; then count lint 1 0 0; else broken lint; fi
+    check clang-tidy tests/clang_tidy.sh
     title "linters and type checkers"
     run "$scratch/lint.log" tests/lint/run.py || true
     count_closing_line lint "$scratch/lint.log"
+    run_bats "bats (linters)" --filter-tags linters tests/bats
 }
 
-suite_bats() {
-    local log=$scratch/bats.log
-    title bats
-    run "$log" bats --tap tests/bats || true
+suite_bats() { run_bats bats --filter-tags '!linters' tests/bats; }
+
+# run_bats SUITE ARGUMENTS...
+run_bats() {
+    local suite=$1 log=$scratch/$1.log
+    shift
+    title "$suite"
+    run "$log" bats --tap "$@" || true
     grep -qE '^1\.\.[0-9]+' "$log" || {
-        broken bats
+        broken "$suite"
         return 0
     }
     local planned all not_ok skips
@@ -212,31 +250,32 @@ suite_bats() {
     not_ok=$(grep -cE '^not ok ' "$log" || true)
     skips=$(grep -cE '^ok .* # skip' "$log" || true)
     not_ok=$((not_ok + planned - all)) # tests that never ran have failed
-    count bats $((planned - not_ok - skips)) "$not_ok" "$skips"
+    count "$suite" $((planned - not_ok - skips)) "$not_ok" "$skips"
 }
 
-suite_system() { run_system -j 2 --beside-others; }
+suite_system() { run_system system -j 2 --group core; }
 
-# Those that must run alone.
-suite_system_alone() { run_system --alone; }
+suite_system_alone() { run_system system --group alone; }
 
-# A few tests on the node that the unit suite has built with ASan and UBSan.
-suite_system_sanitized() {
+suite_interop() { run_system interop -j 2 --group interop; }
+
+suite_sanitized_nodes() {
     ASAN_OPTIONS=quarantine_size_mb=8 RAFTBUS_BIN=$PWD/build/dev/raftbus \
-        run_system -j 2 malformed_test restart_test
+        run_system "nodes under ASan" --group sanitized
 }
 
-# run_system OPTIONS...: passes the options to tests/system/run.py.
+# run_system SUITE OPTIONS...: passes the options to tests/system/run.py.
 run_system() {
-    local log=$scratch/system.log python
-    title "system"
+    local suite=$1 log=$scratch/$1.log python
+    shift
+    title "$suite"
     python=$(python_with_zmq) || {
         echo "no python3 that imports zmq and msgpack: install python3-zmq and python3-msgpack"
-        broken system
+        broken "$suite"
         return 0
     }
     run "$log" "$python" -u tests/system/run.py "$@" || true
-    count_closing_line system "$log"
+    count_closing_line "$suite" "$log"
 }
 
 # The first python3 in PATH may not be Debian's, which has the packages.
@@ -253,13 +292,16 @@ python_with_zmq() {
 
 # ---- start and end
 
-# start SUITE...: runs them one after the other, in a process group that a signal can end.
-start() {
-    local suite
+# start_lane NICENESS PORTS SUITE...: runs the suites one after the other, in a process group that a
+# signal can end.
+start_lane() {
+    local niceness=$1 ports=$2 suite
+    shift 2
+    (($#)) || return 0
     set -m
     (
-        renice -n "${nice_to_others:-0}" "$BASHPID" >/dev/null
-        for suite in "$@"; do "suite_$suite"; done
+        renice -n "$niceness" "$BASHPID" >/dev/null || true
+        for suite in "$@"; do RAFTBUS_TEST_PORTS=$ports timed "$suite" "suite_$suite"; done
     ) </dev/null &
     running+=($!)
     set +m
@@ -282,31 +324,37 @@ clean_up() {
     scratch=
 }
 
-# run_suites SUITE...: suites that wait for real processes run at the same time as those that
-# compute; their output is shown afterwards.
+# run_suites SUITE...: runs the suites in three lanes, of which two start nodes and therefore have
+# ports of their own. The output of those two is shown afterwards.
 run_suites() {
-    local suite computing=() waiting=()
+    local suite computing=() first=() second=()
     for suite in "$@"; do
         case $suite in
         unit | sim | lint) computing+=("$suite") ;;
-        *) waiting+=("$suite") ;;
+        system | interop) first+=("$suite") ;;
+        bats) second+=("$suite") ;;
+        sanitizers) computing+=("$suite") second+=(sanitized_nodes) ;;
+        quick) computing+=("$suite") second+=(quick_system) ;;
         esac
     done
-    if ((${#computing[@]} && ${#waiting[@]})); then
-        start "${waiting[@]}" >"$scratch/waiting" 2>&1
-        nice_to_others=10 start "${computing[@]}"
-    else
-        start "$@"
-    fi
-    wait "${running[@]}" || true
+    local ports=${RAFTBUS_TEST_PORTS:-10000-32000}
+    local border=$(((2 * ${ports#*-} + ${ports%-*}) / 3))
+    start_lane 0 "${ports%-*}-$border" "${first[@]}" >"$scratch/first" 2>&1
+    start_lane 0 "$border-${ports#*-}" "${second[@]}" >"$scratch/second" 2>&1
+    start_lane 10 "$ports" "${computing[@]}"
+    local lane
+    for lane in "${running[@]}"; do wait "$lane" || broken "a lane of suites"; done
     running=()
-    [[ ! -f $scratch/waiting ]] || cat "$scratch/waiting"
-    [[ " $* " != *" system "* ]] || suite_system_alone
-    [[ " $* " != *" system "* || " $* " != *" unit "* ]] || suite_system_sanitized
+    cat "$scratch/second" "$scratch/first"
+    [[ " $* " != *" system "* ]] || timed system_alone suite_system_alone
 }
 
-# report: prints the suites with failures, and the sum. False if there were any.
+# report: prints the times, the suites with failures, and the sum. False if there were failures.
 report() {
+    awk -v total="$SECONDS" '
+        BEGIN { printf "%-16s %8s %8s\n", "suite", "wall (s)", "CPU (s)" }
+        { printf "%-16s %8d %8d\n", $4, $1, $2 + $3; cpu += $2 + $3 }
+        END { printf "%-16s %8d %8d\n\n", "total", total, cpu }' "$scratch/times"
     awk '{ passed += $1; failed += $2; skipped += $3 }
          $2 { name = $0; sub(/^[0-9]+ [0-9]+ [0-9]+ /, "", name); print "failed in " name ": " $2 }
          END {
@@ -317,11 +365,13 @@ report() {
 }
 
 main() {
-    local suite suites=()
-    for suite in "${@:-all}"; do
+    local suite suites=() basic=(unit sim bats system) extra=(sanitizers interop lint)
+    (($#)) || set -- "${basic[@]}"
+    for suite in "$@"; do
         case $suite in
-        unit | sim | lint | bats | system) suites+=("$suite") ;;
-        all) suites+=(unit sim lint bats system) ;;
+        unit | sim | bats | system | sanitizers | interop | lint | quick) suites+=("$suite") ;;
+        extra) suites+=("${extra[@]}") ;;
+        all) suites+=("${basic[@]}" "${extra[@]}") ;;
         -h | --help | help)
             usage
             return 0
@@ -336,20 +386,22 @@ main() {
     trap clean_up EXIT
     trap 'exit 130' INT
     trap 'exit 143' TERM HUP
+    local lists=(cmake/packages-test.txt)
+    [[ ! ${suites[*]} =~ sanitizers|interop|lint ]] || lists+=(cmake/packages-test-extra.txt)
     # What no compiler reads is installed while the program is built.
-    install_missing cmake/packages.txt <(grep -e -dev$ cmake/packages-test.txt | grep -v rust)
-    install_missing cmake/packages-test.txt &
+    install_missing cmake/packages.txt <(grep -h -e -dev$ "${lists[@]}" | grep -v -e rust -e golang)
+    install_missing "${lists[@]}" &
     local installing=$!
     scratch=$(mktemp -d)
     : >"$scratch/counts"
     export TMPDIR=$scratch RAFTBUS_TEST_CLUSTERS=$scratch/clusters
     mkdir "$RAFTBUS_TEST_CLUSTERS"
-    if [[ ! ${suites[*]} =~ sim|bats|system ]] || build_program; then
+    if timed build build_programs "${suites[@]}"; then
         wait "$installing"
         run_suites "${suites[@]}"
     else
         wait "$installing"
-        broken "build/raftbus"
+        broken build
     fi
     echo
     report

@@ -21,6 +21,7 @@ results() {
         tr ' ' '\t' >"$out/results.tsv"
 }
 
+# bats test_tags=linters
 @test "shellcheck finds nothing" {
     cd "$top"
     shellcheck -x -a bench/compare.sh

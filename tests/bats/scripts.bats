@@ -4,6 +4,7 @@
 
 load helpers
 
+# bats test_tags=linters
 @test "shellcheck finds nothing" {
     cd "$top"
     shellcheck -x launch/*.sh tests/run.sh tests/{packages,system/dumps}/*.sh .ci/run tests/bats/helpers.bash
@@ -14,6 +15,16 @@ load helpers
     says "no suite" "usage"
     run -0 "$top/tests/run.sh" --help
     says unit bats system
+}
+
+@test "CI runs every file of system tests" {
+    cd "$top/tests/system"
+    local groups
+    groups=$(grep -oE -- '--group [a-z]+' ../run.sh | cut -d ' ' -f 2)
+    # shellcheck disable=SC2086 # Each group is an argument.
+    run -0 /usr/bin/python3 -B -c 'import run, sys
+print(*(name for name in run.every_file() if not any(run.GROUPS[one](name) for one in sys.argv[1:])))' $groups
+    [ -z "$output" ]
 }
 
 # Each script stops at a program that is replaced by a stub, which prints the working directory.
@@ -32,9 +43,9 @@ load helpers
         read -r script line <<<"$line"
         ln -sf "$checkout/$script" "$scratch/bin/link"
         run -0 "$script" "$line"
-        [ "$output" = "$checkout" ]
+        [ "$(sort -u <<<"$output")" = "$checkout" ]
         run -0 "$scratch/bin/link" "$line"
-        [ "$output" = "$checkout" ]
+        [ "$(sort -u <<<"$output")" = "$checkout" ]
     done
     cd "$top"
     for script in tests/run.sh bench/compare.sh; do

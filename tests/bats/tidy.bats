@@ -165,6 +165,7 @@ END
          }' "${sources[@]}" | none
 }
 
+# bats test_tags=linters
 @test "clang-format changes nothing" {
     command -v clang-format-14 >/dev/null || skip "clang-format-14 is not installed"
     clang-format-14 --dry-run -Werror "${sources[@]}"

@@ -44,7 +44,7 @@ def run(*command: str | Path, folder: Path = ROOT) -> str:
         done = subprocess.run(command, cwd=folder, env=environment, text=True, check=False,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     except FileNotFoundError:
-        raise Failed(f"{command[0]} is missing. Install the packages in cmake/packages-test.txt.") from None
+        raise Failed(f"{command[0]} is missing. Install the packages in cmake/packages-test-extra.txt.") from None
     if done.returncode:
         raise Failed(done.stdout.rstrip() or f"{command[0]} exited with code {done.returncode}.")
     return done.stdout

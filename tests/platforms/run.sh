@@ -137,7 +137,7 @@ step_readme() {
     inside 'trap "launch/cluster.sh down && launch/cluster.sh wipe" EXIT
         launch/cluster.sh up
         build/raftbus set colour blue'
-    inside tests/run.sh
+    inside 'tests/run.sh all'
 }
 
 steps=("$@")

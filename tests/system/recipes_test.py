@@ -173,7 +173,7 @@ class Recipes(unittest.TestCase):
         self.check("lua", "luajit", self.write("lua", "recipe.lua"))
 
     def test_go(self):
-        """Go takes half a gigabyte, so cmake/packages-test.txt leaves it out."""
+        """Go takes half a gigabyte, so cmake/packages-test-extra.txt leaves it out."""
         self.needs(shutil.which("go") and glob.glob(f"{GOPATH}/src/github.com/vmihailenco/msgpack/v5"),
                    "golang-go, golang-github-vmihailenco-msgpack.v5-dev")
         built = str(self.folder / "recipe-go")

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: MPL-2.0
 """Runs the tests of this folder against real processes and ends with one line of counts.
 
-usage: python3 tests/system/run.py [-j N] [--alone | --beside-others] [NAME...]
+usage: python3 tests/system/run.py [-j N] [--group GROUP] [NAME...]
   NAME  protocol_ops_test, failover_test.AllDie, …: these only (default: all of *_test.py)
   -j N  N files at a time (default 1); what each of them says is printed when it has ended
-  --alone, --beside-others   only those that nothing may disturb; all but those
+  --group GROUP   only the files of a group: core, alone, interop or sanitized
 
 RAFTBUS_BIN names the program (default: build/raftbus).
 
@@ -27,6 +27,14 @@ os.environ["RAFTBUS_KEY"] = "none"  # whatever key the user has for another clus
 HERE = pathlib.Path(__file__).resolve().parent
 # These keep all processors busy on purpose, and judge what the system makes of it.
 ALONE = {"threads_test"}
+# These need other languages, a browser or other large packages (cmake/packages-test-extra.txt).
+INTEROP = {"clients_test", "etcd_chaos_test", "library_test", "recipes_test", "site_test",
+           "trace_views_test", "wire_secrecy_test"}
+# CI runs these on the program with ASan and UBSan; page_test runs only there.
+SANITIZED = {"etcd_test", "etcd_tls_test", "http_ports_test", "malformed_test", "page_history_test",
+             "page_test", "restart_test", "whole_node_test"}
+GROUPS = {"core": lambda name: name not in {*ALONE, *INTEROP, "page_test"},
+          "alone": ALONE.__contains__, "interop": INTEROP.__contains__, "sanitized": SANITIZED.__contains__}
 # These take longest, so they begin first.
 LONG = ["library_test", "clients_test", "page_test", "protocol_ops_test", "failover_test",
         "recipes_test", "protocol_wire_test", "power_cut_test"]
@@ -34,17 +42,16 @@ COUNTS = re.compile(r"^(\d+) passed, (\d+) failed, (\d+) skipped$", re.MULTILINE
 
 
 def main():
-    options = argparse.ArgumentParser(usage="run.py [-j N] [--alone | --beside-others] [NAME...]")
+    options = argparse.ArgumentParser(usage="run.py [-j N] [--group GROUP] [NAME...]")
     options.add_argument("-j", type=int, default=1, dest="jobs")
-    options.add_argument("--alone", action="store_true")
-    options.add_argument("--beside-others", action="store_true")
+    options.add_argument("--group", choices=GROUPS)
     options.add_argument("names", nargs="*")
     asked = options.parse_args()
     if not os.access(cluster.PROGRAM, os.X_OK):
         sys.exit(f"there is no program at {cluster.PROGRAM}: build it, or set RAFTBUS_BIN")
     names = asked.names or every_file()
-    if asked.alone or asked.beside_others:
-        names = [name for name in names if (name in ALONE) == asked.alone]
+    if asked.group:
+        names = list(filter(GROUPS[asked.group], names))
     if asked.jobs > 1:
         passed, failed, skipped = run_files(names, asked.jobs)
     else:
@@ -62,7 +69,7 @@ def run_here(names):
     """(passed, failed, skipped) of these tests, one after the other."""
     suite = unittest.TestLoader().loadTestsFromNames(names)
     result = unittest.TextTestRunner(verbosity=2, stream=sys.stdout).run(suite)
-    print(f"{sum(os.times()[:4]):.0f} s of processor time")
+    print(f"{sum(os.times()[:4]):.0f} s of CPU time")
     # A test with several failed subtests is one failed test.
     failed = len({getattr(test, "test_case", test) for test, _ in result.failures + result.errors}
                  | set(result.unexpectedSuccesses))
