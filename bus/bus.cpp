@@ -393,7 +393,8 @@ void Bus::on_peer_answer(NodeId peer, const Frames& frames) {
     }
     const std::string text =
         tell_refused(*refusal, config.id, config.cluster, peer, endpoint, config.versions);
-    reachability_.refused(peer, text.substr(text.find("refuses")), context_.now());
+    reachability_.refused(
+        peer, refusal_reason(*refusal, config.id, config.cluster, config.versions), context_.now());
     if (refusal->cause == RefusalCause::removed)
         tell({ActorName::replicator}, RemovalTold{refusal->index, peer});
     if (refusal->cause == RefusalCause::another_formation ||

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 #include <variant>
@@ -12,10 +13,14 @@
 
 namespace raftbus {
 
+struct Damage;  // storage/log/damage.hpp
+
 struct Error {
     std::string message;  // the cause and, where there is one, the next step; no trailing full stop
     // A newer release wrote the data. It is not damaged, so nothing may repair or delete it.
     bool newer_format = false;
+    // The place of the damage that the message describes, or null.
+    std::shared_ptr<const Damage> damage = nullptr;
 };
 
 // `what` names the data, and `evidence` says how it is newer.

@@ -27,7 +27,7 @@ public:
         if (found_.log && found_.state) {
             const auto together =
                 judge_together(*found_.log, found_.state->applied, found_.installed);
-            if (!together) add_damage(damage_from(together.error().message));
+            if (!together) add_damage(damage_from(together.error()));
         }
         for (const std::string& name : disk_.list())
             if (name.starts_with("unfinished-recycled-"))
@@ -46,7 +46,7 @@ private:
     }
 
     void add_error(const Error& error) {
-        if (!error.newer_format) return add_damage(damage_from(error.message));
+        if (!error.newer_format) return add_damage(damage_from(error));
         if (!found_.newer_format) found_.newer_format = error.message;
     }
 

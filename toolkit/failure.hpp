@@ -49,6 +49,7 @@ public:
 
     Exit exit;
     std::string next;
+    std::string error;  // the cluster's error code, such as TOO_LARGE; empty for any other failure
 };
 
 // Returns the value, or throws the error as Failure{refused}. The error for a newer format has its

@@ -17,9 +17,9 @@ std::string next_step(const Versions& a, std::string_view who_a, const Versions&
 
 }  // namespace
 
-std::string tell_refused(const PeerRefusal& r, NodeId self, std::string_view cluster, NodeId peer,
-                         std::string_view endpoint, const Versions& own) {
-    const std::string who = fmt::format("peer {} at {} refuses this node: ", peer.value, endpoint);
+std::string refusal_reason(const PeerRefusal& r, NodeId self, std::string_view cluster,
+                           const Versions& own) {
+    const std::string who = "refuses this node: ";
     switch (r.cause) {
         case RefusalCause::wrong_version:
             if (own.overlaps(r.versions()))
@@ -74,6 +74,12 @@ std::string tell_refused(const PeerRefusal& r, NodeId self, std::string_view clu
                              self.value, self.value);
     }
     return who;
+}
+
+std::string tell_refused(const PeerRefusal& r, NodeId self, std::string_view cluster, NodeId peer,
+                         std::string_view endpoint, const Versions& own) {
+    return fmt::format("peer {} at {} {}", peer.value, endpoint,
+                       refusal_reason(r, self, cluster, own));
 }
 
 std::string tell_refusing(RefusalCause cause, const Preamble& sender, NodeId self,

@@ -11,7 +11,10 @@
 
 namespace raftbus {
 
-// For the log of the node that was refused: cause and next step.
+// Returns "refuses this node: ", followed by the cause and the next step.
+std::string refusal_reason(const PeerRefusal& refusal, NodeId self, std::string_view cluster,
+                           const Versions& own);
+// For the log of the node that was refused: the peer, its address and that reason.
 std::string tell_refused(const PeerRefusal& refusal, NodeId self, std::string_view cluster,
                          NodeId peer, std::string_view endpoint, const Versions& own);
 // For the log of the node that refuses, whose cluster speaks the version `spoken`.

@@ -84,7 +84,7 @@ void begin_notes(const Session& session, Lanes& lanes) {
                 "continuing an unfinished import of the same input; if its keys have been deleted "
                 "since, repeat the command with --from-start");
     } catch (const Failure& failure) {
-        const bool too_long = std::string_view(failure.what()).starts_with("TOO_LARGE");
+        const bool too_long = failure.error == "TOO_LARGE";
         if ((failure.exit != Exit::unauthorized && !too_long) || session.options.given("notes"))
             throw;
         session.output.note(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/log/damage.hpp"
 
-#include <charconv>
+#include <memory>
 
 namespace raftbus {
 namespace {
@@ -21,18 +21,14 @@ std::string damage_text(std::string_view file, std::uint64_t offset, std::string
            std::string(what) + ". " + std::string(kWhatToDo);
 }
 
-Damage damage_from(std::string_view text) {
-    if (text.ends_with(kWhatToDo)) text.remove_suffix(kWhatToDo.size() + 2);
-    const std::size_t comma = text.find(kOffset);
-    if (comma == std::string_view::npos) return {{}, 0, std::string(text)};
-    Damage damage{std::string(text.substr(0, comma)), 0, {}};
-    text.remove_prefix(comma + kOffset.size());
-    const auto [end, error] =
-        std::from_chars(text.data(), text.data() + text.size(), damage.offset);
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-    if (text.starts_with(": ")) text.remove_prefix(2);
-    damage.what = text;
-    return damage;
+Error damage(std::string_view file, std::uint64_t offset, std::string_view what) {
+    return {
+        .message = damage_text(file, offset, what),
+        .damage = std::make_shared<Damage>(Damage{std::string(file), offset, std::string(what)})};
+}
+
+Damage damage_from(const Error& error) {
+    return error.damage ? *error.damage : Damage{.what = error.message};
 }
 
 }  // namespace raftbus

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,9 +23,7 @@ struct Damage {
 [[gnu::cold]] std::string damage_text(std::string_view file, std::uint64_t offset,
                                       std::string_view what);
 
-inline Error damage(std::string_view file, std::uint64_t offset, std::string_view what) {
-    return Error{damage_text(file, offset, what)};
-}
+Error damage(std::string_view file, std::uint64_t offset, std::string_view what);
 
 // Puts the file's name in front of an error that is not about damage.
 inline Error in_file(std::string_view file, Error error) {
@@ -34,7 +31,7 @@ inline Error in_file(std::string_view file, Error error) {
     return error;
 }
 
-// The inverse of damage_text. Any other text becomes `what`.
-Damage damage_from(std::string_view text);
+// Returns the error's damage. The message of any other error becomes `what`.
+Damage damage_from(const Error& error);
 
 }  // namespace raftbus

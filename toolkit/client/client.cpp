@@ -267,9 +267,11 @@ std::string advice_for(const Value& reply, Effect effect) {
 
 const Reply& succeeded(const Reply& reply) {
     if (reply.ok()) return reply;
-    throw Failure(exit_of(reply.body),
-                  fmt::format("{}: {}", reply.error(), escaped(reply.body["message"].text())),
-                  advice_for(reply.body, reply.effect));
+    Failure failure(exit_of(reply.body),
+                    fmt::format("{}: {}", reply.error(), escaped(reply.body["message"].text())),
+                    advice_for(reply.body, reply.effect));
+    failure.error = reply.error();
+    throw failure;
 }
 
 }  // namespace raftbus::cli
