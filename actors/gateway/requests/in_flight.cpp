@@ -45,11 +45,9 @@ RequestKey InFlight::add(InFlightRequest request) {
     CHECK(slot.generation % 2 == 1, "a free slot has an even generation");
     CHECK(slot.client == nullptr);
 
-    const std::string_view connection = client_of(request.route.view());
-    auto client = clients_.find(connection);
-    if (client == clients_.end()) client = clients_.emplace(connection, 0).first;
-    ++client->second;
-    slot.client = &*client;
+    slot.client = entry_of(client_of(request.route.view()));
+    ++slot.client->second;
+    last_added_ = place;
 
     const RequestKey key{place, slot.generation};
     bytes_ += request.bytes;
@@ -61,6 +59,15 @@ RequestKey InFlight::add(InFlightRequest request) {
     deadlines_.add(place, request.deadline);
     slot.request = std::move(request);
     return key;
+}
+
+// Requests arrive in runs from one client, so the slot that was filled last usually has the entry.
+InFlight::Clients::pointer InFlight::entry_of(std::string_view connection) {
+    const Clients::pointer last =
+        last_added_ < slots_.size() ? slots_[last_added_].client : nullptr;
+    if (last != nullptr && last->first == connection) return last;
+    const auto known = clients_.find(connection);
+    return &*(known != clients_.end() ? known : clients_.emplace(connection, 0).first);
 }
 
 const InFlightRequest* InFlight::find(RequestKey key) const {

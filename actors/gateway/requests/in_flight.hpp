@@ -132,12 +132,16 @@ private:
         RAFTBUS_STATE(generation, request);
     };
 
+    // Returns the client's entry, which is new if the client has no request in flight.
+    Clients::pointer entry_of(std::string_view connection);
+
     InFlightLimits limits_;
     std::vector<Slot> slots_;
     std::vector<KeySummary>
         keys_;  // One per slot. They influence no message, so no picture has them.
     std::vector<std::uint32_t> free_;
     Clients clients_;
+    std::uint32_t last_added_ = 0;  // A slot. It only speeds up entry_of, so no picture has it.
     struct Share {
         std::uint64_t requests = 0, bytes = 0;
         RAFTBUS_STATE(requests, bytes);
