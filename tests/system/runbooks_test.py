@@ -228,6 +228,9 @@ class Runbooks(Deployment):
         self.follow("Restore", slice(4))
         self.follow("Point-in-time restore")
         self.assertEqual(self.output("raftbus scan shop/ --keys-only").split(), ["shop/greeting", "shop/late"])
+        self.output("SECONDS=0; until [ $(date +%Y%m%d-%H%M%S) != $STAMP ]; do sleep 1; done")
+        self.follow("Restore")  # The files of the first restore are still there.
+        self.assertEqual(self.output("raftbus scan shop/ --keys-only"), "shop/greeting")
 
     @covers("Restore volume snapshots")
     def test_volume_snapshots(self) -> None:
