@@ -131,7 +131,7 @@ const scenes = {
     await follow("Overview");
     await press("1 min");
     await until("the chart shows the load", async () => {
-      raftbus("bench", "--keep", "--seconds", "2s", "--rate", "2000");
+      raftbus("bench", "--keep", "--seconds", "2s", "--rate", "2000", "--in-flight", "64");
       return (await page.locator("#chart-rate text[text-anchor=end]").allTextContents()).some(label => /^[\d,]{3,}/.test(label));
     });
     await sees("#chart-rate text", /\d\d:\d\d:\d\d/);
