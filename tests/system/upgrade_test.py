@@ -86,7 +86,8 @@ class Upgrade(unittest.TestCase):
             self.install(number, "old")
         self.enterContext(self.cluster).wait_until_ready()
         self.version = {"old": self.cluster.status(1, PATIENCE)["speaks"][1], "new": NEWEST}
-        self.assertLess(self.version["old"], NEWEST, "the old release has to be older")
+        # Between releases of one cluster version, the way back stays open.
+        self.reversible = self.version["old"] == NEWEST
         with self.cluster.client(1) as client:
             replies = client.ask_all([("SET", {"key": key, "value": value, "ttl_ms": 10**9})
                                       for key, value in AT_REST])
@@ -197,12 +198,13 @@ class Upgrade(unittest.TestCase):
             if with_faults:
                 self.stay_mixed()
                 self.change(releases)
-            self.status_says(speaks, last_safe_point)
+            self.status_says(speaks, "" if self.reversible else last_safe_point)
         self.assertEqual(speaks, "new")
         self.restart(3, "old")
-        self.assertEqual(self.cluster.node(3).process.wait(PATIENCE), 2, "there is no way back now")
-        self.install(3, "new")
-        self.cluster.start(3)
+        if not self.reversible:
+            self.assertEqual(self.cluster.node(3).process.wait(PATIENCE), 2, "there is no way back now")
+            self.install(3, "new")
+            self.cluster.start(3)
         self.until_writes_go_on()
         self.all_is_there()
 
