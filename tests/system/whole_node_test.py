@@ -29,8 +29,9 @@ class WholeNode(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(with_http(EtcdCluster(options=["--election-timeout", "3s-6s"])))
         with self.cluster.client(1) as client:
-            client.ask_all(("SET", {"key": f"cold/{n}", "value": value(n), "timeout_ms": 25_000})
-                           for n in range(KEYS))
+            replies = client.ask_all(("SET", {"key": f"cold/{n}", "value": value(n), "timeout_ms": 25_000})
+                                     for n in range(KEYS))
+        self.assertTrue(all(reply["ok"] for reply in replies))
 
     def read_from_disk(self, node, number):
         key = number * 37 % KEYS
@@ -53,11 +54,12 @@ class WholeNode(unittest.TestCase):
 
     def list_through_grpc(self, node, _):
         listed = etcdctl(node.etcd, "get", "--prefix", "--keys-only", "--consistency", "s", "cold/")
-        self.assertLessEqual(len(listed.split()), KEYS)
+        self.assertEqual(len(listed.split()), KEYS)
 
     def use_http(self, node, _):
         for path in "/metrics", "/livez", "/status", "/", "/offer":
-            self.assertEqual(get(node.http, path)[0], 200, path)
+            # A probe may fail while a sanitizer slows the node down.
+            eventually(lambda: get(node.http, path)[0] == 200, f"{path} succeeds")
 
     def flush_and_elect(self, node, _):
         self.done(node, "SNAPSHOT")
