@@ -31,6 +31,9 @@ struct Bug {
 
     // Which checks may find it. Only the first has the rules that look at each step.
     enum class Finder : std::uint8_t { all, one_piece_node, end_to_end } finder = Finder::all;
+    // The search skips the seeds in which all nodes have the same timeouts: seven of eight.
+    bool needs_mixed_timings = false;
+
     // With "+one_piece" or "+end_to_end".
     std::string title() const;
 };

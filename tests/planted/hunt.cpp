@@ -47,6 +47,12 @@ sim::RunResult play(const Bug& bug, std::uint64_t seed, Code code) {
     return bug.script ? play_script(bug.script, options) : sim::simulate(options);
 }
 
+bool can_show(const Bug& bug, std::uint64_t seed) {
+    sim::RunOptions options = bug.options;
+    options.seed = seed;
+    return !bug.needs_mixed_timings || !sim::make_plan(options).node.timings.empty();
+}
+
 bool shows_a_bug(const sim::RunResult& result) {
     return result.failed() && result.ending != sim::Ending::undecided;
 }
@@ -81,6 +87,7 @@ std::optional<Catch> hunt(const Bug& bug, std::uint64_t known) {
     Catch caught;
     for (std::uint64_t played = known ? 0 : 1; played <= bug.seeds_max; ++played) {
         caught.seed = played ? played : known;
+        if (!can_show(bug, caught.seed)) continue;
         caught.result = play(bug, caught.seed, Code::with_the_bug);
         caught.virtual_time += caught.result.at;
         if (!shows_a_bug(caught.result)) continue;

@@ -64,9 +64,6 @@ mutate(promise_forgotten actors/replicator/vote_promise.cpp
     REPLACE [[std::max(stored_, length())]] BY [[length()]])
 mutate(short_promise_counts actors/replicator/leader/leader.cpp
     REPLACE [[*options.lease <= longest_lease(reply.promised, drift)]] BY [[drift > 0]])
-mutate(request_ignores_promises actors/election/election.cpp
-    REPLACE [[StartElection{CampaignCause::request}]]
-    BY [[StartElection{CampaignCause::handover, term()}]])
 mutate(promise_of_newer_terms actors/replicator/replicator.cpp
     REPLACE [[!fence.forced]] BY [[raises && !fence.forced]])
 

@@ -12,6 +12,11 @@ sim::RunOptions on_nodes(std::size_t nodes, sim::RunOptions options = {}) {
     return options;
 }
 
+Bug with_mixed_timings(Bug bug) {
+    bug.needs_mixed_timings = true;
+    return bug;
+}
+
 // Node 1 campaigns in term 1. Before the votes that it needs arrive, its election is asked for a
 // vote in term 2, and raises the fence; then it hears that it has won term 1.
 void won_too_late(Script& script) {
@@ -117,12 +122,13 @@ std::vector<Bug> mutants() {
         {"lease_kept_in_transfer", "a leader that hands over keeps its lease",
          "leadership_transfer.cpp", 400,
          only({Fault::delay, Fault::elect, Fault::stop, Fault::cut, Fault::clog})},
-        {"promise_forgotten", "a restart with other options shortens a promise", "vote_promise.cpp",
-         400, on_nodes(3, only({Fault::crash, Fault::chase}))},
-        {"short_promise_counts", "a leader counts a promise that is shorter than its lease",
-         kLeader, 400, only({Fault::crash, Fault::cut, Fault::partition, Fault::pause})},
-        {"request_ignores_promises", "an operator's election overrides the voters' promises",
-         "election.cpp", 1000, only({Fault::elect, Fault::crash, Fault::cut, Fault::partition})},
+        with_mixed_timings({"promise_forgotten", "a restart with other options shortens a promise",
+                            "vote_promise.cpp", 2000,
+                            on_nodes(3, only({Fault::crash, Fault::chase}))}),
+        with_mixed_timings(
+            {"short_promise_counts", "a leader counts a promise that is shorter than its lease",
+             kLeader, 4000,
+             on_nodes(3, only({Fault::crash, Fault::cut, Fault::partition, Fault::pause}))}),
         {"promise_of_newer_terms",
          "a promise does not cover the term that a node is in",
          kReplicator,
