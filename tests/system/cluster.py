@@ -5,6 +5,7 @@ Owns: the processes, their ports and a temporary directory. Must not know: Raft;
 """
 
 import collections
+import contextlib
 import ctypes
 import os
 import pathlib
@@ -276,7 +277,17 @@ class Cluster:
             leaders = {s["leader"] if s else 0 for s in known}
             leader = len(leaders) == 1 and leaders.pop()
             return (leader not in self.nodes or self.nodes[leader].runs()) and leader
-        return eventually(agreed, lambda: f"all nodes know the same leader: {self.describe()}{self.log_tails()}")
+        leader = eventually(agreed, lambda: f"all nodes know the same leader: {self.describe()}{self.log_tails()}")
+        self._let_first_entries_arrive()
+        return leader
+
+    def _let_first_entries_arrive(self):
+        """A node that is killed with an empty log waits for all its peers after its restart. Some scenes
+        keep entries from a node on purpose, so this wait ends without a failure."""
+        def arrived():
+            return all((self.status(i) or {}).get("applied") for i, node in self.nodes.items() if node.serves())
+        with contextlib.suppress(AssertionError):
+            eventually(arrived, "all nodes have entries", seconds=3)
 
     def wait_until_equal(self, seconds=PATIENCE):
         """All running nodes have applied all that is committed, and hold the same state."""
