@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // The history on disk: its reads against a model, its limits, crashes, and its files.
 #include <gtest/gtest.h>
+#include <poll.h>
 
 #include <filesystem>
 
@@ -380,8 +381,11 @@ TEST(HistoryDisk, ReturnsItsSpaceWithoutACompaction) {
     testing::TempDirectory directory;
     const auto bytes_on_disk = [&] {
         std::uint64_t bytes = 0;
-        for (const auto& file : std::filesystem::directory_iterator(directory.path()))
-            if (file.path().extension() == ".sst") bytes += file.file_size();
+        for (const auto& file : std::filesystem::directory_iterator(directory.path())) {
+            std::error_code deleted;
+            const std::uint64_t size = file.file_size(deleted);
+            if (!deleted && file.path().extension() == ".sst") bytes += size;
+        }
         return bytes;
     };
     KvRocksdbOptions options;
@@ -400,6 +404,8 @@ TEST(HistoryDisk, ReturnsItsSpaceWithoutACompaction) {
     EXPECT_GT(bytes_on_disk(), 500'000U);
     state->apply(testing::batch_of(LogIndex(101), Term(1), std::vector<Command>(100)), nullptr);
     testing::write_history(*state);
+    // RocksDB defers the deletion of files until its older background jobs have ended.
+    for (int look = 0; look < 6'000 && bytes_on_disk() >= 100'000U; ++look) ::poll(nullptr, 0, 10);
     EXPECT_LT(bytes_on_disk(), 100'000U);
 }
 
