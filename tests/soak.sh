@@ -92,6 +92,19 @@ top=$(realpath "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/..")
 python=python3
 python3 -c 'import zmq, msgpack' 2>/dev/null || python=/usr/bin/python3
 
+# require PACKAGE...: ends the script unless these Debian packages are installed. The script does not
+# install them, because some of them start a server.
+require() {
+    local package missing=()
+    for package in "$@"; do
+        [[ $(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null) == installed ]] ||
+            missing+=("$package")
+    done
+    ((${#missing[@]})) || return 0
+    echo "tests/soak.sh: packages are missing; run: apt-get install ${missing[*]}" >&2
+    exit 1
+}
+
 if [[ ${1:-} == power-cuts ]]; then
     cd "$top"
     RAFTBUS_POWER_CUTS=${2:-20} exec "$python" tests/system/run.py power_cut_test large_values_test
@@ -121,6 +134,7 @@ if [[ ${1:-} == clients ]]; then
 fi
 
 if [[ ${1:-} == etcd ]]; then
+    require etcd-server patroni python3-etcd postgresql
     cd "$top"
     [[ -d build/kubernetes ]] ||
         micromamba create -y -q -p "$PWD/build/kubernetes" -c conda-forge kubernetes-server
@@ -129,6 +143,7 @@ if [[ ${1:-} == etcd ]]; then
 fi
 
 if [[ ${1:-} == kubernetes ]]; then
+    require bubblewrap dnsmasq-base iproute2
     cd "$top"
     [[ -d build/kubernetes ]] ||
         micromamba create -y -q -p "$PWD/build/kubernetes" -c conda-forge kubernetes-server
