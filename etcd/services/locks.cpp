@@ -6,6 +6,7 @@
 #include "etcd/services/keys.hpp"
 #include "etcd/services/ranges.hpp"
 #include "etcd/services/transactions.hpp"
+#include "etcd/services/writes.hpp"
 #include "etcd/translator/failures.hpp"
 
 namespace raftbus::etcd {
@@ -67,29 +68,66 @@ void await_turn(Exchange& exchange, const LeaderKey& own, const OnHeld& then) {
     });
 }
 
-// A contender whose call fails or is cancelled gives up its place.
+// Removes the key of a call that has failed, provided that the call has created the key and no
+// retry has written it since. A retry has the same key, lease and create revision.
+class Withdrawal {
+public:
+    Withdrawal(Exchange& exchange, Bytes key)
+        : native_(exchange.translator().native()),
+          route_(exchange.call().route),
+          key_(std::move(key)) {}
+
+    // The two events happen in either order, because a Put can outlast its call.
+    void key_created(std::uint64_t revision) {
+        created_ = revision;
+        withdraw_if_due();
+    }
+    void call_failed() {
+        failed_ = true;
+        withdraw_if_due();
+    }
+
+private:
+    void withdraw_if_due() {
+        if (!failed_ || created_ == 0) return;
+        native_.send(route_, {{"op", "DELETE"}, {"key", Blob{key_}}, {"if_revision", created_}},
+                     nullptr);
+    }
+
+    NativeClient& native_;
+    const LocalRoute route_;
+    const Bytes key_;
+    std::uint64_t created_ = 0;  // The revision of the call's Put, if that has created the key.
+    bool failed_ = false;
+};
+
 void contend(Exchange& exchange, CampaignRequest contender, const OnHeld& then) {
-    if (contender.lease == 0)
-        return exchange.ask({{"op", "LEASE"}, {"ttl_ms", kDefaultLeaseMs}}, [&exchange, contender,
-                                                                             then](const Value&
-                                                                                       reply) {
+    if (contender.lease == 0) {
+        const auto with_lease = [&exchange, contender, then](const Value& reply) {
             contend(exchange, {contender.name, signed_in(reply["lease"]), contender.value}, then);
-        });
+        };
+        return exchange.ask({{"op", "LEASE"}, {"ttl_ms", kDefaultLeaseMs}}, with_lease);
+    }
     const LeaderKey own{contender.name, fmt::format("{}/{:x}", contender.name, contender.lease), 0,
                         contender.lease};
-    exchange.on_failure = [&exchange, key = own.key] {
-        exchange.tell({{"op", "DELETE"}, {"key", Blob{key}}});
+    const auto withdrawal = std::make_shared<Withdrawal>(exchange, own.key);
+    exchange.on_failure = [withdrawal] { withdrawal->call_failed(); };
+
+    // A contender that exists keeps its place, because a Put does not change the create revision.
+    Value::Map put =
+        step_of(PutRequest{own.key, std::move(contender.value), own.lease, /*prev_kv=*/true});
+    put.emplace_back("with_version", true);
+    const auto note_creation = [withdrawal, key = own.key](const Value& reply) {
+        if (succeeded(reply) && !previous_in(key, reply))
+            withdrawal->key_created(reply["revision"].number());
     };
-    // A contender that exists keeps its place, because a put does not change the create revision.
-    TxnRequest txn;
-    txn.success.push_back(
-        put_op({own.key, std::move(contender.value), own.lease, /*prev_kv=*/true}));
-    run_txn(exchange, std::move(txn), [&exchange, own, then](const TxnResponse& response) {
-        const auto& previous = response.responses.at(0).response_put->prev_kv;
+    const auto wait = [&exchange, own, then](const Value& reply) {
+        const std::optional<KeyValue> previous = previous_in(own.key, reply);
         LeaderKey placed = own;
-        placed.rev = previous ? previous->create_revision : response.header.revision;
+        placed.rev = previous ? previous->create_revision : signed_in(reply["revision"]);
         await_turn(exchange, placed, then);
-    });
+    };
+    exchange.ask(std::move(put), wait, note_creation);
 }
 
 // Reports the leader at `revision` unless that version of its key was `reported`, and continues

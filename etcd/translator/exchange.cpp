@@ -102,17 +102,28 @@ OnReply Exchange::while_open(OnReply on_reply) {
     };
 }
 
-void Exchange::ask(Value::Map request, OnReply on_success) {
-    try_to(std::move(request), [this, on_success = std::move(on_success)](const Value& reply) {
+void Exchange::ask(Value::Map request, OnReply on_success, OnReply on_any_reply) {
+    auto on_reply = [this, on_success = std::move(on_success)](const Value& reply) {
         succeeded(reply) ? on_success(reply) : finish(status_of(reply));
-    });
+    };
+    try_to(std::move(request), std::move(on_reply), std::move(on_any_reply));
 }
 
-void Exchange::try_to(Value::Map request, OnReply on_reply) {
-    const Duration timeout =
+// A reply that is needed after the end of the call must not end with the call's deadline.
+void Exchange::try_to(Value::Map request, OnReply on_reply, OnReply on_any_reply) {
+    Duration timeout =
         std::clamp<Duration>(call_.timeout.value_or(kNativeTimeoutDefault), 1ms, kNativeTimeoutMax);
+    on_reply = while_open(std::move(on_reply));
+    if (on_any_reply) {
+        timeout = std::max<Duration>(timeout, kNativeTimeoutDefault);
+        on_reply = [first = std::move(on_any_reply),
+                    second = std::move(on_reply)](const Value& reply) {
+            first(reply);
+            second(reply);
+        };
+    }
     request.emplace_back("timeout_ms", static_cast<std::uint64_t>(timeout / 1ms));
-    translator_.native().send(call_.route, std::move(request), while_open(std::move(on_reply)));
+    translator_.native().send(call_.route, std::move(request), std::move(on_reply));
 }
 
 void Exchange::tell(Value::Map request) {

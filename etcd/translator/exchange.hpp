@@ -85,9 +85,11 @@ public:
     }
 
     // Sends a native request. If that fails, the exchange finishes with the matching error.
-    void ask(Value::Map request, OnReply on_success);
+    // `on_any_reply` is called first, and even after the end of the exchange, so it must not refer
+    // to the exchange.
+    void ask(Value::Map request, OnReply on_success, OnReply on_any_reply = {});
     // Sends a native request, and passes on a failure too.
-    void try_to(Value::Map request, OnReply on_reply);
+    void try_to(Value::Map request, OnReply on_reply, OnReply on_any_reply = {});
     // Sends a native request whose reply is ignored. It works even after the end of the exchange.
     void tell(Value::Map request);
 

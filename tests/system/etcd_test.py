@@ -211,6 +211,25 @@ class Coordination(OnEtcdPort):
             eventually(lambda: self.client.done("kv/range", **self.all_keys)["count"] == 2, "the waiter has a key")
         eventually(lambda: keys_in(self.client.done("kv/range", **self.all_keys)) == [held], "its key is gone")
 
+    def test_a_cancelled_call_leaves_the_key_of_its_retry(self):
+        first = self.client.done("lock/lock", name=self.id())["key"]
+        request = {"name": self.id(), "lease": self.client.done("lease/grant", TTL=600)["ID"]}
+
+        def writes():
+            keys = self.client.done("kv/range", **self.all_keys)["kvs"]
+            return sum(key["version"] for key in keys if key["key"] != first)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            with JsonClient(self.cluster.node(2).etcd) as cancelled:
+                cancelled.connection.request("POST", "/v3/lock/lock", json.dumps(encoded(request)))
+                eventually(lambda: writes() == 1, "the first call waits")
+                retry = pool.submit(self.connect(3).done, "lock/lock", **request)
+                eventually(lambda: writes() == 2, "the retry waits")
+                applied = self.client.done("kv/range", key="k")["header"]["revision"]
+            eventually(lambda: self.cluster.status(1)["applied"] > applied, "the first call has cleaned up")
+            self.client.done("lock/unlock", key=first)
+            held = retry.result(PATIENCE)["key"]
+        self.assertEqual(keys_in(self.client.done("kv/range", **self.all_keys)), [held])
+
 
 class BadInput(OnEtcdPort):
     def test_invalid_requests_have_the_errors_of_etcd(self):
