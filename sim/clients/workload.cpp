@@ -68,7 +68,10 @@ void Workload::start() {
     lockers_.start();
     if (options_.named) named_.start();
     if (options_.store) store_.start();
-    if (options_.store && store_.versioned()) etcd_.start();
+    if (options_.store && store_.versioned()) {
+        etcd_.start();
+        for (EtcdLocker& locker : etcd_lockers_) locker.start();
+    }
     if (options_.store) limits_.start(options_.bulky);
     for (std::size_t c = 0; c < clients_.size(); ++c) later(c, options_.think_max);
 }

@@ -11,6 +11,7 @@
 
 #include "sim/clients/client_frames.hpp"
 #include "sim/clients/etcd_client.hpp"
+#include "sim/clients/etcd_locker.hpp"
 #include "sim/clients/key_clients.hpp"
 #include "sim/clients/limit_client.hpp"
 #include "sim/clients/lock_clients.hpp"
@@ -64,6 +65,7 @@ public:
         store_.stop();
         limits_.stop();
         etcd_.stop();
+        for (EtcdLocker& locker : etcd_lockers_) locker.stop();
     }
     // No operation is under way.
     bool idle() const;
@@ -153,6 +155,8 @@ private:
     StoreClients store_{cluster_, options_.seed / 2, options_.fastest_clock, options_.limits};
     LimitClient limits_{cluster_, options_.seed / 5};
     EtcdClient etcd_{cluster_, options_.seed / 7, options_.fastest_clock};
+    std::array<EtcdLocker, 2> etcd_lockers_{{{cluster_, etcd_.ports, options_.seed / 11},
+                                             {cluster_, etcd_.ports, options_.seed / 13 + 1}}};
     bool stopping_ = false;
     std::uint64_t last_id_ = 0;
     std::size_t answered_ = 0;
