@@ -74,6 +74,22 @@ void RevisionFloor::keep_above_past(std::uint64_t source) {
     raise(source < kIncarnationGap ? kIncarnationGap : std::max(wanted, floor_of_clock()), wanted);
 }
 
+void RevisionFloor::compact_past_of(std::uint64_t source) {
+    const ClusterFacts facts = ClusterFacts::settled(target_);
+    if (facts.version() < kKnowsKeyVersions || !target_is_empty()) return;
+    const std::uint64_t revision =
+        std::min(std::max(facts.revision(), reached_), source + kLeadOfImport);
+    const Reply reply = target_.call({{"op", "COMPACT"}, {"revision", revision}}, Effect::writes);
+    if (reply.error() == "COMPACTED") return;
+    if (reply.error() != "UNAUTHORIZED")
+        succeeded(reply);
+    else if (facts.setting("key-versions").value_or(0) != 0)
+        warn_(
+            fmt::format("warning: the revisions of the source read as an empty past here; run "
+                        "raftbus compact {} with an operator credential",
+                        revision));
+}
+
 // Unless the target is above `needed`, raises it above `wanted` and the floor of the clock.
 void RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted) {
     if (warned_ || reached_ > needed) return;

@@ -38,6 +38,9 @@ public:
     void keep_above(std::uint64_t source);
     // The source was at this revision at some time, and may have continued since.
     void keep_above_past(std::uint64_t source);
+    // If the target has no keys, compacts the revisions that the source may have issued up to now.
+    // They would otherwise read as a past in which the store was empty. Call it after raising them.
+    void compact_past_of(std::uint64_t source);
     // The target has reached this revision.
     void reached(std::uint64_t revision) { reached_ = std::max(reached_, revision); }
 

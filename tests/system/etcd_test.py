@@ -231,6 +231,25 @@ class Coordination(OnEtcdPort):
         self.assertEqual(keys_in(self.client.done("kv/range", **self.all_keys)), [held])
 
 
+class MovingIn(unittest.TestCase):
+    DUMP = json.dumps({"header": {"revision": 40}, "kvs": [{"key": "aw==", "value": "dg=="}], "count": 1})
+
+    def import_into(self, cluster):
+        subprocess.run([PROGRAM, "import", "--from", "etcd", "-e", cluster.node(1).client, "--key-file", "none"],
+                       input=self.DUMP, text=True, check=True, capture_output=True)
+
+    def test_the_revisions_of_the_source_are_compacted(self):
+        with EtcdCluster(size=1) as cluster, JsonClient(cluster.node(1).etcd) as client:
+            self.import_into(cluster)
+            self.assertIn("compacted", client.ask("kv/range", key="k", revision=40)["message"])
+
+    def test_a_target_with_keys_keeps_its_past(self):
+        with EtcdCluster(size=1) as cluster, JsonClient(cluster.node(1).etcd) as client:
+            revision = client.done("kv/put", key="k", value="own")["header"]["revision"]
+            self.import_into(cluster)
+            self.assertEqual(client.done("kv/range", key="k", revision=revision)["kvs"][0]["value"], "own")
+
+
 class BadInput(OnEtcdPort):
     def test_invalid_requests_have_the_errors_of_etcd(self):
         put = {"request_put": {"key": self.prefix}}

@@ -87,7 +87,8 @@ class Mirrors(unittest.TestCase):
                 cluster.node(cluster.wait_until_ready()).kill()
                 self.reach(mirror, change())
         watcher = self.enterContext(self.target.client(self.target.wait_until_ready()))
-        watcher.done("WATCH", key=b"a/n", **{"from": 1})
+        first = watcher.ask("WATCH", key=b"a/n", **{"from": 1})["first"]  # The source's revisions are compacted.
+        watcher.done("WATCH", key=b"a/n", **{"from": first})
         self.assertEqual([int(watcher.receive()["value"]) for _ in range(count)], list(range(count)))
         self.assertEqual(contents(self.target, b"o"), {})
 
