@@ -335,7 +335,20 @@ void open_state(Parts& parts, const NodeSettings& settings, std::shared_ptr<Valu
     });
 }
 
+// An empty store in place of etcd's would look to its clients as if every key had been deleted.
+void refuse_etcd_directory(const std::string& data) {
+    std::error_code unknown;  // Opening the directory reports it.
+    const auto has = [&](const char* name) {
+        return std::filesystem::exists(data + name, unknown);
+    };
+    if (has("/identity") || (!has("/member/snap/db") && !has("/member/wal"))) return;
+    throw Failure(Exit::refused, data + " is a data directory of etcd, which a node cannot read",
+                  "pass an empty directory as --data, and copy the keys with raftbus import --from "
+                  "etcd (docs/start/migrate/etcd.md)");
+}
+
 Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::logger& log) {
+    refuse_etcd_directory(settings.data);
     Parts parts;
     parts.keys = keys_for(settings);
     parts.disk = or_refuse(open_posix_disk(settings.data, settings.disk));

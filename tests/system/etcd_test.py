@@ -249,6 +249,16 @@ class MovingIn(unittest.TestCase):
             self.import_into(cluster)
             self.assertEqual(client.done("kv/range", key="k", revision=revision)["kvs"][0]["value"], "own")
 
+    def test_a_node_refuses_a_data_directory_of_etcd(self):
+        cluster = Cluster(size=1)
+        self.addCleanup(cluster.close)
+        node = cluster.node(1)
+        (node.data / "member/wal").mkdir(parents=True)
+        ended = subprocess.run(node.command(cluster.peers), capture_output=True, text=True, timeout=PATIENCE,
+                               check=False)
+        self.assertIn("raftbus import --from etcd", ended.stderr)
+        self.assertEqual([path.name for path in node.data.iterdir()], ["member"])
+
 
 class BadInput(OnEtcdPort):
     def test_invalid_requests_have_the_errors_of_etcd(self):
