@@ -85,11 +85,15 @@ struct HistoryLimits {
 };
 
 // Why a history is shorter than its limits of time and revisions. Data directories store these
-// numbers.
-enum class HistoryCut : std::uint8_t { none, bytes, disk, segments };
+// numbers, except for `only_limit`: the history has reached its size, and has no other limit.
+enum class HistoryCut : std::uint8_t { none, bytes, disk, segments, only_limit };
+
+constexpr bool shorter_than_configured(HistoryCut cut) {
+    return cut != HistoryCut::none && cut != HistoryCut::only_limit;
+}
 
 constexpr std::string_view name_of(HistoryCut cut) {
-    constexpr std::string_view kNames[] = {"", "bytes", "disk", "segments"};
+    constexpr std::string_view kNames[] = {"", "bytes", "disk", "segments", "bytes"};
     return kNames[static_cast<std::size_t>(cut)];
 }
 

@@ -37,7 +37,7 @@ public:
     void value(WatchEnd v) { one_of(v, {"compacted", "ahead", "other", "forgotten"}); }
     void value(WatchOnly v) { one_of(v, {"all", "sets", "deletes"}); }
     void value(KeyEvent v) { one_of(v, {"set", "delete", "expire"}); }
-    void value(HistoryCut v) { one_of(v, {"none", "bytes", "disk", "segments"}); }
+    void value(HistoryCut v) { one_of(v, {"none", "bytes", "disk", "segments", "only_limit"}); }
     void value(LeaseForm v) { one_of(v, {"list", "renewed_one", "renewed_many"}); }
     void value(SortBy v) { one_of(v, {"revision", "created", "version"}); }
     void value(Obstacle v) { one_of(v, {"lease_expired", "quota", "not_a_number", "too_large"}); }

@@ -60,6 +60,7 @@ void MemoryBudget::apply(NodeSettings& settings, const Options& options,
     std::uint64_t& flush_bytes = settings.state.flush_bytes;
     set_default("flush-bytes", flush_bytes, between(flush_bytes / 2, flush_bytes));
     table("value-cache-bytes", settings.state.values.cache_bytes, 2 * kGiB);
+    settings.state.values.cache_grows = !options.given(node_config::Name("value-cache-bytes").text);
     table("value-index-bytes", settings.state.values.index_bytes_max, kGiB);
     table("recording-bytes", settings.recording_bytes, 4 * kGiB);
     // The block cache keeps the rest for scans.

@@ -68,14 +68,6 @@ std::unique_ptr<KvCursor> SimBase::cached_cursor(const ScanQuery& query, std::ui
     return std::make_unique<Cursor>(*this, query, /*may_miss=*/bool(cached));
 }
 
-std::optional<std::string> SimBase::next_key(const std::string& from,
-                                             const std::optional<std::string>& end) {
-    const auto found = records_.lower_bound(from);
-    if (found == records_.end() || (end && found->first >= *end)) return std::nullopt;
-    read(found->first);
-    return found->first;
-}
-
 void SimBase::read(std::string_view key) const {
     if (rotten_.contains(key))
         throw StateDamaged("the state is damaged: a wrong checksum at " + std::string(key));
@@ -118,6 +110,10 @@ void SimBase::become(const SimBase& other) {
 bool SimBase::write(const KvTable& table, const KvProgress& progress) {
     if (!room_()) return false;
     for (const auto& [key, entry] : table.entries()) read(key.view());
+    for (const std::string& key : rotten_)
+        if (table.hides(key)) read(key);
+    for (const auto& [begin, end] : table.erased_ranges().all())
+        records_.erase(records_.lower_bound(begin), records_.lower_bound(end.value()));
     for (const auto& [key, entry] : table.entries()) {
         if (const KvTable::Record* record = entry->record)
             records_[std::string(key.view())] = {std::string(record->value()), record->revision,
@@ -228,7 +224,8 @@ private:
     std::vector<std::string_view> parts_;
 };
 
-std::shared_ptr<Snapshot> SimBase::snapshot(std::shared_ptr<Attachments> attachments) {
+std::shared_ptr<Snapshot> SimBase::snapshot(std::shared_ptr<Attachments> attachments,
+                                            const SnapshotOptions& options) {
     if (!room_()) return nullptr;
     for (const std::string& key : rotten_) read(key);  // all is verified before it is sent
     if (attachments) {
@@ -236,7 +233,10 @@ std::shared_ptr<Snapshot> SimBase::snapshot(std::shared_ptr<Attachments> attachm
         history->notes_ = notes_;
         attachments->read_history_from(history);
     }
-    return std::make_shared<Copy>(to_bytes(), progress_.applied, std::move(attachments));
+    SimBase copy;
+    copy.become(*this);
+    if (!options.with_history) copy.remove_segments(0, UINT64_MAX);
+    return std::make_shared<Copy>(copy.to_bytes(), progress_.applied, std::move(attachments));
 }
 
 std::unique_ptr<IncomingSnapshot> SimBase::receive() {

@@ -32,8 +32,7 @@ public:
     std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) override;
     std::unique_ptr<KvCursor> cached_cursor(const ScanQuery& query,
                                             std::uint64_t hidden_max) override;
-    std::optional<std::string> next_key(const std::string& from,
-                                        const std::optional<std::string>& end) override;
+
     std::uint64_t keys(std::uint64_t) override { return records_.size(); }
     void each_note(char space, const UseNote& use) override;
     bool write(const KvTable& table, const KvProgress& progress) override;
@@ -45,7 +44,8 @@ public:
 
     KvProgress progress() override { return progress_; }
 
-    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) override;
+    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments,
+                                       const SnapshotOptions& options) override;
     std::unique_ptr<IncomingSnapshot> receive() override;
     Status install(IncomingSnapshot& snapshot, EntryId last, std::optional<std::uint64_t> digest,
                    const Adopt& adopt) override;

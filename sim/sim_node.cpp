@@ -12,6 +12,7 @@
 #include "messages/text.hpp"
 #include "recording/data/recorder.hpp"
 #include "recording/recorder.hpp"
+#include "sim/checked_trail.hpp"
 #include "sim/checkers/refinement.hpp"
 #include "sim/draws.hpp"
 #include "sim/sim_base.hpp"
@@ -54,6 +55,7 @@ struct SimNode::Process {
         return &refinements.emplace_back(node, part, refines, observer);
     }
 
+    CheckedTrail audit{"audit"}, archive{"archive"};
     std::deque<Refinement> refinements;
     recording::DataRecorder data;
     RaftOptions raft;
@@ -264,7 +266,9 @@ void SimNode::make_actors() {
         recorder.make_election(context(ActorName::election), recovered.hard_state);
     slot(ActorName::state_machine).actor = data.make_state_machine(
         context(ActorName::state_machine), *process_->state,
-        {options_.state, recovered.last, options_.past_piece_bytes, options_.work_max});
+        {options_.state, recovered.last, options_.past_piece_bytes, options_.work_max},
+        options_.audit ? &process_->audit : nullptr,
+        options_.archive ? &process_->archive : nullptr);
     slot(ActorName::gateway).actor =
         data.make_gateway(context(ActorName::gateway), process_->gateway);
 }

@@ -57,8 +57,9 @@ struct NodeOptions {
     KvLayersOptions state{.flush_bytes = 1 << 20, .replay_bytes = 16 << 10};
     std::uint64_t past_piece_bytes = kPastPieceBytes;  // for watches
     std::uint64_t cache_miss_percent = 0;              // of the look-ups in the state's base
-    bool refines = false;                              // see sim/checkers/refinement.hpp
-    bool raft_only = false;                            // the data actors are left out of that
+    bool audit = false, archive = false;
+    bool refines = false;    // see sim/checkers/refinement.hpp
+    bool raft_only = false;  // the data actors are left out of that
 };
 
 // What is in a node's data directory.

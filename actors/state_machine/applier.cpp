@@ -27,7 +27,7 @@ void Applier::enqueue(const Apply& apply) {
 // Applying waits for large values, and for the disk of the audit, the archive or the history.
 bool Applier::awaits_disk() const {
     return state_.values().awaited() || audit_.writer().backlogged() ||
-           archive_.writer.backlogged() || state_.history().log().backlogged();
+           archive_.writer().backlogged() || state_.history().log().backlogged();
 }
 
 bool Applier::may_apply() const {
@@ -68,15 +68,21 @@ void Applier::delete_some() {
     Work step(pacer_.work_max() / kStepsPerTurn + 1);
     const KeyLookups::Pass pass(state_.lookups(), KeyLookups::OnMiss::block);
     Work& work = whole_turn ? pacer_.work() : step;
+    state_.tell_changes_to(audit_.late_sink(archive_.late_sink(nullptr)));
     const std::optional<Transacted> outcome = state_.delete_some(work);
     pacer_.work().spend(step.spent());
+    for (ChangeTrail* trail : trails()) {
+        if (outcome)
+            trail->deletion_ended();
+        else
+            trail->deletion_paused();
+    }
     if (outcome) {
         ready_.deletions.push_back({outcome->reply, revision});
         if (stage_ == Stage::reported) stage_ = Stage::applied;
         return;
     }
-    reader_.fetch();
-    deletion_awaits_skip_ = !state_.values().awaited() && awaits_scan_job(pacer_, work);
+    deletion_awaits_skip_ = awaits_scan_job(pacer_, work);
 }
 
 bool Applier::run(ChangeSink* sink, bool reads_wait) {
@@ -87,11 +93,9 @@ bool Applier::run(ChangeSink* sink, bool reads_wait) {
     const bool yields = (reads_wait || deleting()) && mid_batch();
     while (pacer_.work().left() && may_apply()) {
         const Batch& batch = queue_.front();
-        // A batch is already applied if it was resent after a start, or if its audit is half done.
+        // A batch is already applied if it was resent after a start.
         if (batch.header.last() > state_.applied().index && !execute(batch, sink)) continue;
-        stage_ = audit_.record(state_.outcome_notes(), pacer_.work()) ? Stage::applied
-                                                                      : Stage::mid_batch;
-        if (mid_batch()) continue;
+        stage_ = Stage::applied;
         const bool configures = batch.header.kind == BatchKind::config;
         prefetcher_.applied(batch.header.last());
         queue_.pop_front();
@@ -107,14 +111,21 @@ bool Applier::execute(const Batch& batch, ChangeSink* sink) {
     const KeyLookups::Pass pass(state_.lookups(), KeyLookups::OnMiss::block, prefetcher_.keys());
     const bool ours = batch.header.origin == self_ && batch.header.kind == BatchKind::commands;
     const std::size_t before = outcomes_.size();
-    // The audit and the archive are written batch by batch, and need all keys of a deletion.
-    if (!audit_.writer().files() && !archive_.writer.files()) state_.detach_deletions();
-    state_.tell_changes_to(archive_.sink(batch.header, !mid_batch(), sink));
+    const KvParts& parts = state_.parts();
+    for (ChangeTrail* trail : trails())
+        sink = trail->sink(batch, !mid_batch(), parts.incarnation.id, sink);
+    state_.tell_changes_to(sink);
     const bool complete = state_.apply_some(batch, ours ? &outcomes_ : nullptr, pacer_.work());
     bound_answers(before);
-    const KvParts& parts = state_.parts();
+    for (ChangeTrail* trail : trails()) {
+        if (complete)
+            trail->applied(parts.incarnation.id);
+        else
+            trail->paused();
+        if (trail->writer().held_bytes() > parts.deletion_limits.overtaking_bytes_max)
+            parts.deletion->wait();
+    }
     if (!complete) {
-        archive_.paused(batch.header, parts.incarnation.id);
         reader_.fetch();
         const bool skips = !state_.values().awaited() && awaits_scan_job(pacer_, pacer_.work());
         stage_ = skips ? Stage::awaits_skip : Stage::mid_batch;
@@ -122,8 +133,7 @@ bool Applier::execute(const Batch& batch, ChangeSink* sink) {
     }
     if (ours) ready_.batches.push_back({batch.header.proposal, std::exchange(outcomes_, {})});
     digests_.applied(parts.progress.applied.index, parts.progress.digest);
-    audit_.applied(batch, parts.outcome_notes);
-    archive_.applied(batch.header, parts.incarnation.id);
+
     return true;
 }
 
@@ -156,7 +166,7 @@ void Applier::abandon() {
     abandoned_ = true;
     queue_.clear();
     prefetcher_.abandon();
-    audit_.abandon();
+    for (ChangeTrail* trail : trails()) trail->abandon();
 }
 
 }  // namespace raftbus

@@ -33,7 +33,9 @@ public:
           digests_(digests),
           audit_(audit),
           archive_(archive),
-          answer_bytes_max_(answer_bytes_max) {}
+          answer_bytes_max_(answer_bytes_max) {
+        state.detach_deletions();
+    }
 
     void enqueue(const Apply& apply);
     // Applies batches until none is left, the work runs out, or a job has to be awaited, and
@@ -69,6 +71,7 @@ private:
         awaits_skip,  // The half-done batch waits for the job that skips tombstones.
     };
 
+    std::array<ChangeTrail*, 2> trails() const { return {&audit_, &archive_}; }
     bool awaits_disk() const;
     bool may_apply() const;
     bool may_delete() const;

@@ -1,83 +1,64 @@
 // SPDX-License-Identifier: MPL-2.0
 // archive_trail: writes every change to the archive (storage/audit/changes.hpp), as it is applied.
-// Must not know: who else listens to the changes.
 #pragma once
 
+#include "actors/state_machine/change_trail.hpp"
 #include "actors/state_machine/ids.hpp"
-#include "actors/state_machine/trail_writer.hpp"
 #include "storage/audit/changes.hpp"
 
 namespace raftbus {
 
-class ArchiveTrail final : private ChangeSink {
+class ArchiveTrail final : public ChangeTrail {
 public:
     explicit ArchiveTrail(Context& context)
-        : writer(context, state_job::kWriteArchive, state_timer::kGatherArchive),
+        : ChangeTrail(context, state_job::kWriteArchive, state_timer::kGatherArchive),
           context_(context) {}
 
-    TrailWriter writer;
-
-    // Returns what is to be told the batch's changes: they reach `next`, which may be null, too.
-    // `fresh`: none of the batch is applied yet.
-    ChangeSink* sink(const BatchHeader& batch, bool fresh, ChangeSink* next) {
-        if (!writer.wants(batch)) return next;
-        if (fresh) {
-            writer.begin_batch();
-            lines_.clear();
-            now_ = context_.wall_time();
-            renewed_.clear();
-            append_time(lines_, batch, now_);
-        }
-        next_ = next;
-        return this;
-    }
-    // The batch continues in a later turn. Only a configuration changes the state's `incarnation`.
-    void paused(const BatchHeader& batch, std::uint64_t incarnation) {
-        if (!writer.wants(batch) || lines_.size() < TrailWriter::kPartBytes ||
-            batch.kind == BatchKind::config)
-            return;
-        writer.add_part(batch, std::exchange(lines_, {}), head_of(incarnation));
-    }
-    // `incarnation`: of the state, after the batch.
-    void applied(const BatchHeader& batch, std::uint64_t incarnation) {
-        if (!writer.wants(batch)) return;
-        add_renewals();
-        if (std::exchange(incarnation_, incarnation) != incarnation) writer.write();
-        writer.add(batch, std::exchange(lines_, {}), head_of(incarnation));
-    }
-
 private:
-    static std::string head_of(std::uint64_t incarnation) {
-        std::string head;
-        append_incarnation(head, incarnation);
-        return head;
+    void begin_batch(const Batch& batch, std::string& lines) override {
+        now_ = context_.wall_time();
+        renewed_.clear();
+        append_time(lines, batch.header, now_);
     }
-    void on_change(const Change& change) override {
-        add_renewals();
-        append_change(lines_, change, now_);
-        if (next_) next_->on_change(change);
+
+    void add_change(const Change& change, std::string& lines) override {
+        add_renewals(lines);
+        append_change(lines, change, now_);
     }
+
     // The renewals of one revision share a line.
-    void on_part(const PartChange& change) override {
+    void add_part_change(const PartChange& change, std::string& lines) override {
         const bool renews = change.kind == PartChange::Kind::renew;
-        if (!renews || change.revision != renewed_at_) add_renewals();
-        if (!renews) return append_part(lines_, change, now_);
+        if (!renews || change.revision != renewed_at_) add_renewals(lines);
+        if (!renews) return append_part(lines, change, now_);
         renewed_at_ = change.revision;
         renewed_.insert(renewed_.end(), change.numbers.begin(), change.numbers.end());
     }
-    void add_renewals() {
+
+    void end_batch(std::string& lines) override { add_renewals(lines); }
+
+    Describe describer() const override {
+        return [now = now_](const Change& change, std::string& lines) {
+            append_change(lines, change, now);
+        };
+    }
+
+    std::string head(std::uint64_t incarnation) const override {
+        std::string text;
+        append_incarnation(text, incarnation);
+        return text;
+    }
+
+    void add_renewals(std::string& lines) {
         if (renewed_.empty()) return;
-        append_part(lines_, {PartChange::Kind::renew, renewed_at_, renewed_, {}}, now_);
+        append_part(lines, {PartChange::Kind::renew, renewed_at_, renewed_, {}}, now_);
         renewed_.clear();
     }
 
     Context& context_;
-    ChangeSink* next_ = nullptr;
-    std::string lines_;  // of the batch under way
-    WallTime now_;       // when it began
-    std::uint64_t incarnation_ = 0;
-    std::vector<std::uint64_t> renewed_;  // leases that have no line yet,
-    std::uint64_t renewed_at_ = 0;        // and the revision of their renewal
+    WallTime now_;                        // The time at which the current batch began.
+    std::vector<std::uint64_t> renewed_;  // These leases have no line yet.
+    std::uint64_t renewed_at_ = 0;        // The revision of their renewal.
 };
 
 }  // namespace raftbus

@@ -13,27 +13,32 @@ constexpr StorageNumber kAuditRequest{kIndexEnd};  // far from those of watches
 
 // ---- writing
 
-void AuditTrail::applied(const Batch& batch, const OutcomeNotes& notes) {
-    if (!writer_.wants(batch.header)) return;
-    writer_.begin_batch();
-    recording_.emplace(batch, notes);
+void AuditTrail::begin_batch(const Batch& batch, std::string&) {
+    recording_.emplace(batch);
 }
 
-bool AuditTrail::record(const OutcomeNotes& notes, Work& work) {
-    if (!recording_) return true;
-    std::string lines;
-    const bool done = recording_->resume(notes, [&](const AuditRecord& record) {
-        append_line(lines, record);
-        return lines.size() < TrailWriter::kPartBytes;
-    });
-    if (done) {
-        writer_.add(recording_->header(), lines);
-        recording_.reset();
-    } else {
-        writer_.add_part(recording_->header(), lines);
-        work.spend(lines.size() / Work::kBytes);
-    }
-    return done;
+void AuditTrail::add_change(const Change& change, std::string& lines) {
+    append_line(lines, recording_->record_of(change));
+}
+
+void AuditTrail::add_part_change(const PartChange& change, std::string& lines) {
+    if (change.kind == PartChange::Kind::quota || change.kind == PartChange::Kind::setting)
+        append_line(lines, recording_->record_of_command(LogIndex(change.revision)));
+}
+
+void AuditTrail::add_keyring_change(std::uint64_t revision, std::string& lines) {
+    append_line(lines, recording_->record_of_command(LogIndex(revision)));
+}
+
+void AuditTrail::end_batch(std::string& lines) {
+    if (const auto record = recording_->record_of_configuration()) append_line(lines, *record);
+    recording_.reset();
+}
+
+AuditTrail::Describe AuditTrail::describer() const {
+    return [batch = *recording_](const Change& change, std::string& lines) {
+        append_line(lines, batch.record_of(change));
+    };
 }
 
 // ---- reading
@@ -61,8 +66,7 @@ bool AuditTrail::on(const LogRead& read, const OutcomeNotes* notes) {
     LogIndex next = query.from;
     for (const Batch& batch : read.batches) {
         if (!notes || batch.header.last() > applied || page.full()) break;
-        BatchRecords(batch, *notes, query.from)
-            .resume(*notes, std::bind_front(&AuditPage::add, &page));
+        BatchAudit(batch).each_record(*notes, query.from, std::bind_front(&AuditPage::add, &page));
         next = batch.header.end();
     }
     answer(std::move(page).finish(next));
@@ -73,11 +77,11 @@ bool AuditTrail::on(const LogRead& read, const OutcomeNotes* notes) {
 void AuditTrail::read_before(LogIndex first) {
     const ReadAudit& query = questions_.front().query;
     const AuditRead gap{.records = {audit_gap(query.from, first.previous())}, .next = first};
-    if (!writer_.files()) return answer(gap);
-    writer_.write();
+    if (!writer().files()) return answer(gap);
+    writer().write();
     page_ = std::make_shared<AuditRead>(gap);
     context_.run_in_background(
-        state_job::kReadAudit, [page = page_, files = writer_.files(), query] {
+        state_job::kReadAudit, [page = page_, files = writer().files(), query] {
             auto read = files->read(query);
             SharedBytes& why = page->records.front().subject;
             if (!read)

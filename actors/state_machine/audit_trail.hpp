@@ -6,25 +6,17 @@
 
 #include <deque>
 
+#include "actors/state_machine/change_trail.hpp"
 #include "actors/state_machine/ids.hpp"
-#include "actors/state_machine/trail_writer.hpp"
 #include "storage/audit/records.hpp"
-#include "storage/kv/work.hpp"
 
 namespace raftbus {
 
-class AuditTrail {
+class AuditTrail final : public ChangeTrail {
 public:
-    explicit AuditTrail(Context& context) : context_(context) {}
-
-    // Begins to record a batch that has just been applied.
-    void applied(const Batch& batch, const OutcomeNotes& notes);
-    // Records the next part of that batch. Returns true when nothing is left; until then the state
-    // must not change.
-    bool record(const OutcomeNotes& notes, Work& work);
-    // The state is about to be replaced: the rest of the batch becomes a gap.
-    void abandon() { recording_.reset(); }
-    TrailWriter& writer() { return writer_; }
+    explicit AuditTrail(Context& context)
+        : ChangeTrail(context, state_job::kWriteAudit, state_timer::kGatherAudit),
+          context_(context) {}
 
     void on(const ReadAudit& query, LogIndex applied);
     // False: another part has asked for it. `notes`: null while the state cannot be read.
@@ -37,15 +29,21 @@ private:
         LogIndex applied;  // when it came: the log is committed up to there
     };
 
+    void begin_batch(const Batch& batch, std::string& lines) override;
+    void add_change(const Change& change, std::string& lines) override;
+    void add_part_change(const PartChange& change, std::string& lines) override;
+    void add_keyring_change(std::uint64_t revision, std::string& lines) override;
+    void end_batch(std::string& lines) override;
+    Describe describer() const override;
+
     void ask_log();
     void read_before(LogIndex first);
     void answer(AuditRead page);
 
     Context& context_;
-    std::deque<Question> questions_;   // bounded by the gateway; the first is under way
-    std::shared_ptr<AuditRead> page_;  // that a job reads from the files
-    TrailWriter writer_{context_, state_job::kWriteAudit, state_timer::kGatherAudit};
-    std::optional<BatchRecords> recording_;  // the batch whose records are not all written yet
+    std::deque<Question> questions_;       // bounded by the gateway; the first is under way
+    std::shared_ptr<AuditRead> page_;      // that a job reads from the files
+    std::optional<BatchAudit> recording_;  // The batch that is being applied.
 };
 
 }  // namespace raftbus

@@ -9,10 +9,14 @@ namespace raftbus {
 namespace {
 
 constexpr Duration kFlushRetryAfter = std::chrono::milliseconds(500);
+// The delay bounds the number of flushes that constant deletions cause.
+constexpr Duration kFlushDeletionsAfter = std::chrono::seconds(10);
 
 }  // namespace
 
 std::function<void()> Flusher::prepare(bool may_begin) {
+    if (may_begin && !deletions_.running() && state_.flush_frees_space())
+        deletions_.start(kFlushDeletionsAfter);
     if (idle() && may_begin && begin()) phase_ = Preparing();
     if (!std::holds_alternative<Preparing>(phase_)) return {};
     auto job = state_.begin_flush_some(pacer_.work());
@@ -23,6 +27,11 @@ std::function<void()> Flusher::prepare(bool may_begin) {
     const auto damage = std::make_shared<std::string>();
     phase_ = Writing{damage};
     return [damage, job = std::move(job)] { *damage = damage_in(job); };
+}
+
+void Flusher::on_timer(TimerId timer) {
+    retry_.fired(timer);
+    if (deletions_.fired(timer)) request_unless_pending();
 }
 
 // Returns true if a flush is due. Requests are answered at once if everything is flushed already.
@@ -36,6 +45,7 @@ bool Flusher::begin() {
         backups_.flushed();
         return false;
     }
+    deletions_.stop();
     asks_in_flush_.insert(asks_in_flush_.end(), asks_.begin(), asks_.end());
     asks_.clear();
     return true;

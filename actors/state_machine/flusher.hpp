@@ -45,7 +45,7 @@ public:
     // Frees, in the background, the memory that a flush or an installation has left.
     void release_memory();
     void send_flushed(std::uint64_t ask);
-    void on_timer(TimerId timer) { retry_.fired(timer); }
+    void on_timer(TimerId timer);
 
     bool idle() const { return std::holds_alternative<Idle>(phase_); }
     bool postponed() const { return postponed_; }
@@ -68,8 +68,10 @@ private:
     std::variant<Idle, Preparing, Writing> phase_;
     bool postponed_ = false;  // The last flush found the disk full; the next one repeats it.
     Timer retry_{context_, state_timer::kFlushRetry};  // No flush begins while this timer runs.
-    std::vector<std::uint64_t> asks_;                  // These requests wait for the next flush.
-    std::vector<std::uint64_t> asks_in_flush_;  // The current or postponed flush covers these.
+    Timer deletions_{context_,
+                     state_timer::kFlushDeletions};  // It runs while a flush would free space.
+    std::vector<std::uint64_t> asks_;                // These requests wait for the next flush.
+    std::vector<std::uint64_t> asks_in_flush_;       // The current or postponed flush covers these.
 };
 
 }  // namespace raftbus

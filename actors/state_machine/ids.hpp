@@ -49,7 +49,8 @@ enum Id : TimerId {
     kGatherArchive,
     kReleasePins,
     kPausedTurn,
-    kConfirmArchive
+    kConfirmArchive,
+    kFlushDeletions
 };
 }  // namespace state_timer
 

@@ -34,23 +34,16 @@ void list_keys(const Leases::Lease& lease, const ScanQuery& query, LeaseAnswer& 
 
 }  // namespace
 
-// The history lacks the deletion's revision and all later ones, and so may the pinned past.
 bool Queries::awaits_deletion(const Query& query) const {
-    const LongDeletion& deletion = *state_.parts().deletion;
-    const auto on_keys = [&](const KeyInterval& keys, LogIndex as_of) {
-        if (keys.overlaps(deletion.range())) return true;
-        return as_of &&
-               (deletion.pinned() || state_.past().first(keys, state_.applied().index) > as_of);
-    };
-    if (const auto* get = std::get_if<GetQuery>(&query))
-        return get->as_of ? on_keys(KeyInterval::of_key(get->key.view()), get->as_of)
-                          : deletion.range().contains(get->key.view());
-    if (const auto* key = std::get_if<TtlQuery>(&query))
-        return deletion.range().contains(key->key.view());
+    const KeyInterval& deleted = state_.parts().deletion->range();
+    if (const auto* get = std::get_if<GetQuery>(&query)) return deleted.contains(get->key.view());
+    if (const auto* key = std::get_if<TtlQuery>(&query)) return deleted.contains(key->key.view());
+    if (const auto* key = std::get_if<HistoryQuery>(&query))
+        return deleted.contains(key->key.view());
     if (const auto* plain = std::get_if<ScanQuery>(&query))
-        return on_keys(KeyInterval::of(*plain), {});
+        return deleted.overlaps(KeyInterval::of(*plain));
     if (const auto* keys = std::get_if<RangeQuery>(&query))
-        return on_keys(KeyInterval::of(keys->scan), keys->as_of);
+        return deleted.overlaps(KeyInterval::of(keys->scan));
     const auto* leases = std::get_if<LeaseQuery>(&query);
     return !leases || leases->form == LeaseForm::list;
 }
@@ -84,7 +77,7 @@ std::optional<Answer> Queries::range(RangeQuery query, std::optional<Query>& res
                                      SharedSearch& search, Work& work) {
     const KeyInterval keys = KeyInterval::of(query.scan);
     for (auto kept = unfinished_.begin(); !search && kept != unfinished_.end(); ++kept)
-        if ((*kept)->images->continue_with(query.scan, query.as_of)) {
+        if (continues(**kept, query)) {
             search = std::move(*kept);
             unfinished_.erase(kept);
             break;
@@ -149,31 +142,31 @@ void Queries::applied() {
 
 // ---- pins
 
+Moment Queries::pin_end() const {
+    return context_.now() + kPinnedFor;
+}
+
 void Queries::pin(const KeyInterval& keys, LogIndex as_of) {
-    const LogIndex applied = state_.applied().index;
-    if (state_.past().first(keys, applied) <= as_of)
-        state_.past().pin(keys, as_of, applied, context_.now() + kPinnedFor);
-    else
-        state_.history().hold(as_of, context_.now() + kPinnedFor);
-    if (!tick_.running()) tick_.start(kLookAtPinsEvery);
+    state_.history().pin(keys, as_of, pin_end());
 }
 
 void Queries::pin_from(const KeyInterval& keys, LogIndex from) {
     const LogIndex applied = state_.applied().index;
     const LogIndex wanted = from ? std::min(from.previous(), applied) : applied;
-    pin(keys, std::max(wanted, state_.past().first(keys, applied)));
+    pin(keys, std::max(wanted, state_.history().first(applied, keys)));
 }
 
+void Queries::schedule_release() {
+    if (!tick_.running() && state_.history().ages()) tick_.start(kLookAtPinsEvery);
+}
+
+// An idle cluster writes no entries, so the history cannot wait for the state's clock.
 void Queries::release_pins(bool readable) {
-    if (readable) {
-        state_.past().release(context_.now());
-        state_.past().trim(state_.applied().index);
-        state_.history().release(context_.now());
-        state_.history().trim(state_.applied().index, state_.clock());
-        if (!state_.history().held()) forget_searches();
-    }
-    const bool again = !readable || state_.past().busy() || state_.history().held();
-    if (again && !tick_.running()) tick_.start(kLookAtPinsEvery);
+    if (!readable) return;
+    KvHistory& history = state_.history();
+    history.release(context_.now());
+    history.trim(state_.applied().index, now());
+    if (!history.held()) forget_searches();
 }
 
 }  // namespace raftbus

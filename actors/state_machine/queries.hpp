@@ -2,7 +2,7 @@
 // queries: makes the answer to one query from the state, and keeps readable what will be read on:
 // the rest of a scan, and what keys held before the changes that watches may be told again.
 //
-// Owns: for how long that is pinned (storage/kv/past.hpp), and how much time has passed since the
+// Owns: for how long that is pinned in the history, and how much time has passed since the
 // state was last told the time. Must not know: who waits for what.
 #pragma once
 
@@ -32,9 +32,13 @@ public:
     // Call it when entries were applied, or the state was replaced.
     void applied();
     void forget_searches() { unfinished_.clear(); }
+    // Returns the moment until which a pin that is made now lasts.
+    Moment pin_end() const;
+    // Starts the timer if the history has something to release or to expire.
+    void schedule_release();
     // Returns true if it is time to renew the pins that are still needed, and then to release.
     bool release_due(TimerId timer) { return tick_.fired(timer); }
-    // Releases the expired pins, or tries again later if the state is not `readable` now.
+    // Releases the expired pins and trims the history, if the state is `readable` now.
     void release_pins(bool readable);
 
 private:
@@ -48,8 +52,7 @@ private:
 
     Context& context_;
     KvReading& state_;
-    Timer tick_{context_,
-                state_timer::kReleasePins};  // runs while the past has pins, or what they have left
+    Timer tick_{context_, state_timer::kReleasePins};  // It runs while the history ages.
     // The searches of the newest unfinished range reads, which their next turns can use again.
     std::vector<SharedSearch> unfinished_;
     WallTime clock_;      // of the state,

@@ -125,7 +125,7 @@ void ReadQueue::answer_searched() {
         const Waiting first = history_reads_.take();
         answer_or_hold(first.read, first.envelope, first.searches);
     }
-    if (damage_.empty() && !state_.parts().deletion) history_reads_.start_job();
+    if (damage_.empty()) history_reads_.start_job();
 }
 
 void ReadQueue::hold(Waiting read, Awaited awaited, std::shared_ptr<KeySet> keys) {

@@ -46,6 +46,7 @@ void StateMachine::on_drained() {
     if (!usable()) return;
     history_writer_.write_if_due();
     watches_.read_past(at_one_index());
+    queries_.schedule_release();
 }
 
 void StateMachine::on_timer(TimerId timer) {
@@ -53,13 +54,13 @@ void StateMachine::on_timer(TimerId timer) {
     snapshots_.on_timer(timer);
     backups_.on_timer(timer);
     audit_.writer().on_timer(timer);
-    archive_.writer.on_timer(timer);
+    archive_.writer().on_timer(timer);
     confirmer_.on_timer(timer);
     collector_.on_timer(timer);
     flusher_.on_timer(timer);
     if (!queries_.release_due(timer)) return;
     const bool pins_change = at_one_index() && !damage_;
-    if (pins_change) watches_.pin_previous_values();
+    if (pins_change) watches_.renew_pins();
     queries_.release_pins(pins_change);
 }
 
@@ -74,6 +75,7 @@ void StateMachine::on_job_done(JobId job) {
             break;
         case kWriteHistory:
             on_damage(history_writer_.on_job_done());
+            collector_.look_again();
             break;
         case kSearchHistory:
             return on_loaded(reads_.history_reader().on_job_done());
@@ -91,7 +93,8 @@ void StateMachine::on_job_done(JobId job) {
         case kInstall:
             return end_install();
         case kWriteSnapshot:
-            return incoming_.on_job_done();
+            if (!incoming_.on_job_done()) free_history_for_snapshot();
+            return;
         case kLeftovers:
             return;
         case kRecount:
@@ -111,7 +114,7 @@ void StateMachine::on_job_done(JobId job) {
             audit_.on_page_read();
             break;
         case kWriteArchive:
-            archive_.writer.on_job_done();
+            archive_.writer().on_job_done();
             break;
     }
     applier_.resume_if_ready();  // Applying may have waited for one of these writes.
@@ -190,7 +193,7 @@ void StateMachine::send_settings_if_changed() {
 void StateMachine::resume_requests() {
     CHECK(at_one_index(), "a half-done batch is shown to nobody");
     watches_.resume();
-    if (usable() && state_.history().enabled()) watches_.read_past(/*at_one_index=*/true);
+    if (usable() && state_.history().records_any()) watches_.read_past(/*at_one_index=*/true);
     release_early_requests_if_recovered();
     answer_due_reads();
     if (const auto due = digests_.due()) context_.reply(due->asked, due->reply);
@@ -274,6 +277,13 @@ void StateMachine::on(const WatchCredit& credit, const Envelope&) {
     watches_.registry().go_on(credit.watch);
 }
 
+// The outcome notes of a long deletion are incomplete while it runs.
+void StateMachine::on(const ReadAudit& query, const Envelope&) {
+    const bool deleting = usable() && applier_.deleting();
+    audit_.on(query, deleting ? LogIndex(state_.parts().deletion->revision()).previous()
+                              : state_.applied().index);
+}
+
 void StateMachine::on(const LogRead& read, const Envelope&) {
     if (audit_.on(read, usable() ? &state_.outcome_notes() : nullptr)) return;
     watches_.on_log_read(read, usable(), at_one_index());
@@ -301,22 +311,21 @@ StateReport StateMachine::report() const {
     report.damaged = damage_;
     report.values = state_.values().usage();
     const KvParts& parts = state_.parts();
-    report.counts = {
-        parts.sessions.size(),
-        parts.expiries.size(),
-        state_.flushed().index,
-        incoming_.size(),
-        incoming_.received(),
-        parts.leases.ids().size(),
-        std::min(parts.past.first({}, report.applied), parts.history.first(report.applied)),
-        parts.past.bytes() + parts.history.log().bytes(),
-        parts.history.cut(),
-        reads_.key_reader().loaded() + prefetcher_.reader().loaded(),
-        state_.lookups().blocking(),
-        parts.quotas.fullest(&Quota::keys, &Quota::keys_max),
-        parts.quotas.fullest(&Quota::bytes, &Quota::bytes_max),
-        archive_.writer.gaps(),
-        archive_.writer.lag()};
+    report.counts = {parts.sessions.size(),
+                     parts.expiries.size(),
+                     state_.flushed().index,
+                     incoming_.size(),
+                     incoming_.received(),
+                     parts.leases.ids().size(),
+                     parts.history.first(report.applied),
+                     parts.history.log().bytes(),
+                     parts.history.cut(),
+                     reads_.key_reader().loaded() + prefetcher_.reader().loaded(),
+                     state_.lookups().blocking(),
+                     parts.quotas.fullest(&Quota::keys, &Quota::keys_max),
+                     parts.quotas.fullest(&Quota::bytes, &Quota::bytes_max),
+                     archive_.writer().gaps(),
+                     archive_.writer().lag()};
     return report;
 }
 
@@ -325,7 +334,7 @@ StateReport StateMachine::report() const {
 // Jobs run in order, so the audit and the archive are durable before the log can lose its entries.
 void StateMachine::write_state(JobId id, std::function<void()> job) {
     audit_.writer().write();
-    archive_.writer.write();
+    archive_.writer().write();
     context_.run_in_background(id, std::move(job));
 }
 
@@ -356,6 +365,13 @@ void StateMachine::on(const ReadBackup& read, const Envelope& envelope) {
 
 void StateMachine::on(const WriteSnapshot& piece, const Envelope& envelope) {
     incoming_.take(piece, envelope);
+}
+
+// The snapshot replaces this node's history in any case.
+void StateMachine::free_history_for_snapshot() {
+    if (installing() || state_.history().log().empty()) return;
+    state_.history().give_up(state_.applied().index);
+    history_writer_.write_if_due();
 }
 
 void StateMachine::on(const InstallState& install, const Envelope&) {
@@ -429,7 +445,7 @@ void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
     watches_.end_overtaken(/*sound=*/!was_wrong && !new_incarnation);
     reads_.forget_searches();
     queries_.applied();
-    watches_.pin_previous_values();
+    watches_.renew_pins();
     // The gateway must know that it will not receive the outcomes of the entries in between.
     context_.tell(ActorName::gateway, OutcomesReady{applied.index, applied.term, {}, true});
     damage_.reset();

@@ -53,10 +53,10 @@ public:
                  std::uint64_t txn_answer_bytes_max = kTxnAnswerBytesMax);
     // Call these before start(). The files must outlive the node's jobs.
     void keep_audit_in(TrailFiles& files) { audit_.writer().keep_in(files); }
-    void keep_archive_in(TrailFiles& files) { archive_.writer.keep_in(files); }
+    void keep_archive_in(TrailFiles& files) { archive_.writer().keep_in(files); }
     // For TrailWriter::finish().
     TrailWriter& audit_writer() { return audit_.writer(); }
-    TrailWriter& archive_writer() { return archive_.writer; }
+    TrailWriter& archive_writer() { return archive_.writer(); }
 
     // Skips batches that are applied already: after a start the replicator sends the log again from
     // an earlier index. They are answered all the same, with Applied and OutcomesReady.
@@ -84,7 +84,7 @@ public:
     void on(const Unwatch& unwatch, const Envelope& envelope);
     void on(const WatchCredit& credit, const Envelope& envelope);
     void on(const LogRead& read, const Envelope& envelope);
-    void on(const ReadAudit& query, const Envelope&) { audit_.on(query, state_.applied().index); }
+    void on(const ReadAudit& query, const Envelope& envelope);
 
     void on(const ElectionReport& report, const Envelope&) { confirmer_.on(report); }
     void on(const ReadIndexReply& reply, const Envelope& envelope);
@@ -143,6 +143,7 @@ private:
     StateReport report() const;
 
     void write_state(JobId id, std::function<void()> job);
+    void free_history_for_snapshot();
     void pause_readers(bool paused);
     void begin_install_if_ready();
     void end_install();
@@ -158,7 +159,7 @@ private:
     DigestHistory digests_;
     AuditTrail audit_{context_};
     ArchiveTrail archive_{context_};
-    ArchiveConfirmer confirmer_{context_, archive_.writer};
+    ArchiveConfirmer confirmer_{context_, archive_.writer()};
     ValueReader reader_{context_, state_.values()};
     ValueCollector collector_{context_, state_.values()};
     Prefetcher prefetcher_{context_, state_};

@@ -17,14 +17,39 @@ void TrailWriter::keep_in(TrailFiles& files) {
 void TrailWriter::add_part(const BatchHeader& batch, std::string_view lines,
                            std::string_view head) {
     CHECK(wants(batch), "no revision is recorded twice");
+    if (held_) return defer({batch, std::string(lines), std::string(head), /*part=*/true});
     write();
-    std::string text = std::string(part_bytes_ == 0 ? head : "").append(lines);
-    const std::uint64_t offset = std::exchange(part_bytes_, part_bytes_ + text.size());
-    submit({batch.first, batch.last(), std::move(text), offset, true}, context_.wall_time());
+    submit_part(batch, std::string(part_bytes_ == 0 ? head : "").append(lines));
+}
+
+void TrailWriter::submit_part(const BatchHeader& batch, std::string lines) {
+    const std::uint64_t offset = std::exchange(part_bytes_, part_bytes_ + lines.size());
+    submit({batch.first, batch.last(), std::move(lines), offset, true}, context_.wall_time());
+}
+
+void TrailWriter::defer(Waiting waiting) {
+    held_->bytes += sizeof waiting + waiting.lines.size();
+    held_->waiting.push_back(std::move(waiting));
+}
+
+void TrailWriter::add_late(std::string_view lines) {
+    CHECK(held_ && part_bytes_ > 0, "the lines continue a batch");
+    submit_part(held_->batch, std::string(lines));
+}
+
+void TrailWriter::release() {
+    const Held held = std::exchange(held_, std::nullopt).value();
+    for (const auto& [batch, lines, head, part] : held.waiting) {
+        if (part)
+            add_part(batch, lines, head);
+        else
+            add(batch, lines, head);
+    }
 }
 
 void TrailWriter::add(const BatchHeader& batch, std::string_view lines, std::string_view head) {
     CHECK(wants(batch), "no revision is recorded twice");
+    if (held_) return defer({batch, std::string(lines), std::string(head)});
     gaps_ += last_ && batch.first != last_.next();
     if (part_bytes_ > 0) {
         last_ = batch.last();

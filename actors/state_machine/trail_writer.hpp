@@ -32,11 +32,23 @@ public:
     // The size from which the lines of one batch should be handed over with add_part().
     static constexpr std::size_t kPartBytes = 1 << 20;
     // Call it before the lines of each batch. It abandons the parts of a batch that never ended.
-    void begin_batch() { part_bytes_ = 0; }
+    void begin_batch() {
+        if (!held_) part_bytes_ = 0;
+    }
     // Takes some lines of a batch that it wants; add() takes the rest.
     void add_part(const BatchHeader& batch, std::string_view lines, std::string_view head = {});
     // Takes the last lines of a batch that it wants. `head` comes first if they begin a write.
     void add(const BatchHeader& batch, std::string_view lines, std::string_view head = {});
+    // A long deletion continues this batch, of which add_part() has taken some lines. Until
+    // release(), add_late() takes the deletion's lines, and all other lines wait in memory.
+    void hold(const BatchHeader& batch) { held_ = Held{batch}; }
+    bool holding() const { return held_.has_value(); }
+    std::uint64_t held_bytes() const { return held_ ? held_->bytes : 0; }
+    void add_late(std::string_view lines);
+    void release();
+    // Drops the waiting lines, whose revisions become a gap.
+    void abandon() { held_.reset(); }
+
     // True while the disk is so far behind that no further batch should be applied.
     bool backlogged() const { return writing_bytes_ > kWritingBytesMax; }
     static constexpr std::uint64_t kWritingBytesMax = 32 << 20;
@@ -58,6 +70,20 @@ private:
         std::optional<Status> done;  // set by the job
         bool is_mark() const { return piece.first > piece.last; }
     };
+    // The arguments of a call of add() or add_part() that waits.
+    struct Waiting {
+        BatchHeader batch;
+        std::string lines, head;
+        bool part = false;
+    };
+    struct Held {
+        BatchHeader batch;
+        std::vector<Waiting> waiting = {};
+        std::uint64_t bytes = 0;
+    };
+
+    void defer(Waiting waiting);
+    void submit_part(const BatchHeader& batch, std::string lines);
     void submit(TrailPiece piece, WallTime time);
     void report(const Status& status);
 
@@ -69,6 +95,7 @@ private:
     std::uint64_t part_bytes_ = 0;  // of the current batch, handed over by add_part()
     LogIndex written_;              // The last revision of the last successful write.
     std::uint64_t gaps_ = 0;
+    std::optional<Held> held_;
     Timer gather_;
     std::deque<std::shared_ptr<Writing>> writing_;
     std::uint64_t writing_bytes_ = 0;

@@ -35,8 +35,9 @@ struct ReadSnapshot {
     LogIndex at_least;     // the snapshot has to cover this
     std::uint64_t id = 0;  // of the snapshot that the peer is receiving; 0: none yet
     std::uint64_t offset = 0;
-    std::uint64_t bytes_max = 0;  // 0: no peer needs the open snapshot any longer, so close it
-    RAFTBUS_FIELDS(ReadSnapshot, peer, at_least, id, offset, bytes_max);
+    std::uint64_t bytes_max = 0;   // 0: no peer needs the open snapshot any longer, so close it
+    bool without_history = false;  // The peer has declined a snapshot that included the history.
+    RAFTBUS_FIELDS(ReadSnapshot, peer, at_least, id, offset, bytes_max, without_history);
 };
 // state machine -> replicator: the piece.
 struct SnapshotRead {

@@ -35,6 +35,7 @@ struct Previous {
     std::string_view value = {};
     std::uint64_t revision = 0;  // 0: it was absent
     std::optional<VersionFields> version = {};
+    bool expiring = false;  // Only in an event: the value had a TTL or a lease.
 };
 
 // Writes a transaction's reply (Transacted::reply) while its steps are carried out. Each step's
@@ -51,6 +52,9 @@ public:
     void erased(std::uint64_t revision, bool found, const Previous& previous = {});
     // `more`: keys are left; nullopt: all were to go.
     void erased_many(std::uint64_t revision, std::uint64_t keys, std::optional<bool> more = {});
+    // The same for a deletion whose count may be filled in later. The count takes eight bytes, and
+    // the method returns the offset at which they end.
+    std::size_t erased_all(std::uint64_t revision, std::uint64_t keys);
     // `value` is nullopt if the key was not found, and `ttl` if the client did not ask for it.
     void got(std::optional<std::string_view> value, std::uint64_t revision,
              const std::optional<KeyTtl>& ttl = {},

@@ -72,6 +72,14 @@ void TxnReplyWriter::erased_many(std::uint64_t revision, std::uint64_t keys,
     if (more) map.field("more", *more);
 }
 
+// msgpack allows the widest form of an integer for any value.
+std::size_t TxnReplyWriter::erased_all(std::uint64_t revision, std::uint64_t keys) {
+    erased_many(revision, UINT64_MAX);
+    for (std::size_t byte = 0; byte < sizeof keys; ++byte)
+        bytes_[bytes_.size() - 1 - byte] = static_cast<char>(keys >> (8 * byte));
+    return bytes_.size();
+}
+
 void TxnReplyWriter::got(std::optional<std::string_view> value, std::uint64_t revision,
                          const std::optional<KeyTtl>& ttl,
                          const std::optional<VersionFields>& version) {

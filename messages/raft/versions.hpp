@@ -26,7 +26,7 @@ struct Versions {
 };
 
 // Known by this release.
-inline constexpr Versions kVersions{1, 11};
+inline constexpr Versions kVersions{1, 12};
 // From this version on, the addresses of a member can change.
 inline constexpr std::uint32_t kKnowsUpdate = 2;
 // From this version on, nodes know each other by their data directories
@@ -56,6 +56,12 @@ inline constexpr std::uint32_t kKnowsHistoryReferences = 10;
 // From this version on, keys may have create revisions and versions, transactions compare and nest,
 // clients choose the ids of leases, and the history has a compaction floor.
 inline constexpr std::uint32_t kKnowsKeyVersions = 11;
+// From this version on, later commands can also overtake a range deletion that has a condition or
+// is a step of a transaction.
+inline constexpr std::uint32_t kKnowsLongTransactions = 12;
+// From this version on, a snapshot carries each large value once, however often the keys and the
+// history refer to it (storage/values/packed_values.hpp).
+inline constexpr std::uint32_t kKnowsPackedValues = 12;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

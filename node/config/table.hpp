@@ -312,8 +312,8 @@ inline constexpr Row kRows[] = {
              "copied into the state; 0 disables this"},
     {.name = "value-cache-bytes",
      .kind = Size{RAFTBUS_AT(state.values.cache_bytes)},
-     .help = "size of the cache for recently written or read large values (default {}; less with a "
-             "small --memory)"},
+     .help = "fixed size of the cache for recently written or read large values (by default it "
+             "grows from {} into unused --memory)"},
     {.name = "value-index-bytes",
      .kind = Size{RAFTBUS_AT(state.values.index_bytes_max)},
      .help = "memory for the index of large values; when the index is full, large values are "

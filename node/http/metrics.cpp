@@ -165,7 +165,7 @@ void add_state(Exposition& out, const StateCounts& counts) {
         .sample(counts.history_bytes);
     out.family("history_cut_short",
                "1 if a lack of space has made the history shorter than configured, else 0.")
-        .sample(std::uint64_t{counts.history_cut != HistoryCut::none});
+        .sample(std::uint64_t{shorter_than_configured(counts.history_cut)});
     out.family("state_background_lookups_total", "Keys that reader threads loaded from the state.")
         .sample(counts.background_lookups);
     out.family("state_blocking_lookups_total",

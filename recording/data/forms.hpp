@@ -48,7 +48,7 @@ RAFTBUS_PARTS(CommandLimits, leases_max, quotas_max, lease_expiry_max, portion_b
               portion_otherwise, written_bytes_max, walked_keys_max);
 RAFTBUS_PARTS(SessionLimits, sessions_max, numbers_max, outcome_bytes_max, bytes_max);
 RAFTBUS_PARTS(LargeValueOptions, threshold, cache_bytes, index_bytes_max, file_bytes, slack_bytes,
-              collect_rate);
+              collect_rate, cache_grows);
 RAFTBUS_PARTS(DeletionLimits, detach_after_keys, overtaking_bytes_max);
 RAFTBUS_PARTS(KvLayersOptions, flush_bytes, replay_bytes, replay_entries, outcome_notes, sessions,
               values, history, commands, sampled_keys_max, segment_bytes, deletions,

@@ -142,11 +142,7 @@ public:
             "base.cached_cursor", [&] { made = real_->cached_cursor(query, hidden_max); }, query);
         return std::make_unique<WitnessedCursor>(witness_, std::move(made));
     }
-    std::optional<std::string> next_key(const std::string& from,
-                                        const std::optional<std::string>& end) override {
-        return witness_.ask(
-            "base.next_key", [&] { return real_->next_key(from, end); }, from, end);
-    }
+
     std::uint64_t keys(std::uint64_t references) override {
         return witness_.ask(
             "base.keys", [&] { return real_->keys(references); }, references);
@@ -174,9 +170,10 @@ public:
             "base.remove_segments", [&] { return real_->remove_segments(first, last); }, first,
             last);
     }
-    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) override {
+    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments,
+                                       const SnapshotOptions& options) override {
         std::shared_ptr<Snapshot> made;
-        const auto real = [&] { return (made = real_->snapshot(attachments)) != nullptr; };
+        const auto real = [&] { return (made = real_->snapshot(attachments, options)) != nullptr; };
         if (!witness_.ask("base.snapshot", real)) return nullptr;
         return std::make_shared<WitnessedSnapshot>(witness_, std::move(made));
     }

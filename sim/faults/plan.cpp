@@ -232,6 +232,13 @@ void draw_history(std::uint64_t seed, KvLayersOptions& state) {
                            {{}, {.time_ms = 5'000}, {.revisions = 1'000}, {.bytes = 8'000}}});
     state.segment_bytes = 100 << random.below(8);
     state.record_cache_bytes = random.below(2) ? 2'000 << random.below(10) : 0;
+    state.values.cache_grows = random.below(2) == 0;
+}
+
+void draw_trails(std::uint64_t seed, NodeOptions& node) {
+    Random random = stream(seed, 18);
+    node.audit = random.below(4) == 0;
+    node.archive = random.below(4) == 0;
 }
 
 // In some runs many bodies count as huge, or are throttled. Not where bits of values change: in a
@@ -378,6 +385,7 @@ Plan make_plan(const RunOptions& options) {
     plan.clock_rates = draw_clocks(options, plan);
     plan.workload = draw_workload(options, plan);
     if (plan.workload.store) draw_history(options.seed, plan.node.state);
+    draw_trails(options.seed, plan.node);
     draw_command_limits(options.seed, plan);
     draw_cache(options, plan.node);
     if (plan.workload.named) plan.node.gateway.keys = auth::Founding{KeyClients::key(0)};

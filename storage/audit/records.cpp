@@ -10,7 +10,7 @@
 namespace raftbus {
 namespace {
 
-AuditRecord record_of(const Configuration& configuration, LogIndex index) {
+AuditRecord members_record(const Configuration& configuration, LogIndex index) {
     std::string text = to_text(configuration);
     for (const Member& member : configuration.members)
         text += ", " + to_text(member.node) + " at " + member.peer;
@@ -37,54 +37,64 @@ bool did_nothing(LogIndex index, const OutcomeNotes& notes) {
 
 }  // namespace
 
-BatchRecords::BatchRecords(Batch batch, const OutcomeNotes& notes, LogIndex from)
-    : batch_(std::move(batch)), next_{std::max(from, batch_.header.first)} {
-    const BatchHeader& header = batch_.header;
-    if (header.kind == BatchKind::config)
-        if (const auto configuration = decode_configuration(batch_.body.view()))
-            others_.push_back(record_of(*configuration, header.first));
-    if (header.kind != BatchKind::commands || header.first < notes.first()) return;
+BatchAudit::BatchAudit(Batch batch) : batch_(std::move(batch)) {
+    if (batch_.header.kind != BatchKind::commands) return;
     CommandBody body(batch_.body.view());
-    for (LogIndex index = header.first; index < header.end(); index = index.next()) {
-        const Command command = body.next().value_or(Command());
-        authors_.push_back(command.author);
-        const auto add = [&](const char* what, std::string subject) {
-            others_.push_back(
-                record_by(command.author, index, what, SharedBytes::own(std::move(subject))));
-        };
-        if (command.kind == CommandKind::keys && !did_nothing(index, notes))
-            add("keys", describe(auth::decode_change(command.value).value()));
-        if (command.kind == CommandKind::quota && !did_nothing(index, notes))
-            add("quota", limit_text(command));
-        if (command.kind == CommandKind::setting && !did_nothing(index, notes))
-            add("config", limit_text(command));
-    }
+    for (std::uint32_t i = 0; i < batch_.header.count; ++i)
+        commands_.push_back(body.next().value_or(Command()));
 }
 
-bool BatchRecords::resume(const OutcomeNotes& notes, const Use& use) {
+AuditRecord BatchAudit::record_of(const Change& change) const {
+    const LogIndex index(change.revision);
+    const bool expired = change.event == KeyEvent::expire;
+    const char* what = expired ? "expire" : change.event == KeyEvent::set ? "set" : "delete";
+    return record_by(expired ? Author() : command_at(index).author, index, what,
+                     SharedBytes::copy(change.key));
+}
+
+AuditRecord BatchAudit::record_of_command(LogIndex index) const {
+    const Command& command = command_at(index);
+    if (command.kind == CommandKind::keys)
+        return record_by(command.author, index, "keys",
+                         SharedBytes::own(describe(auth::decode_change(command.value).value())));
+    return record_by(command.author, index, command.kind == CommandKind::quota ? "quota" : "config",
+                     SharedBytes::own(limit_text(command)));
+}
+
+std::optional<AuditRecord> BatchAudit::record_of_configuration() const {
+    if (batch_.header.kind != BatchKind::config) return std::nullopt;
+    const auto configuration = decode_configuration(batch_.body.view());
+    if (!configuration) return std::nullopt;
+    return members_record(*configuration, batch_.header.first);
+}
+
+void BatchAudit::each_record(const OutcomeNotes& notes, LogIndex from,
+                             const std::function<bool(AuditRecord)>& use) const {
     const BatchHeader& header = batch_.header;
+    LogIndex next = std::max(from, header.first);  // The first command that was not looked at.
     bool wanted = true;
-    const auto use_others_up_to = [&](LogIndex revision) {
-        for (; !others_.empty() && others_.front().revision <= revision; others_.pop_front())
-            wanted &= use(std::move(others_.front()));
+    const auto use_commands_before = [&](LogIndex end) {
+        for (; next < end && !commands_.empty(); next = next.next()) {
+            const CommandKind kind = command_at(next).kind;
+            const bool recorded = kind == CommandKind::keys || kind == CommandKind::quota ||
+                                  kind == CommandKind::setting;
+            if (recorded && !did_nothing(next, notes)) wanted &= use(record_of_command(next));
+        }
     };
-    ChangeSinkOf sink([&](const Change& change) {
-        const LogIndex index(change.revision);
-        const bool expired = change.event == KeyEvent::expire;
-        const Author by = expired ? Author() : authors_.at(index.distance_from(header.first));
-        const char* what = expired ? "expire" : change.event == KeyEvent::set ? "set" : "delete";
-        use_others_up_to(index);
-        wanted &= use(record_by(by, index, what, SharedBytes::copy(change.key)));
-    });
+
     if (header.first >= notes.first()) {
-        next_ =
-            tell_changes(batch_, notes, sink, next_, [&](const ChangePosition&) { return wanted; });
-        if (next_.revision < header.end()) return false;
+        ChangeSinkOf sink([&](const Change& change) {
+            use_commands_before(LogIndex(change.revision));
+            wanted &= use(record_of(change));
+        });
+        const ChangePosition reached = tell_changes(batch_, notes, sink, {next},
+                                                    [&](const ChangePosition&) { return wanted; });
+        if (reached.revision < header.end()) return;
+        use_commands_before(header.end());
     } else if (header.kind == BatchKind::commands) {
-        others_ = {audit_gap(next_.revision, header.last())};
+        use(audit_gap(next, header.last()));
     }
-    use_others_up_to(header.last());
-    return true;
+    if (const auto record = record_of_configuration()) use(*record);
 }
 
 AuditRecord audit_gap(LogIndex first, LogIndex last) {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
-// records: who did what in a batch, told from the log and its outcome notes.
+// records: who did what in a batch.
 //
 // Only what took effect is told: no write that was denied, repeated, or whose condition failed.
 // Must not know: where the records go.
 #pragma once
 
 #include <deque>
+#include <vector>
 
 #include "messages/auth/messages.hpp"
 #include "messages/raft/batch.hpp"
@@ -14,25 +15,29 @@
 
 namespace raftbus {
 
-// Produces the records of a batch that was applied, in order. A batch can have millions of records,
-// so the caller may stop and resume.
-class BatchRecords {
+class BatchAudit {
 public:
-    // Receives a record, and returns false to ask for a stop. A few thousand records may follow.
-    using Use = std::function<bool(AuditRecord)>;
+    explicit BatchAudit(Batch batch);
 
-    // Most records before the revision `from` are left out.
-    BatchRecords(Batch batch, const OutcomeNotes& notes, LogIndex from = {});
+    // The next three methods return one record of the batch.
+    AuditRecord record_of(const Change& change) const;
+    // The command must change the keyring, a quota or a setting.
+    AuditRecord record_of_command(LogIndex index) const;
+    // Returns nullopt unless the batch is a configuration. That record is the batch's last one.
+    std::optional<AuditRecord> record_of_configuration() const;
 
-    const BatchHeader& header() const { return batch_.header; }
-    // Returns true once all records have been produced.
-    bool resume(const OutcomeNotes& notes, const Use& use);
+    // Produces the records of a batch that was applied, from its outcome notes, until `use` returns
+    // false. A few thousand records may follow then. Most records before `from` are left out.
+    void each_record(const OutcomeNotes& notes, LogIndex from,
+                     const std::function<bool(AuditRecord)>& use) const;
 
 private:
-    const Batch batch_;
-    std::vector<Author> authors_;     // of each command
-    std::deque<AuditRecord> others_;  // the remaining records that describe no change of a key
-    ChangePosition next_;             // the first change of a key that has no record yet
+    const Command& command_at(LogIndex index) const {
+        return commands_.at(index.distance_from(batch_.header.first));
+    }
+
+    Batch batch_;
+    std::vector<Command> commands_;  // They point into the batch. An unreadable one is a no-op.
 };
 
 // Says that this node knows nothing of these revisions.

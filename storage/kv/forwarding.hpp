@@ -33,7 +33,7 @@ public:
         return state_->revision_of(key, work);
     }
     void expect(std::span<const std::string_view> keys) override { state_->expect(keys); }
-    Past& past() override { return state_->past(); }
+
     bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work&) override {
         state_->apply(batch, outcomes);
         return true;
@@ -47,13 +47,15 @@ public:
     void end_skip_tombstones() override {}
     std::uint64_t unflushed_bytes() const override { return state_->unflushed_bytes(); }
     bool wants_flush() const override { return state_->wants_flush(); }
+    bool flush_frees_space() const override { return state_->flush_frees_space(); }
     std::function<void()> begin_flush_some(Work&) override { return state_->begin_flush(); }
     bool end_flush() override { return state_->end_flush(); }
     std::function<void()> leftovers() override { return state_->leftovers(); }
     std::function<void()> begin_recount() override { return state_->begin_recount(); }
     void end_recount() override { state_->end_recount(); }
-    std::function<std::shared_ptr<Snapshot>()> begin_snapshot() override {
-        return state_->begin_snapshot();
+    std::function<std::shared_ptr<Snapshot>()> begin_snapshot(
+        const SnapshotOptions& options) override {
+        return state_->begin_snapshot(options);
     }
     std::unique_ptr<IncomingSnapshot> receive_snapshot() override {
         return state_->receive_snapshot();

@@ -54,39 +54,95 @@ private:
     KvTable::Map::const_iterator low_, high_;  // what is left
 };
 
+// Passes every call to another cursor.
+class ForwardingCursor : public KvCursor {
+public:
+    explicit ForwardingCursor(std::unique_ptr<KvCursor> inner) : inner_(std::move(inner)) {}
+
+    bool valid() const override { return inner_->valid(); }
+    void next() override { inner_->next(); }
+    void seek(std::string_view key) override { inner_->seek(key); }
+    bool lost() const override { return inner_->lost(); }
+    bool cold() const override { return inner_->cold(); }
+    std::uint64_t hidden() const override { return inner_->hidden(); }
+    std::string_view key() const override { return inner_->key(); }
+    bool erased() const override { return inner_->erased(); }
+    std::string_view value() const override { return inner_->value(); }
+    std::uint64_t revision() const override { return inner_->revision(); }
+    KeyOrigin origin() const override { return inner_->origin(); }
+
+private:
+    const std::unique_ptr<KvCursor> inner_;
+};
+
 // The base's cursor, which hops over ranges that are known to be empty there.
-class HoppingCursor final : public KvCursor {
+class HoppingCursor final : public ForwardingCursor {
 public:
     HoppingCursor(std::unique_ptr<KvCursor> base, const KvGaps& gaps, bool reverse)
-        : base_(std::move(base)), gaps_(gaps), reverse_(reverse) {}
-    bool valid() const override { return base_->valid(); }
+        : ForwardingCursor(std::move(base)), gaps_(gaps), reverse_(reverse) {}
+
     void next() override {
         const std::string behind = reverse_ ? std::string(key()) : successor(key());
         if (reverse_ ? bool(gaps_.before(behind)) : bool(gaps_.find(behind)))
             seek(behind);
         else
-            base_->next();
+            ForwardingCursor::next();
     }
     void seek(std::string_view key) override {
-        if (reverse_) return base_->seek(gaps_.before(key) ? *gaps_.before(key) : key);
+        if (reverse_) return ForwardingCursor::seek(gaps_.before(key) ? *gaps_.before(key) : key);
         const KvGaps::End* gap = gaps_.find(key);
-        if (!gap) return base_->seek(key);
-        base_->seek(gap->value_or(std::string(kBehindAllKeys, '\xff')));
+        if (!gap) return ForwardingCursor::seek(key);
+        ForwardingCursor::seek(gap->value_or(std::string(kBehindAllKeys, '\xff')));
     }
-    bool lost() const override { return base_->lost(); }
-    bool cold() const override { return base_->cold(); }
-    std::uint64_t hidden() const override { return base_->hidden(); }
-    std::string_view key() const override { return base_->key(); }
-    bool erased() const override { return base_->erased(); }
-    std::string_view value() const override { return base_->value(); }
-    std::uint64_t revision() const override { return base_->revision(); }
-    KeyOrigin origin() const override { return base_->origin(); }
 
 private:
-    const std::unique_ptr<KvCursor> base_;
     const KvGaps& gaps_;
     const bool reverse_;
 };
+
+// A layer's cursor, which never stops in a range that a newer table has erased.
+class HidingCursor final : public ForwardingCursor {
+public:
+    HidingCursor(std::unique_ptr<KvCursor> layer, const KvGaps& erased, bool reverse)
+        : ForwardingCursor(std::move(layer)), erased_(erased), reverse_(reverse) {
+        leave_erased_ranges();
+    }
+
+    void next() override {
+        ForwardingCursor::next();
+        leave_erased_ranges();
+    }
+    void seek(std::string_view key) override {
+        ForwardingCursor::seek(key);
+        leave_erased_ranges();
+    }
+
+private:
+    void leave_erased_ranges() {
+        while (valid()) {
+            const KvGaps::End* end = erased_.find(key());
+            if (!end) return;
+            ForwardingCursor::seek(reverse_ ? *erased_.before(successor(key())) : end->value());
+        }
+    }
+
+    const KvGaps& erased_;
+    const bool reverse_;
+};
+
+std::unique_ptr<KvCursor> without(const KvGaps& erased, std::unique_ptr<KvCursor> layer,
+                                  bool reverse) {
+    if (erased.empty()) return layer;
+    return std::make_unique<HidingCursor>(std::move(layer), erased, reverse);
+}
+
+// Returns a cursor that may wait for the disk, and passes any number of tombstones.
+std::unique_ptr<KvCursor> patient_cursor(KvBase& base, const ScanQuery& query,
+                                         const std::vector<KvGaps>& hidden) {
+    std::unique_ptr<KvCursor> cursor = base.cursor(query, 0);
+    for (const KvGaps& erased : hidden) cursor = without(erased, std::move(cursor), query.reverse);
+    return cursor;
+}
 
 // The query without the gap that it begins in, if there is one. It may be empty then, but does not
 // end before it starts.
@@ -104,12 +160,13 @@ ScanQuery behind(const KvGaps& gaps, ScanQuery query) {
 }
 
 // Reads up to `keys` keys of the range, and narrows the range to them.
-void read_ahead(KvBase& base, KeyInterval& range, bool reverse, std::uint64_t keys) {
+void read_ahead(KvBase& base, KeyInterval& range, bool reverse, std::uint64_t keys,
+                const std::vector<KvGaps>& hidden) {
     ScanQuery query = range.query();
     query.reverse = reverse;
     query.limit = keys;
     if (empty_range(query)) return;
-    const std::unique_ptr<KvCursor> cursor = base.cursor(query, 0);
+    const std::unique_ptr<KvCursor> cursor = patient_cursor(base, query, hidden);
     for (std::uint64_t bytes = 0; cursor->valid() && keys > 0 && bytes < kBytesAheadMax; --keys) {
         bytes += cursor->key().size() + cursor->value().size();
         cursor->next();
@@ -145,6 +202,8 @@ std::optional<ScanAnswer> LayerScanner::scan(const KvTable& newest, const KvTabl
         wanted_ = std::make_shared<Search>(
             Search{KeyInterval::of(query), KeyInterval::of(query), query.reverse});
         (query.reverse ? *wanted_->keys.end : wanted_->keys.start) = *result.lost_at;
+        for (const KvTable* table : {frozen, &newest})
+            if (table) wanted_->hidden.push_back(table->erased_ranges());
         // A caller that reads in parts comes back for more.
         const bool small = query.limit < kKeysAheadMax && (!in_parts || query.limit == 1);
         if (cold) wanted_->keys_ahead = small ? query.limit + 1 : kKeysAheadMax;
@@ -160,12 +219,15 @@ LayerScanner::Step LayerScanner::step(const KvTable& newest, const KvTable* froz
           "a hop over a gap ends within the range");
     std::vector<std::unique_ptr<KvCursor>> layers;
     layers.push_back(std::make_unique<TableCursor>(newest, query));
-    if (frozen) layers.push_back(std::make_unique<TableCursor>(*frozen, query));
+    if (frozen)
+        layers.push_back(without(newest.erased_ranges(),
+                                 std::make_unique<TableCursor>(*frozen, query), query.reverse));
     std::unique_ptr<KvCursor> base = waits ? base_->cursor(beneath, kPassedAtOnce)
                                            : base_->cached_cursor(beneath, kPassedAtOnce);
     if (!base_gaps_.empty())
         base = std::make_unique<HoppingCursor>(std::move(base), base_gaps_, query.reverse);
-    layers.push_back(std::move(base));
+    if (frozen) base = without(frozen->erased_ranges(), std::move(base), query.reverse);
+    layers.push_back(without(newest.erased_ranges(), std::move(base), query.reverse));
     ScanStep result = scan_layers(query, layers, gaps_, bounds, work);
     const bool cold = result.lost_at && layers.back()->cold();
     return {std::move(result), cold};
@@ -178,29 +240,43 @@ std::function<void()> LayerScanner::begin_skip_tombstones() {
     running_ = std::exchange(wanted_, nullptr);
     return [base = base_, search = running_] {
         KeyInterval& keys = search->keys;
-        if (search->keys_ahead > 0) {
-            read_ahead(*base, keys, search->reverse, search->keys_ahead);
-        } else if (search->reverse) {
-            ScanQuery query = keys.query();
-            query.reverse = true;
-            const auto last = base->cursor(query, 0);
-            if (last->valid()) keys.start = successor(last->key());
-        } else if (auto found = base->next_key(keys.start, keys.end)) {
-            keys.end = std::move(found);
-        }
+        if (search->keys_ahead > 0)
+            return read_ahead(*base, keys, search->reverse, search->keys_ahead, search->hidden);
+        ScanQuery query = keys.query();
+        query.reverse = search->reverse;
+        if (empty_range(query)) return;
+        const auto found = patient_cursor(*base, query, search->hidden);
+        if (!found->valid()) return;
+        if (search->reverse)
+            keys.start = successor(found->key());
+        else
+            keys.end = found->key();
     };
 }
 
 void LayerScanner::end_skip_tombstones() {
     const auto search = std::exchange(running_, nullptr);
     CHECK(search, "a search was begun");
-    if (search->keys_ahead == 0) return base_gaps_.add(search->keys.start, search->keys.end);
+    if (search->keys_ahead == 0) {
+        // The flush may have put newer keys into the ranges that the job has passed over.
+        const bool skipped = !std::ranges::all_of(search->hidden, &KvGaps::empty);
+        if (!search->outdated || !skipped) base_gaps_.add(search->keys.start, search->keys.end);
+        return;
+    }
     read_ahead_ = search->keys;
     // The scan is repeated from its beginning, where it may stop again.
     if (search->reverse)
         read_ahead_->end = search->scanned.end;
     else
         read_ahead_->start = search->scanned.start;
+}
+
+// A search that has not begun may have copied ranges that the base now has, with newer keys in
+// them.
+void LayerScanner::base_written() {
+    base_gaps_.clear();
+    if (wanted_) wanted_->hidden.clear();
+    if (running_) running_->outdated = true;
 }
 
 void LayerScanner::state_replaced() {

@@ -37,7 +37,7 @@ public:
     // The owner reports every change of the layers, so that the known gaps stay true.
     void key_set(std::string_view key) { gaps_.key_set(key); }
     void key_erased(std::string_view key) { gaps_.key_erased(key); }
-    void base_written() { base_gaps_.clear(); }
+    void base_written();
     void state_replaced();
 
 private:
@@ -48,6 +48,9 @@ private:
         bool reverse = false;
         // If it is 0, the job looks for the first key. Otherwise it reads this many keys.
         std::uint64_t keys_ahead = 0;
+        // The tables' erased ranges. The job does not stop at a key in one of them.
+        std::vector<KvGaps> hidden = {};
+        bool outdated = false;  // A flush has ended since the job was handed out.
     };
     struct Step {
         ScanStep step;

@@ -37,6 +37,7 @@ KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options,
                                   const ValueFiles* files) {
     Loaded loaded;
     loaded.parts.limits = options.commands;
+    loaded.parts.deletion_limits = options.deletions;
     loaded.parts.sessions = Sessions(options.sessions);
     loaded.parts.outcome_notes = OutcomeNotes(options.outcome_notes);
     // The history's pages in memory take about as much as the table.
@@ -68,17 +69,23 @@ void KvLayers::take(Loaded loaded) {
     parts_.history.follow(parts_.floor, parts_.key_versions);
     records_.clear();
     base_keys_ = counter_.count().value_or(0);
-    resize_record_cache();
+    resize_caches();
 }
 
-// Every miss needs the base's filters and indexes, so they take precedence over records.
-void KvLayers::resize_record_cache() {
+// Every miss needs the base's filters and indexes, so they take precedence over records. Each cache
+// can claim half of the rest, and may use more while the other one does not need it.
+void KvLayers::resize_caches() {
     constexpr std::uint64_t kFilterAndIndexBytesPerKey = 3;
     const std::uint64_t all = options_.record_cache_bytes;
     if (all == 0) return;
     const std::uint64_t taken = parts_.memory_bytes() + values_.index().memory_bytes() +
                                 base_keys_ * kFilterAndIndexBytesPerKey;
-    records_.resize(all - std::min(all, taken));
+    const std::uint64_t shared = all - std::min(all, taken);
+    constexpr std::uint64_t kGrowthOneIn = 16;
+    const std::uint64_t for_records =
+        std::min(records_.bytes() + shared / kGrowthOneIn, shared / 2);
+    values_.lend_to_cache(shared - for_records);
+    records_.resize(shared - std::min(shared, values_.borrowed_bytes()));
 }
 
 void KvLayers::follow_settings() {
@@ -108,10 +115,10 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
     CHECK(parts_.progress.applied == batch.last(), "a batch that is done is applied");
     execution_.reset();
     if (parts_.settings != followed_) follow_settings();
-    parts_.past.trim(parts_.progress.applied.index);
+
     parts_.history.follow(parts_.floor, parts_.key_versions);
     parts_.history.trim(parts_.progress.applied.index, parts_.progress.clock);
-    resize_record_cache();
+    resize_caches();
     values_.applying(nullptr);
     values_.table_holds(table_.bytes());
     fetched_.reset();
@@ -126,12 +133,8 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
 std::optional<Transacted> KvLayers::delete_some(Work& work) {
     CHECK(!values_.awaited() && (!execution_ || parts_.deletion->awaited()));
     work_ = &work;
-    std::swap(fetched_, fetched_for_deletion_);
-    std::optional<Transacted> outcome = parts_.deletion->go_on(work);
-    std::swap(fetched_, fetched_for_deletion_);
-    if (!outcome) return outcome;
-    parts_.deletion.reset();
-    fetched_for_deletion_.reset();
+    std::optional<Transacted> outcome = parts_.deletion->go_on(changes_, work);
+    if (outcome) parts_.deletion.reset();
     return outcome;
 }
 
@@ -177,14 +180,19 @@ bool KvLayers::wants_flush() const {
            replay_bytes_ >= options_.replay_bytes || replay >= options_.replay_entries;
 }
 
+bool KvLayers::flush_frees_space() const {
+    constexpr std::uint64_t kKeysMin = 1'024, kKeysOneIn = 8;
+    return table_.erased_beneath() >= std::max(kKeysMin, base_keys_ / kKeysOneIn);
+}
+
 std::function<void()> KvLayers::begin_flush_some(Work& work) {
     CHECK(!flushing_, "one flush at a time");
     if (!frozen_) freeze();
     if (!parts_.sessions.note_some(frozen_->table, work)) return {};
     flushing_ = true;
     frozen_->history = parts_.history.begin_flush();
-    return [base = base_, frozen = frozen_] {
-        frozen->history->run(*base);
+    return [base = base_, segments = segments(), frozen = frozen_] {
+        frozen->history->run(*segments);
         for (const auto& add_records : std::exchange(frozen->metadata, {}))
             add_records(frozen->table);
         Expiries::note(std::exchange(frozen->expiries, {}), frozen->table);
@@ -239,9 +247,12 @@ std::function<void()> KvLayers::leftovers() {
     return [all = std::exchange(retired_, {})]() mutable { all.clear(); };
 }
 
-std::function<std::shared_ptr<Snapshot>()> KvLayers::begin_snapshot() {
-    return [base = base_, files = values_.files(), bytes = options_.values.file_bytes] {
-        return base->snapshot(attach_values(*base, files, bytes));
+std::function<std::shared_ptr<Snapshot>()> KvLayers::begin_snapshot(
+    const SnapshotOptions& options) {
+    return [base = base_, files = values_.files(), bytes = options_.values.file_bytes, options] {
+        SnapshotOptions used = options;
+        used.with_history = options.with_history && has_history(*base);
+        return base->snapshot(attach_values(*base, files, bytes, used.with_history), used);
     };
 }
 
@@ -273,7 +284,6 @@ void KvLayers::end_install(bool installed) {
     retired_.push_back(std::make_shared<KvTable>(std::exchange(table_, KvTable())));
     retired_.push_back(std::exchange(frozen_, nullptr));
     parts_.deletion.reset();  // Damage has interrupted it.
-    fetched_for_deletion_.reset();
     retired_.push_back(std::make_shared<KvParts>(std::move(parts_)));
     replay_bytes_ = 0;
     scanner_.state_replaced();
@@ -319,8 +329,11 @@ std::optional<ScanAnswer> KvLayers::read(const ScanQuery& query, Work& work) {
 
 std::optional<KvFound> KvLayers::find_small(std::string_view key, Work& work) {
     if (const auto* entry = table_.find(key)) return found_at(*entry);
-    if (frozen_)
+    if (table_.hides(key)) return std::nullopt;
+    if (frozen_) {
         if (const auto* entry = frozen_->table.find(key)) return found_at(*entry);
+        if (frozen_->table.hides(key)) return std::nullopt;
+    }
     if (const std::optional<KvFound> cached = records_.find(key)) return cached;
     const std::optional<KvFound> found = lookups_.find(key, work);
     if (found) records_.add(key, *found);
@@ -343,15 +356,22 @@ void KvLayers::set(std::string_view key, std::string_view value, std::uint32_t c
 
 ChangePlaces KvLayers::places_of(std::string_view key, std::string_view value, std::uint32_t crc) {
     ChangePlaces places;
-    if (const ValueRef* large = values_.index().find(key)) places.before = *large;
-    if (values_.takes(key, value)) places.value = values_.reference_to(value, crc);
+    if (const ValueRef* large = values_.index().find(key))
+        places.before = {*large, values_.index().files().at(large->place.file).pin};
+    if (values_.takes(key, value))
+        places.value = {values_.reference_to(value, crc), values_.file_of_batch(),
+                        values_.share(value)};
+    places.may_refer = parts_.version >= kKnowsHistoryReferences;
     return places;
 }
 
-void KvLayers::erase(std::string_view key) {
+void KvLayers::erase(std::string_view key, std::optional<std::string_view> range_start) {
     scanner_.key_erased(key);
     values_.erase(key);
-    table_.erase(key);
+    if (range_start)
+        table_.erase_through(*range_start, key);
+    else
+        table_.erase(key);
     counter_.key_erased(key);
     records_.erase(key);
 }

@@ -44,7 +44,7 @@ public:
     // Over the query's range, in its direction. The range may be empty but does not end before it
     // starts. `query` and the base must outlive the cursor. The cursor is lost once a single step
     // would have to pass over more than `hidden_max` entries; 0: any number, and then it may be
-    // used like next_key().
+    // used on another thread, like write().
     virtual std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) = 0;
     // Returns a cursor like cursor(), which is also lost instead of waiting for the disk. No other
     // method may be called on this thread while that cursor exists.
@@ -52,24 +52,22 @@ public:
                                                     std::uint64_t hidden_max) {
         return cursor(query, hidden_max);
     }
-    // The first key from `from` (inclusive) to `end` (exclusive; nullopt: the end of all keys), or
-    // nullopt. May run on another thread, like write().
-    virtual std::optional<std::string> next_key(const std::string& from,
-                                                const std::optional<std::string>& end) = 0;
+
     // About how many keys there are. `references`: how many of its notes are those, or on leases.
     virtual std::uint64_t keys(std::uint64_t references) = 0;
     // Calls `use` for each note whose name begins with `space`.
     using UseNote = KvParts::UseNote;
     virtual void each_note(char space, const UseNote& use) = 0;
 
-    // Writes the table's keys, its notes and the progress in one atomic step: a crash leaves all of
-    // it or nothing. Durable when it returns. May run on another thread while other members are
-    // called; nobody changes the table meanwhile.
-    // False: the disk has no room, and nothing has changed.
+    // Writes the table's keys, erased ranges and notes and the progress in one atomic step: a crash
+    // leaves all of it or nothing. Durable when it returns. May run on another thread while other
+    // members are called; nobody changes the table meanwhile. False: the disk has no room, and
+    // nothing has changed.
     virtual bool write(const KvTable& table, const KvProgress& progress) = 0;
 
     // See KvSnapshots. `attachments` may be null.
-    virtual std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) = 0;
+    virtual std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments,
+                                               const SnapshotOptions& options) = 0;
     virtual std::unique_ptr<IncomingSnapshot> receive() = 0;
     // The error says why what was received is not a sound state up to `last`, or not the one with
     // that digest. If it refers to large values, `adopt` sees it before it takes this one's place.
@@ -95,7 +93,8 @@ struct KvLayersOptions {
     // The size of a segment of the history, unless a third of `flush_bytes` is less.
     std::uint64_t segment_bytes = KvHistory::kSegmentBytesMax;
     DeletionLimits deletions;
-    // The record cache gets what the parts in memory and the base's filters leave of these bytes.
+    // The caches of records and of large values share what the parts in memory and the base's
+    // filters leave of these bytes.
     std::uint64_t record_cache_bytes = 0;
 };
 
@@ -117,12 +116,11 @@ public:
     std::shared_ptr<SegmentStore> segments() override;
 
     bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work& work) override;
-    void detach_deletions() override { parts_.detaches = options_.deletions; }
+    void detach_deletions() override { parts_.detaches = true; }
     std::optional<Transacted> delete_some(Work& work) override;
     void tell_changes_to(ChangeSink* sink) override { changes_ = sink; }
     void log_begins_at(LogIndex first) override { parts_.outcome_notes.compact_before(first); }
 
-    Past& past() override { return parts_.past; }
     std::optional<Item> get_some(std::string_view key, Work& work) override;
     WallTime expiry_of(std::string_view key, Work& work) override;
     std::uint64_t revision_of(std::string_view key, Work& work) override;
@@ -141,6 +139,7 @@ public:
 
     std::uint64_t unflushed_bytes() const override;
     bool wants_flush() const override;
+    bool flush_frees_space() const override;
     // The job keeps the base and the frozen table alive, not this object.
     std::function<void()> begin_flush_some(Work& work) override;
     bool end_flush() override;
@@ -148,7 +147,8 @@ public:
     std::function<void()> begin_recount() override { return counter_.begin_job(); }
     void end_recount() override { counter_.end_job(table_, frozen_table()); }
 
-    std::function<std::shared_ptr<Snapshot>()> begin_snapshot() override;
+    std::function<std::shared_ptr<Snapshot>()> begin_snapshot(
+        const SnapshotOptions& options) override;
     std::unique_ptr<IncomingSnapshot> receive_snapshot() override { return base_->receive(); }
     std::function<Status()> begin_install(std::unique_ptr<IncomingSnapshot> snapshot, EntryId last,
                                           std::optional<std::uint64_t> digest = {}) override;
@@ -166,12 +166,12 @@ private:
              std::uint64_t revision, WallTime expires_at, KeyOrigin origin) override;
     ChangePlaces places_of(std::string_view key, std::string_view value,
                            std::uint32_t crc) override;
-    void erase(std::string_view key) override;
+    void erase(std::string_view key, std::optional<std::string_view> range_start) override;
     std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) override;
     std::optional<ScanAnswer> scan_in_layers(const ScanQuery& query, bool in_parts, Work& work);
     const KvTable* frozen_table() const { return frozen_ ? &frozen_->table : nullptr; }
     void follow_settings();
-    void resize_record_cache();
+    void resize_caches();
     void freeze();
     // What the base holds, and what is damaged in its notes; empty if they are intact.
     struct Loaded {
@@ -216,7 +216,7 @@ private:
     std::uint64_t references_flushed_ = 0;  // with the notes on leases
     // What the batch has asked for last; complete unless values_ awaits it.
     std::optional<std::pair<ValueRef, SharedBytes>> fetched_;
-    std::optional<std::pair<ValueRef, SharedBytes>> fetched_for_deletion_;
+
     std::optional<ScanAnswer> fetched_scan_;
 
     std::shared_ptr<Loaded> installed_;                 // by the installation under way

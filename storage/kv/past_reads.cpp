@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "storage/kv/past.hpp"
 #include "storage/kv/scan.hpp"
 
 namespace raftbus {
@@ -16,23 +15,18 @@ constexpr std::uint64_t kPastKeysAtOnce = 4'096;
 // The main thread searches the history itself if at most this many changes in memory are concerned.
 constexpr std::uint64_t kChangesAtOnce = 4'096;
 
-LogIndex first_pinned(KvReading& state, const KeyInterval& keys) {
-    return state.past().first(keys, state.applied().index);
-}
-
 std::optional<OutOfReach> out_of_reach(KvReading& state, const KeyInterval& keys, LogIndex as_of) {
     const LogIndex applied = state.applied().index;
-    const LogIndex first = std::max(
-        state.parts().floor, std::min(first_pinned(state, keys), state.history().first(applied)));
+    const LogIndex first = std::max(state.parts().floor, state.history().first(applied, keys));
     if (first <= as_of && as_of <= applied) return std::nullopt;
     return OutOfReach{as_of, first, applied, state.history().enabled()};
 }
 
 // Brings the search up to the applied index. Returns false if that needs a job.
-bool catch_up(KvReading& state, HistorySearch& search, Work& work) {
+bool catch_up(KvReading& state, const KeyInterval& keys, HistorySearch& search, Work& work) {
     const KvHistory& history = state.history();
     const LogIndex applied = state.applied().index;
-    const HistoryPosition from = search.needs_from(history.first(applied));
+    const ChangePosition from = search.needs_from(history.first(applied, keys));
     const auto changes = history.log().changes_in_memory(from, kChangesAtOnce);
     search.pending = !changes || *changes > kChangesAtOnce;
     if (search.pending) return false;
@@ -46,93 +40,57 @@ bool catch_up(KvReading& state, HistorySearch& search, Work& work) {
 // Nullopt means that the key is absent.
 using Held = std::optional<Item>;
 
-Held pinned_value(KvReading& state, std::string_view key, LogIndex as_of, Work& work) {
-    const auto undo = state.past().after(key, as_of);
-    if (!undo) return state.get_some(key, work);
-    if (!undo->before) return std::nullopt;
-    const KvFound& before = *undo->before;
-    return Item{{}, SharedBytes::copy(before.value), before.revision, before.origin, before.lease};
-}
-
 // Returns nullopt if the search is pending.
 std::optional<Held> searched_value(KvReading& state, std::string_view key, HistorySearch& search,
                                    Work& work) {
     if (!search.images) search.images = ImageSearch::of_key(key, search.as_of);
-    if (!search.images->settled() && !catch_up(state, search, work)) return std::nullopt;
+    const bool found = search.images->settled() && !search.images->images().begin()->second.unread;
+    if (!found && !catch_up(state, KeyInterval::of_key(key), search, work)) return std::nullopt;
     if (!search.images->settled()) return state.get_some(key, work);
     const ImageSearch::Image& image = search.images->images().begin()->second;
     return image.revision ? Held(Item{{}, image.value, image.revision, image.origin, image.lease})
                           : Held();
 }
 
-Answer pinned_versions(KvReading& state, const HistoryQuery& query, LogIndex as_of, Work& work) {
-    const std::string_view key = query.key.view();
-    const Past& past = state.past();
-    const LogIndex first = first_pinned(state, KeyInterval::of_key(key));
-    VersionPage page(query);
-    page.set_newest(pinned_value(state, key, as_of, work));
-    for (std::size_t left = past.changes_after(key, first) - past.changes_after(key, as_of);
-         left > 0 && !page.complete(); --left) {
-        if (page.skip()) continue;
-        page.add(past.after(key, first, left - 1).value());
-        work.spend(Work::kFind);
-    }
-    page.end();
-    work.spend_find(page.bytes());
-    return page.answer(first);
-}
-
 // Walks over the changed keys of a query's range, in its direction.
-template <class Sorted>
 class ChangedKeys {
 public:
-    ChangedKeys(const Sorted& keys, const ScanQuery& query) : reverse_(query.reverse) {
-        low_ = keys.lower_bound(query.start.view());
-        high_ = query.end ? keys.lower_bound(std::max(query.end->view(), query.start.view()))
-                          : keys.end();
+    ChangedKeys(const ImageSearch::Images& images, const ScanQuery& query)
+        : reverse_(query.reverse) {
+        low_ = images.lower_bound(query.start.view());
+        high_ = query.end ? images.lower_bound(std::max(query.end->view(), query.start.view()))
+                          : images.end();
     }
+
     bool valid() const { return low_ != high_; }
-    std::string_view key() const {
-        const auto& element = reverse_ ? *std::prev(high_) : *low_;
-        if constexpr (std::is_same_v<Sorted, ImageSearch::Images>)
-            return element.first;
-        else
-            return element;
-    }
+    std::string_view key() const { return at()->first; }
+    // An image with revision 0 means that the key was absent.
+    const ImageSearch::Image& image() const { return at()->second; }
     void next() { reverse_ ? --high_ : ++low_; }
     bool before(std::string_view other) const {
         return valid() && (reverse_ ? key() > other : key() < other);
     }
 
 private:
+    ImageSearch::Images::const_iterator at() const { return reverse_ ? std::prev(high_) : low_; }
+
     const bool reverse_;
-    typename Sorted::const_iterator low_, high_;
-};
-
-// The two sources of what changed keys held at a revision. An image with revision 0 means that the
-// key was absent, and nullopt that it has not changed since.
-struct PinnedImages {
-    const Past& past;
-    LogIndex as_of;
-
-    const auto& keys() const { return past.keys(); }
-    std::optional<KvFound> image(std::string_view key) const {
-        const auto undo = past.after(key, as_of);
-        return undo ? std::optional(undo->before.value_or(KvFound())) : std::nullopt;
-    }
-};
-struct SearchedImages {
-    const ImageSearch::Images& images;
-
-    const auto& keys() const { return images; }
-    std::optional<KvFound> image(std::string_view key) const {
-        const ImageSearch::Image& found = images.find(key)->second;
-        return KvFound{found.value.view(), found.revision, {}, 0, found.origin, found.lease};
-    }
+    ImageSearch::Images::const_iterator low_, high_;
 };
 
 bool filters(const RangeQuery& query) {
     return query.min_revision > 0 || query.max_revision < UINT64_MAX;
+}
+
+// Returns what the search must find. A plain count needs only the index of the history.
+ScanQuery images_for(const RangeQuery& query) {
+    ScanQuery wanted = query.scan;
+    if (query.counted || filters(query)) wanted.limit = UINT64_MAX;
+    if (query.counted && !query.sorted) {
+        wanted.keys_only = true;
+        wanted.with_version = false;
+    }
+    return wanted;
 }
 
 // Keys with equal numbers stay in the order in which the scan passes them.
@@ -169,10 +127,9 @@ std::optional<Answer> with_sorted_keys(std::optional<Answer> answer, const Range
 }
 
 // Reads the present part by part, and undoes in each what has happened since.
-template <class Images>
 class RangeRead {
 public:
-    RangeRead(KvReading& state, Images images, RangeQuery& query, Work& work)
+    RangeRead(KvReading& state, const ImageSearch::Images& images, RangeQuery& query, Work& work)
         : state_(state), images_(images), query_(query), work_(work) {}
 
     std::optional<Answer> run() {
@@ -206,18 +163,18 @@ private:
     }
 
     bool take_all(const ScanAnswer& part) {
-        ChangedKeys changed(images_.keys(), query_.scan);
+        ChangedKeys changed(images_, query_.scan);
         std::uint64_t passed = 0;
         const auto take_changed = [&] {
             work_.spend(Work::kItem);
             if (++passed > kPastKeysAtOnce && !work_.left()) return false;
-            return take(changed.key(), nullptr, true);
+            return take(changed.key(), nullptr, &changed.image());
         };
         for (const Item& item : part.items) {
             for (; changed.before(item.key.view()); changed.next())
                 if (!take_changed()) return false;
             const bool has_past = changed.valid() && changed.key() == item.key.view();
-            if (!take(item.key.view(), &item, has_past)) return false;
+            if (!take(item.key.view(), &item, has_past ? &changed.image() : nullptr)) return false;
             if (has_past) changed.next();
         }
         for (; !part.more && changed.valid(); changed.next())
@@ -225,9 +182,9 @@ private:
         return true;
     }
 
-    // `now`: null if the key is absent at present. False: the answer is full.
-    bool take(std::string_view key, const Item* now, bool has_past) {
-        const auto image = has_past ? images_.image(key) : std::nullopt;
+    // `now` is null if the key is absent at present, and `image` if it has not changed since the
+    // revision. Returns false if the answer is full.
+    bool take(std::string_view key, const Item* now, const ImageSearch::Image* image) {
         const std::uint64_t revision = image ? image->revision : now ? now->revision : 0;
         if (revision > 0 && query_.min_revision <= revision && revision <= query_.max_revision) {
             if (query_.sorted)
@@ -247,11 +204,9 @@ private:
         return true;
     }
 
-    Item item_of(std::string_view key, const KvFound& image) {
-        const std::string_view value = query_.scan.keys_only ? "" : image.value;
-        work_.spend(Work::kItem + value.size() / Work::kBytes);
-        return {SharedBytes::copy(key), SharedBytes::copy(value), image.revision, image.origin,
-                image.lease};
+    Item item_of(std::string_view key, const ImageSearch::Image& image) {
+        work_.spend(Work::kItem + image.value.size() / Work::kBytes);
+        return {SharedBytes::copy(key), image.value, image.revision, image.origin, image.lease};
     }
 
     bool add(Item item) {
@@ -273,7 +228,7 @@ private:
     }
 
     KvReading& state_;
-    const Images images_;
+    const ImageSearch::Images& images_;
     RangeQuery& query_;
     Work& work_;
     ScanAnswer answer_;
@@ -283,7 +238,7 @@ private:
 // Reads the part of the range for which the images are complete, and moves the query past it.
 std::optional<Answer> read_searched(KvReading& state, const ImageSearch& search, RangeQuery& query,
                                     Work& work) {
-    const SearchedImages images{search.images()};
+    const ImageSearch::Images& images = search.images();
     if (!search.shortened()) return RangeRead(state, images, query, work).run();
     ScanQuery& scan = query.scan;
     const ScanQuery whole = scan, covered = search.range().query();
@@ -316,9 +271,7 @@ std::optional<Answer> get_as_of(KvReading& state, const GetQuery& query, SharedS
         return revision != 0 && revision <= query.as_of.value;
     };
     std::optional<Held> held;
-    if (first_pinned(state, keys) <= query.as_of) {
-        held = pinned_value(state, key, query.as_of, work);
-    } else if (!search && unchanged()) {
+    if (query.as_of == state.applied().index || (!search && unchanged())) {
         held = state.get_some(key, work);
     } else {
         if (!search) search = std::make_shared<HistorySearch>(HistorySearch{query.as_of});
@@ -335,23 +288,27 @@ std::optional<Answer> history_of(KvReading& state, const HistoryQuery& query, Sh
     const KeyInterval keys = KeyInterval::of_key(key);
     const LogIndex applied = state.applied().index, as_of = query.as_of ? query.as_of : applied;
     if (auto beyond = out_of_reach(state, keys, as_of)) return *beyond;
-    const LogIndex first = state.history().first(applied);
-    if (first_pinned(state, keys) <= first) return pinned_versions(state, query, as_of, work);
+    const LogIndex first = state.history().first(applied, keys);
 
     // A query without a revision reads the one at which its search began, while that is kept.
     if (!search || search->as_of < first)
-        search = std::make_shared<HistorySearch>(HistorySearch{as_of, VersionSearch(query, as_of)});
+        search = std::make_shared<HistorySearch>(
+            HistorySearch{as_of, VersionSearch(query, first, as_of)});
     VersionSearch& versions = *search->versions;
-    if (!versions.page().complete() && !catch_up(state, *search, work)) return std::nullopt;
+    if (!versions.page().complete() && !catch_up(state, keys, *search, work)) return std::nullopt;
     // The caller may discard this evaluation, so the search's own page must not take the value.
     VersionPage page = versions.page();
     if (page.lacks_value()) {
         std::optional<Held> held = searched_value(state, key, *search, work);
         if (!held) return std::nullopt;
-        page.set_newest(*std::move(held));
+        page.set_newest(*held);
     }
     work.spend_find(page.bytes());
     return page.answer(versions.first());
+}
+
+bool continues(HistorySearch& search, const RangeQuery& query) {
+    return search.images->continue_with(images_for(query), query.as_of);
 }
 
 std::optional<Answer> read_range(KvReading& state, RangeQuery& query, SharedSearch& search,
@@ -359,18 +316,16 @@ std::optional<Answer> read_range(KvReading& state, RangeQuery& query, SharedSear
     if (!query.as_of) query.as_of = state.applied().index;
     const KeyInterval keys = KeyInterval::of(query.scan);
     if (auto beyond = out_of_reach(state, keys, query.as_of)) return *beyond;
-    // A range without keys needs no images.
-    if (first_pinned(state, keys) <= query.as_of || !keys.contains(keys.start))
-        return with_sorted_keys(
-            RangeRead(state, PinnedImages{state.past(), query.as_of}, query, work).run(), query);
-
-    if (!search || !search->images->continue_with(query.scan, query.as_of)) {
-        ScanQuery wanted = query.scan;
-        if (query.counted || filters(query)) wanted.limit = UINT64_MAX;
-        search = std::make_shared<HistorySearch>(
-            HistorySearch{query.as_of, {}, ImageSearch(wanted, query.as_of)});
+    // The present and a range without keys need no images.
+    if (query.as_of == state.applied().index || !keys.contains(keys.start)) {
+        search.reset();
+        const ImageSearch::Images none;
+        return with_sorted_keys(RangeRead(state, none, query, work).run(), query);
     }
-    if (!catch_up(state, *search, work)) return std::nullopt;
+    if (!search || !continues(*search, query))
+        search = std::make_shared<HistorySearch>(
+            HistorySearch{query.as_of, {}, ImageSearch(images_for(query), query.as_of)});
+    if (!catch_up(state, keys, *search, work)) return std::nullopt;
     return with_sorted_keys(read_searched(state, *search->images, query, work), query);
 }
 

@@ -10,7 +10,6 @@
 
 namespace raftbus {
 
-// These functions use the pinned past if it reaches the revision, and otherwise the history.
 // `search` is null at first. If a function returns nullopt and leaves a pending search, the caller
 // advances that search and repeats the call with it.
 
@@ -20,6 +19,9 @@ std::optional<Answer> get_as_of(KvReading& state, const GetQuery& query, SharedS
 // HistoryAnswer, RevisionTooLarge, or OutOfReach.
 std::optional<Answer> history_of(KvReading& state, const HistoryQuery& query, SharedSearch& search,
                                  Work& work);
+// Returns true if the search of an earlier read_range() also serves this query.
+bool continues(HistorySearch& search, const RangeQuery& query);
+
 // ScanAnswer, CountAnswer, or OutOfReach; as far as the work reaches. Nullopt: not done yet, and
 // `query` is what is left, as of a revision that the caller has to pin. The search may be used for
 // that rest.

@@ -25,6 +25,8 @@ public:
     // Where a gap ends, exclusive; nullopt: at the end of all keys.
     using End = std::optional<std::string>;
 
+    using Map = absl::btree_map<std::string, End, std::less<>>;  // The ends, by beginning.
+
     explicit KvGaps(const GapLimits& limits = {}) : limits_(limits) {}
 
     // There is no key from `begin` (inclusive) to `end`. Beyond the limits all other gaps are
@@ -41,13 +43,12 @@ public:
         if (!gaps_.empty()) close(key);
     }
     void clear();
+    const Map& all() const { return gaps_; }
     bool empty() const { return gaps_.empty(); }
     std::size_t size() const { return gaps_.size(); }
     std::uint64_t bytes() const { return bytes_; }
 
 private:
-    using Map = absl::btree_map<std::string, End, std::less<>>;
-
     void split(std::string_view key);
     void close(std::string_view key);
     Map::const_iterator holding(std::string_view key) const;

@@ -27,6 +27,13 @@ public:
     virtual std::string read(std::uint64_t offset, std::size_t count) = 0;
 };
 
+struct SnapshotOptions {
+    // A history that is not configured is never included.
+    bool with_history = true;
+    // The files are merged first if that is cheap, so that they hold no deleted or replaced values.
+    bool merged = false;
+};
+
 class SegmentSource;
 
 // What a snapshot carries besides the state's own files: its large values. Read as late as

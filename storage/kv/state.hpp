@@ -76,8 +76,6 @@ public:
     virtual std::uint64_t revision_of(std::string_view key, Work& work) = 0;
     // Announces the keys that will be read next. This only makes the look-ups faster.
     virtual void expect(std::span<const std::string_view> keys) = 0;
-    // Returns the earlier values of pinned keys. The object lives as long as the state.
-    virtual Past& past() = 0;
 };
 
 // Applies committed batches.
@@ -123,6 +121,8 @@ public:
     virtual std::uint64_t unflushed_bytes() const = 0;
     // Returns true if a flush is worthwhile and none is running.
     virtual bool wants_flush() const = 0;
+    // Returns true if a flush would let the base free a considerable part of its space.
+    virtual bool flush_frees_space() const = 0;
     // Freezes the changes, and returns the job that makes them durable together with applied().
     // Reads and batches may proceed while the job runs. An empty function means that `work` ran
     // out: call again in a later turn. Entries that are applied meanwhile go into the next flush.
@@ -145,7 +145,8 @@ class KvSnapshots : public virtual KvView {
 public:
     // Returns a job that makes a snapshot of the last flush; its result is null if the disk is
     // full. Reads and batches may proceed while the job runs.
-    virtual std::function<std::shared_ptr<Snapshot>()> begin_snapshot() = 0;
+    virtual std::function<std::shared_ptr<Snapshot>()> begin_snapshot(
+        const SnapshotOptions& options) = 0;
     // Returns the place to which the bytes of another node's snapshot are appended.
     virtual std::unique_ptr<IncomingSnapshot> receive_snapshot() = 0;
     // Returns a job that verifies the whole snapshot, and then replaces this state atomically and

@@ -7,6 +7,7 @@
 #include <cstring>
 #include <new>
 #include <type_traits>
+#include <utility>
 
 namespace raftbus {
 namespace {
@@ -35,6 +36,14 @@ char* Arena::allocate(std::size_t bytes) {
 
 void Arena::Unmap::operator()(char* block) const {
     ::munmap(block, kBlockBytes);
+}
+
+std::uint64_t stored_key_bytes(std::string_view key, std::string_view previous) {
+    constexpr std::uint64_t kEntryBytes = 16;
+    constexpr std::uint64_t kWholeKeyEvery = 8;  // The others share a prefix with the previous key.
+    const auto shared =
+        static_cast<std::uint64_t>(std::ranges::mismatch(key, previous).in1 - key.begin());
+    return kEntryBytes + key.size() - shared + shared / kWholeKeyEvery;
 }
 
 WallTime KvTable::Record::expires_at() const {
@@ -75,7 +84,16 @@ bool KvTable::set(std::string_view key, std::string_view value, std::uint64_t re
 }
 
 void KvTable::erase(std::string_view key) {
-    record(key) = nullptr;
+    erased_beneath_ += std::exchange(record(key), nullptr) == nullptr;
+    --more_keys_;
+}
+
+void KvTable::erase_through(std::string_view first, std::string_view key) {
+    if (Entry* const entry = index_.find(key)) entry->record = nullptr;
+    erased_.add(first, successor(key));
+    range_tombstone_bytes_ += stored_key_bytes(key, last_erased_);
+    last_erased_ = key;
+    ++erased_beneath_;
     --more_keys_;
 }
 

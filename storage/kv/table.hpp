@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // table: what has changed since the last flush, in the order of the keys. A deletion is an entry,
-// too, since it hides the key in the layers beneath.
+// too, since it hides the key in the layers beneath. A large deletion is one erased range instead,
+// so that its memory does not depend on the number of keys.
 //
 // Single keys are found by hash: a search in the tree misses the cache at every level. Only a key
 // that is new to the table has to be put into its place in the order.
@@ -22,6 +23,7 @@
 #include "messages/local/reads.hpp"
 #include "storage/kv/key_hash.hpp"
 #include "storage/kv/note_run.hpp"
+#include "storage/kv/scan_gaps.hpp"
 #include "storage/kv/table_key.hpp"
 
 namespace raftbus {
@@ -48,6 +50,9 @@ private:
     char* free_ = nullptr;
     std::size_t free_bytes_ = 0;
 };
+
+// Returns an upper estimate of the size of a key in a sorted file, in which it follows `previous`.
+std::uint64_t stored_key_bytes(std::string_view key, std::string_view previous);
 
 class KvTable {
 public:
@@ -83,6 +88,9 @@ public:
     bool set(std::string_view key, std::string_view value, std::uint64_t revision,
              WallTime expires_at = {}, KeyOrigin origin = {});
     void erase(std::string_view key);
+    // Erases the key, and hides all keys from `first` to that one in the layers beneath. The caller
+    // has erased the others.
+    void erase_through(std::string_view first, std::string_view key);
     // A named record to be written along with the keys; nullopt: its deletion. The first byte of
     // the name says which part of the state it belongs to.
     void note(std::string name, std::optional<std::string> content);
@@ -90,6 +98,13 @@ public:
     void note(NoteRun run) { run_ = std::move(run); }
 
     const Map& entries() const { return entries_; }
+    // The layers beneath have no key in these ranges. An entry takes precedence over a range.
+    const KvGaps& erased_ranges() const { return erased_; }
+    bool hides(std::string_view key) const { return !erased_.empty() && erased_.find(key); }
+    // Returns an upper estimate of the size of one tombstone for each key in those ranges.
+    std::uint64_t range_tombstone_bytes() const { return range_tombstone_bytes_; }
+    // Returns an upper bound of the number of keys that the table deletes in the layers beneath.
+    std::uint64_t erased_beneath() const { return erased_beneath_; }
     // Deletions included; null if the table has no entry for the key.
     const Entry* find(std::string_view key) const;
     // These keys will be looked up next: prefetches what that takes, without waiting for it.
@@ -101,12 +116,14 @@ public:
     std::uint64_t note_bytes() const;
 
     // Of memory, roughly; never falls: a value that was replaced by a larger one still counts.
-    std::uint64_t bytes() const { return bytes_; }
+    std::uint64_t bytes() const { return bytes_ + erased_.bytes() + erased_.size() * kRangeBytes; }
     // Roughly how many keys more there are than in the layers beneath. A key that was set counts as
     // new.
     std::int64_t more_keys() const { return more_keys_; }
 
 private:
+    static constexpr std::uint64_t kRangeBytes = 128;  // The memory of a range, without its keys.
+
     Record*& record(std::string_view key);
     Entry* make_entry(std::string_view key);
     Record* make_record(std::size_t bytes);
@@ -117,6 +134,9 @@ private:
     Map entries_;
     absl::btree_map<std::string, std::optional<std::string>> notes_;
     NoteRun run_;
+    KvGaps erased_{{.gaps_max = SIZE_MAX, .bytes_max = UINT64_MAX}};
+    std::string last_erased_;  // The key of the last erase_through().
+    std::uint64_t range_tombstone_bytes_ = 0, erased_beneath_ = 0;
     std::uint64_t bytes_ = 0;
     std::int64_t more_keys_ = 0;
 };

@@ -34,6 +34,7 @@ std::optional<ValueRef> ValueIndex::put(std::string_view key, const ValueRef& re
     File& file = files_[ref.place.file];
     if (!file.pin) file.pin = pin;
     file.live += ref.size;
+    live_bytes_ += ref.size;
     ++file.count;
     const auto replaced = entry.ref.size > 0 ? std::optional(entry.ref) : std::nullopt;
     if (replaced) release(entry);
@@ -60,6 +61,7 @@ void ValueIndex::release(const Entry& entry) {
     File& file = found->second;
     file.values.at(entry.slot) = nullptr;
     file.live -= entry.ref.size;
+    live_bytes_ -= entry.ref.size;
     if (--file.count > 0) return;
     CHECK(file.live == 0, "only values count as live");
     changes_.emptied.emplace(found->first, file.pin);

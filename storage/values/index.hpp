@@ -73,6 +73,7 @@ public:
     // Those with live values.
     const std::map<FileNumber, File>& files() const { return files_; }
     std::uint64_t size() const { return size_; }
+    std::uint64_t live_bytes() const { return live_bytes_; }
     std::uint64_t memory_bytes() const { return memory_bytes_; }  // roughly
 
 private:
@@ -85,6 +86,7 @@ private:
     std::map<FileNumber, File> files_;
     Changes changes_;
     std::uint64_t size_ = 0;
+    std::uint64_t live_bytes_ = 0;
     std::uint64_t memory_bytes_ = 0;
 };
 

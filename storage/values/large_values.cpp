@@ -52,6 +52,15 @@ ValueUsage LargeValues::usage() const {
     return usage;
 }
 
+// The cache keeps what was written last, including values that have been replaced since. If keys
+// are overwritten at random, three times the live bytes therefore hold 95 % of the live values.
+void LargeValues::lend_to_cache(std::uint64_t bytes) {
+    constexpr std::uint64_t kBytesPerLiveByte = 3;
+    if (!options_.cache_grows) return;
+    cache_.resize(std::clamp(kBytesPerLiveByte * index_.live_bytes(), options_.cache_bytes,
+                             options_.cache_bytes + bytes));
+}
+
 // ---- writes
 
 void LargeValues::applying(const Batch* batch) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // large_values: the values of a state that stay where the log has written them. The state's tables
-// hold an empty value under such a key; its reference is here. docs/internals/architecture.md,
+// hold an empty value under such a key; its reference is here. docs/internals/store.md,
 // "Large values".
 //
 // Owns: which values those are, the index, the cache, and how much garbage is too much. Nothing
@@ -34,6 +34,9 @@ struct LargeValueOptions {
     std::uint64_t slack_bytes = 256 << 20;
     // Bytes per second that collections may copy, in addition to twice what clients write.
     std::uint64_t collect_rate = 64 << 20;
+
+    // The cache may exceed `cache_bytes` by using memory that the record cache does not need.
+    bool cache_grows = false;
 
     // A node with small segments and flushes has a small disk.
     void fit(std::uint64_t segment_bytes, std::uint64_t flush_bytes) {
@@ -74,6 +77,12 @@ public:
     std::uint64_t cached_bytes() const { return cache_.bytes(); }
     const CacheMeter& cache_meter() const { return cache_meter_; }
 
+    // The cache may use up to this much memory beyond its own size.
+    void lend_to_cache(std::uint64_t bytes);
+    std::uint64_t borrowed_bytes() const {
+        return cache_.bytes() - std::min(cache_.bytes(), options_.cache_bytes);
+    }
+
     // ---- writes
 
     // This batch is applied from now on; null: none, or none whose values may stay in the log.
@@ -84,6 +93,9 @@ public:
     }
     // Returns the place, the size and the checksum of such a value.
     ValueRef reference_to(std::string_view value, std::uint32_t crc) const;
+    // These two methods return the file of such a value, and its bytes without a copy.
+    const FilePin& file_of_batch() const { return segment_; }
+    SharedBytes share(std::string_view value) const { return batch_->body.part(value); }
     // Stores a reference to such a value. Returns the one that it replaces.
     std::optional<ValueRef> set(std::string_view key, std::string_view value, std::uint32_t crc,
                                 std::uint64_t revision, WallTime expires_at, KeyOrigin origin = {});

@@ -4,13 +4,111 @@
 #include <algorithm>
 
 #include "messages/check.hpp"
+#include "messages/raft/versions.hpp"
+#include "storage/kv/history/referenced_files.hpp"
 #include "storage/kv/layers.hpp"
+#include "storage/values/packed_values.hpp"
 
 namespace raftbus {
 namespace {
 
-// A receiver holds one attachment in memory.
-constexpr std::uint64_t kAttachmentBytesMax = 64 << 20;
+// Several peers may be at different places of one snapshot.
+constexpr std::size_t kCachedReadsMax = 3;
+
+class PackedAttachments final : public Attachments {
+public:
+    PackedAttachments(std::shared_ptr<ValueFiles> files, FilePins pins, PackedValues values)
+        : files_(std::move(files)), pins_(std::move(pins)), values_(std::move(values)) {}
+
+    void read_history_from(std::shared_ptr<SegmentSource>) override {}
+    const std::vector<std::uint64_t>& sizes() const override { return values_.sizes(); }
+
+    std::string_view read(std::size_t attachment, std::uint64_t from,
+                          std::uint64_t count) override {
+        auto found = std::ranges::find(cached_, attachment, &Cached::first);
+        if (found == cached_.end() || from == 0) {
+            Cached fresh{attachment, values_.attachment(attachment, *files_)};
+            if (found != cached_.end()) cached_.erase(found);
+            if (cached_.size() == kCachedReadsMax) cached_.pop_front();
+            found = cached_.insert(cached_.end(), std::move(fresh));
+        }
+        return std::string_view(found->second).substr(from, count);
+    }
+
+private:
+    using Cached = std::pair<std::size_t, std::string>;
+
+    const std::shared_ptr<ValueFiles> files_;
+    const FilePins pins_;
+    const PackedValues values_;
+    std::deque<Cached> cached_;  // The attachments that were read last.
+};
+
+std::shared_ptr<Attachments> pack_values(KvBase& base, std::shared_ptr<ValueFiles> files,
+                                         std::uint64_t bytes_each,
+                                         const std::vector<SegmentInfo>& segments) {
+    PackedValues values;
+    FilePins pins;
+    const auto add = [&](const ValueRef& ref) {
+        values.add(ref);
+        if (!pins.contains(ref.place.file)) pins[ref.place.file] = files->pin(ref.place.file);
+    };
+    base.each_note(ValueRef::kSpace, [&](std::string_view, std::string_view content) {
+        add(decode_reference(content));
+    });
+    for (const SegmentInfo& segment : segments)
+        for (const HistoryValue& value : referenced_values(base, segment)) add(value.ref);
+    values.pack(bytes_each);
+    if (values.sizes().empty()) return nullptr;
+    return std::make_shared<PackedAttachments>(std::move(files), std::move(pins),
+                                               std::move(values));
+}
+
+// As everywhere, a history that does not fit on the disk loses its oldest part.
+Status rewrite_or_drop(KvBase& incoming, const SegmentInfo& segment,
+                       const std::function<void(HistoryValue&)>& change) {
+    if (rewrite_segment(incoming, segment, change) || incoming.remove_segments(0, segment.end_page))
+        return Done{};
+    return Error{"no disk space for its history"};
+}
+
+// Each attachment becomes a value file, with its table. Throws StateDamaged.
+Status adopt_packed_values(KvBase& incoming, ReceivedAttachments& attachments, ValueFiles* files,
+                           std::vector<FilePin>& pins) {
+    const Error no_space{"no disk space for its large values"};
+    PackedValues values;
+    for (const std::uint64_t size : attachments.sizes()) {
+        if (size > kAttachmentBytesMax) return Error{"one of its attachments is too large"};
+        const std::string bytes = attachments.take(pins.size());
+        values.load(bytes, bytes.size());
+        for (const ValueRef& ref : values.values_of(pins.size()))
+            verify_value(ref, std::string_view(bytes).substr(ref.place.offset, ref.size));
+        if (!pins.emplace_back(files ? files->write(bytes, 0) : nullptr)) return no_space;
+    }
+    const auto move = [&](ValueRef& ref) {
+        ref.place = values.place_of(ref);
+        ref.place.file = pins[ref.place.file]->number;
+    };
+
+    NoteRun notes;
+    incoming.each_note(ValueRef::kSpace, [&](std::string_view name, std::string_view content) {
+        ValueRef ref = decode_reference(content);
+        move(ref);
+        note_reference(notes, name.substr(1), ref);
+    });
+    if (!notes.empty()) {
+        KvTable table;
+        table.note(std::move(notes));
+        if (!incoming.write(table, incoming.progress())) return no_space;
+    }
+    for (const SegmentInfo& segment : segments_with_references(incoming)) {
+        Status done = rewrite_or_drop(incoming, segment, [&](HistoryValue& one) { move(one.ref); });
+        if (!done) return done;
+    }
+    return Done{};
+}
+
+// ---- the form before kKnowsPackedValues
 
 class AttachedValues final : public Attachments {
 public:
@@ -65,16 +163,16 @@ private:
         std::uint64_t from;
         std::string bytes;
     };
-    static constexpr std::size_t kSpansMax = 3;           // for peers that are at different places
+
     static constexpr std::uint64_t kSpanBytes = 8 << 20;  // a busy disk makes each read wait
 
     std::vector<Value> values_of(std::size_t attachment) const {
         if (attachment < values_.size()) return values_[attachment];
         CHECK(history_, "the snapshot has provided its history");
         std::vector<Value> values;
-        for (const ValueRef& ref :
+        for (const HistoryValue& value :
              referenced_values(*history_, segments_[attachment - values_.size()]))
-            values.push_back({values.empty() ? 0 : values.back().end(), ref});
+            values.push_back({values.empty() ? 0 : values.back().end(), value.ref});
         return values;
     }
 
@@ -87,7 +185,7 @@ private:
         for (auto value = first; value <= last; ++value)
             reads.push_back({value->ref, &span.bytes[value->from - span.from]});
         files_->read(std::move(reads));
-        if (spans_.size() == kSpansMax) spans_.pop_front();
+        if (spans_.size() == kCachedReadsMax) spans_.pop_front();
         return spans_.emplace_back(std::move(span));
     }
 
@@ -101,8 +199,7 @@ private:
     std::deque<Span> spans_;  // those read last
 };
 
-// Copies the attachments from `first` on into their segments, and returns their number. As
-// everywhere, a history that does not fit on the disk loses its oldest part.
+// Copies the attachments from `first` on into their segments, and returns their number.
 Result<std::size_t> adopt_history(KvBase& incoming, ReceivedAttachments& attachments,
                                   std::size_t first) {
     const std::vector<SegmentInfo> segments = segments_with_references(incoming);
@@ -110,14 +207,29 @@ Result<std::size_t> adopt_history(KvBase& incoming, ReceivedAttachments& attachm
     for (std::size_t i = 0; i < segments.size(); ++i) {
         if (first + i >= sizes.size() || sizes[first + i] != segments[i].referenced)
             return Error{"its large values are not those that its history refers to"};
-        if (!copy_values_into_segment(incoming, segments[i], attachments.take(first + i)) &&
-            !incoming.remove_segments(0, segments[i].end_page))
-            return Error{"no disk space for its history"};
+        const SharedBytes bytes = SharedBytes::own(attachments.take(first + i));
+        const Status done = rewrite_or_drop(incoming, segments[i], [&](HistoryValue& value) {
+            const std::size_t from = std::min<std::size_t>(value.earlier_bytes, bytes.size());
+            value.bytes = bytes.part(bytes.view().substr(from, value.ref.size));
+            verify_value(value.ref, value.bytes.view());
+        });
+        if (!done) return done.error();
     }
     return segments.size();
 }
 
 }  // namespace
+
+bool packs_values(const KvProgress& progress) {
+    const auto configuration = decode_configuration(progress.configuration.body.view());
+    return configuration && configuration->version >= kKnowsPackedValues;
+}
+
+bool has_history(KvBase& base) {
+    bool found = false;
+    base.each_note(KvHistory::kSpace, [&](std::string_view, std::string_view) { found = true; });
+    return found;
+}
 
 std::vector<SegmentInfo> segments_with_references(KvBase& base) {
     std::optional<std::string> record;
@@ -128,14 +240,19 @@ std::vector<SegmentInfo> segments_with_references(KvBase& base) {
 }
 
 std::shared_ptr<Attachments> attach_values(KvBase& base, std::shared_ptr<ValueFiles> files,
-                                           std::uint64_t bytes_each) {
+                                           std::uint64_t bytes_each, bool with_history) {
     CHECK(bytes_each <= kAttachmentBytesMax / 2, "the last value may be as large again");
     if (!files) return nullptr;
+    const std::vector<SegmentInfo> segments =
+        with_history ? segments_with_references(base) : std::vector<SegmentInfo>();
+    if (packs_values(base.progress()))
+        return pack_values(base, std::move(files), bytes_each, segments);
+
     auto values = std::make_shared<AttachedValues>(std::move(files), bytes_each);
     base.each_note(ValueRef::kSpace, [&](std::string_view, std::string_view content) {
         values->add(decode_reference(content));
     });
-    for (const SegmentInfo& segment : segments_with_references(base))
+    for (const SegmentInfo& segment : segments)
         values->add_segment(read_segment_header(base, segment.end_page).value());
     return values->sizes().empty() ? nullptr : values;
 }
@@ -152,9 +269,18 @@ ValuePlace AttachedPlaces::next(std::uint32_t size) {
 
 Result<std::vector<FilePin>> adopt_values(KvBase& incoming, ReceivedAttachments& attachments,
                                           ValueFiles* files) {
-    AttachedPlaces places(attachments.sizes());
     std::vector<FilePin> pins;  // of each attachment so far
-    std::string bytes;          // of the last one
+    if (packs_values(incoming.progress())) {
+        Status done = Done{};
+        const std::string damage =
+            damage_in([&] { done = adopt_packed_values(incoming, attachments, files, pins); });
+        if (!damage.empty()) return Error{damage};
+        if (!done) return done.error();
+        return pins;
+    }
+
+    AttachedPlaces places(attachments.sizes());
+    std::string bytes;  // of the last one
     bool room = true;
     NoteRun notes;
     Result<std::size_t> of_history = std::size_t{0};

@@ -246,7 +246,7 @@ protected:
             from.apply(batch_of(LogIndex(i), Term(1), {set("k", std::to_string(i))}), nullptr);
         from.begin_flush()();
         from.end_flush();
-        const auto snapshot = from.begin_snapshot()();
+        const auto snapshot = from.begin_snapshot({})();
         const std::string bytes = snapshot->read(0, snapshot->size());
         const SnapshotName name{snapshot->last(), 3, snapshot->size()};
         give(WriteSnapshot{name, 0, crc32c(bytes), SharedBytes::copy(bytes)});

@@ -99,12 +99,29 @@ TEST_F(StateMachineDeletion, ARetryDelaysNoOtherWrite) {
     EXPECT_TRUE(replica->parts().deletion);
 }
 
-TEST_F(StateMachineDeletion, AWriteInTheRangeWaitsAndSurvives) {
+TEST_F(StateMachineDeletion, AWriteInTheRangePassesAndSurvives) {
     write(set("k/99", "new"));
-    EXPECT_EQ(replica->applied().index, deletion);
+    EXPECT_EQ(replica->applied().index, last);
+    EXPECT_TRUE(replica->parts().deletion);
     finish();
     read({get("k/99"), get("k/98")});
     EXPECT_EQ(answers(), (Texts{"new", "-"}));
+}
+
+TEST_F(StateMachineDeletion, OtherKeysAreReadAtOldRevisionsMeanwhile) {
+    write(set("other", "new"));
+    read({GetQuery{SharedBytes::copy("other"), deletion}});
+    EXPECT_EQ(answers(), Texts{"old"});
+    EXPECT_TRUE(replica->parts().deletion);
+}
+
+TEST_F(StateMachineDeletion, ACountOfTheRangeWaits) {
+    std::string count;
+    append_transaction(count, {.then = {{.kind = StepKind::count, .key = "k/"}}});
+    write(testing::transaction(count));
+    EXPECT_EQ(replica->applied().index, deletion);
+    finish();
+    EXPECT_EQ(replica->applied().index, last);
 }
 
 TEST_F(StateMachineDeletion, WritesWaitOnceTheyHaveUsedUpTheirMemory) {

@@ -49,7 +49,7 @@ protected:
     }
     void install_other() {
         other.flush();
-        const auto snapshot = other->begin_snapshot()();
+        const auto snapshot = other->begin_snapshot({})();
         const SnapshotName name{.last = snapshot->last(), .size = snapshot->size()};
         const std::string bytes = snapshot->read(0, snapshot->size());
         give(WriteSnapshot{name, 0, crc32c(bytes), SharedBytes::copy(bytes)});
@@ -129,11 +129,16 @@ TEST_F(StateMachineHistory, ApplyingWaitsForASlowDiskAndLosesNoChange) {
 
 TEST_F(StateMachineHistory, WatchesBeginBeforeTheLogAndShareTheirReads) {
     watch(1, 2);
-    watch(2, 3);
+    watch(2, 2);
+    watch(3, 3);
     write({set("k", "newest")});
     ASSERT_EQ(node.jobs.size(), 1U);
     node.finish_job(actor);
-    EXPECT_EQ(events(), (Texts{"1@2", "1@3", "2@3"}));
+    EXPECT_EQ(events(), (Texts{"1@2", "1@3"})) << "the read began before the others arrived";
+    ASSERT_EQ(node.jobs.size(), 1U);
+    node.finish_job(actor);
+    EXPECT_EQ(events(), (Texts{"2@2", "2@3", "3@3"}));
+    give(Unwatch{WatchNumber(3)});
     for (const std::uint64_t id : {1, 2}) give(WatchCredit{WatchNumber(id)});
     write({set("k", "live")});
     EXPECT_EQ(events(), (Texts{"1@4", "2@4", "1@5", "2@5"}));

@@ -17,8 +17,7 @@ class Watched {
 public:
     explicit Watched(std::uint64_t piece_bytes, const KvLayersOptions& options = {})
         : replica(options), registry_(piece_bytes) {
-        registry_.look_back_in(replica->past());
-        registry_.use_history(replica->history());
+        registry_.use_history(replica->history(), [] { return Moment(std::chrono::hours(1)); });
     }
 
     void watch(std::uint64_t number, std::string_view prefix, LogIndex from = {},
@@ -39,9 +38,11 @@ public:
         for (std::optional<LogIndex> from; pieces > 0 && (from = registry_.begin_read());
              --pieces) {
             const LogIndex applied = replica->applied().index;
-            if (const auto position = registry_.asked_of_history(applied)) {
+            if (const auto request = registry_.asked_of_history(applied)) {
                 const HistoryView view = replica->history().view(*from, applied);
-                take(registry_.read(read_piece(view, *replica->segments(), *position, 1), applied));
+                take(registry_.read(
+                    read_piece(view, *replica->segments(), request->from, 1, request->wanted),
+                    applied));
                 continue;
             }
             LogRead read{StorageNumber(1), LogIndex(1), replica->applied().index, {}};
@@ -118,6 +119,24 @@ TEST(WatchBounds, ARevisionThatLeavesTheHistoryContinuesFromTheLog) {
         ASSERT_EQ(store.told[1][i]["key"].text(), "k/" + std::to_string(1'000 + i));
 }
 
+// The parameter is the length of the history.
+class WatchThatFallsBehind : public ::testing::TestWithParam<std::uint64_t> {};
+INSTANTIATE_TEST_SUITE_P(History, WatchThatFallsBehind, ::testing::Values(0, 1, 1'000));
+
+TEST_P(WatchThatFallsBehind, OutlivesACompactionAndTheLog) {
+    Watched store(100, {.history = {.revisions = GetParam()}});
+    for (int i = 1'000; i < 2'000; ++i)
+        store.replica.run(testing::set("k/" + std::to_string(i), ""));
+    store.watch(1, "k/");
+    store.run({{.kind = StepKind::erase_range, .key = "k/"}});
+    store.replica.run(testing::set("other", ""));
+    store.replica.run({CommandKind::compact, {}, pack_numbers({{store.replica.next().value}})});
+    store.replica->log_begins_at(store.replica.next());
+    store.read_the_past();
+    EXPECT_TRUE(store.compacted.empty());
+    EXPECT_EQ(store.ends[1], std::string(999, '+') + ".");
+}
+
 TEST(WatchBounds, PreviousValuesComeFromTheHistoryWhereTheLogOverlapsIt) {
     Watched store(kPastPieceBytes);
     store.replica.run(testing::set("k", "old"));
@@ -137,7 +156,7 @@ TEST_P(WatchOfAppends, EachAppendOfATransactionHasItsValueAndItsPreviousValue) {
     Watched store(100, {.history = {.revisions = GetParam()}});
     store.replica.run(testing::set("journal", std::string(1'000, 'j')));
     const LogIndex applied = store.replica->applied().index;
-    store.replica->past().pin({}, applied, applied, Moment(std::chrono::hours(1)));
+    store.replica->history().pin({}, applied, Moment(std::chrono::hours(1)));
     store.watch(1, "journal", {}, /*previous=*/true);
     store.run(std::vector(50, append("journal")));
     store.read_the_past();

@@ -20,10 +20,7 @@ public:
     std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) override {
         return base_.cursor(query, hidden_max);
     }
-    std::optional<std::string> next_key(const std::string& from,
-                                        const std::optional<std::string>& end) override {
-        return base_.next_key(from, end);
-    }
+
     std::uint64_t keys(std::uint64_t references) override { return base_.keys(references); }
     void each_note(char space, const UseNote& use) override { base_.each_note(space, use); }
     std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
@@ -37,8 +34,9 @@ public:
         return base_.remove_segments(first, last);
     }
     KvProgress progress() override { return base_.progress(); }
-    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) override {
-        return base_.snapshot(std::move(attachments));
+    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments,
+                                       const SnapshotOptions& options) override {
+        return base_.snapshot(std::move(attachments), options);
     }
     std::unique_ptr<IncomingSnapshot> receive() override { return base_.receive(); }
     Status install(IncomingSnapshot& snapshot, EntryId last, std::optional<std::uint64_t> digest,

@@ -191,10 +191,10 @@ mutate(emptied_disk_counts actors/replicator/replicator.cpp
 # ---- watches
 
 mutate(present_too_early actors/state_machine/watches/watch_registry.cpp
-    AFTER [[state.next.previous(),]] REPLACE [[state.next <= applied]] BY [[state.next < applied]])
+    AFTER [[revision.previous(),]] REPLACE [[revision <= applied]] BY [[revision < applied]])
 mutate(past_skipped actors/state_machine/watches/watch_registry.cpp
-    REPLACE [[state.next = revision;]]
-    BY [[state.next = revision > applied ? revision : revision.next();]])
+    REPLACE [[state.next = std::max(state.next, reached);]]
+    BY [[state.next = reached.revision > applied ? reached : ChangePosition{reached.revision.next()};]])
 mutate(removed_watch_silent actors/gateway/gateway.cpp
     REPLACE [[if (changed.expelled) watches_.expelled();]])
 mutate(removed_watch_silent actors/gateway/watches/watches.cpp
@@ -240,7 +240,7 @@ mutate(live_bytes_miscounted storage/values/index.cpp
 mutate(freed_before_flush storage/values/large_values.cpp
     REPLACE [[frozen_ = std::move(changes.emptied);]])
 mutate(collected_under_snapshot storage/values/transfer.cpp
-    REPLACE [[!pins_.contains(ref.place.file)]]
+    REPLACE [[!pins.contains(ref.place.file)]]
     BY [[false]])
 mutate(freed_at_swap storage/values/index.cpp
     REPLACE [[entry.ref = ref;]]
@@ -312,18 +312,18 @@ mutate(history_file_not_pinned storage/kv/history/referenced_files.cpp
 mutate(cached_record_is_stale storage/kv/lookups/record_cache.cpp
     REPLACE [[std::ranges::copy(encoded_, entry->record());]])
 mutate(search_misses_new_changes storage/kv/past_reads.cpp
-    REPLACE [[search.needs_from(history.first(applied))]]
-    BY [[std::max(search.needs_from(history.first(applied)), HistoryPosition{applied})]])
+    REPLACE [[search.needs_from(history.first(applied, keys))]]
+    BY [[std::max(search.needs_from(history.first(applied, keys)), ChangePosition{applied})]])
 mutate(watch_skips_snapshot actors/state_machine/watches/watch_registry.cpp
     REPLACE [[told->next()]] BY [[applied]])
 mutate(deletion_overtaken_in_its_range storage/kv/deletion/conflicts.cpp
-    REPLACE [[keys.contains(key)]] BY [[(void(keys), false)]])
+    REPLACE [[range_.contains(key)]] BY false)
 mutate(watch_misses_long_deletion actors/state_machine/watches/watch_registry.cpp
     REPLACE [[!interval_of(state.key).overlaps(keys)]] BY true)
-mutate(pin_covers_all_keys storage/kv/past.cpp
+mutate(pin_covers_all_keys storage/kv/history/pinned_keys.hpp
     AFTER [[for (const Pin& pin : pins_) if (]] REPLACE [[pin.keys.contains(keys)]] BY true)
-mutate(previous_of_first_step actors/state_machine/watches/watch_registry.cpp
-    REPLACE [[times_[std::string(change.key)]++]] BY [[std::size_t{0}]])
+mutate(retried_lock_withdrawn etcd/services/locks.cpp
+    REPLACE [[, {"if_revision", created_}]])
 
 # ---- limits
 
@@ -337,7 +337,7 @@ mutate(table_forgets_origin storage/kv/layers.cpp
     REPLACE [[table_.set(key, value, revision, expires_at, origin)]]
     BY [[table_.set(key, value, revision, expires_at)]])
 mutate(past_forgets_origin storage/kv/past_reads.cpp
-    AFTER [[SharedBytes::copy(value), image.revision,]] REPLACE image.origin BY [[KeyOrigin()]])
+    AFTER [[SharedBytes::copy(key), image.value, image.revision,]] REPLACE image.origin BY [[KeyOrigin()]])
 mutate(nested_fails_outer storage/kv/commands/transaction_execution.cpp
     REPLACE [[verdicts_[condition.group] = '0';]] BY [[verdicts_[0] = '0';]])
 mutate(sort_keeps_first_keys storage/kv/past_reads.cpp

@@ -28,7 +28,7 @@ public:
     Values overwrite(std::string_view key, int count) {
         Values values;
         for (int i = 0; i < count; ++i) {
-            values.push_back(large('v') + std::to_string(log->last().index.value));
+            values.push_back(large('v') + std::to_string(log->last().index.value) + ".");
             write(testing::set(key, values.back()));
             testing::write_history(*state);
         }
@@ -39,7 +39,7 @@ public:
     static Values changes_in(const HistoryView& view, SegmentSource& source) {
         Values values;
         std::map<std::string, std::string> held;
-        for (HistoryPosition at{view.first.next()}; at < view.end;)
+        for (ChangePosition at{view.first.next()}; at < view.end;)
             at = read_piece(view, source, at, 1).each(at, [&](const ChangeRecord& change, auto) {
                 const auto [before, fresh] = held.try_emplace(std::string(change.key));
                 EXPECT_TRUE(fresh || change.before.value().value == before->second);
@@ -132,11 +132,53 @@ TEST(HistoryReferences, GarbageCollectionWaitsForTheHistory) {
     EXPECT_LT(store.file_bytes(), 1'100U);
 }
 
-TEST(HistoryReferences, ASnapshotCarriesValuesThatTheNodeHasDroppedSince) {
-    Store from({.revisions = 100}), to;
+TEST(HistoryReferences, AnOverwriteDoesNotReadTheOldValue) {
+    Store store;
+    store.overwrite("key", 1);
+    store.flush();
+    store.open();
+    store.overwrite("key", 1);
+    EXPECT_EQ(store.values().cache_meter().misses() + store.values().cache_meter().hits(), 0U);
+    EXPECT_EQ(store.changes().size(), 2U);
+}
+
+TEST(HistoryReferences, ASnapshotAndItsReceiverHaveEachValueOnce) {
+    Store from, to;
+    for (int round = 0; round < 3; ++round)
+        for (int key = 0; key < 30; ++key) from.overwrite(std::to_string(key), 1);
+    from.flush();
+    const auto snapshot = from.state->begin_snapshot({})();
+    const std::string bytes = snapshot->read(0, snapshot->size());
+    const Values values = from.changes();
+    for (const std::string& value : values) EXPECT_EQ(bytes.find(value), bytes.rfind(value));
+    ASSERT_TRUE(install(to, bytes, snapshot->last()));
+    EXPECT_EQ(to.changes(), values);
+    EXPECT_EQ(to.referenced_bytes(), from.referenced_bytes());
+    EXPECT_LT(to.file_bytes(), values.size() * values[0].size() * 105 / 100);
+}
+
+TEST(HistoryReferences, ASnapshotWithoutTheHistoryHasOnlyTheKeys) {
+    Store from, to;
+    const Values values = from.overwrite("key", 100);
+    from.flush();
+    const auto snapshot = from.state->begin_snapshot({.with_history = false})();
+    const std::string bytes = snapshot->read(0, snapshot->size());
+    EXPECT_EQ(bytes.find(values[50]), std::string::npos);
+    ASSERT_TRUE(install(to, bytes, snapshot->last()));
+    EXPECT_EQ(to.state->get("key").value().value.view(), values.back());
+    EXPECT_EQ(to.history().first(to.applied()), to.applied());
+    EXPECT_EQ(to.history().cut(), HistoryCut::disk);
+}
+
+class SnapshotOfHistory : public ::testing::TestWithParam<std::uint32_t> {};
+INSTANTIATE_TEST_SUITE_P(Versions, SnapshotOfHistory,
+                         ::testing::Values(kKnowsPackedValues - 1, kKnowsPackedValues));
+
+TEST_P(SnapshotOfHistory, CarriesValuesThatTheNodeHasDroppedSince) {
+    Store from({.revisions = 100}, GetParam()), to;
     const Values values = from.overwrite("key", 50);
     from.flush();
-    const auto snapshot = from.state->begin_snapshot()();
+    const auto snapshot = from.state->begin_snapshot({})();
     from.write(testing::erase("key"));
     from.state->apply(from.logged(std::vector<Command>(100)), nullptr);
     from.collect();

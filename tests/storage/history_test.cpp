@@ -183,10 +183,10 @@ public:
             if (change.revision >= from.value)
                 expected.push_back(text_of(change.key, change.value.value_or(""), change.revision));
         const HistoryView view = store_.history().view(from, store_.applied());
-        for (HistoryPosition at{from}; at < view.end;) {
+        for (ChangePosition at{from}; at < view.end;) {
             std::uint64_t left = 1 + random_.below(30);
             at = read_piece(view, *store_.base, at, 1 + random_.below(500))
-                     .each(at, [&](const ChangeRecord& change, const HistoryPosition&) {
+                     .each(at, [&](const ChangeRecord& change, const ChangePosition&) {
                          if (left-- == 0) return false;
                          found.push_back(text_of(change.key, *change.value, change.revision));
                          return true;
@@ -311,25 +311,25 @@ TEST(HistoryLimit, OfBytesSaysWhenItOverrulesTheOthers) {
     EXPECT_EQ(store.blocks(), 0U);
 }
 
-TEST(HistoryLimit, OfBytesAloneIsNoCut) {
+TEST(HistoryLimit, OfBytesAloneIsReportedAsTheNormalState) {
     Store store({.bytes = 4'000});
     store.fill(200);
     EXPECT_GT(store.first(), LogIndex(50));
-    EXPECT_EQ(store.history().cut(), HistoryCut::none);
+    EXPECT_EQ(store.history().cut(), HistoryCut::only_limit);
 }
 
-TEST(HistoryLimit, OfBytesIsNoCutOnceTheOtherLimitsAreRemoved) {
+TEST(HistoryLimit, OfBytesBecomesTheNormalStateOnceTheOtherLimitsAreRemoved) {
     Store store({.revisions = 200, .bytes = 4'000});
     store.fill(200);
     ASSERT_EQ(store.history().cut(), HistoryCut::bytes);
     store.run({CommandKind::setting, "history-revisions", pack_numbers({{0}})});
-    EXPECT_EQ(store.history().cut(), HistoryCut::none);
+    EXPECT_EQ(store.history().cut(), HistoryCut::only_limit);
 }
 
 TEST(HistoryLimit, WaitsForAReaderThatHoldsARevision) {
     Store store({.revisions = 10, .bytes = 1'000});
     const LogIndex held = store.set("k");
-    store.history().hold(held, Moment(10s));
+    store.history().pin({}, held, Moment(10s));
     store.fill(100);
     EXPECT_EQ(store.first(), held);
     store.history().release(Moment(20s));

@@ -21,9 +21,7 @@ protected:
         state.apply({CommandKind::setting, limit, pack_numbers({{value}})});
     }
     LogIndex applied() { return state->applied().index; }
-    LogIndex first(const KeyInterval& keys = {}) {
-        return std::min(state->past().first(keys, applied()), state->history().first(applied()));
-    }
+    LogIndex first(const KeyInterval& keys = {}) { return state->history().first(applied(), keys); }
     void set(std::string_view key) { state.apply(testing::set(key, "v")); }
 
     // In pages, and with so little work that most reads take several turns.
@@ -77,29 +75,44 @@ TEST_P(KvPastTest, EveryRevisionIsReadAsItWasInEitherDirection) {
 
 TEST_P(KvPastTest, WithoutAHistoryOnlyPinnedKeysAreRecordedAndOnlyWhileTheyAre) {
     set("a");
-    EXPECT_EQ(state->past().bytes(), 0U);
+    EXPECT_EQ(state->history().log().bytes(), 0U);
     const LogIndex pinned = applied();
-    state->past().pin(KeyInterval::of_prefix("a"), pinned, applied(), Moment(10s));
+    state->history().pin(KeyInterval::of_prefix("a"), pinned, Moment(10s));
     set("b");
-    EXPECT_EQ(state->past().bytes(), 0U);
+    EXPECT_EQ(state->history().log().bytes(), 0U);
     set("a");
     EXPECT_EQ(first(KeyInterval::of_key("a")), pinned);
     EXPECT_EQ(first(), applied());
-    state->past().release(Moment(10s));
+    state->history().release(Moment(10s));
     set("a");
     EXPECT_EQ(first(KeyInterval::of_key("a")), applied());
-    EXPECT_FALSE(state->past().busy());
-    EXPECT_EQ(state->past().bytes(), 0U);
+    EXPECT_FALSE(state->history().ages());
+    EXPECT_EQ(state->history().log().bytes(), 0U);
 }
 
 TEST_P(KvPastTest, NoPinIsRefusedHoweverManyThereAre) {
     for (int i = 0; i < 100; ++i) {
         const LogIndex pinned = applied();
         const std::string key = std::to_string(i);
-        state->past().pin(KeyInterval::of_key(key), pinned, pinned, Moment(10s));
+        state->history().pin(KeyInterval::of_key(key), pinned, Moment(10s));
         set(key);
         EXPECT_LE(first(KeyInterval::of_key(key)), pinned);
-        EXPECT_TRUE(state->past().after(key, pinned));
+        GetQuery query{SharedBytes::copy(key), pinned};
+        EXPECT_FALSE(std::get<GetAnswer>(testing::finish_read(get_as_of, *state, query)).item);
+    }
+}
+
+TEST_P(KvPastTest, APinOutlivesTheStartAndTheEndOfAHistory) {
+    state.apply(testing::set("a", "old"));
+    const LogIndex pinned = applied();
+    state->history().pin(KeyInterval::of_key("a"), pinned, Moment(10s));
+    for (const std::uint64_t revisions : {100, 0}) {
+        set("a");
+        keep("history-revisions", revisions);
+        GetQuery query{SharedBytes::copy("a"), pinned};
+        const Answer answer = testing::finish_read(get_as_of, *state, query);
+        EXPECT_EQ(std::get<GetAnswer>(answer).item.value().value.view(), "old");
+        EXPECT_GT(first(), pinned) << "other keys were not recorded";
     }
 }
 

@@ -8,7 +8,6 @@
 #include "messages/random.hpp"
 #include "storage/kv/commands/change_history.hpp"
 #include "storage/kv/deletion/long_deletion.hpp"
-#include "storage/kv/deletion/range_deletion.hpp"
 #include "tests/testing/replica.hpp"
 
 namespace raftbus {
@@ -99,11 +98,20 @@ private:
         if (transaction.alone)
             transaction.then.push_back(
                 {.kind = StepKind::erase_range, .key = prefix, .end = prefix == "a" ? "b" : "b9"});
-        for (int i = 0; i < 8 && !transaction.alone; ++i)
+        const bool fills = !transaction.alone && random_.below(3) > 0;
+        for (int i = 0; i < 8 && fills; ++i) {
+            const std::uint64_t lifetime = random_.below(10);
             transaction.then.push_back(
                 {.kind = StepKind::set,
                  .key = texts_.emplace_back(std::string(prefix) + std::to_string(i)),
-                 .ttl_ms = random_.below(10) == 0 ? some_ttl() : 0});
+                 .ttl_ms = lifetime == 0 ? some_ttl() : 0,
+                 .lease = lifetime == 1 && i == 7 ? some_id() : 0});
+        }
+        if (!transaction.alone && !fills)
+            transaction.then = {{.kind = StepKind::erase_range, .key = prefix, .end = "b9"},
+                                {StepKind::set, "a7", some_value()},
+                                {StepKind::erase, "b6"},
+                                {.kind = StepKind::increment, .key = "b7", .by = 1}};
         std::string& packed = texts_.emplace_back();
         append_transaction(packed, transaction);
         return testing::transaction(packed);
@@ -255,18 +263,15 @@ public:
             outcomes.emplace(batch.header.first.value + i, applied[i]);
         if (deletion() && deletion()->revision() < batch.header.last().value) ++overtaken;
         if (deletion() && random_.below(2) == 0) delete_some();
+        if (!deletion() && random_.below(8) == 0) replica.flush();
     }
     void finish() {
         while (deletion()) delete_some();
         for (auto& [index, outcome] : outcomes) {
             const auto* result = std::get_if<Transacted>(&outcome);
             if (!result || !result->deleting) continue;
-            const Transacted& reply = ended_.at(result->deleting);
-            const std::uint64_t deleted = unpack(reply.reply.view()).value()["deleted"].number();
             retries += index != result->deleting;
-            outcome = index == result->deleting
-                          ? reply
-                          : remembered_deletion_outcome(result->deleting, deleted);
+            outcome = Transacted(ended_.at(result->deleting));
         }
     }
 
@@ -285,8 +290,7 @@ private:
     Random& random_;
 };
 
-// Returns the stored keys and metadata, and the changes in the history, the pinned past and the
-// log.
+// Returns the stored keys and metadata, and the changes in the history and in the log.
 std::vector<std::string> everything_of(Replica& replica, const std::vector<Batch>& log) {
     std::vector<std::string> all;
     const auto add = [&](std::string_view key, std::string_view value, std::uint64_t revision) {
@@ -298,14 +302,12 @@ std::vector<std::string> everything_of(Replica& replica, const std::vector<Batch
     for (const char space : std::string_view("qstuw}"))
         replica.base().each_note(space, [&](auto name, auto content) { add(name, content, 0); });
     const HistoryView view = replica->history().view({}, replica->applied().index);
-    for (HistoryPosition at; at < view.end;)
+    for (ChangePosition at; at < view.end;)
         at = read_piece(view, replica.base(), at, 1).each(at, [&](const auto& change, auto) {
             add(change.key, change.before.value_or(KvFound()).value, change.revision);
             return true;
         });
-    for (const std::string_view key : replica->past().keys())
-        for (std::size_t n = 0; const auto change = replica->past().after(key, {}, n); ++n)
-            add(key, change->before.value_or(KvFound()).value, change->revision);
+
     ChangeSinkOf sink(
         [&](const Change& change) { add(change.key, change.value, change.revision); });
     for (const Batch& batch : log) tell_changes(batch, replica->outcome_notes(), sink);
@@ -314,7 +316,7 @@ std::vector<std::string> everything_of(Replica& replica, const std::vector<Batch
 
 TEST(Replicas, AgreeWhetherOrNotCommandsOvertakeADeletion) {
     std::size_t overtaken = 0, retries = 0;
-    for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+    for (std::uint64_t seed = 1; seed <= 300; ++seed) {
         Random random(seed);
         KvLayersOptions options = small_limits(random);
         options.history.revisions = random.below(2) * 1'000'000;
@@ -324,7 +326,7 @@ TEST(Replicas, AgreeWhetherOrNotCommandsOvertakeADeletion) {
         Overtaking other(options, random);
         const KeyInterval pinned = KeyInterval::of_prefix(random.below(2) ? "" : "a");
         for (Replica* one : {&steady, &other.replica})
-            (*one)->past().pin(pinned, LogIndex(1), LogIndex(1), Moment(std::chrono::hours(1)));
+            (*one)->history().pin(pinned, LogIndex(1), Moment(std::chrono::hours(1)));
         CommandStream stream(random, /*deletions=*/true);
         std::map<std::uint64_t, CommandOutcome> outcomes;
         for (int step = 0; step < 120; ++step) {

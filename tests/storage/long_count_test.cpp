@@ -41,7 +41,7 @@ protected:
 
 TEST_F(LongCountTest, CountsOneRevisionWhileKeysAheadChange) {
     const LogIndex applied = state->applied().index;
-    state->past().pin({}, applied, applied, Moment(std::chrono::hours(1)));
+    state->history().pin({}, applied, Moment(std::chrono::hours(1)));
     std::uint64_t turns = 0;
     std::optional<std::uint64_t> count;
     while (!(count = turn())) {

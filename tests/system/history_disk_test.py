@@ -81,8 +81,9 @@ class OnDisk(unittest.TestCase):
             cluster.wait_until_ready()
             for key in "ab":
                 set_all(client, [b"old"], key)
-            at = client.done("SCAN", start="a", end="c", limit=1)["at"]
             self.assertNotIn("history_cut", client.done("STATUS"))
+            set_all(client, [b"x" * 50_000] * 30, "elsewhere")
+            at = client.done("SCAN", start="a", end="c", limit=1)["at"]
             set_all(client, [b"new"], "b")
             set_all(client, [b"x" * 50_000] * 30, "elsewhere")
             self.assertEqual(client.done("SCAN", start="b", end="c", at=at)["items"][0][1], b"old")

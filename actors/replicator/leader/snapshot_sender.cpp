@@ -14,6 +14,9 @@ constexpr Duration kHoldLogFor = 10s;
 // How much log is kept for it at most: this many times the snapshot, or that many bytes.
 constexpr std::uint64_t kHoldLogTimes = 4;
 constexpr std::uint64_t kHoldLogBytes = 1 << 30;
+// After this many declined snapshots, a peer is offered one without the history. The peer drops its
+// own history after the first one.
+constexpr std::uint64_t kDeclinesWithHistory = 2;
 // A peer whose log has had no room for this long is offered a snapshot.
 constexpr Duration kStuckWithoutRoomAfter = 3s;
 
@@ -71,6 +74,7 @@ void SnapshotSender::on_declined(NodeId peer, Feed& feed) {
                          "offered a newer one every few seconds");
     feed.backoff.pause(context_.now());
     feed.declined = true;
+    ++feed.declines;
     feed.reading = false;
     feed.snapshot = {};
     feed.acked = 0;
@@ -144,7 +148,8 @@ void SnapshotSender::drained() {
 void SnapshotSender::read(NodeId peer, Feed& feed) {
     feed.reading = true;
     context_.tell(ActorName::state_machine, ReadSnapshot{peer, feed.at_least, feed.snapshot.id,
-                                                         feed.next, options_.snapshot_piece_bytes});
+                                                         feed.next, options_.snapshot_piece_bytes,
+                                                         feed.declines >= kDeclinesWithHistory});
 }
 
 void SnapshotSender::on(const SnapshotRead& read) {

@@ -66,6 +66,7 @@ private:
         LogIndex at_least;
         Purpose purpose = Purpose::catch_up;
         bool declined = false;  // nothing is sent until the backoff's pause is over
+        std::uint64_t declines = 0;
         Backoff backoff;
         SnapshotName snapshot;        // id 0: not known yet
         std::uint64_t next = 0;       // the offset to read next
@@ -77,8 +78,8 @@ private:
         Moment heard;
         Moment progressed;            // when it had more than before
         std::uint64_t log_bytes = 0;  // as they were when it began
-        RAFTBUS_STATE(at_least, purpose, declined, backoff, snapshot, next, acked, in_flight,
-                      reading, connected, began, heard, progressed, log_bytes);
+        RAFTBUS_STATE(at_least, purpose, declined, declines, backoff, snapshot, next, acked,
+                      in_flight, reading, connected, began, heard, progressed, log_bytes);
     };
     void add(NodeId peer, LogIndex at_least, Purpose purpose);
     void on_declined(NodeId peer, Feed& feed);

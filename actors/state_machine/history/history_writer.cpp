@@ -11,6 +11,7 @@ constexpr Duration kCutWarningEvery = std::chrono::hours(1);
 std::string cause_and_remedy(HistoryCut cut) {
     switch (cut) {
         case HistoryCut::none:
+        case HistoryCut::only_limit:
             break;
         case HistoryCut::bytes:
             return "it has reached its size limit: raise history-bytes";
@@ -44,7 +45,7 @@ std::string HistoryWriter::on_job_done() {
 
 void HistoryWriter::warn_if_cut() {
     const HistoryCut cut = state_.history().cut();
-    if (cut == HistoryCut::none) return;
+    if (!shorter_than_configured(cut)) return;
     if (cut == warned_of_ && context_.now() - warned_at_ < kCutWarningEvery) return;
     warned_of_ = cut;
     warned_at_ = context_.now();

@@ -48,7 +48,7 @@ void BackupReader::flushing(std::uint64_t digest, WallTime clock) {
 void BackupReader::flushed() {
     if (!covered_ || snapshot_.making()) return;
     CHECK(asked_.has_value(), "a flush covers a backup that was requested");
-    snapshot_.make();
+    snapshot_.make({.merged = true});
 }
 
 void BackupReader::flush_lost() {

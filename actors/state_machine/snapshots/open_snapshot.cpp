@@ -12,13 +12,14 @@ OpenSnapshot::OpenSnapshot(Context& context, KvSnapshots& state, Means means)
     CHECK(means_.make_job != means_.read_job, "a finished job is known by its number");
 }
 
-void OpenSnapshot::make() {
+void OpenSnapshot::make(const SnapshotOptions& options) {
     CHECK(!making(), "one snapshot at a time");
     close();  // its files have to go before the next one's are made
     making_ = std::make_shared<Job>();
-    context_.run_in_background(means_.make_job, [job = making_, make = state_.begin_snapshot()] {
-        job->damage = damage_in([&] { job->made = make(); });
-    });
+    context_.run_in_background(means_.make_job,
+                               [job = making_, make = state_.begin_snapshot(options)] {
+                                   job->damage = damage_in([&] { job->made = make(); });
+                               });
 }
 
 OpenSnapshot::Made OpenSnapshot::finish_making() {

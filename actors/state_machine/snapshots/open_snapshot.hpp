@@ -38,7 +38,7 @@ public:
     const SnapshotName& name() const { return name_; }
 
     // Closes it, and makes a new one in the background. CHECKs that none is being made.
-    void make();
+    void make(const SnapshotOptions& options);
     bool making() const { return making_ != nullptr; }
     bool made_by(JobId job) const { return job == means_.make_job; }
     // To be called when that job is done.

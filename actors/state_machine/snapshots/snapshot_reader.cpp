@@ -19,9 +19,11 @@ void SnapshotReader::work() {
     if (snapshot_.making() || snapshot_.reading() || waiting_.empty()) return;
     const ReadSnapshot asked = waiting_.front();
     const SnapshotName& name = snapshot_.name();
-    if (!snapshot_.is_open() || name.last.index < asked.at_least) {
+    if (!snapshot_.is_open() || name.last.index < asked.at_least ||
+        (asked.without_history && with_history_)) {
         wanted_ = asked.at_least;
-        return snapshot_.make();
+        with_history_ = !asked.without_history && state_.parts().history.enabled();
+        return snapshot_.make({.with_history = !asked.without_history});
     }
     waiting_.pop_front();
     reply_ = {asked.peer, name, asked.id == name.id ? asked.offset : 0};

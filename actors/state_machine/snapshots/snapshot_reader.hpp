@@ -20,6 +20,7 @@ class SnapshotReader {
 public:
     SnapshotReader(Context& context, KvSnapshots& state)
         : context_(context),
+          state_(state),
           snapshot_(
               context, state,
               {state_job::kMakeSnapshot, state_job::kReadSnapshot, state_timer::kSnapshotIdle}) {}
@@ -43,7 +44,9 @@ private:
     bool piece_read();
 
     Context& context_;
+    const KvView& state_;
     OpenSnapshot snapshot_;
+    bool with_history_ = false;  // The snapshot includes a history.
     std::deque<ReadSnapshot> waiting_;
     Moment asked_at_;     // for the last piece
     LogIndex wanted_;     // the snapshot that is being made has to cover this

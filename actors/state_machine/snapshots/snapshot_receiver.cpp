@@ -56,7 +56,7 @@ void SnapshotReceiver::take(const WriteSnapshot& piece, const Envelope& envelope
     });
 }
 
-void SnapshotReceiver::on_job_done() {
+bool SnapshotReceiver::on_job_done() {
     CHECK(!idle(), "a job that is done was begun");
     const std::shared_ptr<Job> job = std::move(waiting_.front());
     waiting_.pop_front();
@@ -64,12 +64,14 @@ void SnapshotReceiver::on_job_done() {
     if (job->damaged) context_.log(LogLevel::error, "dropped a damaged piece of a snapshot");
     if (job->declined)
         complain(
-            "no disk space for the snapshot that is being received: this node stays behind "
-            "until keys are deleted, or space is freed here");
+            "no disk space for the snapshot that is being received: this node drops its history, "
+            "and if that is not enough, stays behind until keys are deleted, or space is freed "
+            "here");
     const SnapshotName& snapshot = job->piece.snapshot;
     context_.send(job->from,
                   SnapshotWritten{snapshot, progress_.name == snapshot ? progress_.received : 0,
                                   job->declined});
+    return !job->declined;
 }
 
 std::unique_ptr<IncomingSnapshot> SnapshotReceiver::hand_over(const SnapshotName& snapshot) {

@@ -30,7 +30,8 @@ public:
     // Stores the piece if it is the next one of the snapshot that is being received, or the first
     // one of another. The answer follows in on_job_done().
     void take(const WriteSnapshot& piece, const Envelope& envelope);
-    void on_job_done();
+    // Returns false if the disk has no space for the snapshot.
+    bool on_job_done();
     bool idle() const { return waiting_.empty(); }
 
     // Logs why a snapshot is of no use, unless the snapshot before it failed in the same way.

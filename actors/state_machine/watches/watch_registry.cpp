@@ -18,52 +18,10 @@ constexpr std::uint64_t kEventCost = 128, kShareCost = 8, kReadCost = 32;
 // Telling a change to this many watches costs as much work as a command.
 constexpr std::uint64_t kWatchesPerCommand = 32;
 
-// Finds what the changes of a piece of the past have replaced. It is shown them all, in order.
-class LookBack {
-public:
-    // `tell_earlier` tells the changes of the piece's first revision that come before the piece.
-    LookBack(const Past& past, LogIndex applied, std::function<void(ChangeSink&)> tell_earlier)
-        : past_(past), applied_(applied), tell_earlier_(std::move(tell_earlier)) {}
-
-    // Null if that is not known. Valid until the next call.
-    const std::optional<KvFound>* before(const Change& change) {
-        const LogIndex earlier = LogIndex(change.revision).previous();
-        if (earlier < past_.first(KeyInterval::of_key(change.key), applied_)) return nullptr;
-        std::size_t nth = 0;
-        if (repeats(change)) {
-            ChangeSinkOf counter([&](const Change& one) {
-                if (repeats(one)) count(one);
-            });
-            if (tell_earlier_) std::exchange(tell_earlier_, {})(counter);
-            nth = count(change);
-        }
-        before_ = past_.after(change.key, earlier, nth).value().before;
-        return &before_;
-    }
-
-private:
-    // True if the revision changes the key more than once.
-    bool repeats(const Change& change) const {
-        const auto second = past_.after(change.key, LogIndex(change.revision).previous(), 1);
-        return second && second->revision == change.revision;
-    }
-    // Returns how often the revision has changed the key before.
-    std::size_t count(const Change& change) {
-        if (std::exchange(revision_, change.revision) != change.revision) times_.clear();
-        return times_[std::string(change.key)]++;
-    }
-
-    const Past& past_;
-    const LogIndex applied_;
-    std::function<void(ChangeSink&)> tell_earlier_;  // empty once it was called
-    std::uint64_t revision_ = 0;
-    absl::btree_map<std::string, std::size_t, std::less<>> times_;  // changes of each key so far
-    std::optional<KvFound> before_;
-};
-
 WatchEvent event_of(const Change& change, bool with_previous, bool with_version) {
     const KvFound before = with_previous ? change.before->value_or(KvFound()) : KvFound();
     client::Previous previous{with_previous, before.value, before.revision};
+    previous.expiring = static_cast<bool>(before.expires_at);
     std::optional<client::VersionFields> version;
     if (with_version)
         previous.version = client::version_fields(before.origin, before.revision, before.lease);
@@ -101,14 +59,15 @@ WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, Log
     if (tells && watch.incarnation != incarnation_.id)
         return refuse(applied.next(), WatchEnd::other);
     if (from > applied.next() && !watch.checked) return refuse(applied.next(), WatchEnd::ahead);
-    known_from = std::max(floor, std::min(known_from, history_from(applied)));
+    known_from = std::max(floor, std::min(known_from, history_from(watched_key(watch), applied)));
     if (from <= applied && from < known_from) return refuse(known_from, WatchEnd::compacted);
     State& state = watches_[watch.watch];
     state.key = watched_key(watch);
     state.with_version = watch.with_version;
-    state.next = from;
+    state.next = {from};
     state.only = watch.only;
     state.previous = watch.previous;
+    telling_previous_ += state.previous;
     if (from <= applied) {
         state.where = Where::past;
         turns_.push_back(watch.watch);
@@ -125,6 +84,7 @@ void WatchRegistry::remove(WatchNumber watch) {
     const auto at = watches_.find(watch);
     if (at == watches_.end()) return;
     if (at->second.where == Where::present) present_.remove(at->second.key, watch);
+    telling_previous_ -= at->second.previous;
     watches_.erase(at);
 }
 
@@ -142,6 +102,7 @@ void WatchRegistry::go_on(WatchNumber watch) {
 
 void WatchRegistry::follow_present(WatchNumber number, State& state) {
     state.where = Where::present;
+    state.was_present = true;
     present_.add(state.key, number);
 }
 
@@ -151,19 +112,56 @@ void WatchRegistry::on_change(const Change& change) {
     gather(change, present_, {LogIndex(change.revision)}, present_bytes_max_);
 }
 
+bool WatchRegistry::needs_previous(std::string_view key) {
+    if (telling_previous_ == 0) return false;
+    bool needed = false;
+    present_.each(key, [&](WatchNumber number) {
+        const State& state = watches_.at(number);
+        needed |= state.previous && !state.overflow &&
+                  (!state.key.range || state.key.range->contains(key));
+    });
+    return needed;
+}
+
+// These watches may fall behind, and the outcome notes are too small for the keys of a huge range.
+void WatchRegistry::on_large_deletion(const KeyInterval& keys, std::uint64_t revision) {
+    if (!history_ || history_->enabled()) return;
+    for (const auto& [number, state] : watches_)
+        if (const KeyInterval watched = interval_of(state.key);
+            state.where == Where::present && watched.overlaps(keys))
+            history_->pin(watched, LogIndex(revision).previous(), pin_end_());
+}
+
 // The watches on these keys read the revision from the past, once the deletion has ended.
 void WatchRegistry::on_detached(const KeyInterval& keys, std::uint64_t revision) {
     for (auto& [number, state] : watches_) {
-        if (state.where != Where::present || state.overflow || state.next.value > revision ||
-            !interval_of(state.key).overlaps(keys))
+        if (state.where != Where::present || state.overflow ||
+            state.next.revision.value > revision || !interval_of(state.key).overlaps(keys))
             continue;
-        if (state.events.empty()) sharers_.push_back(number);
-        state.overflow = LogIndex(revision);
+        fall_behind(number, state, LogIndex(revision));
     }
 }
 
+void WatchRegistry::fall_behind(WatchNumber number, State& state, LogIndex revision) {
+    if (state.events.empty()) sharers_.push_back(number);
+    state.overflow = revision;
+    pin_if_recorded(state, revision, revision);
+}
+
+// Pinning other keys would only slow down their writes, because their earlier changes are gone.
+void WatchRegistry::pin_if_recorded(const State& state, LogIndex from, LogIndex applied) {
+    if (state.was_present && history_from(state.key, applied) <= from && from <= applied)
+        history_->pin(interval_of(state.key), from.previous(), pin_end_());
+}
+
+void WatchRegistry::renew_pins(LogIndex applied) {
+    for (const WatchNumber number : turns_)
+        if (const auto at = watches_.find(number); at != watches_.end())
+            pin_if_recorded(at->second, at->second.next.revision, applied);
+}
+
 // A change is encoded once for each form of event, however many watches are on its key.
-void WatchRegistry::gather(const Change& change, const WatchIndex& index, const HistoryPosition& at,
+void WatchRegistry::gather(const Change& change, const WatchIndex& index, const ChangePosition& at,
                            std::uint64_t bytes_max) {
     const WatchOnly unwanted = change.event == KeyEvent::set ? WatchOnly::deletes : WatchOnly::sets;
     const bool full = gathered_bytes_ >= bytes_max;
@@ -172,17 +170,18 @@ void WatchRegistry::gather(const Change& change, const WatchIndex& index, const 
     index.each(change.key, [&](WatchNumber number) {
         State& state = watches_.at(number);
         ++watches;
-        if (at < state.position() || state.only == unwanted || state.overflow) return;
+        if (at < state.next || state.only == unwanted || state.overflow) return;
         if (state.key.range && !state.key.range->contains(change.key)) return;
+        if (state.where != Where::present) {
+            if (std::exchange(state.seen_in, at.revision) != at.revision)
+                state.seen = state.told = 0;
+            if (++state.seen <= state.told) return;
+        }
         if (change.value_lost ||
             (state.with_version && change.event == KeyEvent::set && !change.origin))
             return void(forgotten_[number] = at.revision);
         if (state.previous && !change.before) return void(forgotten_.try_emplace(number));
-        if (full) {
-            if (state.events.empty()) sharers_.push_back(number);
-            state.overflow = at.revision;
-            return;
-        }
+        if (full) return fall_behind(number, state, at.revision);
         std::optional<std::uint32_t>& place = places[state.previous][state.with_version];
         if (!place) place = add_event(event_of(change, state.previous, state.with_version));
         share(number, state, *place);
@@ -211,9 +210,8 @@ void WatchRegistry::end_forgotten(LogIndex applied, News& news) {
             end_compacted(number, lost.next(), news);
             continue;
         }
-        const LogIndex first = past_ ? past_->first(interval_of(at->second.key), applied) : applied;
-        news.ended.push_back({number, std::min(first.next(), history_from(applied)),
-                              WatchEnd::forgotten, incarnation_});
+        news.ended.push_back(
+            {number, history_from(at->second.key, applied), WatchEnd::forgotten, incarnation_});
         remove(number);
     }
 }
@@ -221,7 +219,8 @@ void WatchRegistry::end_forgotten(LogIndex applied, News& news) {
 void WatchRegistry::each_telling_previous(
     const std::function<void(const WatchedKey&, LogIndex)>& use) const {
     for (const auto& [number, state] : watches_)
-        if (state.previous) use(state.key, state.where == Where::present ? LogIndex() : state.next);
+        if (state.previous)
+            use(state.key, state.where == Where::present ? LogIndex() : state.next.revision);
 }
 
 std::vector<WatchEvent> WatchRegistry::take_gathered() {
@@ -246,11 +245,11 @@ WatchRegistry::News WatchRegistry::applied(LogIndex applied) {
 
 // The watch gets the revisions that were gathered whole, and reads the rest from the log.
 void WatchRegistry::return_to_the_past(WatchNumber number, State& state, WatchShare& share) {
-    state.next = std::exchange(state.overflow, {});
+    state.next = {std::exchange(state.overflow, {})};
     std::erase_if(share.events, [&](std::uint32_t event) {
-        return LogIndex(gathered_[event].revision) >= state.next;
+        return LogIndex(gathered_[event].revision) >= state.next.revision;
     });
-    share.up_to = state.next.previous();
+    share.up_to = state.next.revision.previous();
     share.past = true;
     present_.remove(state.key, number);
     state.where = Where::waits;
@@ -259,42 +258,94 @@ void WatchRegistry::return_to_the_past(WatchNumber number, State& state, WatchSh
 
 // ---- the past
 
-std::optional<LogIndex> WatchRegistry::begin_read() {
-    if (asked_) return std::nullopt;
-    while (!turns_.empty() && !watches_.contains(turns_.front())) turns_.pop_front();
-    if (turns_.empty()) return std::nullopt;
-    const State& state = watches_.at(turns_.front());
-    CHECK(state.where == Where::past, "only watches of the past take turns");
-    asked_ = state.next;
-    asked_ordinal_ = state.ordinal;
-    return asked_;
+// The log cannot be read at all during a long deletion, and the history not for the deleted keys.
+bool WatchRegistry::awaits_deletion(const State& state) const {
+    const HistoryGap* gap = history_ ? history_->log().gap() : nullptr;
+    return gap && (gap->keys.overlaps(interval_of(state.key)) ||
+                   state.next.revision < history_from(state.key, state.next.revision));
 }
 
-std::optional<HistoryPosition> WatchRegistry::asked_of_history(LogIndex applied) const {
-    if (asked_ < history_from(applied)) return std::nullopt;
-    return HistoryPosition{asked_, asked_ordinal_};
+bool WatchRegistry::has_turns() const {
+    return std::ranges::any_of(turns_, [this](WatchNumber number) {
+        const auto at = watches_.find(number);
+        return at != watches_.end() && !awaits_deletion(at->second);
+    });
+}
+
+std::optional<LogIndex> WatchRegistry::begin_read() {
+    if (asked_ || turns_.empty()) return std::nullopt;
+    while (!turns_.empty() && !watches_.contains(turns_.front())) turns_.pop_front();
+    for (const WatchNumber number : turns_) {
+        const auto at = watches_.find(number);
+        if (at == watches_.end() || awaits_deletion(at->second)) continue;
+        CHECK(at->second.where == Where::past, "only watches of the past take turns");
+        asked_ = number;
+        return asked_from_ = at->second.next.revision;
+    }
+    return std::nullopt;
+}
+
+// Returns true if the watch reads the history. The offsets of the two sources differ, so a watch
+// that changes over inside a revision reads that revision again.
+bool WatchRegistry::choose_source(State& state, LogIndex applied) const {
+    const bool in_history = state.next.revision >= history_from(state.key, applied);
+    if (std::exchange(state.in_history, in_history) != in_history && state.next.offset > 0) {
+        state.next.offset = 0;
+        state.told = std::max(state.told, std::exchange(state.seen, 0));
+    }
+    return in_history;
+}
+
+// The read also serves the watches that follow most closely, so that many clients that come back
+// together cost little more than one.
+std::optional<WatchRegistry::HistoryRequest> WatchRegistry::asked_of_history(LogIndex applied) {
+    State& first = watches_.at(asked_.value());
+    if (!choose_source(first, applied)) return std::nullopt;
+    std::vector<std::pair<ChangePosition, WatchNumber>> others;
+    for (const WatchNumber number : turns_) {
+        const auto at = watches_.find(number);
+        if (at == watches_.end() || number == asked_ || at->second.next < first.next) continue;
+        if (!awaits_deletion(at->second) && choose_source(at->second, applied) &&
+            at->second.next >= first.next)
+            others.emplace_back(at->second.next, number);
+    }
+    const auto end =
+        others.begin() + std::min<std::ptrdiff_t>(std::ssize(others), kReadersAtOnce - 1);
+    std::ranges::partial_sort(others, end);
+    history_readers_ = {*asked_};
+    for (auto other = others.begin(); other != end; ++other)
+        history_readers_.push_back(other->second);
+    std::ranges::sort(history_readers_);
+
+    HistoryRequest request{first.next, {}};
+    for (const WatchNumber number : history_readers_) {
+        const State& state = watches_.at(number);
+        request.wanted.push_back(
+            {interval_of(state.key), state.next, state.only != WatchOnly::deletes, state.previous});
+    }
+    return request;
 }
 
 WatchRegistry::News WatchRegistry::read(const HistoryPiece& piece, LogIndex applied) {
     News news;
-    CHECK(bool(std::exchange(asked_, LogIndex())), "one piece is read at a time");
+    CHECK(asked_.has_value(), "one piece is read at a time");
+    asked_.reset();
     if (std::exchange(stale_, false)) return news;
     std::vector<WatchNumber> readers;
-    HistoryPosition from = piece.end;
+    ChangePosition from = piece.end;
     for (const WatchNumber number : std::exchange(turns_, {})) {
         const auto at = watches_.find(number);
         if (at == watches_.end()) continue;
-        const HistoryPosition position = at->second.position();
-        if (position < piece.begin || position >= piece.end || readers.size() == kReadersAtOnce) {
+        if (at->second.next >= piece.end || !std::ranges::binary_search(history_readers_, number)) {
             turns_.push_back(number);
             continue;
         }
         readers.push_back(number);
-        from = std::min(from, position);
+        from = std::min(from, at->second.next);
     }
     const WatchIndex index = begin_gathering(readers);
-    const HistoryPosition reached =
-        piece.each(from, [&](const ChangeRecord& record, const HistoryPosition& at) {
+    const ChangePosition reached =
+        piece.each(from, [&](const ChangeRecord& record, const ChangePosition& at) {
             if (gathered_bytes_ >= past_bytes_max_) return false;
             gathered_bytes_ += kReadCost;
             Change change{record.event, record.key, record.value.value(), record.revision,
@@ -305,17 +356,17 @@ WatchRegistry::News WatchRegistry::read(const HistoryPiece& piece, LogIndex appl
             gather(change, index, at, UINT64_MAX);
             return true;
         });
-    end_gathering(readers, {reached}, applied, news);
+    end_gathering(readers, reached, applied, news);
     return news;
 }
 
 WatchRegistry::News WatchRegistry::read(const LogRead& read, const OutcomeNotes& notes,
                                         LogIndex applied) {
     News news;
-    const LogIndex asked = std::exchange(asked_, LogIndex());
-    CHECK(bool(asked), "one piece is read at a time");
+    CHECK(asked_.has_value(), "one piece is read at a time");
+    asked_.reset();
     if (std::exchange(stale_, false)) return news;
-    const Piece piece = piece_of(read, asked, std::max(read.first, notes.first()), applied);
+    const Piece piece = piece_of(read, asked_from_, std::max(read.first, notes.first()), applied);
     const std::vector<WatchNumber> readers = choose_readers(piece, applied, news);
     if (readers.empty()) return news;
     end_gathering(readers, gather_past(read, piece, notes, readers, applied), applied, news);
@@ -335,8 +386,8 @@ WatchIndex WatchRegistry::begin_gathering(const std::vector<WatchNumber>& reader
     return index;
 }
 
-void WatchRegistry::end_gathering(const std::vector<WatchNumber>& readers, const Reached& reached,
-                                  LogIndex applied, News& news) {
+void WatchRegistry::end_gathering(const std::vector<WatchNumber>& readers,
+                                  const ChangePosition& reached, LogIndex applied, News& news) {
     end_forgotten(applied, news);
     for (const WatchNumber number : readers)
         if (watches_.contains(number)) advance(number, reached, applied, news);
@@ -360,11 +411,12 @@ WatchRegistry::Piece WatchRegistry::piece_of(const LogRead& read, LogIndex asked
 std::vector<WatchNumber> WatchRegistry::choose_readers(const Piece& piece, LogIndex applied,
                                                        News& news) {
     std::vector<WatchNumber> readers;
-    const LogIndex history = history_from(applied);
     for (const WatchNumber number : std::exchange(turns_, {})) {
         const auto at = watches_.find(number);
         if (at == watches_.end()) continue;
-        const LogIndex next = at->second.next;
+        const LogIndex next = at->second.next.revision;
+        const LogIndex history = history_from(at->second.key, applied);
+        choose_source(at->second, applied);
         if (next < history && piece.covers(next) && readers.size() < kReadersAtOnce) {
             readers.push_back(number);
         } else if (next >= history || piece.covers(next)) {
@@ -383,77 +435,55 @@ std::vector<WatchNumber> WatchRegistry::choose_readers(const Piece& piece, LogIn
 
 // Reads from the position of the slowest reader, and returns the position at which the bound or the
 // piece ended the reading. At least one group of changes is read.
-WatchRegistry::Reached WatchRegistry::gather_past(const LogRead& read, const Piece& piece,
-                                                  const OutcomeNotes& notes,
-                                                  const std::vector<WatchNumber>& readers,
-                                                  LogIndex applied) {
+ChangePosition WatchRegistry::gather_past(const LogRead& read, const Piece& piece,
+                                          const OutcomeNotes& notes,
+                                          const std::vector<WatchNumber>& readers,
+                                          LogIndex applied) {
     const WatchIndex index = begin_gathering(readers);
     ChangePosition from{piece.end.next()};
-    HistoryPosition at;
-    bool previous = false;
     LogIndex end = piece.end.next();
     for (const WatchNumber number : readers) {
         const State& state = watches_.at(number);
-        if (const ChangePosition position{state.next, state.groups}; position < from) {
-            from = position;
-            at = {state.next, state.changes_in_groups};
-        }
-        previous = previous || state.previous;
+        from = std::min(from, state.next);
         // Only the history has the versions or the previous values for this watch, so the reading
         // stops there.
-        if (state.with_version || (state.previous && past_ &&
-                                   past_->first(interval_of(state.key), applied) >= state.next))
-            end = std::min(end, history_from(applied));
+        if (state.with_version || state.previous)
+            end = std::min(end, history_from(state.key, applied));
     }
-    auto batch = std::ranges::find_if(
-        read.batches, [&](const Batch& one) { return one.header.last() >= from.revision; });
-    std::optional<LookBack> look_back;
-    if (past_ && previous)
-        look_back.emplace(*past_, applied, [&, first = batch](ChangeSink& sink) {
-            tell_changes(*first, notes, sink, {from.revision},
-                         [&](const ChangePosition& next) { return next < from; });
-        });
-    ChangeSinkOf sink([&](Change change) {
+
+    ChangePosition group;  // The changes of a group share its position.
+    ChangeSinkOf sink([&](const Change& change) {
         gathered_bytes_ += kReadCost;
-        if (look_back) change.before = look_back->before(change);
-        at.enter(change.revision);
-        gather(change, index, at, UINT64_MAX);
-        ++at.ordinal;
+        gather(change, index, group, UINT64_MAX);
     });
     const ContinueAt within_bound = [&](const ChangePosition& next) {
+        group = next;
         return gathered_bytes_ < past_bytes_max_ && next.revision < end;
     };
-    for (; batch != read.batches.end() && batch->header.last() <= piece.end; ++batch) {
-        const ChangePosition reached = tell_changes(*batch, notes, sink, from, within_bound);
-        if (reached.revision > batch->header.last()) continue;
-        at.enter(reached.revision.value);
-        return {at, reached.group};
+    for (const Batch& batch : read.batches) {
+        if (batch.header.last() < from.revision || batch.header.last() > piece.end) continue;
+        const ChangePosition reached = tell_changes(batch, notes, sink, from, within_bound);
+        if (reached.revision <= batch.header.last()) return reached;
     }
-    return {{piece.end.next()}};
+    return {piece.end.next()};
 }
 
 // Everything before `reached` was gathered for the reader. It now moves to the present, waits for
 // its client, or queues for its next turn.
-void WatchRegistry::advance(WatchNumber reader, const Reached& reached, LogIndex applied,
+void WatchRegistry::advance(WatchNumber reader, const ChangePosition& reached, LogIndex applied,
                             News& news) {
     State& state = watches_.at(reader);
     if (!std::exchange(state.begun, true))
-        news.begun.push_back({reader, state.next.previous(), incarnation_.id});
-    const auto& [revision, ordinal] = reached.position;
-    if (state.next < revision) {
-        state.next = revision;
-        state.ordinal = state.groups = state.changes_in_groups = 0;
-    }
-    if (state.next == revision) state.ordinal = std::max(state.ordinal, ordinal);
-    if (state.next == revision && state.groups < reached.groups) {
-        state.groups = reached.groups;
-        state.changes_in_groups = ordinal;
-    }
-    WatchShare share{reader, std::exchange(state.events, {}), state.next.previous(),
-                     state.next <= applied};
+        news.begun.push_back({reader, state.next.revision.previous(), incarnation_.id});
+    state.next = std::max(state.next, reached);
+    const LogIndex revision = state.next.revision;
+    pin_if_recorded(state, revision, applied);
+
+    WatchShare share{reader, std::exchange(state.events, {}), revision.previous(),
+                     revision <= applied};
     const auto ends_in_open_revision = [&] {
         return !share.events.empty() &&
-               LogIndex(gathered_[share.events.back()].revision) == state.next;
+               LogIndex(gathered_[share.events.back()].revision) == revision;
     };
     if (ends_in_open_revision()) {
         state.held = gathered_[share.events.back()];
@@ -471,17 +501,21 @@ void WatchRegistry::advance(WatchNumber reader, const Reached& reached, LogIndex
 
 WatchRegistry::News WatchRegistry::jumped(LogIndex applied, std::optional<LogIndex> told) {
     News news;
-    stale_ = bool(asked_);
+    stale_ = asked_.has_value();
     std::vector<WatchNumber> left_behind;
     for (auto& [number, state] : watches_) {
         const bool present = state.where == Where::present;
-        const LogIndex next = present && told ? std::max(state.next, told->next()) : state.next;
+        const LogIndex next =
+            present && told ? std::max(state.next.revision, told->next()) : state.next.revision;
         if (next > applied) continue;
-        if (!told || next < history_from(applied)) {
+        if (!told || next < history_from(state.key, applied)) {
             left_behind.push_back(number);
-        } else if (present) {
+        } else if (!present) {
+            // Another node has recorded this history, and may have used other offsets.
+            state.in_history = false;
+        } else {
             present_.remove(state.key, number);
-            state.next = next;
+            state.next = {next};
             state.where = Where::past;
             turns_.push_back(number);
             // Otherwise the gateway would report progress up to the new index.

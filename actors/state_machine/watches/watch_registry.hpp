@@ -5,7 +5,8 @@
 // the history, or from the log if the history does not reach it, piece by piece, until a piece ends
 // at the applied index. There it moves to the present,
 // so it misses no change and gets none twice. The events that are gathered at a time are bounded:
-// beyond the bound a watch returns to the past, and a piece may end inside a revision.
+// beyond the bound a watch returns to the past, and a piece may end inside a revision. The history
+// keeps what such a watch needs for as long as the watch makes progress.
 //
 // Owns: the watches, how far each of them is, whose turn it is to read the log. Takes values and
 // returns values: its owner, the state machine, sends and reads. Must not know: connections,
@@ -24,7 +25,6 @@
 #include "messages/local/watches.hpp"
 #include "storage/kv/commands/change_history.hpp"
 #include "storage/kv/history/history.hpp"
-#include "storage/kv/past.hpp"
 #include "storage/kv/work.hpp"
 
 namespace raftbus {
@@ -42,6 +42,11 @@ public:
         std::vector<Watching> begun;
         WatchEvents events;
         std::vector<WatchEnded> ended;
+    };
+
+    struct HistoryRequest {
+        ChangePosition from;
+        std::vector<WantedChanges> wanted;
     };
 
     // The bounds on gathered events are multiples of `piece_bytes`, the size of one read of the
@@ -70,15 +75,20 @@ public:
     // The index from which to read the past, for the watch whose turn it is. Nullopt: no watch
     // waits, or a read is under way.
     std::optional<LogIndex> begin_read();
-    // Returns the position of that read if the history has it; otherwise the log must be read.
-    std::optional<HistoryPosition> asked_of_history(LogIndex applied) const;
-    bool has_turns() const { return !turns_.empty(); }
+    // Chooses the watches that this read serves from the history. Nullopt means that the history
+    // does not reach the read, so that the log must be read.
+    std::optional<HistoryRequest> asked_of_history(LogIndex applied);
+    // Returns true if begin_read() has a watch to serve.
+    bool has_turns() const;
     // The result of that read. It serves every watch whose next revision is in it. Batches beyond
     // `applied` are ignored.
     News read(const LogRead& read, const OutcomeNotes& notes, LogIndex applied);
     News read(const HistoryPiece& piece, LogIndex applied);
     // The result is useless: the same is read again.
-    void forget_read() { asked_ = {}, stale_ = false; }
+    void forget_read() {
+        asked_.reset();
+        stale_ = false;
+    }
 
     // The state has jumped to `applied`. A read that is under way is of another log. Watches
     // continue from the history if it reaches them, and if the old state has told them the truth up
@@ -88,10 +98,14 @@ public:
     // Sets the incarnation of the state. To end watches of the old one, call jumped().
     void belongs_to(const Incarnation& incarnation) { incarnation_ = incarnation; }
 
-    // Watches that tell previous values find those of the past here. Its owner has to pin them.
-    void look_back_in(const Past& past) { past_ = &past; }
-    // Watches read the past from this history as far as it reaches.
-    void use_history(const KvHistory& history) { history_ = &history; }
+    // Watches read the past from this history as far as it reaches. `pin_end` returns the moment
+    // until which a new pin lasts.
+    void use_history(KvHistory& history, std::function<Moment()> pin_end) {
+        history_ = &history;
+        pin_end_ = std::move(pin_end);
+    }
+    // Renews the pins of the watches that have fallen behind, and that wait only for this node.
+    void renew_pins(LogIndex applied);
     // Calls use(key, from) for each of these; `from` is 0 for those in the present.
     void each_telling_previous(const std::function<void(const WatchedKey&, LogIndex)>& use) const;
 
@@ -105,20 +119,23 @@ private:
     };
     struct State {
         WatchedKey key;
-        LogIndex next;  // in the past: the first revision to be told next; in the present: or later
+        // The first change that was not gathered. In the present it may be any earlier position.
+        ChangePosition next;
         Where where = Where::present;
         bool begun = false;
         std::vector<std::uint32_t> events = {};  // its share of gathered_
         WatchOnly only = WatchOnly::all;
         bool previous = false, with_version = false;
-        std::uint64_t ordinal = 0;  // the changes of revision `next` that were gathered
-        // A read of the log can skip `groups` groups of that revision, which hold these changes.
-        std::uint64_t groups = 0, changes_in_groups = 0;
+        bool was_present = false;  // The watch was up to date at some time.
+        bool in_history = false;   // The offset of `next` is one of the history, not of the log.
+        // The watch has seen `seen` of its changes in revision `seen_in`. It skips the first `told`
+        // of them, because it has got those from the other source.
+        LogIndex seen_in = {};
+        std::uint64_t seen = 0, told = 0;
         // The last event of a revision that is not fully read. It waits until the registry knows
         // whether another event follows.
         std::optional<WatchEvent> held = {};
         LogIndex overflow = {};  // the revision at which the bound stopped gathering; 0: it did not
-        HistoryPosition position() const { return {next, ordinal}; }
     };
     // A piece of the past that was read from the log.
     struct Piece {
@@ -127,17 +144,19 @@ private:
         LogIndex begin, end;  // of the batches that can be told, inclusive; {0, 0}: there are none
         bool covers(LogIndex index) const { return begin && begin <= index && index <= end; }
     };
-    // How far a piece was read. A piece of the history has no groups.
-    struct Reached {
-        HistoryPosition position;
-        std::uint64_t groups = 0;
-    };
+
     static Piece piece_of(const LogRead& read, LogIndex asked, LogIndex known_from,
                           LogIndex applied);
 
     void on_change(const Change& change) override;
+    bool needs_previous(std::string_view key) override;
+    void on_large_deletion(const KeyInterval& keys, std::uint64_t revision) override;
     void on_detached(const KeyInterval& keys, std::uint64_t revision) override;
-    void gather(const Change& change, const WatchIndex& index, const HistoryPosition& at,
+    void fall_behind(WatchNumber number, State& state, LogIndex revision);
+    void pin_if_recorded(const State& state, LogIndex from, LogIndex applied);
+    bool awaits_deletion(const State& state) const;
+    bool choose_source(State& state, LogIndex applied) const;
+    void gather(const Change& change, const WatchIndex& index, const ChangePosition& at,
                 std::uint64_t bytes_max);
     std::uint32_t add_event(WatchEvent event);
     void share(WatchNumber number, State& state, std::uint32_t event);
@@ -145,14 +164,14 @@ private:
     void return_to_the_past(WatchNumber number, State& state, WatchShare& share);
     std::vector<WatchNumber> choose_readers(const Piece& piece, LogIndex applied, News& news);
     WatchIndex begin_gathering(const std::vector<WatchNumber>& readers);
-    Reached gather_past(const LogRead& read, const Piece& piece, const OutcomeNotes& notes,
-                        const std::vector<WatchNumber>& readers, LogIndex applied);
-    void end_gathering(const std::vector<WatchNumber>& readers, const Reached& reached,
+    ChangePosition gather_past(const LogRead& read, const Piece& piece, const OutcomeNotes& notes,
+                               const std::vector<WatchNumber>& readers, LogIndex applied);
+    void end_gathering(const std::vector<WatchNumber>& readers, const ChangePosition& reached,
                        LogIndex applied, News& news);
-    void advance(WatchNumber reader, const Reached& reached, LogIndex applied, News& news);
+    void advance(WatchNumber reader, const ChangePosition& reached, LogIndex applied, News& news);
     // Returns the first revision that can be told from the history.
-    LogIndex history_from(LogIndex applied) const {
-        return (history_ ? history_->events_after(applied) : applied).next();
+    LogIndex history_from(const WatchedKey& key, LogIndex applied) const {
+        return (history_ ? history_->events_after(applied, interval_of(key)) : applied).next();
     }
     std::vector<WatchEvent> take_gathered();
     void follow_present(WatchNumber number, State& state);
@@ -163,13 +182,15 @@ private:
     Incarnation incarnation_;                                 // of the state
     absl::btree_map<WatchNumber, State> watches_;
     WatchIndex present_;
-    std::deque<WatchNumber> turns_;    // to read the past; may hold watches that have ended
-    LogIndex asked_;                   // the past is being read from here; 0: it is not
-    std::uint64_t asked_ordinal_ = 0;  // The changes of that revision that are not needed.
-    bool stale_ = false;               // the result of that read will be useless
+    std::deque<WatchNumber> turns_;     // to read the past; may hold watches that have ended
+    std::optional<WatchNumber> asked_;  // The past is being read for this watch,
+    LogIndex asked_from_;               // and from this revision on.
+    std::vector<WatchNumber> history_readers_;  // A read of the history serves only these, sorted.
+    bool stale_ = false;                        // the result of that read will be useless
 
-    const Past* past_ = nullptr;
-    const KvHistory* history_ = nullptr;
+    KvHistory* history_ = nullptr;
+    std::function<Moment()> pin_end_;
+    std::size_t telling_previous_ = 0;  // The number of watches with `previous`.
     // Watches that have met a change which they cannot be told: with its revision if the value is
     // gone, with 0 if the previous value is.
     absl::btree_map<WatchNumber, LogIndex> forgotten_;

@@ -25,32 +25,27 @@ void WatchServer::remove(WatchNumber watch) {
 void WatchServer::read_past(bool at_one_index) {
     constexpr std::uint64_t kLogPiecesPerHistoryPiece = 8;
     const KvHistory& history = state_.history();
-    if (deleting()) return;
-    if (history.enabled() && !(at_one_index && history_reader_.ready())) return;
+    if (history.records_any() && !(at_one_index && history_reader_.ready())) return;
     const std::optional<LogIndex> from = registry_.begin_read();
     if (!from) return;
     const LogIndex applied = state_.applied().index;
-    const std::optional<HistoryPosition> position = registry_.asked_of_history(applied);
-    if (!position) {
+    std::optional<WatchRegistry::HistoryRequest> request = registry_.asked_of_history(applied);
+    if (!request) {
         last_request_ = last_request_.next();
         return context_.tell(ActorName::storage, ReadLog{last_request_, *from, piece_bytes_});
     }
     HistoryView view = history.view(*from, applied);
-    const bool in_memory = view.segment_at(*position) == view.segments.size();
-    auto read = [view = std::move(view), at = *position, oldest = history.events_after(applied),
-                 bytes = kLogPiecesPerHistoryPiece * piece_bytes_](SegmentSource& source) {
-        HistoryPiece piece = read_piece(view, source, at, bytes);
-        piece.begin = std::max(piece.begin, {oldest.next()});
-        return piece;
-    };
-    if (in_memory) {
-        send(registry_.read(read(*state_.segments()), applied));
+    const std::uint64_t bytes = kLogPiecesPerHistoryPiece * piece_bytes_;
+    if (const auto piece = piece_in_memory(view, request->from, bytes, request->wanted)) {
+        send(registry_.read(*piece, applied));
         if (registry_.has_turns()) pacer_.resume_later();
         return;
     }
     piece_ = std::make_shared<std::optional<HistoryPiece>>();
-    history_reader_.start(
-        [piece = piece_, read = std::move(read)](SegmentSource& source) { *piece = read(source); });
+    history_reader_.start([piece = piece_, view = std::move(view), request = *std::move(request),
+                           bytes](SegmentSource& source) {
+        *piece = read_piece(view, source, request.from, bytes, request.wanted);
+    });
 }
 
 void WatchServer::on_history_read(bool usable, bool at_one_index) {
@@ -58,7 +53,7 @@ void WatchServer::on_history_read(bool usable, bool at_one_index) {
         piece_.reset();
         return registry_.forget_read();
     }
-    if (at_one_index && !deleting())
+    if (at_one_index)
         send(registry_.read(**std::exchange(piece_, nullptr), state_.applied().index));
 }
 
@@ -100,12 +95,12 @@ void WatchServer::end_overtaken(bool sound) {
 void WatchServer::resume() {
     while (!pending_.empty() && pending_.begin()->first <= state_.applied().index)
         begin(pending_.extract(pending_.begin()).mapped());
-    if (deleting()) return;
-    if (held_read_) serve(*std::exchange(held_read_, std::nullopt));
+    if (held_read_ && !deleting()) serve(*std::exchange(held_read_, std::nullopt));
     if (piece_ && history_reader_.idle()) on_history_read(/*usable=*/true, /*at_one_index=*/true);
 }
 
-void WatchServer::pin_previous_values() {
+void WatchServer::renew_pins() {
+    registry_.renew_pins(state_.applied().index);
     registry_.each_telling_previous([this](const WatchedKey& key, LogIndex from) {
         queries_.pin_from(interval_of(key), from);
     });

@@ -26,8 +26,7 @@ public:
           pacer_(pacer),
           queries_(queries),
           piece_bytes_(piece_bytes) {
-        registry_.look_back_in(state.past());
-        registry_.use_history(state.history());
+        registry_.use_history(state.history(), [&queries] { return queries.pin_end(); });
     }
 
     WatchRegistry& registry() { return registry_; }
@@ -58,11 +57,12 @@ public:
     void end_overtaken(bool sound);
     // Begins the watches whose index is applied, and processes a piece that is held.
     void resume();
-    // Keeps the previous values readable for all watches that report them.
-    void pin_previous_values();
+    // Renews the pins of the watches that report previous values, and of those that have fallen
+    // behind.
+    void renew_pins();
 
 private:
-    // The past is incomplete while a long deletion runs.
+    // The outcome notes are incomplete while a long deletion runs.
     bool deleting() const { return state_.parts().deletion != nullptr; }
     void begin(const Watch& watch);
     void serve(const LogRead& read);

@@ -12,6 +12,15 @@ namespace {
 
 using Kind = OutcomeNote::Kind;
 
+// A detached deletion adds its notes after those of the later steps of its transaction.
+void sort_by_step(std::span<OutcomeNote> notes) {
+    const auto place = [](const OutcomeNote& note) -> std::uint64_t {
+        if (note.kind != Kind::detail) return UINT64_MAX;
+        return note.step == OutcomeNote::kVerdictsStep ? 0 : note.step + 1;
+    };
+    if (!std::ranges::is_sorted(notes, {}, place)) std::ranges::stable_sort(notes, {}, place);
+}
+
 // Numbers the groups of changes, and passes on those that are wanted.
 class GroupFilter {
 public:
@@ -23,7 +32,7 @@ public:
         if (stopped_) return nullptr;
         if (next_.revision != revision) next_ = {revision};
         const ChangePosition here = next_;
-        ++next_.group;
+        ++next_.offset;
         if (here < from_) return nullptr;
         if (!continue_at_ || continue_at_(here)) return &sink_;
         stopped_ = here;
@@ -155,7 +164,7 @@ ChangePosition tell_changes(const Batch& batch, const OutcomeNotes& outcome_note
     const BatchHeader& header = batch.header;
     CHECK(header.first >= outcome_notes.first(), "the notes on this batch are complete");
     GroupFilter groups(sink, from, continue_at);
-    const std::vector<OutcomeNote> notes = outcome_notes.between(header.first, header.last());
+    std::vector<OutcomeNote> notes = outcome_notes.between(header.first, header.last());
     auto note = notes.begin();
     for (; note != notes.end() && note->kind == Kind::expired; ++note)
         if (ChangeSink* wanted = groups.next_group(header.first))
@@ -166,8 +175,9 @@ ChangePosition tell_changes(const Batch& batch, const OutcomeNotes& outcome_note
         const std::optional<Command> command = body.next();
         const auto its_own = note;
         while (note != notes.end() && note->index == index.value) ++note;
-        if (command && index >= from.revision)
-            NotedCommand(*command, index, {its_own, note}, outcome_notes, groups).tell();
+        if (!command || index < from.revision) continue;
+        sort_by_step({its_own, note});
+        NotedCommand(*command, index, {its_own, note}, outcome_notes, groups).tell();
     }
     return groups.stopped().value_or(ChangePosition{header.end()});
 }

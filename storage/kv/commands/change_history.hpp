@@ -13,15 +13,10 @@
 
 namespace raftbus {
 
-// A place between two changes. The changes of a revision come in groups: one change, or the few KiB
-// of keys that one outcome note lists.
-struct ChangePosition {
-    LogIndex revision;
-    std::uint64_t group = 0;  // the number of the revision's groups before this place
-    auto operator<=>(const ChangePosition&) const = default;
-};
+// The offsets of these positions count groups: one change, or the few KiB of keys that one outcome
+// note lists.
 
-// Decides before each group whether the group is told. False stops the reading there.
+// This function decides before each group whether the group is told. False stops the reading there.
 using ContinueAt = std::function<bool(const ChangePosition&)>;
 
 // Tells the sink the batch's changes from `from` on, in the order in which they happened. Returns

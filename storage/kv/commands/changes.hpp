@@ -17,6 +17,20 @@ namespace raftbus {
 
 struct KeyInterval;
 
+// A place between two changes. Its offset counts what precedes it within the revision, in a unit
+// that depends on the source: the history counts changes, and the log counts groups of changes.
+struct ChangePosition {
+    LogIndex revision;
+    std::uint64_t offset = 0;
+
+    auto operator<=>(const ChangePosition&) const = default;
+
+    // Moves to a change of `next`, which must directly follow this place.
+    void enter(std::uint64_t next) {
+        if (next != revision.value) *this = {LogIndex(next)};
+    }
+};
+
 // What is stored under a key.
 struct KvFound {
     std::string_view value;
@@ -44,7 +58,8 @@ struct Change {
     std::string_view traceparent = {};  // of the request that did it; may be empty
     // Only as it happens: the time to live of a set, or of its lease; 0: none.
     std::uint64_t ttl_ms = 0;
-    // Only as it happens, and if the past wants the key: what it held.
+    // What the key held, if the history records the key. The log does not have it. A large value is
+    // read only for a sink that needs it.
     const std::optional<KvFound>* before = nullptr;
     // Only from the log: an APPEND made the value, which is no longer kept. `value` is empty.
     bool value_lost = false;
@@ -74,8 +89,16 @@ class ChangeSink {
 public:
     virtual void on_change(const Change& change) = 0;
     virtual void on_part(const PartChange&) {}
-    // The remaining deletions of this revision in the range will not be reported.
+    virtual void on_keyring_change(std::uint64_t /* revision */) {}
+    // Returns true if the next change of the key must come with the value that it replaces.
+    virtual bool needs_previous(std::string_view /* key */) { return false; }
+
+    // The revision is about to delete many keys of the range, and has changed no key so far.
+    virtual void on_large_deletion(const KeyInterval&, std::uint64_t /* revision */) {}
+    // The remaining deletions of this revision in the range happen after later changes.
     virtual void on_detached(const KeyInterval&, std::uint64_t /* revision */) {}
+    // Reports one of those deletions.
+    virtual void on_late_change(const Change&) {}
 
 protected:
     ~ChangeSink() = default;

@@ -13,7 +13,6 @@
 #include "storage/kv/commands/store_commands.hpp"
 #include "storage/kv/commands/transaction_execution.hpp"
 #include "storage/kv/deletion/long_deletion.hpp"
-#include "storage/kv/deletion/range_deletion.hpp"
 
 namespace raftbus {
 namespace {
@@ -90,7 +89,10 @@ public:
         keys_.tell_to(changes);
         if (parts_.deletion && parts_.deletion->awaited()) return false;
         const BatchHeader& header = batch.header;
-        if (waits([&](const Conflicts&) { return header.kind == BatchKind::config; })) return false;
+        if (parts_.deletion && !advanced_ && depends_on_deletion(header)) {
+            parts_.deletion->wait();
+            return false;
+        }
         if (!advanced_ && !advance(header, work)) return false;
         advanced_ = true;
         if (header.kind != BatchKind::commands) {
@@ -107,19 +109,18 @@ public:
         if (parts_.incarnation.cause == Incarnation::Cause::recovered)
             parts_.keyring.suspend_all_but_admins(LogIndex(index));
         parts_.outcome_notes.compact_before(LogIndex(index).next());
-        parts_.past.begin_at(LogIndex(index));
+
         parts_.history.begin_at(LogIndex(index));
         note_gone(Gone::sessions, index, parts_.incarnation.id);
     }
 
 private:
-    // Returns true if the next step has to wait for the end of a long deletion.
-    template <class Conflicting>
-    bool waits(const Conflicting& conflicting) {
-        LongDeletion* const deletion = parts_.deletion.get();
-        if (!deletion || (!deletion->full() && !conflicting(deletion->conflicts()))) return false;
-        deletion->wait();
-        return true;
+    // A configuration may change how commands are executed, and a later batch digests the number of
+    // deleted keys.
+    bool depends_on_deletion(const BatchHeader& header) const {
+        const WallTime clock = std::max(parts_.progress.clock, header.time);
+        return header.kind == BatchKind::config || !parts_.deletion->has_room() ||
+               DeletedCounts::is_due(parts_.deletion->began(), clock);
     }
 
     bool execute_all(const BatchHeader& header, std::vector<CommandOutcome>* outcomes, Work& work) {
@@ -127,10 +128,9 @@ private:
             if (at_ == ahead_) read_ahead(header.count - done_);
             for (; at_ < ahead_; ++at_, ++done_) {
                 if (!work.left()) return false;
-                const auto with_command = [&](const Conflicts& conflicts) {
-                    return commands_[at_] && conflicts.with_command(*commands_[at_]);
-                };
-                if (!running_ && waits(with_command)) return false;
+                if (parts_.deletion && !running_ && commands_[at_] &&
+                    !parts_.deletion->make_way_for(*commands_[at_], work))
+                    return false;
                 const std::uint64_t index = (header.first + done_).value;
                 std::optional<CommandOutcome> outcome =
                     commands_[at_] ? execute(*commands_[at_], index, work)
@@ -168,10 +168,7 @@ private:
         WallTime& clock = parts_.progress.clock;
         clock = std::max(clock, header.time);
         keys_.begin(index);
-        if (waits([&](const Conflicts&) {
-                return DeletedCounts::is_due(parts_.deletion->began(), clock);
-            }))
-            return false;
+
         while (const auto deleted = parts_.deleted_counts.take_due(clock)) digest(*deleted);
         const bool portions = parts_.version >= kPortionsVersion;
         // With key versions, an expiry never shares its revision with a command.
@@ -189,16 +186,20 @@ private:
     bool expire_due(std::uint64_t index, std::size_t keys, Work& work) {
         const WallTime clock = parts_.progress.clock;
         while (const Expiries::Entry* due = gone_ < keys ? parts_.expiries.due(clock) : nullptr) {
-            if (waits([&](const Conflicts& conflicts) { return conflicts.with_key(due->key); }))
-                return false;
+            if (parts_.deletion) {
+                if (!work.left() || !parts_.deletion->has_room()) return false;
+                // A key that the deletion removes does not expire.
+                if (parts_.deletion->take(std::string(due->key))) {
+                    work.spend(Work::kCommand + Work::kFind);
+                    continue;
+                }
+            }
             if (!work.left() || !keys_.ready(due->key, work)) return false;
             work.spend(Work::kCommand + Work::kFind);
             expire(*due, index);
         }
-        const auto with_leases = [&](const Conflicts& conflicts) {
-            return !std::exchange(leases_checked_, true) && conflicts.with_due_leases(work);
-        };
-        return !waits(with_leases) && expire_leases(index, work);
+        if (parts_.deletion && !parts_.deletion->make_way_for_due_leases(work)) return false;
+        return expire_leases(index, work);
     }
 
     void expire(const Expiries::Entry& due, std::uint64_t index) {
@@ -265,7 +266,11 @@ private:
             return pass_over(ConditionFailed{}, index, work);
         const bool writes_key =
             command.kind == CommandKind::set || command.kind == CommandKind::erase;
-        if (writes_key && !keys_.ready(command.key, work)) return std::nullopt;
+        if (writes_key && !keys_.ready(command.key, work)) {
+            for (std::uint64_t next = at_ + 1; next < ahead_; ++next)
+                if (commands_[next]) keys_.expect_change(commands_[next]->key);
+            return std::nullopt;
+        }
         keys_.begin(index, command.traceparent);
         if (command.kind == CommandKind::set)
             value_crc_ = command.value_crc ? *command.value_crc : crc32c(command.value);
@@ -277,7 +282,10 @@ private:
         digest_ = digest_after(digest_, index, command, value_crc_, *outcome);
         note_details(command, *outcome);
         running_.reset();
-        deleting_ = nullptr;
+        // The client of a detached deletion gets its reply when the count is known.
+        if (auto* transacted = std::get_if<Transacted>(&*outcome);
+            transacted && transacted->deleting)
+            transacted->reply = {};
         return outcome;
     }
 
@@ -304,7 +312,7 @@ private:
                 parts_.outcome_notes.add_nothing(index);
             if (const auto* before = std::get_if<CommandOutcome>(&verdict)) {
                 const LongDeletion* const deletion = parts_.deletion.get();
-                if (!deletion || !deletion->conflicts().is_retry(command)) return *before;
+                if (!deletion || !deletion->is_retry(command)) return *before;
                 return Transacted{.deleting = deletion->revision()};
             }
             if (const auto* forgotten = std::get_if<OutcomeForgotten>(&verdict)) return *forgotten;
@@ -313,10 +321,8 @@ private:
         std::optional<CommandOutcome> outcome = run(command, index, work);
         if (!outcome || !sessions.owner(command.session)) return outcome;  // it has revoked its own
         if (std::holds_alternative<Denied>(*outcome)) return outcome;  // it may be allowed later
-        sessions_ended(
-            Gone::crowded_out_session, index,
-            deleting_ ? sessions.remember(command.session, command.seq, deleting_->remembered())
-                      : sessions.remember(command.session, command.seq, *outcome));
+        sessions_ended(Gone::crowded_out_session, index,
+                       sessions.remember(command.session, command.seq, *outcome));
         return outcome;
     }
 
@@ -353,13 +359,8 @@ private:
 
     void begin_transaction(const Command& command) {
         Transaction transaction = read_transaction(command.value).value();
-        if (RangeDeletion::executes(transaction, parts_)) {
-            auto deletion = std::make_unique<RangeDeletion>(command, transaction, keys_);
-            deleting_ = deletion.get();
-            running_ = std::move(deletion);
-        } else {
-            running_ = execute_transaction(std::move(transaction), keys_);
-        }
+        may_detach_ = may_detach_deletions(transaction, parts_.version);
+        running_ = execute_transaction(command, std::move(transaction), keys_);
     }
 
     CommandOutcome set(const Command& command, std::uint64_t index) {
@@ -420,7 +421,10 @@ private:
                                  {LogIndex(index), command.author.time(), caller_,
                                   configuration ? configuration->voters() : std::vector<NodeId>()});
         digest(crc32c(parts_.keyring.encode()));
-        if (!changed || !*changed) parts_.outcome_notes.add_nothing(index);
+        if (changed && *changed)
+            keys_.tell_keyring_change();
+        else
+            parts_.outcome_notes.add_nothing(index);
         if (!changed) return Rejected{SharedBytes::copy(changed.error().message)};
         return Written{index, false};
     }
@@ -441,7 +445,10 @@ private:
         if (const auto* transacted = std::get_if<Transacted>(&outcome)) {
             // A retry has not been run.
             const bool deletes =
-                running_ ? deleting_ != nullptr : RangeDeletion::executes(command, parts_);
+                command.kind == CommandKind::transaction &&
+                (running_ ? may_detach_
+                          : may_detach_deletions(read_transaction(command.value).value(),
+                                                 parts_.version));
             if (!deletes) digest(crc32c(transacted->reply.view()));
         }
         if (!command.seq) return;
@@ -462,14 +469,14 @@ private:
     std::uint32_t value_crc_ = 0;  // of the set under way: for its reference, and for the digest
     auth::Caller caller_;          // the author of the command under way
     bool advanced_ = false;
-    bool leases_checked_ = false;  // for conflicts with a long deletion
-    std::size_t gone_ = 0;         // keys, before this batch
-    Sessions::Ended ended_;        // before this batch
+
+    std::size_t gone_ = 0;   // keys, before this batch
+    Sessions::Ended ended_;  // before this batch
     std::array<std::optional<Command>, kReadAhead> commands_;
     std::uint64_t ahead_ = 0, at_ = 0;           // of these: as many were read, and carried out
     std::uint64_t done_ = 0;                     // commands of the batch
     std::unique_ptr<CommandExecution> running_;  // of a command that takes several turns
-    const RangeDeletion* deleting_ = nullptr;    // running_, if it is one
+    bool may_detach_ = false;                    // The last transaction may detach its deletions.
     Quotas planned_;                             // kept to reuse its memory
 };
 

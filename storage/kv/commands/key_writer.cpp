@@ -6,86 +6,123 @@
 
 namespace raftbus {
 
+KeyWriter KeyWriter::late_writer(std::string_view traceparent) const {
+    KeyWriter late(target, parts);
+    late.begin(revision_, traceparent);
+    late.late_ = true;
+    return late;
+}
+
+bool KeyWriter::prepare(std::string_view key, Work& work) {
+    work.spend_find(std::exchange(recorded_bytes_, 0));
+    if (late_ || !parts.history.records(key)) return true;
+    if (parts.deletion && !parts.deletion->has_room()) return false;
+    return !needs_previous(key) || target.fetch(key);
+}
+
+// A change is reported before it is stored, because that invalidates the view of the old value.
 void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t crc,
                     Lifetime lifetime) {
     Change change{KeyEvent::set, key, value, revision_, traceparent_};
     change.lease = lifetime.lease;
-    if (looks_up(key)) {
-        const std::optional<KvFound> old = target.find(key);
-        if (parts.key_versions) change.origin = old ? old->origin.next(old->revision) : KeyOrigin();
-        replace(change, old, value.size(), crc);
+    if (looks_up(key)) replace(change, value.size(), crc);
+    if (changes_) {
+        if (lifetime.lease) change.ttl_ms = parts.leases.find(lifetime.lease)->ttl_ms;
+        if (const std::int64_t left_us = lifetime.expires_at.value - parts.progress.clock.value;
+            lifetime.expires_at)
+            change.ttl_ms =
+                static_cast<std::uint64_t>(std::max<std::int64_t>(1, (left_us + 999) / 1'000));
+        tell(change);
     }
     target.set(key, value, crc, revision_, lifetime.expires_at,
                change.origin.value_or(KeyOrigin()));
     parts.expiries.set(key, lifetime.expires_at);
     parts.leases.bind(key, lifetime.lease);
-    if (!changes_) return;
-    if (lifetime.lease) change.ttl_ms = parts.leases.find(lifetime.lease)->ttl_ms;
-    if (const std::int64_t left_us = lifetime.expires_at.value - parts.progress.clock.value;
-        lifetime.expires_at)
-        change.ttl_ms =
-            static_cast<std::uint64_t>(std::max<std::int64_t>(1, (left_us + 999) / 1'000));
-    changes_->on_change(change);
 }
 
 void KeyWriter::erase(std::string_view key, KeyEvent event) {
     parts.deletions.add(key, key, revision_);
-    remove(key, event);
+    remove(key, event, std::nullopt);
 }
 
-void KeyWriter::remove(std::string_view key, KeyEvent event) {
+void KeyWriter::remove(std::string_view key, KeyEvent event,
+                       std::optional<std::string_view> range_start) {
     Change change{event, key, {}, revision_, traceparent_};
-    if (looks_up(key)) replace(change, target.find(key), std::nullopt, 0);
-    target.erase(key);
+    if (looks_up(key)) replace(change, std::nullopt, 0);
+    tell(change);
+    drop(key, range_start);
+}
+
+void KeyWriter::drop(std::string_view key, std::optional<std::string_view> range_start) {
+    target.erase(key, range_start);
     parts.expiries.set(key, WallTime());
     parts.leases.bind(key, 0);
-    if (changes_) changes_->on_change(change);
 }
 
-// `size` and `crc` are those of the value that takes the place of `old`.
-void KeyWriter::replace(Change& change, std::optional<KvFound> old, Quotas::Size size,
-                        std::uint32_t crc) {
-    parts.quotas.count(change.key, old ? Quotas::Size(old->size()) : std::nullopt, size);
-    if (!parts.records(change.key)) return;
-    ChangeRecord::Leased leased;
-    if (const std::uint64_t id = parts.leases.of(change.key)) {
-        const Leases::Lease& lease = *parts.leases.find(id);
-        old.value().expires_at = lease.expires_at;
-        if (parts.version >= kKnowsBounds)  // older releases cannot read such a record
-            leased = {id, lease.ttl_ms, lease.owner, parts.sessions.owner(id).has_value()};
-    }
-    record({change.key, revision_, change.event, clock_, old, leased}, change, crc);
+std::unique_ptr<TakenKey> KeyWriter::take(std::string_view key) {
+    std::optional<KvFound> found = target.find(key);
+    if (!found) return nullptr;
+    parts.quotas.count(key, found->size(), std::nullopt);
+    auto taken = std::make_unique<TakenKey>();
+    taken->leased = lease_of(key, *found);
+    taken->places = target.places_of(key, {}, 0);
+    if (taken->places.before.ref.size > 0) found->value = {};
+    taken->record = record_of(found).value();
+    drop(key, std::nullopt);
+    return taken;
+}
+
+void KeyWriter::report(std::string_view key, const TakenKey& taken) {
+    Change change{KeyEvent::erase, key, {}, revision_, traceparent_};
+    before_ = taken.record.view();
+    if (parts.history.records(key)) record(change, taken.leased, taken.places);
+    tell(change);
+}
+
+// Looks up what the key holds, and accounts for its replacement by a value of that size and CRC.
+void KeyWriter::replace(Change& change, Quotas::Size size, std::uint32_t crc) {
+    const std::string_view key = change.key;
+    before_ = target.find(key);
+    if (size && parts.key_versions)
+        change.origin = before_ ? before_->origin.next(before_->revision) : KeyOrigin();
+    parts.quotas.count(key, before_ ? Quotas::Size(before_->size()) : std::nullopt, size);
+    if (!parts.history.records(key)) return;
+    const ChangeRecord::Leased leased = before_ ? lease_of(key, *before_) : ChangeRecord::Leased();
+    record(change, leased, target.places_of(key, change.value, crc));
     change.before = &before_;
 }
 
-void KeyWriter::record(ChangeRecord change, const Change& made, std::uint32_t crc) {
-    LongDeletion* const deletion = parts.deletion.get();
-    const bool overtakes = deletion && deletion->revision() < revision_;
-    // A pin that was made during a long deletion does not need the deletion's records.
-    const bool pinned =
-        parts.past.wants(change.key) && (!deletion || overtakes || deletion->pinned());
-    const bool pin_waits = pinned && overtakes && deletion->pinned();
-    if (pinned && !pin_waits) before_ = parts.past.add(change).before;
-    if (!parts.history.enabled() && !pin_waits) return;
-    change.value = made.value;
-    change.traceparent = made.traceparent;
-    change.origin = made.origin;
-    change.lease = made.lease;
-    ChangePlaces places;
-    if (parts.version >= kKnowsHistoryReferences) {
-        places = target.places_of(change.key, made.value, crc);
-        places.value.revision = revision_;
-    }
-    before_ =
-        (overtakes ? deletion->defer(change, pin_waits) : parts.history.add(change, places)).before;
-    recorded_bytes_ += made.value.size() + (before_ ? before_->size() : 0);
+// Also gives `found` the lease's id and time.
+ChangeRecord::Leased KeyWriter::lease_of(std::string_view key, KvFound& found) const {
+    const std::uint64_t id = parts.leases.of(key);
+    if (!id) return {};
+    const Leases::Lease& lease = *parts.leases.find(id);
+    found.expires_at = lease.expires_at;
+    if (parts.version < kKnowsBounds) return {};  // Older releases cannot read a lease in a record.
+    found.lease = id;
+    return {id, lease.ttl_ms, lease.owner, parts.sessions.owner(id).has_value()};
 }
 
-bool KeyWriter::waits_for_deletion() const {
-    LongDeletion& deletion = *parts.deletion;
-    if (deletion.revision() == revision_ || !deletion.full()) return false;
-    deletion.wait();
-    return true;
+void KeyWriter::record(const Change& change, const ChangeRecord::Leased& leased,
+                       ChangePlaces places) {
+    const ChangeRecord record{change.key,    revision_,   change.event, clock_,
+                              before_,       leased,      change.value, change.traceparent,
+                              change.origin, change.lease};
+    places.value.ref.revision = revision_;
+    if (late_)
+        parts.history.add_to_gap(record, places);
+    else
+        parts.history.add(record, places);
+    recorded_bytes_ += change.value.size() + (before_ ? before_->size() : 0);
+}
+
+void KeyWriter::tell(const Change& change) {
+    if (!changes_) return;
+    changed_at_ = revision_;
+    if (late_)
+        changes_->on_late_change(change);
+    else
+        changes_->on_change(change);
 }
 
 }  // namespace raftbus

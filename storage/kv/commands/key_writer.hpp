@@ -2,11 +2,12 @@
 // key_writer: the one way by which commands change keys.
 //
 // Owns: that every change reaches all that keep track of keys: expiries, leases, quotas, deletions,
-// the past, and the listener. Must not know: why a key changes, where keys are stored.
+// the history, and the listener. Must not know: why a key changes, where keys are stored.
 #pragma once
 
 #include <span>
 
+#include "storage/kv/lookups/key_set.hpp"
 #include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/work.hpp"
 
@@ -27,8 +28,9 @@ public:
     // Returns the places of the key's value and of `value`, which may be about to replace it.
     virtual ChangePlaces places_of(std::string_view key, std::string_view value,
                                    std::uint32_t crc) = 0;
-    // Removes the key, which must be there.
-    virtual void erase(std::string_view key) = 0;
+    // Removes the key, which must be there. With `range_start`, the current deletion has removed
+    // every key from there to this one.
+    virtual void erase(std::string_view key, std::optional<std::string_view> range_start) = 0;
     // Reads as far as the query allows, or the work reaches. In the latter case the answer says
     // `more`: ask for the rest. Nullopt: not done yet; ask again in a later turn.
     virtual std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) = 0;
@@ -43,6 +45,13 @@ protected:
 struct Lifetime {
     WallTime expires_at;
     std::uint64_t lease = 0;
+};
+
+// What a key held when a long deletion removed it ahead of its turn.
+struct TakenKey {
+    KvRecord record;  // Its value is empty if the value is large.
+    ChangeRecord::Leased leased;
+    ChangePlaces places;
 };
 
 class KeyWriter {
@@ -61,47 +70,71 @@ public:
         clock_ = parts.progress.clock;
     }
     std::uint64_t revision() const { return revision_; }
+    // Returns a writer for the rest of this revision, whose changes follow those of later commands.
+    // `traceparent` must outlive it.
+    KeyWriter late_writer(std::string_view traceparent) const;
+
     // `ttl_ms` from now; 0: never.
     WallTime expiry_after(std::uint64_t ttl_ms) const {
         const Duration ttl = std::chrono::milliseconds(ttl_ms);
         return ttl_ms ? WallTime(parts.progress.clock.value + ttl.count()) : WallTime();
     }
 
-    // Comes before each change. False: what the key holds has to be kept, and has not come yet; ask
-    // again in a later turn.
-    bool ready(std::string_view key, Work& work) {
-        if (!looks_up(key)) return true;
-        work.spend_find(std::exchange(recorded_bytes_, 0));
-        return !parts.records(key) ||
-               (!(parts.deletion && waits_for_deletion()) && target.fetch(key));
+    // Call it before each change. False means that the change has to wait for its old value, or for
+    // a long deletion; ask again in a later turn.
+    bool ready(std::string_view key, Work& work) { return !looks_up(key) || prepare(key, work); }
+    // The key will change soon, so its old value may be fetched along with the awaited one.
+    void expect_change(std::string_view key) {
+        if (needs_previous(key)) target.fetch_along(key);
     }
     // `crc` is the value's CRC32C. A key that nothing keeps track of is not looked up.
     void set(std::string_view key, std::string_view value, std::uint32_t crc, Lifetime lifetime);
     // The key is there.
     void erase(std::string_view key, KeyEvent event);
-    // The same for one of a range, all of which the caller adds to the deletions at once.
-    void erase_in_range(std::string_view key) { remove(key, KeyEvent::erase); }
+    // Erases a key of a range, all of which the caller adds to the deletions at once.
+    // CommandTarget::erase() explains `range_start`.
+    void erase_in_range(std::string_view key, std::optional<std::string_view> range_start) {
+        remove(key, KeyEvent::erase, range_start);
+    }
+    // These two methods split that erasure: take() changes the state, and report() records and
+    // reports the change. take() returns null if the key is absent.
+    std::unique_ptr<TakenKey> take(std::string_view key);
+    void report(std::string_view key, const TakenKey& taken);
     // Reports a change that the caller has made to a lease, a quota or a setting.
     void tell(PartChange::Kind kind, std::span<const std::uint64_t> numbers,
               std::string_view name = {}) const {
         if (changes_) changes_->on_part({kind, revision_, numbers, name});
+    }
+    void tell_keyring_change() const {
+        if (changes_) changes_->on_keyring_change(revision_);
+    }
+    void tell_large_deletion(const KeyInterval& keys) const {
+        if (changes_ && changed_at_ != revision_) changes_->on_large_deletion(keys, revision_);
     }
     void tell_detached(const KeyInterval& keys) const {
         if (changes_) changes_->on_detached(keys, revision_);
     }
 
 private:
-    bool waits_for_deletion() const;
-    void record(ChangeRecord change, const Change& made, std::uint32_t crc);
     bool looks_up(std::string_view key) const { return parts.looks_up(key); }
-    void remove(std::string_view key, KeyEvent event);
-    void replace(Change& change, std::optional<KvFound> old, Quotas::Size size, std::uint32_t crc);
+    bool needs_previous(std::string_view key) const {
+        return changes_ && !late_ && changes_->needs_previous(key);
+    }
+    bool prepare(std::string_view key, Work& work);
+    void remove(std::string_view key, KeyEvent event, std::optional<std::string_view> range_start);
+    void drop(std::string_view key, std::optional<std::string_view> range_start);
+    void replace(Change& change, Quotas::Size size, std::uint32_t crc);
+    ChangeRecord::Leased lease_of(std::string_view key, KvFound& found) const;
+    void record(const Change& change, const ChangeRecord::Leased& leased, ChangePlaces places);
+    void tell(const Change& change);
 
     ChangeSink* changes_ = nullptr;
+    bool late_ = false;             // See late_writer().
+    std::uint64_t changed_at_ = 0;  // The revision of the last change that was reported.
     std::uint64_t revision_ = 0;
     std::string_view traceparent_;
     WallTime clock_;
-    std::optional<KvFound> before_;     // of the last change, in the past's memory
+    std::optional<KvFound> before_;     // What the key of the current change holds.
     std::uint64_t recorded_bytes_ = 0;  // The next change pays for the history of the last one.
 };
 

@@ -66,8 +66,7 @@ void OutcomeNotes::add(const OutcomeNote& note) {
     const bool full =
         !pages_.empty() && pages_.back().last < note.index &&
         (pages_.back().bytes.size() >= limits_.page_bytes || pages_.back().last == open_);
-    if (open_ && note.index == open_ && (pages_.empty() || pages_.front().first > open_))
-        return;  // dropped
+    if (note.index < first_.value) return;  // The earlier notes on this index were dropped.
     if (pages_.empty() || full) pages_.push_back({note.index, note.index, {}});
     Page& page = note.index == open_ ? *std::ranges::lower_bound(pages_, open_, {}, &Page::last)
                                      : pages_.back();
@@ -77,7 +76,9 @@ void OutcomeNotes::add(const OutcomeNote& note) {
     page.last = note.index;
     bytes_ += page.bytes.size() - before;
     changed_.insert(page.first);
-    while (bytes_ > limits_.bytes_max && pages_.size() > 1) {
+    // A page can be huge only after a deletion of millions of keys.
+    constexpr std::uint64_t kNewestPageBytesMax = 8 << 20;
+    while (bytes_ > limits_.bytes_max && (pages_.size() > 1 || bytes_ > kNewestPageBytesMax)) {
         first_ = LogIndex(pages_.front().last).next();
         first_changed_ = true;
         drop_first_page();

@@ -7,7 +7,7 @@
 #include "messages/crc32c.hpp"
 #include "messages/raft/versions.hpp"
 #include "storage/kv/commands/transaction_plan.hpp"
-#include "storage/kv/deletion/range_erasure.hpp"
+#include "storage/kv/deletion/long_deletion.hpp"
 #include "storage/kv/metadata/key_ttl.hpp"
 
 namespace raftbus {
@@ -51,8 +51,10 @@ bool tests_value(const TransactionCondition& condition) {
 // Every member that returns a bool returns false if it is not done yet.
 class TransactionExecution final : public CommandExecution {
 public:
-    TransactionExecution(Transaction transaction, KeyWriter& keys)
-        : transaction_(std::move(transaction)),
+    TransactionExecution(const Command& command, Transaction transaction, KeyWriter& keys)
+        : command_(command),
+          transaction_(std::move(transaction)),
+          may_detach_(may_detach_deletions(transaction_, keys.parts.version)),
           keys_(keys),
           target_(keys.target),
           revision_(keys.revision()),
@@ -82,7 +84,7 @@ public:
         }
         CHECK(!scanned_ && !walk_ && !erasure_, "the last step has answered");
         if (note_.otherwise || !note_.missed.empty()) keys_.parts.outcome_notes.add(note_);
-        return reply_->finish();
+        return detached_ ? outcome_with_detached_count() : reply_->finish();
     }
 
 private:
@@ -332,13 +334,56 @@ private:
 
     bool erase_range(const TransactionStep& step, Work& work) {
         if (!erasure_)
-            erasure_.emplace(KeyInterval::of(step.key, step.end), step.limit, keys_,
-                             static_cast<std::uint32_t>(at_));
-        if (!erasure_->go_on(keys_, work)) return false;
-        reply_->erased_many(revision_, erasure_->erased(),
-                            step.limit ? std::optional(erasure_->more()) : std::nullopt);
+            erasure_ =
+                std::make_shared<RangeErasure>(KeyInterval::of(step.key, step.end), step.limit,
+                                               keys_, static_cast<std::uint32_t>(at_));
+        const std::optional<bool> detached = try_to_detach(work);
+        if (!detached || (!*detached && !erasure_->go_on(keys_, work))) return false;
+
+        if (!may_detach_) {
+            reply_->erased_many(revision_, erasure_->erased(),
+                                step.limit ? std::optional(erasure_->more()) : std::nullopt);
+        } else if (*detached) {
+            count_end_ = reply_->erased_all(revision_, 0);
+        } else {
+            reply_->erased_all(revision_, erasure_->erased());
+            keys_.parts.deleted_counts.add(keys_.parts.progress.clock, erasure_->erased());
+        }
         erasure_.reset();
         return true;
+    }
+
+    // Returns true if the rest of the erasure now runs beside the later steps and commands, and
+    // nullopt if the attempt needs another turn.
+    std::optional<bool> try_to_detach(Work& work) {
+        KvParts& parts = keys_.parts;
+        const std::uint64_t keys_min =
+            std::max<std::uint64_t>(1, parts.deletion_limits.detach_after_keys);
+        if (!may_detach_ || !parts.detaches || parts.deletion || detached_ ||
+            erasure_->erased() < keys_min)
+            return false;
+        Conflicts conflicts(erasure_->range(), parts.quotas);
+        for (const TransactionStep& later : std::span(*steps_).subspan(at_ + 1))
+            conflicts.add(later);
+        if (conflicts.with_range()) return false;
+        const std::optional<bool> keys_left = erasure_->announce(keys_, work);
+        if (!keys_left || !*keys_left) return keys_left;
+
+        detached_ = erasure_;
+        keys_.tell_detached(erasure_->range());
+        parts.deletion = std::make_shared<LongDeletion>(erasure_, command_, keys_);
+        for (const std::string_view key : conflicts.keys()) parts.deletion->take(key);
+        return true;
+    }
+
+    // The deletion has ended already if a later step had to wait for it.
+    Transacted outcome_with_detached_count() {
+        Transacted outcome = reply_->finish();
+        if (!keys_.parts.deletion)
+            return with_deleted_count(outcome, count_end_, detached_->erased());
+        keys_.parts.deletion->set_outcome(outcome, count_end_);
+        outcome.deleting = revision_;
+        return outcome;
     }
 
     // In parts; nobody changes anything in between.
@@ -396,7 +441,9 @@ private:
         return full || !scanned_->more;
     }
 
+    const Command& command_;
     Transaction transaction_;
+    const bool may_detach_;
     KeyWriter& keys_;
     CommandTarget& target_;
     const std::uint64_t revision_;
@@ -418,13 +465,17 @@ private:
     std::optional<ScanAnswer> scanned_;
     std::optional<RangeWalk> walk_;
     std::uint64_t walked_ = 0;  // keys
-    std::optional<RangeErasure> erasure_;
+    std::shared_ptr<RangeErasure> erasure_;
+
+    std::shared_ptr<const RangeErasure> detached_;  // The erasure that has left this command.
+    std::size_t count_end_ = 0;                     // Its count ends at this offset of the reply.
 };
 
 }  // namespace
 
-std::unique_ptr<CommandExecution> execute_transaction(Transaction transaction, KeyWriter& keys) {
-    return std::make_unique<TransactionExecution>(std::move(transaction), keys);
+std::unique_ptr<CommandExecution> execute_transaction(const Command& command,
+                                                      Transaction transaction, KeyWriter& keys) {
+    return std::make_unique<TransactionExecution>(command, std::move(transaction), keys);
 }
 
 }  // namespace raftbus

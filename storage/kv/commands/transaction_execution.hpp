@@ -12,12 +12,16 @@
 
 #include <memory>
 
+#include "storage/kv/commands/command.hpp"
 #include "storage/kv/commands/key_writer.hpp"
 #include "storage/kv/commands/transaction.hpp"
 
 namespace raftbus {
 
-// At the writer's revision. The writer, and what the transaction points into, must outlive it.
-std::unique_ptr<CommandExecution> execute_transaction(Transaction transaction, KeyWriter& keys);
+// Executes the command's transaction at the writer's revision. The command and the writer must
+// outlive the result. If a deletion is still running at the end, the outcome has `deleting` set,
+// and its reply lacks that deletion's count.
+std::unique_ptr<CommandExecution> execute_transaction(const Command& command,
+                                                      Transaction transaction, KeyWriter& keys);
 
 }  // namespace raftbus

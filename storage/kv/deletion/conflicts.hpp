@@ -1,40 +1,46 @@
 // SPDX-License-Identifier: MPL-2.0
 // conflicts: decides which commands depend on a range deletion that is still running.
 //
-// Any other command commutes with the deletion: it has the same outcome, and leads to the same
-// state, whether it runs before or after the deletion's remaining keys. Must not know: who waits.
+// A command that names single keys of the range does not have to wait: the deletion removes those
+// keys first. A command waits if it reads or deletes an overlapping range, or if it fits into a
+// quota only once the deletion has freed space. Must not know: who waits.
 #pragma once
 
 #include "storage/kv/commands/command.hpp"
+#include "storage/kv/commands/transaction.hpp"
 #include "storage/kv/key_interval.hpp"
-#include "storage/kv/metadata/parts.hpp"
+#include "storage/kv/metadata/quotas.hpp"
 
 namespace raftbus {
 
+// Collects what one command touches of the range.
 class Conflicts {
 public:
-    // `deletion` is the command that deletes `range`. `parts` must outlive this object.
-    Conflicts(const KeyInterval& range, const Command& deletion, const KvParts& parts);
+    // Both arguments must outlive this object.
+    Conflicts(const KeyInterval& range, const Quotas& quotas) : range_(range), quotas_(quotas) {}
 
-    // Returns true if the command repeats the deletion. Its outcome follows with the deletion's.
-    bool is_retry(const Command& command) const;
-    bool with_key(std::string_view key) const;
-    bool with_keys(const KeyInterval& keys) const;
-    bool with_command(const Command& command) const;
-    // Returns true if one of the leases that are due at the state's clock conflicts.
-    bool with_due_leases(Work& work) const;
+    // A lease's keys are not considered.
+    void add(const Command& command);
+    void add(const TransactionStep& step);
+
+    // Returns true if the command needs the whole deletion.
+    bool with_range() const { return with_range_; }
+    bool with_quota() const;
+    // Returns the single keys in the range, as views into the command.
+    const std::vector<std::string_view>& keys() const { return keys_; }
 
 private:
-    bool has_number_of_deletion(const Command& command) const {
-        return seq_ && command.seq == seq_ && command.session == session_;
-    }
-    bool with_lease(std::uint64_t id) const;
-    bool with_transaction(std::string_view bytes) const;
+    void add(const TransactionCondition& condition);
+    void add_key(std::string_view key);
+    void add_keys(const KeyInterval& keys) { with_range_ = with_range_ || keys.overlaps(range_); }
+    void add_write(std::string_view key, std::uint64_t bytes);
 
-    const KvParts& parts_;
-    // The range, and the prefix of each quota whose counts the deletion changes.
-    std::vector<KeyInterval> affected_;
-    const std::uint64_t session_, seq_;  // Those of the deletion.
+    const KeyInterval& range_;
+    const Quotas& quotas_;
+    bool with_range_ = false;
+    std::vector<std::string_view> keys_;
+    // The written keys, each with an upper bound of the bytes by which the store grows.
+    std::vector<std::pair<std::string_view, std::uint64_t>> writes_;
 };
 
 }  // namespace raftbus

@@ -7,7 +7,8 @@
 namespace raftbus {
 
 struct DeletionLimits {
-    // A deletion is detached from its batch when a turn ends after it has deleted this many keys.
+    // A deletion is large once it has deleted this many keys. The table then stores it as one
+    // range, and it is detached from its batch when a turn ends.
     std::uint64_t detach_after_keys = 1'000;
     // Later commands wait once they and their change records take this much memory.
     std::uint64_t overtaking_bytes_max = 64 << 20;

@@ -1,64 +1,85 @@
 // SPDX-License-Identifier: MPL-2.0
-// long_deletion: the rest of a range deletion, which runs beside the commands that follow it.
+// long_deletion: the rest of a range deletion, which runs beside the steps and commands after it.
 //
-// Only commands without a conflict overtake the deletion, so the state ends as if the deletion had
-// been completed first. Each node therefore decides for itself whether and when it detaches a
-// deletion from its batch. Nothing is flushed meanwhile, so a restart simply applies it again.
+// Invariant: the state ends as if the deletion had been completed first. Each node therefore
+// decides for itself whether and when it detaches a deletion from its batch. Nothing is flushed
+// meanwhile, so a restart simply applies the deletion again.
+//
+// The number of deleted keys is known only at the end. It enters the digest later, and takes a
+// fixed number of bytes in the reply, which the command's session remembers.
 //
 // Owns: the deletion, and the bound on what may overtake it. Must not know: actors, reads.
 #pragma once
 
 #include "storage/kv/deletion/conflicts.hpp"
-#include "storage/kv/deletion/deferred_records.hpp"
 #include "storage/kv/deletion/range_erasure.hpp"
 
 namespace raftbus {
 
+// Returns true if the transaction's unlimited range deletions may be detached in that cluster
+// version. Its reply is then not part of the digest, whether or not a node detaches them.
+bool may_detach_deletions(const Transaction& transaction, std::uint32_t version);
+
+// Writes the number of deleted keys into the eight bytes of the reply that end at `end`.
+Transacted with_deleted_count(const Transacted& outcome, std::size_t end, std::uint64_t deleted);
+
 class LongDeletion {
 public:
     // Takes over an erasure that was announced. `keys` is the writer of `command`.
-    LongDeletion(std::unique_ptr<RangeErasure> erasure, const Command& command,
-                 const KeyWriter& keys, std::uint64_t overtaking_bytes_max);
+    LongDeletion(std::shared_ptr<RangeErasure> erasure, const Command& command,
+                 const KeyWriter& keys);
+    LongDeletion(const LongDeletion&) = delete;
+    LongDeletion& operator=(const LongDeletion&) = delete;
 
-    // Returns the outcome when the deletion is complete.
-    std::optional<Transacted> go_on(Work& work);
+    // The command has ended with this outcome, which lacks only the count that ends at `count_end`.
+    void set_outcome(Transacted outcome, std::size_t count_end);
+    // Returns the outcome when the deletion is complete. Its reply is empty if the command has not
+    // ended. `changes` may be null.
+    std::optional<Transacted> go_on(ChangeSink* changes, Work& work);
 
     std::uint64_t revision() const { return keys_.revision(); }
     WallTime began() const { return began_; }
     const KeyInterval& range() const { return erasure_->range(); }
-    const Conflicts& conflicts() const { return conflicts_; }
+    // Returns true if the command repeats the deletion's command. Its outcome follows with that
+    // one.
+    bool is_retry(const Command& command) const;
 
-    // Returns true if the deletion adds records to the pinned past, which is then incomplete.
-    bool pinned() const { return pinned_; }
-    // Takes the record of a later command. Returns a copy like DeferredRecords::add().
-    ChangeRecord defer(const ChangeRecord& record, bool pinned) {
-        return deferred_.add(record, pinned);
-    }
+    // ---- overtaking. False means that the caller asks again in a later turn.
+
+    // These two methods remove the keys of the range that the command names, and those of the
+    // leases that are due.
+    bool make_way_for(const Command& command, Work& work);
+    bool make_way_for_due_leases(Work& work);
+    // Returns false if the batch must wait, because the later commands have used up their memory.
+    bool has_room();
+    // Removes one key now. RangeErasure::take() explains the result.
+    bool take(std::string_view key) { return erasure_->take(key, keys_); }
+
     // Counts the memory of a later command.
     void overtaken_by(std::uint64_t bytes) { overtaking_bytes_ += bytes; }
     // Returns true if later commands have passed, and three quarters of their memory are left.
-    bool may_pause() const {
-        return overtaking_bytes_ > 0 &&
-               overtaking_bytes_ + deferred_.bytes() < overtaking_bytes_max_ / 4;
-    }
-    bool full() const { return overtaking_bytes_ + deferred_.bytes() >= overtaking_bytes_max_; }
-
+    bool may_pause() const { return overtaking_bytes_ > 0 && bytes() < bytes_max() / 4; }
     // A batch calls wait() when it cannot continue before the deletion is complete.
     void wait() { awaited_ = true; }
     bool awaited() const { return awaited_; }
 
 private:
-    const std::unique_ptr<RangeErasure> erasure_;
+    bool has_own_number(const Command& command) const {
+        return seq_ && command.seq == seq_ && command.session == session_;
+    }
+    bool take_keys_of_lease(std::uint64_t id, Work& work);
+    std::uint64_t bytes() const;
+    std::uint64_t bytes_max() const { return keys_.parts.deletion_limits.overtaking_bytes_max; }
+
+    const std::shared_ptr<RangeErasure> erasure_;
     const std::string traceparent_;
-    const std::uint64_t session_, seq_;
+    const std::uint64_t session_, seq_;  // Those of the deletion's command.
     const WallTime began_;
     KeyWriter keys_;
-    const Conflicts conflicts_;
-    const bool pinned_;
-    DeferredRecords deferred_;
-    const std::uint64_t overtaking_bytes_max_;
+    std::optional<Transacted> outcome_;
+    std::size_t count_end_ = 0;
+    Leases::Deadline cleared_leases_;  // The leases up to this one have no key left to take.
     std::uint64_t overtaking_bytes_ = 0;
-    bool erased_ = false;  // All keys are gone, and only deferred records are left.
     bool awaited_ = false;
 };
 

@@ -8,6 +8,11 @@ namespace {
 
 constexpr std::size_t kExpectedTogether = 16;  // keys
 
+std::uint64_t memory_of(std::string_view key, const TakenKey* taken) {
+    constexpr std::uint64_t kEntryBytes = 64;
+    return kEntryBytes + key.size() + (taken ? sizeof *taken + taken->record.value.size() : 0);
+}
+
 }  // namespace
 
 RangeErasure::RangeErasure(const KeyInterval& range, std::uint64_t limit, KeyWriter& keys,
@@ -23,8 +28,10 @@ bool RangeErasure::go_on(KeyWriter& keys, Work& work) {
         if (walk_.done() || erased_ == limit_) break;
         const std::optional<ScanAnswer> part = walk_.next(keys.target, work, limit_ - erased_);
         if (!part) return false;
+        if (erased_ == 0 && part->more) keys.tell_large_deletion(range_);
         doomed_.assign(part->items.rbegin(), part->items.rend());
     }
+    if (!report_taken(std::nullopt, keys, work)) return false;
     if (erased_ > 0 && !announced_)
         keys.parts.deletions.add(notes_.first(), notes_.last(), keys.revision());
     notes_.finish();
@@ -46,19 +53,50 @@ std::optional<bool> RangeErasure::announce(KeyWriter& keys, Work& work) {
     return announced_ = true;
 }
 
+bool RangeErasure::take(std::string_view key, KeyWriter& keys) {
+    CHECK(announced_);
+    if (!range_.contains(key) || key <= *passed_ || taken_.contains(key)) return false;
+    const auto& taken = taken_.emplace(key, keys.take(key)).first->second;
+    taken_bytes_ += memory_of(key, taken.get());
+    return true;
+}
+
 bool RangeErasure::erase_doomed(KeyWriter& keys, Work& work) {
-    for (; !doomed_.empty(); doomed_.pop_back(), ++erased_) {
+    for (; !doomed_.empty(); doomed_.pop_back()) {
         const std::string_view key = doomed_.back().key.view();
-        if (!work.left()) return false;
+        if (!work.left() || !report_taken(key, keys, work)) return false;
+        if (passed_ && key <= *passed_) continue;
         if (erased_ % kExpectedTogether == 0) expect_doomed(keys.target);
         if (!keys.ready(key, work)) {
             for (auto later = doomed_.rbegin() + 1; later != doomed_.rend(); ++later)
-                keys.target.fetch_along(later->key.view());
+                keys.expect_change(later->key.view());
             return false;
         }
         work.spend(Work::kCommand);
-        keys.erase_in_range(key);
+        const bool large = erased_ >= keys.parts.deletion_limits.detach_after_keys;
+        keys.erase_in_range(key,
+                            large ? std::optional<std::string_view>(range_.start) : std::nullopt);
         notes_.add(key);
+        passed_ = key;
+        ++erased_;
+    }
+    return true;
+}
+
+// Reports the taken keys up to `last`, or all of them. Returns false if the work has run out.
+bool RangeErasure::report_taken(std::optional<std::string_view> last, KeyWriter& keys, Work& work) {
+    for (; !taken_.empty() && (!last || taken_.begin()->first <= *last);
+         taken_.erase(taken_.begin())) {
+        if (!work.left()) return false;
+        work.spend(Work::kCommand);
+        const auto& [key, taken] = *taken_.begin();
+        if (taken) {
+            keys.report(key, *taken);
+            notes_.add(key);
+            ++erased_;
+        }
+        taken_bytes_ -= memory_of(key, taken.get());
+        passed_ = key;
     }
     return true;
 }

@@ -1,17 +1,34 @@
 // SPDX-License-Identifier: MPL-2.0
-// change_record: one change of a key together with what it replaced, and its encoding.
+// change_record: one change of a key together with what it replaced.
 //
-// Owns: the format, which docs/reference/formats.md describes. Must not know: where records are.
+// Must not know: how records are encoded (history_page.hpp), and where they are kept.
 #pragma once
 
-#include <string>
-
 #include "storage/kv/commands/changes.hpp"
-#include "storage/kv/numbers.hpp"
+#include "storage/values/files.hpp"
 
 namespace raftbus {
 
-// The views point into the bytes from which the record was read.
+// A large value of the history. Its record holds only its size, and the bytes are read from a value
+// file when a reader needs them.
+struct HistoryValue {
+    ValueRef ref;            // A size of 0 means that the value is not in a value file.
+    FilePin pin = {};        // It keeps the file while no stored segment does.
+    SharedBytes bytes = {};  // The value; empty while it has not been read.
+    // The stored segment that refers to the value, or 0; and the size of the values that precede
+    // this one in that segment.
+    std::uint64_t segment = 0, earlier_bytes = 0;
+
+    bool unread() const { return bytes.size() < ref.size; }
+};
+
+// The two values of a change, as far as they are in value files.
+struct ChangePlaces {
+    HistoryValue before, value;
+    bool may_refer = false;  // The cluster version allows a stored segment to refer to `value`.
+};
+
+// The views and pointers lead into the page from which the record was read.
 struct ChangeRecord {
     // The lease that a key had.
     struct Leased {
@@ -26,22 +43,17 @@ struct ChangeRecord {
     WallTime clock;                 // The state's clock at the change.
     std::optional<KvFound> before;  // Nullopt means that the key was absent.
     Leased leased = {};             // The lease of `before`.
-    // The new value, which is empty for a deletion. The records of pins and those of cluster
-    // version 8 have neither this field nor the next one.
+    // The new value, which is empty for a deletion. The records of cluster version 8 have neither
+    // this field nor the next one.
     std::optional<std::string_view> value = {};
     std::string_view traceparent = {};
     // The key's origin and lease after a set. They are recorded only with key versions.
     std::optional<KeyOrigin> origin = {};
     std::uint64_t lease = 0;
+    // These are set if the old or the new value is large and has not been read. The view of such a
+    // value is empty.
+    const HistoryValue* unread_before = nullptr;
+    const HistoryValue* unread_value = nullptr;
 };
-
-void append_change(std::string& out, const ChangeRecord& record);
-// The caller checks `in.ok()` unless the bytes have never left the process.
-ChangeRecord read_change(VarintReader& in);
-
-inline ChangeRecord change_in(std::string_view bytes) {
-    VarintReader in(bytes);
-    return read_change(in);
-}
 
 }  // namespace raftbus

@@ -17,24 +17,48 @@ constexpr std::uint64_t kHistoryFormat = 1;
 
 void KvHistory::limit(const HistoryLimits& limits, LogIndex applied) {
     limits_ = limits;
-    log_.fit(limits.bytes);
+    log_.fit(limits.on() ? limits.bytes : kHeldBytes);
     if (!enabled_ || !limits.on()) {
-        begin_at(applied);
+        complete_after_ = applied;
+        begin_at(holds_.oldest_or(applied));
         cut_ = {};
     }
-    if (cut_.reason == HistoryCut::bytes && !limits.time_ms && !limits.revisions) cut_ = {};
     enabled_ = limits.on();
     enforce_size();
 }
 
-ChangeRecord KvHistory::add(const ChangeRecord& record, const ChangePlaces& places) {
+void KvHistory::add(const ChangeRecord& record, const ChangePlaces& places) {
     enforce_size();
     marks_.add(LogIndex(record.revision), record.clock);
-    return log_.append(record, places);
+    measure(LogIndex(record.revision), log_.append(record, places));
+}
+
+void KvHistory::add_to_gap(const ChangeRecord& record, const ChangePlaces& places) {
+    enforce_size();
+    largest_.revision = LogIndex(record.revision);
+    largest_.bytes += log_.append_to_gap(record, places);
+}
+
+void KvHistory::measure(LogIndex revision, std::uint64_t bytes) {
+    if (newest_.revision != revision) newest_ = {revision};
+    newest_.bytes += bytes;
+    if (newest_.bytes > largest_.bytes) largest_ = newest_;
+}
+
+void KvHistory::pin(const KeyInterval& keys, LogIndex as_of, Moment until) {
+    pins_.add(keys, as_of, until);
+    holds_.hold(as_of, until);
+}
+
+void KvHistory::release(Moment now) {
+    pins_.release(now);
+    holds_.release(pins_.empty() ? Moment::max() : now);
 }
 
 void KvHistory::trim(LogIndex applied, WallTime clock) {
-    if (!enabled_) return;
+    const LogIndex oldest_held = holds_.oldest_or(applied);
+    if (largest_.revision <= oldest_held) largest_ = {};
+    if (!enabled_) return begin_at(oldest_held);
     LogIndex obsolete;
     if (limits_.revisions && applied.value > limits_.revisions)
         obsolete = LogIndex(applied.value - limits_.revisions);
@@ -43,7 +67,7 @@ void KvHistory::trim(LogIndex applied, WallTime clock) {
     if (keeps_newest_ && log_.last()) obsolete = std::min(obsolete, log_.last().previous());
     if (floor_) obsolete = std::max(obsolete, floor_.previous());
     if (cut_.revision <= obsolete || (limits_.time_ms && cut_.clock < oldest)) cut_ = {};
-    begin_at(std::min(obsolete, holds_.oldest_or(applied)));
+    begin_at(std::min(obsolete, oldest_held));
     enforce_size();
 }
 
@@ -55,18 +79,17 @@ void KvHistory::begin_at(LogIndex first) {
 
 void KvHistory::enforce_size() {
     while (log_.segments() > kSegmentsMax) cut_at(log_.drop_oldest(), HistoryCut::segments);
-    while (limits_.bytes && log_.bytes() > limits_.bytes) {
+    while ((limits_.bytes || !enabled_) && log_.bytes() > limits_.bytes) {
         const bool held = !holds_.empty() && log_.oldest_ends_at() > holds_.oldest_or({});
-        if (held && log_.bytes() - limits_.bytes <= kHeldBytes) return;
-        const bool promised_more = limits_.time_ms || limits_.revisions;
-        cut_at(log_.drop_oldest(), promised_more ? HistoryCut::bytes : HistoryCut::none);
+        if (held && log_.bytes() - limits_.bytes <= kHeldBytes + largest_.bytes) return;
+        cut_at(log_.drop_oldest(), HistoryCut::bytes);
     }
 }
 
 void KvHistory::cut_at(LogIndex revision, HistoryCut reason) {
     if (revision <= first_) return;
     const WallTime oldest = marks_.oldest();
-    cut_ = {reason, revision, std::max(oldest, marks_.forget_through(revision))};
+    if (enabled_) cut_ = {reason, revision, std::max(oldest, marks_.forget_through(revision))};
     begin_at(revision);
 }
 
@@ -75,7 +98,7 @@ void KvHistory::cut_at(LogIndex revision, HistoryCut reason) {
 HistoryView KvHistory::view(LogIndex from, LogIndex applied) const {
     CHECK(log_.last() <= applied, "a half-done batch is shown to nobody");
     HistoryView view = log_.view(from);
-    view.first = first(applied);
+    view.first = std::min(first_, applied);
     view.end = {applied.next()};
     return view;
 }
@@ -96,12 +119,13 @@ void KvHistory::end_write(const HistoryWrite& write) {
 
 void KvHistory::freeze(KvTable& table, LogIndex applied) {
     for (std::string& name : std::exchange(old_names_, {})) table.note(std::move(name), {});
-    const std::uint64_t end_page = log_.seal();
+
     if (std::exchange(stored_, enabled_) && !enabled_) table.note(std::string(1, kSpace), {});
     if (!enabled_) return;
+    const std::uint64_t end_page = log_.seal();
     std::string record;
     for (const std::uint64_t number :
-         {kHistoryFormat, applied.value, first_.value, values_after_.value, end_page,
+         {kHistoryFormat, applied.value, first(applied).value, values_after_.value, end_page,
           log_.last().value, static_cast<std::uint64_t>(cut_.reason), cut_.revision.value,
           static_cast<std::uint64_t>(cut_.clock.value)})
         append_varint(record, number);
@@ -125,7 +149,11 @@ bool KvHistory::load(std::string_view content, SegmentSource& source, LogIndex a
         last > applied.value)
         return false;
     enabled_ = true;
-    begin_at(log_.open(source, end_page, LogIndex(last), first_));
+    // The oldest segments may have been dropped since the flush, which limits explain. All of them
+    // are missing in a snapshot that was sent without its history.
+    const LogIndex first = log_.open(source, end_page, LogIndex(last), first_);
+    if (log_.empty()) cut_at(first, HistoryCut::disk);
+    begin_at(first);
     return true;
 }
 
@@ -154,13 +182,12 @@ bool KvHistory::load_old(std::string_view name, std::string_view content, LogInd
         values_after_ = applied;
         return in.ok();
     }
-    while (takes_old_pages_ && !in.done()) {
-        const ChangeRecord record = read_change(in);
-        if (!in.ok() || record.revision < log_.last().value || record.revision > applied.value)
-            return false;
+    const HistoryPage page{{}, std::string(takes_old_pages_ ? content : "")};
+    return page.each([&](const ChangeRecord& record, std::size_t) {
+        if (record.revision < log_.last().value || record.revision > applied.value) return false;
         if (record.revision > first_.value) add(record);
-    }
-    return true;
+        return true;
+    });
 }
 
 }  // namespace raftbus

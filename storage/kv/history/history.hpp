@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: MPL-2.0
-// history: every change of every key within the configured limits. It is this node's own: it is in
-// no digest, and no command depends on it.
+// history: the past of the keys. It serves reads at old revisions, the pages of scans, previous
+// values and watches that catch up. It is this node's own: it is in no digest, and no command
+// depends on it.
 //
-// Owns: the limits, the revision at which the history begins, and the record with which a flush
-// names it. Must not know: the present state, who reads, threads.
+// A configured history records every change, and keeps it within its limits. Without one, only
+// pinned keys are recorded, for as long as they are pinned, and neither a flush nor a snapshot
+// includes their records.
+//
+// Owns: the limits, the pins, the revision at which the history begins, and the record with which a
+// flush names it. Must not know: the present state, who reads, threads.
 #pragma once
 
 #include "messages/settings.hpp"
 #include "storage/kv/history/clock_marks.hpp"
 #include "storage/kv/history/history_log.hpp"
+#include "storage/kv/history/pinned_keys.hpp"
 #include "storage/kv/history/revision_holds.hpp"
 
 namespace raftbus {
@@ -20,7 +26,8 @@ public:
     static constexpr std::uint64_t kSegmentBytesMax = 16 << 20;
     // This bounds the memory of the segments' headers, and RocksDB's list of files.
     static constexpr std::size_t kSegmentsMax = 8'192;
-    // While a reader holds a revision, the history may exceed its limit of bytes by this much.
+    // While a reader holds a revision, the history may exceed its limit of bytes by this much, and
+    // by the size of its largest revision.
     static constexpr std::uint64_t kHeldBytes = 64 << 20;
     // The names of the record that a flush writes, and of the pages of cluster version 8.
     static constexpr char kSpace = '~', kOldSpace = 'p';
@@ -32,11 +39,18 @@ public:
 
     // ---- recording
 
-    // Sets the limits, between two batches. Without any limit the history is dropped.
+    // Sets the limits, between two batches. Without any limit the history is not configured.
     void limit(const HistoryLimits& limits, LogIndex applied);
     bool enabled() const { return enabled_; }
-    // Returns a copy whose views are valid until the history changes.
-    ChangeRecord add(const ChangeRecord& record, const ChangePlaces& places = {});
+    bool records(std::string_view key) const {
+        return enabled_ || (!pins_.empty() && pins_.contain(key));
+    }
+    bool records_any() const { return enabled_ || !pins_.empty(); }
+    void add(const ChangeRecord& record, const ChangePlaces& places = {});
+    // A long deletion adds its remaining records to a gap, while add() takes later changes.
+    void open_gap(HistoryGap gap) { log_.open_gap(std::move(gap)); }
+    void add_to_gap(const ChangeRecord& record, const ChangePlaces& places);
+    void close_gap() { log_.close_gap(); }
     // The changes before `floor` become obsolete. With `keeps_newest`, the limits of time and
     // revisions spare the newest change, so that an idle watch can resume at its revision.
     void follow(LogIndex floor, bool keeps_newest) {
@@ -48,22 +62,32 @@ public:
     // Drops the changes up to `first`.
     void begin_at(LogIndex first);
 
-    // The revision must be readable now.
-    void hold(LogIndex revision, Moment until) { holds_.hold(revision, until); }
-    void release(Moment now) { holds_.release(now); }
+    // Keeps the keys readable as of that revision until then, unless space runs out. The revision
+    // must be readable now, or no key may have changed since.
+    void pin(const KeyInterval& keys, LogIndex as_of, Moment until);
+    void release(Moment now);
     bool held() const { return !holds_.empty(); }
+    // Returns true if release() and trim() may drop something although no entry is applied.
+    bool ages() const { return held() || (limits_.time_ms > 0 && marks_.oldest()); }
+    // Drops everything, so that the disk has space for a snapshot.
+    void give_up(LogIndex applied) { cut_at(applied, HistoryCut::disk); }
 
     // ---- reading
 
-    // Returns the oldest revision as of which keys can be read.
-    LogIndex first(LogIndex applied) const {
-        return enabled_ ? std::min(first_, applied) : applied;
+    // Returns the oldest revision as of which these keys can be read.
+    LogIndex first(LogIndex applied, const KeyInterval& keys = {}) const {
+        const LogIndex recorded = pins_.since(keys, enabled_ ? complete_after_ : applied);
+        return std::min(std::max(first_, recorded), applied);
     }
-    // Returns the revision after which all changes have their new values, as watches need them.
-    LogIndex events_after(LogIndex applied) const {
-        return std::max(first(applied), std::min(values_after_, applied));
+    // Returns the revision after which their changes have the new values, as watches need them.
+    LogIndex events_after(LogIndex applied, const KeyInterval& keys = {}) const {
+        return std::max(first(applied, keys), std::min(values_after_, applied));
     }
-    HistoryCut cut() const { return cut_.reason; }
+    HistoryCut cut() const {
+        const bool only_limit = !limits_.time_ms && !limits_.revisions && !keeps_newest_;
+        return cut_.reason == HistoryCut::bytes && only_limit ? HistoryCut::only_limit
+                                                              : cut_.reason;
+    }
     const HistoryLog& log() const { return log_; }
     // Returns the changes from revision `from` on. No batch may be half applied.
     HistoryView view(LogIndex from, LogIndex applied) const;
@@ -92,24 +116,34 @@ public:
                                                              LogIndex applied);
 
 private:
-    // The newest change that was dropped although the limits of time and revisions covered it.
+    // The newest change that was dropped for lack of space.
     struct Cut {
         HistoryCut reason = HistoryCut::none;
         LogIndex revision;
         WallTime clock;
     };
+    struct RevisionSize {
+        LogIndex revision;
+        std::uint64_t bytes = 0;
+    };
+
+    void measure(LogIndex revision, std::uint64_t bytes);
     void enforce_size();
     void cut_at(LogIndex revision, HistoryCut reason);
 
     HistoryLimits limits_;
     bool enabled_ = false, keeps_newest_ = false;
     LogIndex floor_;
-    LogIndex first_;         // All changes after this revision are kept.
-    LogIndex values_after_;  // The changes up to this revision may lack their new values.
+    LogIndex first_;           // No recorded change after this revision was dropped.
+    LogIndex complete_after_;  // While the history is enabled, all later changes are recorded.
+    LogIndex values_after_;    // The changes up to this revision may lack their new values.
     Cut cut_;
     HistoryLog log_;
     ClockMarks marks_;
-    RevisionHolds holds_;
+    PinnedKeys pins_;
+    RevisionHolds holds_;  // The revisions that the readers of the pins need.
+    RevisionSize newest_,
+        largest_;  // The revision that is being recorded, and the largest held one.
 
     bool stored_ = false;                 // The base has a record of kSpace.
     std::vector<std::string> old_names_;  // The next flush deletes these records of kOldSpace.

@@ -11,8 +11,10 @@ namespace {
 
 // Reading one record means reading its page. A segment has at least a few pages.
 constexpr std::uint64_t kPageBytes = 16 << 10, kPagesMin = 4;
-// Upper estimates of the numbers in an index entry and in a record.
-constexpr std::uint64_t kIndexEntryBytes = 16, kRecordNumberBytes = 128;
+// A page has this much spare capacity, so that its last record seldom makes it grow.
+constexpr std::uint64_t kSparePageBytes = 512;
+// The changes that follow a gap in its own revision have offsets from here on.
+constexpr std::uint64_t kOffsetAfterGap = std::uint64_t{1} << 48;
 // Pages are dropped a segment at a time, so a limit of bytes is divided into this many segments.
 constexpr std::uint64_t kSegmentsPerLimit = 8;
 // The first segments that refer to a file need only a part of it. The files may therefore be too
@@ -29,37 +31,51 @@ void HistoryLog::fit(std::uint64_t bytes_max) {
     files_.allow_slack(std::min(bytes_max / kSlacksPerLimit, kSlackSegments * write_bytes_));
 }
 
-ChangeRecord HistoryLog::append(const ChangeRecord& record, const ChangePlaces& places) {
-    CHECK(record.revision >= next_.revision.value, "revisions never fall");
-    const std::uint64_t page_bytes = std::min(kPageBytes, segment_bytes_ / kPagesMin);
-    next_.enter(record.revision);
-    if (!open_) {
-        pages_.push_back(std::make_shared<HistoryPage>(HistoryPage{next_, {}}));
-        pages_.back()->records.reserve(page_bytes);
-    }
-    ++next_.ordinal;
+std::uint64_t HistoryLog::append(const ChangeRecord& record, const ChangePlaces& places) {
+    if (!gap_) return append_to_gap(record, places);
+    const std::uint64_t bytes = append_to(gap_->pages, gap_->tail, record, places);
+    gap_->bytes += bytes;
+    return bytes;
+}
 
-    HistoryPage& page = *pages_.back();
-    const std::size_t offset = page.records.size();
-    page.records.reserve(offset + kRecordNumberBytes + record.key.size() +
-                         record.before.value_or(KvFound()).value.size() +
-                         record.value.value_or("").size() + record.traceparent.size());
-    append_change(page.records, record);
-    page.last = next_.revision;
-    page.key_hashes.push_back(crc32c(record.key));
-    const std::uint64_t added = page.records.size() - offset + record.key.size() + kIndexEntryBytes;
-    for (std::uint64_t* sum : {&page.bytes, &bytes_, &memory_bytes_, &unassigned_bytes_})
-        *sum += added;
-    open_ = page.bytes < page_bytes;
-    const ChangeRecord copy = change_in(std::string_view(page.records).substr(offset));
-    const auto note_place = [&](std::string_view value, const ValueRef& ref, bool replaced) {
-        CHECK(value.size() == ref.size, "the place is that of this value");
-        const auto begin = static_cast<std::uint64_t>(value.data() - page.records.data());
-        page.values.push_back({begin, ref, replaced});
-    };
-    if (places.before.size > 0) note_place(copy.before.value().value, places.before, true);
-    if (places.value.size > 0) note_place(copy.value.value(), places.value, false);
-    return copy;
+std::uint64_t HistoryLog::append_to_gap(const ChangeRecord& record, const ChangePlaces& places) {
+    const std::uint64_t bytes = append_to(pages_, tail_, record, places);
+    count(bytes);
+    return bytes;
+}
+
+std::uint64_t HistoryLog::append_to(Pages& pages, Tail& tail, const ChangeRecord& record,
+                                    const ChangePlaces& places) const {
+    CHECK(record.revision >= tail.next.revision.value, "revisions never fall");
+    const std::uint64_t page_bytes = std::min(kPageBytes, segment_bytes_ / kPagesMin);
+    tail.next.enter(record.revision);
+    if (!tail.open) {
+        pages.push_back(std::make_shared<HistoryPage>(HistoryPage{tail.next, {}}));
+        if (places.before.ref.size == 0 && places.value.ref.size == 0)
+            pages.back()->records.reserve(page_bytes + kSparePageBytes);
+    }
+    ++tail.next.offset;
+    const std::uint64_t bytes = pages.back()->append(record, places);
+    tail.open = pages.back()->bytes < page_bytes;
+    return bytes;
+}
+
+void HistoryLog::count(std::uint64_t bytes) {
+    for (std::uint64_t* sum : {&bytes_, &memory_bytes_, &unassigned_bytes_}) *sum += bytes;
+}
+
+void HistoryLog::open_gap(HistoryGap gap) {
+    CHECK(!gap_, "one deletion is detached at a time");
+    const Tail after{{gap.revision, kOffsetAfterGap}};
+    gap_ = Gap{std::move(gap), {}, after};
+}
+
+void HistoryLog::close_gap() {
+    const Gap gap = std::exchange(gap_, std::nullopt).value();
+    if (gap.pages.empty()) return;
+    pages_.insert(pages_.end(), gap.pages.begin(), gap.pages.end());
+    tail_ = gap.tail;
+    count(gap.bytes);
 }
 
 LogIndex HistoryLog::oldest_ends_at() const {
@@ -75,7 +91,7 @@ LogIndex HistoryLog::drop_oldest() {
         unassigned_bytes_ -= pages_.front()->bytes;
         before_unassigned_ = last;
         release_pages_before(++first_unassigned_);
-        open_ = open_ && !pages_.empty();
+        tail_.open = tail_.open && !pages_.empty();
     } else {
         bytes_ -= segments_.front().bytes;
         files_.drop(segments_.front());
@@ -101,14 +117,19 @@ void HistoryLog::release_pages_before(std::uint64_t page) {
 
 // ---- reading
 
-std::optional<std::uint64_t> HistoryLog::changes_in_memory(const HistoryPosition& from,
+std::optional<std::uint64_t> HistoryLog::changes_in_memory(const ChangePosition& from,
                                                            std::uint64_t most) const {
     std::uint64_t changes = 0;
-    for (auto page = pages_.rbegin(); page != pages_.rend(); ++page) {
-        if ((*page)->last < from.revision) return changes;
-        changes += (*page)->key_hashes.size();
-        if ((*page)->start <= from || changes > most) return changes;
-    }
+    // Returns true if older pages do not matter.
+    const auto count_changes = [&](const Pages& pages) {
+        for (auto page = pages.rbegin(); page != pages.rend(); ++page) {
+            if ((*page)->last < from.revision) return true;
+            changes += (*page)->key_hashes.size();
+            if ((*page)->start <= from || changes > most) return true;
+        }
+        return false;
+    };
+    if ((gap_ && count_changes(gap_->pages)) || count_changes(pages_)) return changes;
     const auto stored = std::ranges::find_if(
         segments_.rbegin(), segments_.rend(),
         [&](const SegmentInfo& segment) { return segment.end_page <= first_in_memory_; });
@@ -121,23 +142,33 @@ HistoryView HistoryLog::view(LogIndex from) const {
     for (auto segment = std::ranges::lower_bound(segments_, from, {}, &SegmentInfo::last);
          segment != segments_.end() && segment->end_page <= first_in_memory_; ++segment)
         view.segments.push_back(*segment);
-    view.pages.assign(
-        std::ranges::lower_bound(pages_, from, {}, [](const auto& page) { return page->last; }),
-        pages_.end());
-    if (open_ && !view.pages.empty())
-        view.pages.back() = std::make_shared<HistoryPage>(*pages_.back());
+    // Returns the number of pages that it has added.
+    const auto add = [&](const Pages& pages, const Tail& tail) {
+        const auto first =
+            std::ranges::lower_bound(pages, from, {}, [](const auto& page) { return page->last; });
+        view.pages.insert(view.pages.end(), first, pages.end());
+        if (tail.open && first != pages.end())
+            view.pages.back() = std::make_shared<HistoryPage>(*pages.back());
+        return static_cast<std::size_t>(pages.end() - first);
+    };
+    add(pages_, tail_);
+    if (gap_) {
+        view.gap = static_cast<const HistoryGap&>(*gap_);
+        view.pages_after_gap = add(gap_->pages, gap_->tail);
+    }
     return view;
 }
 
 // ---- writing
 
 std::uint64_t HistoryLog::seal() {
-    open_ = false;
+    CHECK(!gap_, "a flush holds whole revisions");
+    tail_.open = false;
     return sealed_ = end_page();
 }
 
 bool HistoryLog::wants_write() const {
-    const std::uint64_t complete = unassigned_bytes_ - (open_ ? pages_.back()->bytes : 0);
+    const std::uint64_t complete = unassigned_bytes_ - (tail_.open ? pages_.back()->bytes : 0);
     return removal_due_ || space_check_due_ || (complete > 0 && complete >= write_bytes_);
 }
 
@@ -151,7 +182,7 @@ std::shared_ptr<HistoryWrite> HistoryLog::begin_write(bool sealed_only) {
     for (const SegmentInfo& segment : segments_) write->kept.push_back(segment.end_page);
     while (first_unassigned_ < sealed_) write->added.push_back(next_segment(sealed_));
     // A write that is due for another reason leaves a small rest, so that segments stay large.
-    const std::uint64_t complete = end_page() - (open_ ? 1 : 0);
+    const std::uint64_t complete = end_page() - (tail_.open ? 1 : 0);
     if (!sealed_only && unassigned_bytes_ >= write_bytes_)
         while (first_unassigned_ < complete && unassigned_bytes_ >= segment_bytes_)
             write->added.push_back(next_segment(complete));
@@ -197,7 +228,7 @@ LogIndex HistoryLog::open(SegmentSource& source, std::uint64_t end_page, LogInde
                           LogIndex first) {
     CHECK(empty(), "a log is opened once");
     first_in_memory_ = first_unassigned_ = sealed_ = end_page;
-    next_ = {last};
+    tail_ = {{last}};
     before_unassigned_ = last;
     LogIndex missing = last;
     while (missing > first) {

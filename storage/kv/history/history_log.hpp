@@ -22,10 +22,17 @@ public:
     // Adapts the size of segments to a limit of the history's size; 0 means no limit.
     void fit(std::uint64_t bytes_max);
 
-    // Revisions never fall. Returns a copy whose views are valid until the next change of the log.
-    ChangeRecord append(const ChangeRecord& record, const ChangePlaces& places);
+    // Revisions never fall. Returns the size of the record.
+    std::uint64_t append(const ChangeRecord& record, const ChangePlaces& places);
+    // Leaves a gap for the remaining records of a deletion, which append_to_gap() takes. The
+    // records that append() takes meanwhile stay in memory until the gap is closed.
+    void open_gap(HistoryGap gap);
+    std::uint64_t append_to_gap(const ChangeRecord& record, const ChangePlaces& places);
+    void close_gap();
+    const HistoryGap* gap() const { return gap_ ? &*gap_ : nullptr; }
+    std::uint64_t bytes_after_gap() const { return gap_ ? gap_->bytes : 0; }
     // Returns the revision of the newest change, which may have been dropped.
-    LogIndex last() const { return next_.revision; }
+    LogIndex last() const { return tail_.next.revision; }
 
     // These two methods concern the oldest segment, or the oldest page if no segment is left. The
     // log must not be empty. They return the revision of its last change.
@@ -45,7 +52,7 @@ public:
 
     // Returns the number of changes in the pages from `from` on, counted until it exceeds `most`.
     // Returns nullopt if some of them are only on disk.
-    std::optional<std::uint64_t> changes_in_memory(const HistoryPosition& from,
+    std::optional<std::uint64_t> changes_in_memory(const ChangePosition& from,
                                                    std::uint64_t most) const;
     // Returns the segments and pages that may hold changes from revision `from` on.
     HistoryView view(LogIndex from) const;
@@ -68,6 +75,22 @@ public:
 private:
     static constexpr std::uint64_t kWritesInMemory = 3;
 
+    using Pages = std::deque<std::shared_ptr<HistoryPage>>;
+    // The end of a sequence of pages.
+    struct Tail {
+        ChangePosition next;  // The position after the newest change.
+        bool open = false;    // The last page takes further records.
+    };
+    struct Gap : HistoryGap {
+        Pages pages;  // These follow the gap.
+        Tail tail;
+        std::uint64_t bytes = 0;  // The size of those pages.
+    };
+
+    std::uint64_t append_to(Pages& pages, Tail& tail, const ChangeRecord& record,
+                            const ChangePlaces& places) const;
+    void count(std::uint64_t bytes);
+
     std::uint64_t end_page() const { return first_in_memory_ + pages_.size(); }
     void release_pages_before(std::uint64_t page);
     NewSegment next_segment(std::uint64_t end);
@@ -76,13 +99,13 @@ private:
 
     // The segments include those that are being written, whose pages are still in memory.
     std::deque<SegmentInfo> segments_;
-    std::deque<std::shared_ptr<HistoryPage>> pages_;  // The pages that are not durable yet.
-    std::uint64_t first_in_memory_ = 0;               // The number of the first of these pages.
-    std::uint64_t first_unassigned_ = 0;              // The first page that is in no segment.
-    LogIndex before_unassigned_;                      // The last revision before that page.
-    std::uint64_t sealed_ = 0;                        // A segment must end before this page.
-    bool open_ = false;                               // The last page takes further records.
-    HistoryPosition next_;                            // The position after the newest change.
+    Pages pages_;                         // The pages that are not durable yet.
+    std::uint64_t first_in_memory_ = 0;   // The number of the first of these pages.
+    std::uint64_t first_unassigned_ = 0;  // The first page that is in no segment.
+    LogIndex before_unassigned_;          // The last revision before that page.
+    std::uint64_t sealed_ = 0;            // A segment must end before this page.
+    Tail tail_;
+    std::optional<Gap> gap_;
     std::uint64_t bytes_ = 0, memory_bytes_ = 0, unassigned_bytes_ = 0;
     ReferencedFiles files_;
 

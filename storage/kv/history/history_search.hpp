@@ -15,8 +15,8 @@ struct HistorySearch {
     bool pending = false;  // The query waits for a job.
 
     // Returns the position from which advance() needs the history, which begins after `first`.
-    HistoryPosition needs_from(LogIndex first) const {
-        return images ? images->next() : HistoryPosition{first.next()};
+    ChangePosition needs_from(LogIndex first) const {
+        return images ? images->next() : ChangePosition{first.next()};
     }
     // Advances the search that was added last, and clears `pending` unless `segments_left` ran out.
     // Any thread may call it. Throws SegmentMissing or StateDamaged.

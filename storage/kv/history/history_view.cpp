@@ -8,64 +8,150 @@ namespace {
 
 // Returns the index of the last element that starts at or before `position`, or 0.
 template <class Range, class StartOf>
-std::size_t index_at(const Range& range, const HistoryPosition& position, StartOf start_of) {
+std::size_t index_at(const Range& range, const ChangePosition& position, StartOf start_of) {
     const auto after = std::ranges::upper_bound(range, position, {}, start_of);
     return after == range.begin() ? 0 : static_cast<std::size_t>(after - range.begin()) - 1;
 }
 
-HistoryPiece piece_of_segment(const HistoryView& view, SegmentSource& source, std::size_t index,
-                              const HistoryPosition& from, std::uint64_t bytes_max) {
-    SegmentReader reader(source, view.segments[index].end_page);
-    const std::vector<HistoryPosition> starts = reader.page_starts();
-    HistoryPiece piece;
-    std::size_t next = index_at(starts, from, std::identity());
-    for (std::uint64_t bytes = 0; next < starts.size() && bytes < bytes_max; ++next) {
-        piece.pages.push_back(
-            std::make_shared<HistoryPage>(HistoryPage{starts[next], reader.page(next)}));
-        bytes += piece.pages.back()->records.size();
+// Collects the pages of a piece, and the large values that have to be read for them.
+class PieceBuilder {
+public:
+    PieceBuilder(std::uint64_t bytes_max, const std::vector<WantedChanges>& wanted)
+        : bytes_max_(bytes_max), wanted_(wanted) {
+        CHECK(bytes_max > 0, "a piece makes progress");
     }
-    piece.end = next < starts.size() ? starts[next] : view.end_of_segment(index);
-    return piece;
+
+    bool full() const { return bytes_ >= bytes_max_; }
+
+    void add(SharedPage page) {
+        bytes_ += page->records.size();
+        std::shared_ptr<HistoryPage> copy;
+        const auto want = [&](const HistoryValue* value) {
+            if (!copy) copy = std::make_shared<HistoryPage>(*page);
+            const auto index = static_cast<const PageValue*>(value) - page->values.data();
+            unread_.push_back(copy->values.data() + index);
+            bytes_ += value->ref.size;
+        };
+        ChangePosition at = page->start;
+        const auto look_at = [&](const ChangeRecord& record, std::size_t) {
+            at.enter(record.revision);
+            if (record.unread_before && needs(&WantedChanges::previous, record.key, at))
+                want(record.unread_before);
+            if (record.unread_value && needs(&WantedChanges::values, record.key, at))
+                want(record.unread_value);
+            ++at.offset;
+            return true;
+        };
+        if (std::ranges::any_of(page->values, &PageValue::unread)) page->each(look_at);
+        piece_.pages.push_back(copy ? copy : std::move(page));
+    }
+
+    const std::vector<HistoryValue*>& unread() const { return unread_; }
+
+    HistoryPiece finish(const ChangePosition& from, const ChangePosition& end) {
+        piece_.begin = piece_.pages.empty() ? from : std::min(from, piece_.pages.front()->start);
+        piece_.end = end;
+        return std::move(piece_);
+    }
+
+private:
+    bool needs(bool WantedChanges::*value, std::string_view key, const ChangePosition& at) const {
+        return std::ranges::any_of(wanted_, [&](const WantedChanges& one) {
+            return one.*value && at >= one.from && one.keys.contains(key);
+        });
+    }
+
+    const std::uint64_t bytes_max_;
+    const std::vector<WantedChanges>& wanted_;
+    HistoryPiece piece_;
+    std::vector<HistoryValue*> unread_;  // These point into the piece's own copies of pages.
+    std::uint64_t bytes_ = 0;
+};
+
+// Returns the segment's pages that hold wanted keys, or nullopt if there are too many to list.
+std::optional<std::set<std::uint64_t>> pages_with(const std::vector<WantedChanges>& wanted,
+                                                  SegmentReader& reader) {
+    constexpr std::size_t kEntriesMax = 1'024;
+    std::set<std::uint64_t> pages;
+    std::size_t entries = 0;
+    for (const WantedChanges& one : wanted) {
+        std::string key = one.keys.start;
+        for (IndexEntry target{key};;) {
+            const std::optional<IndexEntry> entry = reader.seek(target).next;
+            if (!entry || !one.keys.contains(entry->key)) break;
+            if (++entries > kEntriesMax) return std::nullopt;
+            pages.insert(entry->page);
+            key = entry->key;
+            target = {key, entry->revision, entry->page, entry->offset + 1};
+        }
+    }
+    return pages;
 }
 
-HistoryPiece piece_of_memory(const HistoryView& view, const HistoryPosition& from,
-                             std::uint64_t bytes_max) {
-    HistoryPiece piece;
+// These two functions return the end of the piece.
+ChangePosition add_from_segment(const HistoryView& view, SegmentSource& source, std::size_t index,
+                                const ChangePosition& from,
+                                const std::vector<WantedChanges>& wanted, PieceBuilder& piece) {
+    SegmentReader reader(source, view.segments[index].end_page);
+    const std::vector<ChangePosition> starts = reader.page_starts();
+    const bool all_keys = std::ranges::any_of(
+        wanted, [](const WantedChanges& one) { return one.keys.contains(KeyInterval()); });
+    const auto needed = all_keys ? std::nullopt : pages_with(wanted, reader);
+    std::size_t next = index_at(starts, from, std::identity());
+    for (; next < starts.size() && !piece.full(); ++next) {
+        if (needed && !needed->contains(next)) continue;
+        auto page = std::make_shared<HistoryPage>(reader.page(next));
+        page->start = starts[next];
+        piece.add(std::move(page));
+    }
+    return next < starts.size() ? starts[next] : view.end_of_segment(index);
+}
+
+ChangePosition add_from_memory(const HistoryView& view, const ChangePosition& from,
+                               PieceBuilder& piece) {
     std::size_t next = view.page_at(from);
-    for (std::uint64_t bytes = 0; next < view.pages.size() && bytes < bytes_max; ++next)
-        bytes += piece.pages.emplace_back(view.pages[next])->records.size();
-    piece.end = next < view.pages.size() ? view.pages[next]->start : view.end;
-    return piece;
+    while (next < view.pages.size() && !piece.full()) piece.add(view.pages[next++]);
+    return next < view.pages.size() ? view.pages[next]->start : view.end;
 }
 
 }  // namespace
 
-std::size_t HistoryView::segment_at(const HistoryPosition& position) const {
+std::size_t HistoryView::segment_at(const ChangePosition& position) const {
     if (segments.empty() || segments.back().last < position.revision ||
         (!pages.empty() && pages.front()->start <= position))
         return segments.size();
     return index_at(segments, position, &SegmentInfo::start);
 }
 
-std::size_t HistoryView::page_at(const HistoryPosition& position) const {
+std::size_t HistoryView::page_at(const ChangePosition& position) const {
     if (pages.empty() || pages.back()->last < position.revision) return pages.size();
     return index_at(pages, position, [](const SharedPage& page) { return page->start; });
 }
 
-HistoryPosition HistoryView::end_of_segment(std::size_t index) const {
+ChangePosition HistoryView::end_of_segment(std::size_t index) const {
     if (index + 1 < segments.size()) return segments[index + 1].start;
     return pages.empty() ? end : pages.front()->start;
 }
 
-HistoryPiece read_piece(const HistoryView& view, SegmentSource& source, const HistoryPosition& from,
-                        std::uint64_t bytes_max) {
-    CHECK(bytes_max > 0, "a piece makes progress");
+HistoryPiece read_piece(const HistoryView& view, SegmentSource& source, const ChangePosition& from,
+                        std::uint64_t bytes_max, const std::vector<WantedChanges>& wanted) {
+    PieceBuilder piece(bytes_max, wanted);
     const std::size_t segment = view.segment_at(from);
-    HistoryPiece piece = segment < view.segments.size()
-                             ? piece_of_segment(view, source, segment, from, bytes_max)
-                             : piece_of_memory(view, from, bytes_max);
-    piece.begin = piece.pages.empty() ? from : std::min(from, piece.pages.front()->start);
-    return piece;
+    const ChangePosition end = segment < view.segments.size()
+                                   ? add_from_segment(view, source, segment, from, wanted, piece)
+                                   : add_from_memory(view, from, piece);
+    source.load(piece.unread());
+    return piece.finish(from, end);
+}
+
+std::optional<HistoryPiece> piece_in_memory(const HistoryView& view, const ChangePosition& from,
+                                            std::uint64_t bytes_max,
+                                            const std::vector<WantedChanges>& wanted) {
+    if (view.segment_at(from) < view.segments.size()) return std::nullopt;
+    PieceBuilder piece(bytes_max, wanted);
+    const ChangePosition end = add_from_memory(view, from, piece);
+    if (!piece.unread().empty()) return std::nullopt;
+    return piece.finish(from, end);
 }
 
 }  // namespace raftbus

@@ -29,9 +29,23 @@ bool ImageSearch::advance(const HistoryView& view, SegmentSource& source,
         query_.reverse ? search_backward(reader) : search_forward(reader);
         next_ = view.end_of_segment(i);
     }
-    for (std::size_t i = view.page_at(next_); i < view.pages.size() && !settled(); ++i)
+    const bool stops_at_gap = view.gap && view.gap->keys.overlaps(whole_);
+    const std::size_t end = view.pages.size() - (stops_at_gap ? view.pages_after_gap : 0);
+    for (std::size_t i = view.page_at(next_); i < end && !settled(); ++i)
         search_page(*view.pages[i]);
-    next_ = view.end;
+    next_ = stops_at_gap ? ChangePosition{view.gap->revision} : view.end;
+    return read_values(source, segments_left > 0);
+}
+
+// Values are read last, because the search drops most of the images that it finds.
+bool ImageSearch::read_values(SegmentSource& source, bool may_read) {
+    std::vector<HistoryValue*> unread;
+    for (const auto& [key, image] : images_)
+        if (image.unread) unread.push_back(image.unread.get());
+    if (unread.empty() || !may_read) return unread.empty();
+    source.load(std::move(unread));
+    for (auto& [key, image] : images_)
+        if (image.unread) image.value = std::exchange(image.unread, nullptr)->bytes;
     return true;
 }
 
@@ -41,7 +55,7 @@ void ImageSearch::search_page(const HistoryPage& page) {
     page.each([&](const ChangeRecord& change, std::size_t) {
         if (change.revision > as_of_.value && range_.contains(change.key) &&
             !images_.contains(change.key))
-            add(change.key, change.before.value_or(KvFound()));
+            add(change);
         return true;
     });
 }
@@ -74,16 +88,20 @@ void ImageSearch::search_backward(SegmentReader& reader) {
 void ImageSearch::take(SegmentReader& reader, const IndexEntry& entry) {
     if (images_.contains(entry.key)) return;
     const bool needs_record = entry.replaced != 0 && (!query_.keys_only || query_.with_version);
-    add(entry.key, needs_record ? reader.record_of(entry).before.value_or(KvFound())
-                                : KvFound{.revision = entry.replaced});
+    add(needs_record
+            ? reader.record_of(entry)
+            : ChangeRecord{.key = entry.key, .before = KvFound{.revision = entry.replaced}});
 }
 
-void ImageSearch::add(std::string_view key, const KvFound& before) {
+void ImageSearch::add(const ChangeRecord& change) {
+    const KvFound before = change.before.value_or(KvFound());
     const std::string_view value = query_.keys_only ? "" : before.value;
-    images_.emplace(key,
-                    Image{SharedBytes::copy(value), before.revision, before.origin, before.lease});
+    Image image{SharedBytes::copy(value), before.revision, before.origin, before.lease};
+    if (change.unread_before && !query_.keys_only)
+        image.unread = std::make_shared<HistoryValue>(*change.unread_before);
     existing_ += before.revision != 0;
-    bytes_ += key.size() + value.size();
+    bytes_ += change.key.size() + image.size();
+    images_.emplace(change.key, std::move(image));
     while (images_.size() > 1 && (images_.size() > kImagesMax || bytes_ > query_.bytes_max ||
                                   (existing_ > 0 && existing_ - 1 > query_.limit))) {
         const auto last = query_.reverse ? images_.begin() : std::prev(images_.end());
@@ -97,7 +115,7 @@ void ImageSearch::add(std::string_view key, const KvFound& before) {
 
 void ImageSearch::remove(Images::iterator image) {
     existing_ -= image->second.revision != 0;
-    bytes_ -= image->first.size() + image->second.value.size();
+    bytes_ -= image->first.size() + image->second.size();
     images_.erase(image);
 }
 

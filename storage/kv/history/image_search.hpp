@@ -23,6 +23,10 @@ public:
         std::uint64_t revision = 0;  // 0 means that the key was absent.
         KeyOrigin origin = {};       // A query for keys only has these two if it asks for versions.
         std::uint64_t lease = 0;
+        // The place of a large value. It is null again when advance() has returned true.
+        std::shared_ptr<HistoryValue> unread = {};
+
+        std::uint64_t size() const { return unread ? unread->ref.size : value.size(); }
     };
     using Images = std::map<std::string, Image, std::less<>>;
     static constexpr std::uint64_t kImagesMax = 4'096;
@@ -32,11 +36,12 @@ public:
     ImageSearch(const ScanQuery& query, LogIndex as_of);
     static ImageSearch of_key(std::string_view key, LogIndex as_of);
 
-    // Examines the view from next() on. Each segment takes one from `segments_left`. Returns true
-    // if the end of the view was reached. Throws SegmentMissing or StateDamaged.
+    // Examines the view from next() on. Each segment takes one from `segments_left`, and with 0
+    // the disk is not read. Returns true if the end of the view was reached. Throws SegmentMissing
+    // or StateDamaged.
     bool advance(const HistoryView& view, SegmentSource& source, std::uint64_t& segments_left);
     // Returns the position of the first change that was not examined.
-    const HistoryPosition& next() const { return next_; }
+    const ChangePosition& next() const { return next_; }
     // Returns true if no later change can alter the result.
     bool settled() const { return key_hash_ && !images_.empty(); }
 
@@ -54,14 +59,15 @@ private:
     void search_forward(SegmentReader& reader);
     void search_backward(SegmentReader& reader);
     void take(SegmentReader& reader, const IndexEntry& entry);
-    void add(std::string_view key, const KvFound& before);
+    void add(const ChangeRecord& change);
+    bool read_values(SegmentSource& source, bool may_read);
     void remove(Images::iterator image);
 
     ScanQuery query_;
     LogIndex as_of_;
     KeyInterval whole_, range_;
     std::optional<std::uint32_t> key_hash_;  // It is set if the range is a single key.
-    HistoryPosition next_;
+    ChangePosition next_;
     Images images_;
     std::uint64_t existing_ = 0, bytes_ = 0;  // The images with a revision, and the bytes of all.
 };

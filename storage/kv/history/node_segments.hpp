@@ -4,8 +4,8 @@
 
 #include <memory>
 
+#include "storage/kv/history/referenced_files.hpp"
 #include "storage/kv/history/segment_store.hpp"
-#include "storage/kv/history/value_references.hpp"
 
 namespace raftbus {
 
@@ -16,19 +16,6 @@ public:
 
     std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
         return stored_->read_block(segment, block);
-    }
-    // A file is removed only after the segments that refer to it.
-    bool read_values(std::uint64_t segment, std::uint64_t, std::vector<ValueRead> reads) override {
-        if (!files_) return SegmentSource::read_values(segment, 0, {});
-        FilePins pins;
-        for (const ValueRead& read : reads) {
-            const FileNumber file = read.ref.place.file;
-            if (pins.contains(file) || (pins[file] = files_->pin(file))) continue;
-            if (!stored_->read_block(segment, 0)) return false;
-            pins[file] = pin_for_history(*files_, file);
-        }
-        files_->read(std::move(reads));
-        return true;
     }
 
     bool has_space_for_history(std::uint64_t bytes, std::uint64_t freed_soon) override {
@@ -42,6 +29,21 @@ public:
     }
 
 private:
+    // A file is removed only after the segments that refer to it.
+    void read_values(std::span<HistoryValue* const> values, std::vector<ValueRead> reads) override {
+        require_intact_history(files_ != nullptr);
+        FilePins pins;
+        for (const HistoryValue* value : values) {
+            const FileNumber file = value->ref.place.file;
+            if (value->pin || pins.contains(file)) continue;
+            pins[file] = files_->pin(file);
+            if (pins[file]) continue;
+            if (!stored_->read_block(value->segment, 0)) throw SegmentMissing{value->segment};
+            pins[file] = pin_for_history(*files_, file);
+        }
+        files_->read(std::move(reads));
+    }
+
     const std::shared_ptr<SegmentStore> stored_;
     const std::shared_ptr<ValueFiles> files_;
 };

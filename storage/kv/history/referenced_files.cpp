@@ -7,24 +7,25 @@ namespace raftbus {
 namespace {
 
 constexpr std::uint64_t kFileBytesPerReferencedByte = 2;
-// An old value is referenced if its file was written in the newest quarter of the history.
-constexpr std::uint64_t kRecentOneIn = 4;
 
 }  // namespace
+
+FilePin pin_for_history(const ValueFiles& files, FileNumber file) {
+    if (FilePin pin = files.pin(file)) return pin;
+    throw StateDamaged("the state is damaged: its history needs " + value_file_name(file) +
+                       ", which is missing");
+}
 
 void ReferencedFiles::add(NewSegment& segment, std::uint64_t first_page) {
     admit_files_of_new_values(segment);
     SegmentInfo& info = segment.info;
-    const std::uint64_t recent = info.begin_page - (info.begin_page - first_page) / kRecentOneIn;
     for (const SharedPage& page : segment.pages) {
-        std::vector<PageValue>& referenced = segment.values.emplace_back();
         for (const PageValue& value : page->values) {
             const auto file = files_.find(value.ref.place.file);
-            if (file == files_.end() || file->second.written_in < std::max(recent, first_page + 1))
-                continue;
+            if (file == files_.end() || file->second.written_in <= first_page) continue;
             file->second.last_segment = info.end_page;
             info.referenced += value.ref.size;
-            referenced.push_back(value);
+            segment.files.insert(file->first);
         }
     }
     referenced_bytes_ += info.referenced;
@@ -35,7 +36,7 @@ void ReferencedFiles::admit_files_of_new_values(const NewSegment& segment) {
     std::map<FileNumber, std::uint64_t> written;
     for (const SharedPage& page : segment.pages)
         for (const PageValue& value : page->values)
-            if (!value.replaced) written[value.ref.place.file] += value.ref.size;
+            if (value.keeps_file) written[value.ref.place.file] += value.ref.size;
     std::uint64_t referenced = referenced_bytes_;
     for (const auto& [number, bytes] : written) {
         if (!keeps(number)) {
@@ -50,6 +51,8 @@ void ReferencedFiles::admit_files_of_new_values(const NewSegment& segment) {
     }
 }
 
+// Segments are loaded from the newest to the oldest, and the oldest one that refers to a file is
+// taken for the one that wrote it.
 void ReferencedFiles::load(const HistorySegmentHeader& header) {
     referenced_bytes_ += header.info.referenced;
     if (!source_) return;
@@ -59,8 +62,9 @@ void ReferencedFiles::load(const HistorySegmentHeader& header) {
             bytes_ += pin->bytes;
             files_.emplace(number, File{std::move(pin)});
         }
-        std::uint64_t& last = files_.at(number).last_segment;
-        last = std::max(last, header.info.end_page);
+        File& file = files_.at(number);
+        file.last_segment = std::max(file.last_segment, header.info.end_page);
+        file.written_in = header.info.end_page;
     }
 }
 

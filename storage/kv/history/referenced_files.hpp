@@ -2,8 +2,8 @@
 // referenced_files: the value files to which the segments of the history refer.
 //
 // One reference keeps a whole file. A segment therefore copies a value instead if the files would
-// be much larger than the values, or if the reference would keep a file long after its writes have
-// left the history.
+// be much larger than the values, or if the change that wrote the value has left the history. In
+// the second case the copy replaces the file, so the value is still stored once.
 //
 // Owns: that choice, and the pins. Must not know: how a reference is stored.
 #pragma once
@@ -16,6 +16,9 @@
 
 namespace raftbus {
 
+// Throws StateDamaged if the file is missing.
+FilePin pin_for_history(const ValueFiles& files, FileNumber file);
+
 class ReferencedFiles {
 public:
     // Without `files` nothing is pinned, and every value is copied.
@@ -23,7 +26,7 @@ public:
     // The files may exceed twice the size of the referenced values by this many bytes.
     void allow_slack(std::uint64_t bytes) { slack_bytes_ = bytes; }
 
-    // Chooses the values of a new segment that stay in their files, and sets `segment.values` and
+    // Chooses the values of a new segment that stay in their files, and sets `segment.files` and
     // `referenced` of its header. `first_page` is the oldest page of the history.
     void add(NewSegment& segment, std::uint64_t first_page);
     // Pins the files of a stored segment. Throws StateDamaged if a file is missing.
@@ -44,7 +47,7 @@ private:
     struct File {
         FilePin pin;
         std::uint64_t last_segment = 0;  // The newest segment that refers to the file.
-        std::uint64_t written_in = 0;    // The newest one with a new value in it; 0 if unknown.
+        std::uint64_t written_in = 0;    // The newest one with a new value in it.
     };
     void admit_files_of_new_values(const NewSegment& segment);
 

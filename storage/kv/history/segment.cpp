@@ -2,6 +2,7 @@
 #include "storage/kv/history/segment.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "storage/kv/table_key.hpp"
@@ -15,16 +16,12 @@ constexpr std::uint64_t kHeaderBlock = 0, kStartsBlock = 1, kRootBlock = 2, kFir
 // A node ends once it has this size and two entries.
 constexpr std::size_t kNodeBytes = 8 << 10;
 
-void require_intact(bool intact) {
-    if (!intact) throw StateDamaged("the state is damaged: its history cannot be read");
-}
-
 std::string encode_header(const HistorySegmentHeader& header) {
     const auto& [info, files] = header;
     std::string bytes;
     for (const std::uint64_t number :
          {files.empty() ? kSegmentFormat : kSegmentFormatWithReferences, info.begin_page,
-          info.previous.value, info.start.revision.value, info.start.ordinal, info.last.value,
+          info.previous.value, info.start.revision.value, info.start.offset, info.last.value,
           info.bytes})
         append_varint(bytes, number);
     if (!files.empty()) append_varint(bytes, info.referenced);
@@ -40,7 +37,7 @@ std::string encode_starts(std::span<const SharedPage> pages) {
     std::string bytes;
     for (const SharedPage& page : pages) {
         append_varint(bytes, page->start.revision.value);
-        append_varint(bytes, page->start.ordinal);
+        append_varint(bytes, page->start.offset);
     }
     return bytes;
 }
@@ -74,6 +71,33 @@ std::vector<IndexEntry> sorted_entries(std::span<const SharedPage> pages) {
     return sorted;
 }
 
+std::vector<std::string> encode_pages(SegmentSource& source, const NewSegment& segment) {
+    const auto omits = [&](const PageValue& value) {
+        return segment.files.contains(value.ref.place.file);
+    };
+    // The old values of all pages are read together, which lets the disk order the reads.
+    std::map<std::size_t, HistoryPage> completed;
+    std::vector<HistoryValue*> unread;
+    for (std::size_t number = 0; number < segment.pages.size(); ++number) {
+        const HistoryPage& page = *segment.pages[number];
+        for (std::size_t i = 0; i < page.values.size(); ++i)
+            if (page.values[i].unread() && !omits(page.values[i]))
+                unread.push_back(&completed.try_emplace(number, page).first->second.values[i]);
+    }
+    source.load(std::move(unread));
+
+    std::vector<std::string> blocks;
+    std::uint64_t omitted = 0;
+    for (std::size_t number = 0; number < segment.pages.size(); ++number) {
+        const auto copy = completed.extract(number);
+        const HistoryPage& page = copy ? copy.mapped() : *segment.pages[number];
+        blocks.push_back(page.encode(omits, omitted));
+        for (const PageValue& value : page.values) omitted += omits(value) ? value.ref.size : 0;
+    }
+    CHECK(omitted == segment.info.referenced);
+    return blocks;
+}
+
 // Returns the nodes in the order of their blocks, which begin at `first_block`. The root is last.
 std::vector<std::string> build_index(std::vector<IndexEntry> entries, std::uint64_t first_block) {
     std::vector<std::string> nodes;
@@ -102,27 +126,16 @@ std::vector<std::string> build_index(std::vector<IndexEntry> entries, std::uint6
 }  // namespace
 
 bool write_segment(SegmentStore& store, const NewSegment& segment) {
-    const auto& [info, pages, values] = segment;
+    const auto& [info, pages, files] = segment;
     CHECK(!pages.empty() && pages.size() == info.end_page - info.begin_page);
     const std::string starts = encode_starts(pages);
     const std::vector<std::string> nodes =
         build_index(sorted_entries(pages), end_of_page_blocks(info));
     std::vector<std::string_view> blocks{{}, starts, nodes.back()};
-    HistorySegmentHeader header{info};
-    std::deque<std::string> shortened;
-    std::uint64_t omitted = 0;
-    for (std::size_t page = 0; page < pages.size(); ++page) {
-        std::string_view& block = blocks.emplace_back(pages[page]->records);
-        if (values.at(page).empty()) continue;
-        block = shortened.emplace_back(omit_values(block, values[page], omitted));
-        for (const PageValue& value : values[page]) {
-            omitted += value.ref.size;
-            header.files.insert(value.ref.place.file);
-        }
-    }
-    CHECK(omitted == info.referenced);
-    const std::string header_block = encode_header(header);
-    blocks[kHeaderBlock] = header_block;
+    const std::vector<std::string> stored = encode_pages(store, segment);
+    blocks.insert(blocks.end(), stored.begin(), stored.end());
+    const std::string header = encode_header({info, files});
+    blocks[kHeaderBlock] = header;
     blocks.insert(blocks.end(), nodes.begin(), std::prev(nodes.end()));
     return store.write_segment(info.end_page, blocks);
 }
@@ -133,7 +146,7 @@ std::optional<HistorySegmentHeader> read_segment_header(SegmentSource& source,
     if (!bytes) return std::nullopt;
     VarintReader in(*bytes);
     const std::uint64_t format = in.number();
-    require_intact(format == kSegmentFormat || format == kSegmentFormatWithReferences);
+    require_intact_history(format == kSegmentFormat || format == kSegmentFormatWithReferences);
     HistorySegmentHeader header{{in.number(),
                                  segment,
                                  LogIndex(in.number()),
@@ -144,39 +157,48 @@ std::optional<HistorySegmentHeader> read_segment_header(SegmentSource& source,
         header.info.referenced = in.number();
         while (!in.done()) header.files.insert(in.number());
     }
-    require_intact(in.ok() && header.info.begin_page < segment &&
-                   header.files.empty() == (header.info.referenced == 0));
+    require_intact_history(in.ok() && header.info.begin_page < segment &&
+                           header.files.empty() == (header.info.referenced == 0));
     return header;
 }
 
-std::vector<ValueRef> referenced_values(SegmentSource& source, const SegmentInfo& info) {
-    std::vector<ValueRef> refs;
+std::vector<HistoryValue> referenced_values(SegmentSource& source, const SegmentInfo& info) {
+    std::vector<HistoryValue> values;
     std::uint64_t bytes = 0;
     for (std::uint64_t number = kFirstPageBlock; number < end_of_page_blocks(info); ++number) {
-        const std::optional<std::string> block = source.read_block(info.end_page, number);
-        require_intact(block.has_value());
-        const StoredPage page(*block);
-        for (const PageValue& value : page.values()) bytes += refs.emplace_back(value.ref).size;
+        std::optional<std::string> block = source.read_block(info.end_page, number);
+        require_intact_history(block.has_value());
+        const HistoryPage page = HistoryPage::decode(*std::move(block), info.end_page);
+        for (const HistoryValue& value : page.values) bytes += values.emplace_back(value).ref.size;
     }
-    require_intact(bytes == info.referenced);
-    return refs;
+    require_intact_history(bytes == info.referenced);
+    return values;
 }
 
-bool copy_values_into_segment(SegmentStore& store, SegmentInfo info, std::string_view values) {
-    const auto copy = [&](const std::vector<ValueRead>& reads) {
-        for (const ValueRead& read : reads) {
-            verify_value(read.ref, values.substr(0, read.ref.size));
-            values.remove_prefix(values.copy(read.into, read.ref.size));
-        }
-    };
-    info.bytes += std::exchange(info.referenced, 0);
-    std::vector<std::string> blocks{encode_header({info})};
+bool rewrite_segment(SegmentStore& store, SegmentInfo info,
+                     const std::function<void(HistoryValue&)>& change) {
+    const std::uint64_t complete_bytes = info.bytes + std::exchange(info.referenced, 0);
+    std::set<FileNumber> files;
+    std::vector<std::string> blocks(kHeaderBlock + 1);
     while (std::optional<std::string> block = store.read_block(info.end_page, blocks.size())) {
-        const bool page =
-            blocks.size() >= kFirstPageBlock && blocks.size() < end_of_page_blocks(info);
-        blocks.push_back(page ? StoredPage(*block).records(copy) : *std::move(block));
+        if (blocks.size() < kFirstPageBlock || blocks.size() >= end_of_page_blocks(info)) {
+            blocks.push_back(*std::move(block));
+            continue;
+        }
+        HistoryPage page = HistoryPage::decode(*std::move(block), info.end_page);
+        const std::uint64_t earlier_bytes = info.referenced;
+        for (PageValue& value : page.values) {
+            change(value);
+            if (!value.unread()) continue;
+            info.referenced += value.ref.size;
+            files.insert(value.ref.place.file);
+        }
+        blocks.push_back(page.encode(&PageValue::unread, earlier_bytes));
     }
-    require_intact(values.empty() && blocks.size() >= end_of_page_blocks(info));
+    require_intact_history(blocks.size() >= end_of_page_blocks(info) &&
+                           info.referenced <= complete_bytes);
+    info.bytes = complete_bytes - info.referenced;
+    blocks[kHeaderBlock] = encode_header({info, files});
     const std::vector<std::string_view> views(blocks.begin(), blocks.end());
     return store.has_space_for_history(info.bytes, 0) &&
            store.remove_segments(info.end_page, info.end_page) &&
@@ -202,9 +224,9 @@ const SegmentReader::Node& SegmentReader::node(std::size_t depth, std::uint64_t 
         if (!inner) continue;
         // A child precedes its parent, except that the root comes first. So every descent ends.
         const std::uint64_t child = node.children.emplace_back(in.number());
-        require_intact(child > kFirstPageBlock && (number == kRootBlock || child < number));
+        require_intact_history(child > kFirstPageBlock && (number == kRootBlock || child < number));
     }
-    require_intact(in.ok() && !node.entries.empty());
+    require_intact_history(in.ok() && !node.entries.empty());
     node.block = number;
     return node;
 }
@@ -231,30 +253,22 @@ IndexEntry SegmentReader::last() {
 ChangeRecord SegmentReader::record_of(const IndexEntry& entry) {
     if (page_number_ != entry.page) page_ = page(entry.page);
     page_number_ = entry.page;
-    require_intact(entry.offset < page_.size());
-    VarintReader in(std::string_view(page_).substr(entry.offset));
-    const ChangeRecord record = read_change(in);
-    require_intact(in.ok() && record.key == entry.key && record.revision == entry.revision);
+    const ChangeRecord record = PageReader(page_, entry.offset).next();
+    require_intact_history(record.key == entry.key && record.revision == entry.revision);
     return record;
 }
 
-std::vector<HistoryPosition> SegmentReader::page_starts() {
+std::vector<ChangePosition> SegmentReader::page_starts() {
     const std::string bytes = block(kStartsBlock);
-    std::vector<HistoryPosition> starts;
+    std::vector<ChangePosition> starts;
     VarintReader in(bytes);
     while (!in.done()) starts.push_back({LogIndex(in.number()), in.number()});
-    require_intact(in.ok() && !starts.empty());
+    require_intact_history(in.ok() && !starts.empty());
     return starts;
 }
 
-std::string SegmentReader::page(std::uint64_t number) {
-    std::string stored = block(kFirstPageBlock + number);
-    if (!StoredPage::omits_values(stored)) return stored;
-    const StoredPage page(stored);
-    return page.records([&](std::vector<ValueRead> reads) {
-        if (!source_.read_values(segment_, page.earlier_bytes(), std::move(reads)))
-            throw SegmentMissing{segment_};
-    });
+HistoryPage SegmentReader::page(std::uint64_t number) {
+    return HistoryPage::decode(block(kFirstPageBlock + number), segment_);
 }
 
 }  // namespace raftbus

@@ -23,7 +23,7 @@ struct SegmentInfo {
     // segment's number, so each segment names its predecessor.
     std::uint64_t begin_page = 0, end_page = 0;
     LogIndex previous;             // The revision of the last change before this segment.
-    HistoryPosition start;         // The position of the first record.
+    ChangePosition start;          // The position of the first record.
     LogIndex last;                 // The revision of the last record.
     std::uint64_t bytes = 0;       // The size of the segment without the referenced values.
     std::uint64_t referenced = 0;  // The size of the values that stay in value files.
@@ -37,15 +37,10 @@ struct HistorySegmentHeader {
 struct NewSegment {
     SegmentInfo info;
     std::vector<SharedPage> pages;
-    std::vector<std::vector<PageValue>> values;  // For each page, the values that it omits.
+    std::set<FileNumber> files;  // The values of these files are not copied into the segment.
 };
 
-// Thrown if a segment was removed while a reader still needed it.
-struct SegmentMissing {
-    std::uint64_t segment = 0;
-};
-
-// Returns false if the disk is full.
+// Reads the old values that the segment copies. Returns false if the disk is full.
 bool write_segment(SegmentStore& store, const NewSegment& segment);
 
 // The next three functions throw StateDamaged.
@@ -53,10 +48,12 @@ bool write_segment(SegmentStore& store, const NewSegment& segment);
 std::optional<HistorySegmentHeader> read_segment_header(SegmentSource& source,
                                                         std::uint64_t segment);
 // Returns the values that the pages of an existing segment omit, in order.
-std::vector<ValueRef> referenced_values(SegmentSource& source, const SegmentInfo& info);
-// Replaces a segment with one that contains those values, which `values` holds in that order.
+std::vector<HistoryValue> referenced_values(SegmentSource& source, const SegmentInfo& info);
+// Replaces a segment after `change` has seen each of those values in that order. The function must
+// either set the value's bytes, which are then copied into the segment, or give it a new place.
 // Returns false if the disk is full; the segment may then be gone.
-bool copy_values_into_segment(SegmentStore& store, SegmentInfo info, std::string_view values);
+bool rewrite_segment(SegmentStore& store, SegmentInfo info,
+                     const std::function<void(HistoryValue&)>& change);
 
 struct IndexEntry {
     std::string_view key;
@@ -81,12 +78,12 @@ public:
     Neighbours seek(const IndexEntry& target);
     // Returns the last entry, with the same validity.
     IndexEntry last();
-    // The views of the record are valid until the next call.
+    // The record is valid until the next call.
     ChangeRecord record_of(const IndexEntry& entry);
 
     // Returns the position of each page's first record.
-    std::vector<HistoryPosition> page_starts();
-    std::string page(std::uint64_t number);
+    std::vector<ChangePosition> page_starts();
+    HistoryPage page(std::uint64_t number);
 
 private:
     struct Node {
@@ -102,7 +99,7 @@ private:
     const std::uint64_t segment_;
     std::deque<Node> path_;  // The nodes of the last descent, from the root.
     std::optional<std::uint64_t> page_number_;
-    std::string page_;  // The page that record_of() has read last.
+    HistoryPage page_;  // The page that record_of() has read last.
 };
 
 }  // namespace raftbus

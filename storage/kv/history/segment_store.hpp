@@ -12,9 +12,14 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/values/value_disk.hpp"
+#include "storage/kv/history/change_record.hpp"
 
 namespace raftbus {
+
+// Thrown if a segment was removed while a reader still needed it.
+struct SegmentMissing {
+    std::uint64_t segment = 0;
+};
 
 class SegmentSource {
 public:
@@ -23,9 +28,25 @@ public:
     // Returns nullopt if the segment does not exist. Several threads may call it at once, beside
     // everything except the installation of a snapshot.
     virtual std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) = 0;
-    // Reads and verifies the values that one page omits, under the same conditions. The earlier
-    // pages of the segment omit `earlier_bytes`. Returns false if the segment does not exist.
-    virtual bool read_values(std::uint64_t /* segment */, std::uint64_t /* earlier_bytes */,
+    // Reads and verifies those of the values that are unread, under the same conditions. Throws
+    // SegmentMissing too.
+    void load(std::vector<HistoryValue*> values) {
+        std::erase_if(values, [](const HistoryValue* value) { return !value->unread(); });
+        if (values.empty()) return;
+        std::vector<ValueRead> reads;
+        std::vector<SharedBytes> memory;
+        for (const HistoryValue* value : values) {
+            const auto bytes = std::make_shared_for_overwrite<char[]>(value->ref.size);
+            reads.push_back({value->ref, bytes.get()});
+            memory.emplace_back(bytes, std::string_view(bytes.get(), value->ref.size));
+        }
+        read_values(values, std::move(reads));
+        for (std::size_t i = 0; i < values.size(); ++i) values[i]->bytes = std::move(memory[i]);
+    }
+
+private:
+    // Performs the reads, of which there is one for each value.
+    virtual void read_values(std::span<HistoryValue* const> /* values */,
                              std::vector<ValueRead> /* reads */) {
         throw StateDamaged("the state is damaged: the large values of its history are missing");
     }

@@ -12,14 +12,14 @@ constexpr std::uint64_t kRevisionBytesMax = 16 << 20;
 
 }  // namespace
 
-void VersionPage::set_newest(std::optional<Item> held) {
-    if (!std::exchange(lacks_value_, false)) {
-        held_ = std::move(held);
-    } else if (!versions_.empty()) {
-        if (held) versions_.front().value = held->value;
-    } else if (held) {
+void VersionPage::set_newest(const std::optional<Item>& held) {
+    CHECK(lacks_value_);
+    lacks_value_ = false;
+    if (!held) return;
+    if (versions_.empty())
         versions_.push_back({KeyEvent::set, held->value, held->revision});
-    }
+    else
+        versions_.front().value = held->value;
 }
 
 // The last change before the page is needed, because it has replaced the page's first value.

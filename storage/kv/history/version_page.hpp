@@ -17,10 +17,12 @@ public:
         : query_(query), offset_left_(query.offset.value_or(0)) {}
 
     // Tells the page what the key held after its newest change. Nullopt means that it was absent.
-    // Call it before the first change, or at the end if lacks_value() is true.
-    void set_newest(std::optional<Item> held);
+    // Call it at the end if lacks_value() is true.
+    void set_newest(const std::optional<Item>& held);
     // Passes over the next change if the page does not need its record, and then returns true.
     bool skip();
+    // Returns true if add() would use the new value of the next change.
+    bool needs_new_value() const { return !held_ && offset_left_ == 0; }
     // Takes the next older change. The page must not be complete.
     void add(const ChangeRecord& change);
     // Tells the page that there are no older changes.

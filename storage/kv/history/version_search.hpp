@@ -10,12 +10,13 @@ namespace raftbus {
 
 class VersionSearch {
 public:
-    VersionSearch(const HistoryQuery& query, LogIndex as_of)
-        : query_(query), as_of_(as_of), page_(query) {}
+    // The key's changes were recorded after revision `first`.
+    VersionSearch(const HistoryQuery& query, LogIndex first, LogIndex as_of)
+        : query_(query), as_of_(as_of), first_(first), page_(query) {}
 
     // Continues in the view, which must begin at the history's first revision. Each segment takes
-    // one from `segments_left`. Returns true if the page is complete. Throws SegmentMissing or
-    // StateDamaged.
+    // one from `segments_left`, and with 0 the disk is not read. Returns true if the page is
+    // complete. Throws SegmentMissing or StateDamaged.
     bool advance(const HistoryView& view, SegmentSource& source, std::uint64_t& segments_left);
 
     VersionPage& page() { return page_; }
@@ -24,14 +25,15 @@ public:
     LogIndex first() const { return first_; }
 
 private:
-    void search_page(const HistoryPage& page);
-    void search_segment(SegmentReader& reader);
+    bool search_page(const HistoryPage& page, SegmentSource* source);
+    void search_segment(SegmentReader& reader, SegmentSource& source);
+    bool add(ChangeRecord change, SegmentSource* source);
 
     HistoryQuery query_;
     LogIndex as_of_, first_;
     VersionPage page_;
     // The changes from this position on were examined. Nullopt means that the search has not begun.
-    std::optional<HistoryPosition> examined_;
+    std::optional<ChangePosition> examined_;
 };
 
 }  // namespace raftbus

@@ -71,9 +71,10 @@ void KeyCounter::end_job(const KvTable& newest, const KvTable* frozen) {
     const std::shared_ptr<Piece> piece = std::exchange(running_, nullptr);
     CHECK(piece, "a job was begun");
     for (const std::string& key : piece->keys) {
-        const KvTable::Entry* entry = newest.find(key);
-        if (!entry && frozen) entry = frozen->find(key);
-        if (!entry || entry->record) sample_.add(key);
+        const bool in_newest = newest.find(key) || newest.hides(key);
+        const KvTable& table = in_newest || !frozen ? newest : *frozen;
+        const KvTable::Entry* entry = table.find(key);
+        if (entry ? entry->record != nullptr : !table.hides(key)) sample_.add(key);
     }
     next_ = piece->next.value_or("");
     if (piece->damaged) {

@@ -38,8 +38,8 @@ void each_key_of_transaction(std::string_view bytes, std::uint64_t revision, con
 void each_key_looked_up(const Batch& batch, const KvParts& parts, UseKey use) {
     if (batch.header.kind != BatchKind::commands) return;
     CommandReader reader(batch.body.view());
-    const bool tracks_keys = parts.key_versions || parts.history.enabled() ||
-                             parts.past.wants_any() || !parts.quotas.all().empty();
+    const bool tracks_keys =
+        parts.key_versions || parts.history.records_any() || !parts.quotas.all().empty();
     for (std::uint64_t i = 0;; ++i) {
         if (!tracks_keys) i += reader.skip_plain_sets();
         if (i >= batch.header.count || reader.done()) return;

@@ -70,8 +70,8 @@ void KeySet::supersede(const KvTable& flushed) {
     constexpr std::size_t kCopiedBytesMax = 1 << 10;
     for (Slot& slot : slots_) {
         const KvTable::Entry* entry = flushed.find(slot.key);
-        if (!entry) continue;
-        const KvTable::Record* record = entry->record;
+        if (!entry && !flushed.hides(slot.key)) continue;
+        const KvTable::Record* record = entry ? entry->record : nullptr;
         if (!record)
             store(slot, std::nullopt);
         else if (record->size <= kCopiedBytesMax)

@@ -93,7 +93,6 @@ void KvParts::load(const std::function<void(char space, const UseNote& use)>& ea
          [&](Bytes name, Bytes content) { return history.load_old(name, content, applied); });
     sessions.loaded();
     outcome_notes.loaded(applied);
-    past.begin_at(applied);
 }
 
 void KvParts::note_whole(KvTable& table) const {

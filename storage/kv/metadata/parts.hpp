@@ -21,7 +21,6 @@
 #include "storage/kv/metadata/leases.hpp"
 #include "storage/kv/metadata/quotas.hpp"
 #include "storage/kv/metadata/sessions.hpp"
-#include "storage/kv/past.hpp"
 
 namespace raftbus {
 
@@ -64,19 +63,18 @@ struct KvParts {
     std::vector<SettingValue> settings;  // of the cluster
     bool key_versions = false;           // The setting of that name is on.
     LogIndex floor;                      // No revision below this one can be read or watched.
-    Past past;
+
     KvHistory history;
-    std::optional<DeletionLimits> detaches;  // It is set if a deletion may leave its batch.
+    DeletionLimits deletion_limits;
+    bool detaches = false;                   // A deletion may leave its batch.
     std::shared_ptr<LongDeletion> deletion;  // The deletion that has done so; null if none is left.
     // From the configuration. One that cannot be read leaves them as they are.
     std::uint32_t version = 1;
     Incarnation incarnation;
 
-    // Returns true if a change of the key must be recorded with the value that it replaces.
-    bool records(std::string_view key) const { return history.enabled() || past.wants(key); }
     // Returns true if a write must know what the key held.
     bool looks_up(std::string_view key) const {
-        return key_versions || records(key) || quotas.cover(key);
+        return key_versions || history.records(key) || quotas.cover(key);
     }
     // Call it when `settings` has changed.
     void read_settings() { key_versions = setting_in(settings, "key-versions", 0).value != 0; }
@@ -87,7 +85,7 @@ struct KvParts {
     // Roughly the memory of the parts that grow with the use of the store.
     std::uint64_t memory_bytes() const {
         return leases.memory_bytes() + sessions.memory_bytes() + expiries.memory_bytes() +
-               past.bytes() + history.log().memory_bytes() + outcome_notes.bytes();
+               history.log().memory_bytes() + outcome_notes.bytes();
     }
     // When the next key or lease may expire.
     std::optional<WallTime> due() const;

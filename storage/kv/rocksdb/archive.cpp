@@ -4,9 +4,11 @@
 
 #include <rocksdb/db.h>
 #include <rocksdb/sst_file_reader.h>
+#include <rocksdb/table.h>
 
 #include <algorithm>
 #include <filesystem>
+#include <numeric>
 
 #include "storage/kv/metadata/expiries.hpp"
 #include "storage/kv/metadata/sessions.hpp"
@@ -14,6 +16,7 @@
 #include "storage/kv/rocksdb/file_format.hpp"
 #include "storage/kv/rocksdb/segment_files.hpp"
 #include "storage/kv/rocksdb/state_files.hpp"
+#include "storage/values/packed_values.hpp"
 #include "storage/values/transfer.hpp"
 
 namespace raftbus {
@@ -31,6 +34,10 @@ rocksdb::Options options_to_read() {
     options.create_if_missing = false;
     options.info_log = std::make_shared<Silent>();
     options.max_open_files = 256;
+    // Indexes and filters would otherwise stay in memory for every open file.
+    rocksdb::BlockBasedTableOptions table;
+    table.cache_index_and_filter_blocks = true;
+    options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
     return options;
 }
 
@@ -68,27 +75,20 @@ public:
         return Done{};
     }
 
-    // Those of a backup name its attachments from now on; a node's name files next to its state.
+    // The large values of a backup are in its attachments, and a node's are next to its state.
     Status load_references() {
         values_ = open_posix_value_disk(directory_, nullptr);
-        std::vector<std::uint64_t> sizes;
-        for (const auto& [number, bytes] : values_->list()) sizes.push_back(bytes);
-        if (sizes.empty())
+        for (const auto& [number, bytes] : values_->list()) attachment_sizes_.push_back(bytes);
+        if (attachment_sizes_.empty())
             values_ =
                 open_posix_value_disk(std::filesystem::path(directory_).parent_path(), nullptr);
-        load_history_references(sizes.size());
-        AttachedPlaces attached(sizes);
-        const std::string space(1, ValueRef::kSpace);
-        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(iterator_options()));
         const std::string damage = damage_in([&] {
-            for (at->Seek(space); at->Valid() && at->key().starts_with(space); at->Next()) {
-                ValueRef ref = decode_reference(view(at->value()));
-                if (!sizes.empty()) ref.place = attached.next(ref.size);
-                references_.emplace(view(at->key()).substr(1), ref);
-            }
+            if (!attachment_sizes_.empty() && packs_values(progress_)) load_packed_values();
+            load_history_references(packed_ ? 0 : attachment_sizes_.size());
+            for (References next(*this); next.valid(); next.advance())
+                value_bytes_ += next.ref().size;
         });
         if (!damage.empty()) return Error{kv::damaged(directory_, damage)};
-        if (!at->status().ok()) return Error{kv::damaged(directory_, at->status().ToString())};
         return Done{};
     }
 
@@ -97,9 +97,9 @@ public:
     std::uint64_t bytes() const override {
         std::uint64_t bytes = 0;
         for (const auto& file : files_) bytes += file.size;
-        for (const auto& [key, ref] : references_) bytes += ref.size;
+        if (packed_) return std::reduce(attachment_sizes_.begin(), attachment_sizes_.end(), bytes);
         for (const SegmentInfo& segment : segments_) bytes += segment.referenced;
-        return bytes;
+        return bytes + value_bytes_;
     }
 
     std::vector<Damage> verify(const std::function<void(std::uint64_t)>& done) override {
@@ -115,11 +115,9 @@ public:
                     table_damage(std::filesystem::path(file.name).filename().string(), status));
             done(read += file.size);
         }
-        std::vector<ValueRef> refs;
-        for (const auto& [key, ref] : references_) refs.push_back(ref);
-        std::ranges::sort(refs, {}, &ValueRef::place);
-        const auto verify_values = [&] {
+        const auto verify_values = [&](std::vector<ValueRef> refs) {
             constexpr std::size_t kDamagesMax = 100;
+            std::ranges::sort(refs, {}, &ValueRef::place);
             for (auto ref = refs.begin(); ref != refs.end() && damages.size() < kDamagesMax;
                  ++ref) {
                 if (const auto value = value_of(*ref); !value)
@@ -128,19 +126,14 @@ public:
                 done(read += ref->size);
             }
         };
-        verify_values();
-        for (const SegmentInfo& segment : segments_) {
-            // A segment that cannot be read is among the damaged tables.
-            if (!damage_in([&] { refs = referenced_values(*this, segment); }).empty()) continue;
-            std::uint64_t earlier_bytes = 0;
-            for (ValueRef& ref : refs) ref.place = place_of(ref, segment.end_page, earlier_bytes);
-            verify_values();
-        }
+        // References that cannot be read are among the damaged tables.
+        const std::string damage = damage_in([&] { each_group_of_values(verify_values); });
+        if (damages.empty() && !damage.empty()) damages.push_back({"", 0, damage});
         return damages;
     }
 
     Result<ArchiveCounts> count() override {
-        ArchiveCounts counts;
+        ArchiveCounts counts{.value_bytes = value_bytes_};
         const auto wrong = [&](const std::string& what) {
             return Error{kv::damaged(directory_, what)};
         };
@@ -160,8 +153,7 @@ public:
                 ++counts.keys;
                 counts.key_bytes += name.size() - 1;
                 counts.value_bytes += found->value.size();
-                const auto large = references_.find(name.substr(1));
-                if (large != references_.end()) counts.value_bytes += large->second.size;
+
             } else if (name.front() == Sessions::kSpace) {
                 if (!sessions.load(name, view(at->value())))
                     return wrong("a session cannot be read");
@@ -202,17 +194,55 @@ public:
         return segment_files::read_block(*db_, directory_, segment, block);
     }
 
-    bool read_values(std::uint64_t segment, std::uint64_t earlier_bytes,
-                     std::vector<ValueRead> reads) override {
-        for (ValueRead& read : reads) {
-            read.ref.place = place_of(read.ref, segment, earlier_bytes);
-            values_->read({&read, 1});
-            verify_value(read.ref, {read.into, read.got});
-        }
-        return true;
+    Status each(std::string_view prefix, const Use& use) override {
+        Status status = Done{};
+        const std::string damage = damage_in([&] { status = visit(prefix, use); });
+        return damage.empty() ? status : Error{kv::damaged(directory_, damage)};
     }
 
-    Status each(std::string_view prefix, const Use& use) override {
+private:
+    // Walks over the references of the keys in order, and gives each the place that it has here.
+    // Throws StateDamaged.
+    class References {
+    public:
+        explicit References(const RocksdbArchive& archive)
+            : archive_(archive), attached_(archive.attachment_sizes_) {
+            rocksdb::ReadOptions options = iterator_options();
+            options.fill_cache = false;
+            at_.reset(archive.db_->NewIterator(options));
+            at_->Seek(std::string(1, ValueRef::kSpace));
+            decode();
+        }
+
+        bool valid() const {
+            return at_->Valid() && view(at_->key()).starts_with(ValueRef::kSpace);
+        }
+        std::string_view key() const { return view(at_->key()).substr(1); }
+        const ValueRef& ref() const { return ref_; }
+        void advance() {
+            at_->Next();
+            decode();
+        }
+
+    private:
+        void decode() {
+            if (!at_->Valid() && !at_->status().ok()) throw StateDamaged(at_->status().ToString());
+            if (!valid()) return;
+            ref_ = decode_reference(view(at_->value()));
+            if (archive_.packed_)
+                ref_.place = archive_.packed_->place_of(ref_);
+            else if (!archive_.attachment_sizes_.empty())
+                ref_.place = attached_.next(ref_.size);
+        }
+
+        const RocksdbArchive& archive_;
+        AttachedPlaces attached_;
+        std::unique_ptr<rocksdb::Iterator> at_;
+        ValueRef ref_;
+    };
+
+    Status visit(std::string_view prefix, const Use& use) {
+        References large(*this);
         rocksdb::ReadOptions options = iterator_options();
         options.fill_cache = false;
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
@@ -221,10 +251,11 @@ public:
             auto found = kv::decode_record(view(at->value()));
             if (!found) return Error{kv::damaged(directory_, "a value without a revision")};
             const std::string_view key = view(at->key()).substr(1);
-            if (const auto large = references_.find(key); large != references_.end()) {
-                const auto value = value_of(large->second);
+            while (large.valid() && large.key() < key) large.advance();
+            if (large.valid() && large.key() == key) {
+                const auto value = value_of(large.ref());
                 if (!value) return value.error();
-                found = KvFound{*value, large->second.revision, large->second.expires_at};
+                found = KvFound{*value, large.ref().revision, large.ref().expires_at};
             }
             if (!use(key, *found)) return Done{};
         }
@@ -232,7 +263,51 @@ public:
         return Done{};
     }
 
-private:
+    void read_values(std::span<HistoryValue* const> values, std::vector<ValueRead> reads) override {
+        for (std::size_t i = 0; i < reads.size(); ++i) {
+            ValueRead& read = reads[i];
+            read.ref.place = place_of(*values[i]);
+            values_->read({&read, 1});
+            verify_value(read.ref, {read.into, read.got});
+        }
+    }
+
+    // Calls `use` with all large values, a bounded number at a time. Throws StateDamaged.
+    void each_group_of_values(const std::function<void(std::vector<ValueRef>)>& use) {
+        if (packed_) {
+            for (std::size_t i = 0; i < attachment_sizes_.size(); ++i) use(packed_->values_of(i));
+        } else {
+            constexpr std::size_t kGroupSize = 65'536;
+            std::vector<ValueRef> refs;
+            for (References next(*this); next.valid(); next.advance()) {
+                refs.push_back(next.ref());
+                if (refs.size() == kGroupSize) use(std::exchange(refs, {}));
+            }
+            use(std::move(refs));
+        }
+        for (const SegmentInfo& segment : segments_) {
+            std::vector<ValueRef> refs;
+            for (const HistoryValue& value : referenced_values(*this, segment))
+                refs.emplace_back(value.ref).place = place_of(value);
+            if (!packed_) use(std::move(refs));
+        }
+    }
+
+    void load_packed_values() {
+        const auto first_bytes = [&](FileNumber attachment, std::uint64_t count) {
+            std::string bytes(count, '\0');
+            ValueRead read{{{attachment, 0}, static_cast<std::uint32_t>(count)}, bytes.data()};
+            values_->read({&read, 1});
+            bytes.resize(read.got);
+            return bytes;
+        };
+        packed_.emplace();
+        for (FileNumber i = 0; i < attachment_sizes_.size(); ++i) {
+            const auto bytes = PackedValues::table_bytes(first_bytes(i, PackedValues::kHeadBytes));
+            packed_->load(first_bytes(i, bytes), attachment_sizes_[i]);
+        }
+    }
+
     // A damaged history does not keep the keys from being read. A read of the history reports it.
     void load_history_references(std::size_t attachments) {
         std::string record;
@@ -246,14 +321,11 @@ private:
         for (const SegmentInfo& segment : segments_) attachments_[segment.end_page] = attachment++;
     }
 
-    // Returns the place of a segment's next value, and adds its size to `earlier_bytes`.
-    ValuePlace place_of(const ValueRef& ref, std::uint64_t segment,
-                        std::uint64_t& earlier_bytes) const {
-        const auto offset = static_cast<std::uint32_t>(earlier_bytes);
-        earlier_bytes += ref.size;
-        const auto attachment = attachments_.find(segment);
-        return attachment == attachments_.end() ? ref.place
-                                                : ValuePlace{attachment->second, offset};
+    ValuePlace place_of(const HistoryValue& value) const {
+        if (packed_) return packed_->place_of(value.ref);
+        const auto attachment = attachments_.find(value.segment);
+        if (attachment == attachments_.end()) return value.ref.place;
+        return {attachment->second, static_cast<std::uint32_t>(value.earlier_bytes)};
     }
 
     // Valid until the next call.
@@ -270,9 +342,12 @@ private:
     const std::unique_ptr<rocksdb::DB> db_;
     std::vector<rocksdb::LiveFileMetaData> files_;
     KvProgress progress_;
-    std::map<std::string, ValueRef, std::less<>> references_;  // by key
-    std::vector<SegmentInfo> segments_;                // The segments that refer to large values.
-    std::map<std::uint64_t, FileNumber> attachments_;  // In a backup, the attachment of each.
+    std::vector<std::uint64_t> attachment_sizes_;  // It is empty unless this is a backup.
+    std::optional<PackedValues> packed_;           // It is set if the attachments have that form.
+    std::uint64_t value_bytes_ = 0;                // The size of the large values of the keys.
+    std::vector<SegmentInfo> segments_;            // The segments that refer to large values.
+    std::map<std::uint64_t, FileNumber>
+        attachments_;  // In an older backup, the attachment of each.
     std::unique_ptr<ValueDisk> values_;
     std::string value_;
 };

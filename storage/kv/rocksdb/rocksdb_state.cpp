@@ -19,6 +19,7 @@
 #include "storage/disk/disk.hpp"
 #include "storage/kv/records.hpp"
 #include "storage/kv/rocksdb/cursor.hpp"
+#include "storage/kv/rocksdb/erased_key_writer.hpp"
 #include "storage/kv/rocksdb/failures.hpp"
 #include "storage/kv/rocksdb/file_format.hpp"
 #include "storage/kv/rocksdb/room_merge.hpp"
@@ -86,7 +87,7 @@ rocksdb::Options make_options(const KvRocksdbOptions& ours, const StateMemory& m
     options.info_log_level = rocksdb::WARN_LEVEL;
     options.stats_dump_period_sec = 0;
     options.stats_persist_period_sec = 0;
-    options.sst_file_manager = merge.manager();
+    merge.configure(options);
     return options;
 }
 
@@ -106,15 +107,12 @@ bool find_room(const std::string& directory, std::uint64_t bytes,
 // A closer bound on the size of a flush than the table's memory, which is several times as large
 // after a mass deletion. Takes a pass over the table.
 std::uint64_t file_bytes_of(const KvTable& table) {
-    constexpr std::uint64_t kEntryBytes = 16, kRecordBytes = 24;
-    constexpr std::uint64_t kWholeKeyEvery = 8;  // the others share their prefix with the last one
-    std::uint64_t bytes = table.note_bytes();
+    constexpr std::uint64_t kRecordBytes = 24;
+    std::uint64_t bytes = table.note_bytes() + table.range_tombstone_bytes();
     std::string_view last;
     for (const auto& [key, entry] : table.entries()) {
         const std::string_view name = key.view();
-        const auto shared =
-            static_cast<std::uint64_t>(std::ranges::mismatch(name, last).in1 - name.begin());
-        bytes += kEntryBytes + name.size() - shared + shared / kWholeKeyEvery;
+        bytes += stored_key_bytes(name, last);
         if (entry->record) bytes += kRecordBytes + entry->record->value().size();
         last = name;
     }
@@ -179,15 +177,6 @@ public:
                                                /*waits_for_disk=*/false);
     }
 
-    std::optional<std::string> next_key(const std::string& from,
-                                        const std::optional<std::string>& end) override {
-        ScanQuery query;
-        query.start = SharedBytes(nullptr, from);
-        if (end) query.end = SharedBytes(nullptr, *end);
-        const RocksdbCursor cursor(*db_, directory_, query, 0);
-        return cursor.valid() ? std::optional<std::string>(cursor.key()) : std::nullopt;
-    }
-
     std::uint64_t keys(std::uint64_t references) override {
         std::uint64_t keys = 0;
         db_->GetIntProperty(rocksdb::DB::Properties::kEstimateNumKeys, &keys);
@@ -211,13 +200,14 @@ public:
     }
 
     bool write(const KvTable& table, const KvProgress& progress) override {
-        if (!find_room(directory_, table.bytes() + table.note_bytes(), make_room_) &&
+        if (!find_room(directory_,
+                       table.bytes() + table.note_bytes() + table.range_tombstone_bytes(),
+                       make_room_) &&
             !find_room(directory_, file_bytes_of(table), make_room_))
             return false;
         if (!add_file([&](auto& writer) { return put_table(writer, table, progress); }))
             return false;
-        merge_.run_if_due(
-            *db_, [this](std::uint64_t bytes) { return find_room(directory_, bytes, make_room_); });
+        merge_.run_if_due(*db_, room_finder());
         if (std::exchange(progress_, progress).applied == progress.applied) return true;
         std::error_code ignored;  // the mark only matters until the log was restarted
         if (std::exchange(installed_, false)) std::filesystem::remove(mark(directory_), ignored);
@@ -239,7 +229,9 @@ public:
                change_files([&] { return segment_files::remove(*db_, first, last); });
     }
 
-    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments) override {
+    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments,
+                                       const SnapshotOptions& options) override {
+        if (options.merged) merge_.run_if_cheap(*db_, room_finder());
         // Several may exist at a time: one for peers, one for a backup.
         const std::string copy = directory_ + std::string(state_directory::kSnapshotSuffix) +
                                  std::to_string(++snapshots_made_);
@@ -248,7 +240,9 @@ public:
         require(directory_, rocksdb::Checkpoint::Create(db_.get(), &raw));
         const std::unique_ptr<rocksdb::Checkpoint> checkpoint(raw);
         if (!find_room(directory_, 0, make_room_)) return nullptr;
-        const rocksdb::Status status = checkpoint->CreateCheckpoint(copy);
+        rocksdb::Status status = checkpoint->CreateCheckpoint(copy);
+        if (status.ok() && !options.with_history && segment_files::exist(*db_, 0, UINT64_MAX))
+            status = segment_files::remove_from_copy(options_, copy);
         if (status.IsNoSpace()) {
             remove_directory(copy);
             return nullptr;
@@ -319,6 +313,10 @@ private:
           db_(std::move(db)),
           progress_(progress),
           installed_(std::filesystem::exists(mark(directory_))) {}
+
+    RoomMerge::FindRoom room_finder() const {
+        return [this](std::uint64_t bytes) { return find_room(directory_, bytes, make_room_); };
+    }
 
     // Reads a user's key into value_.
     rocksdb::Status get(std::string_view key, rocksdb::ReadTier tier) {
@@ -464,20 +462,23 @@ private:
         });
     }
 
-    static rocksdb::Status put_table(rocksdb::SstFileWriter& writer, const KvTable& table,
-                                     const KvProgress& progress) {
+    rocksdb::Status put_table(rocksdb::SstFileWriter& writer, const KvTable& table,
+                              const KvProgress& progress) const {
         rocksdb::Status status;
+        ErasedKeyWriter erased(*db_, table.erased_ranges(), writer);
         std::string key, value;
         for (const auto& [user_key, entry] : table.entries()) {
             if (!status.ok()) return status;
             const KvTable::Record* record = entry->record;
             key.assign(1, kUserPrefix).append(user_key.view());
+            if (status = erased.write_before(key); !status.ok()) return status;
             value.clear();
             if (record)
                 kv::append_record(value, {record->value(), record->revision, record->expires_at(),
                                           0, record->origin()});
             status = record ? writer.Put(key, value) : writer.Delete(key);
         }
+        if (status.ok()) status = erased.write_before(kv::kUserEnd);
         if (const StoredConfiguration& stored = progress.configuration; status.ok() && stored.index)
             status = writer.Put(slice(kConfigurationKey), kv::encode_configuration(stored));
         if (status.ok()) status = writer.Put(slice(kProgressKey), kv::encode(progress));
@@ -551,11 +552,12 @@ void KvRocksdb::resize_cache() {
     memory_->resize({.leases = held.leases.memory_bytes(),
                      .sessions = held.sessions.memory_bytes(),
                      .expiries = held.expiries.memory_bytes(),
-                     .history = held.past.bytes() + held.history.log().memory_bytes(),
+                     .history = held.history.log().memory_bytes(),
                      .outcome_notes = held.outcome_notes.bytes(),
                      .value_index = values().index().memory_bytes(),
                      .records = record_cache().bytes(),
                      .records_capacity = record_cache().capacity(),
+                     .borrowed_by_values = values().borrowed_bytes(),
                      .changes = unflushed_bytes()});
 }
 

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/rocksdb/room_merge.hpp"
 
+#include <rocksdb/experimental.h>
 #include <rocksdb/file_system.h>
 #include <rocksdb/sst_file_manager.h>
+#include <rocksdb/utilities/table_properties_collectors.h>
 
 #include <algorithm>
 #include <atomic>
@@ -19,6 +21,37 @@ constexpr std::uint64_t kWorthMerging = 1 << 20;
 constexpr int kAttempts = 3;
 constexpr std::uint64_t kSmallFileBytes = 64 << 10;
 constexpr std::size_t kSmallFilesMax = 12;  // above the number at which RocksDB merges by itself
+// A backup waits for a merge of this many bytes; and of the larger amount if many keys are deleted.
+constexpr std::uint64_t kCheapMergeBytes = 64 << 20, kAffordableMergeBytes = 1 << 30;
+
+// The history's files precede this key. They hold no deletions, and must stay separate so that each
+// can be removed.
+const rocksdb::Slice kFirstMergedKey(&kv::kUserPrefix, 1);
+
+struct MergedFiles {
+    std::uint64_t count = 0, bytes = 0;
+    std::uint64_t written = 0, deleted = 0;  // These count entries.
+
+    explicit MergedFiles(rocksdb::DB& db) {
+        std::vector<rocksdb::LiveFileMetaData> files;
+        db.GetLiveFilesMetaData(&files);
+        for (const rocksdb::LiveFileMetaData& file : files) {
+            if (kFirstMergedKey.compare(file.largestkey) > 0) continue;
+            ++count;
+            bytes += file.size;
+            written += file.num_entries - file.num_deletions;
+            deleted += file.num_deletions;
+        }
+    }
+
+    bool many_deleted() const {
+        return bytes >= kWorthMerging && written > 0 && 4 * deleted >= written;
+    }
+    std::uint64_t live_bytes() const {
+        return written == 0 ? bytes
+                            : (bytes / written + 1) * (written - std::min(written, deleted));
+    }
+};
 
 }  // namespace
 
@@ -42,12 +75,33 @@ RoomMerge::RoomMerge(rocksdb::Env& env)
     : room_(std::make_shared<Room>(env.GetFileSystem())),
       manager_(rocksdb::NewSstFileManager(&env, room_)) {}
 
-void RoomMerge::run_if_due(rocksdb::DB& db,
-                           const std::function<bool(std::uint64_t)>& find_room) const {
+void RoomMerge::configure(rocksdb::Options& options) const {
+    constexpr double kTombstoneRatio = 0.5;
+    options.sst_file_manager = manager_;
+    options.table_properties_collector_factories.push_back(
+        rocksdb::NewCompactOnDeletionCollectorFactory(0, 0, kTombstoneRatio));
+}
+
+void RoomMerge::run_if_due(rocksdb::DB& db, const FindRoom& find_room) const {
+    const MergedFiles files(db);
     std::error_code unknown;  // counts as room
-    if (std::filesystem::space(db.GetName(), unknown).available >= kShortOfRoom) return;
-    merge_all(db, find_room);
-    merge_newest(db, find_room);
+    if (std::filesystem::space(db.GetName(), unknown).available < kShortOfRoom) {
+        if (files.many_deleted()) merge_all(db, files.live_bytes(), find_room);
+        merge_newest(db, find_room);
+    } else if (files.many_deleted()) {
+        rocksdb::experimental::SuggestCompactRange(&db, &kFirstMergedKey, nullptr)
+            .PermitUncheckedError();
+    }
+}
+
+void RoomMerge::run_if_cheap(rocksdb::DB& db, const FindRoom& find_room) const {
+    const MergedFiles files(db);
+    std::error_code unknown;  // counts as room
+    const bool has_room =
+        std::filesystem::space(db.GetName(), unknown).available >= kShortOfRoom + files.bytes;
+    const std::uint64_t bytes_max = files.many_deleted() ? kAffordableMergeBytes : kCheapMergeBytes;
+    if (has_room && files.count > 1 && files.bytes <= bytes_max)
+        merge_all(db, files.live_bytes(), find_room);
 }
 
 // Renewals and elections go on while the disk is full, and each flush adds a small file. RocksDB
@@ -71,31 +125,18 @@ void RoomMerge::merge_newest(rocksdb::DB& db, const FindRoom& find_room) const {
     room_->found = false;
 }
 
-void RoomMerge::merge_all(rocksdb::DB& db, const FindRoom& find_room) const {
-    std::vector<rocksdb::LiveFileMetaData> files;
-    db.GetLiveFilesMetaData(&files);
-    // The history's files hold no deletions, and must stay separate so that each can be removed.
-    const rocksdb::Slice first_key(&kv::kUserPrefix, 1);
-    std::erase_if(files, [&](const auto& file) { return first_key.compare(file.largestkey) > 0; });
-    std::uint64_t bytes = 0, written = 0, deleted = 0;
-    for (const rocksdb::LiveFileMetaData& file : files) {
-        bytes += file.size;
-        written += file.num_entries - file.num_deletions;
-        deleted += file.num_deletions;
-    }
-    if (bytes < kWorthMerging || written == 0 || 4 * deleted < written) return;
-    const std::uint64_t rest = (bytes / written + 1) * (written - std::min(written, deleted));
-
+void RoomMerge::merge_all(rocksdb::DB& db, std::uint64_t live_bytes,
+                          const FindRoom& find_room) const {
     rocksdb::CompactRangeOptions all;
     all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
     // The log may take back the room that was found, and no further flush need come.
     for (int attempt = 0; attempt < kAttempts; ++attempt) {
         // A merge that is under way may hold all the room, until it fails.
         db.PauseBackgroundWork().PermitUncheckedError();
-        room_->found = find_room(rest + rest / 4);
+        room_->found = find_room(live_bytes + live_bytes / 4);
         db.ContinueBackgroundWork().PermitUncheckedError();
         if (!room_->found) return;
-        const rocksdb::Status merged = db.CompactRange(all, &first_key, nullptr);
+        const rocksdb::Status merged = db.CompactRange(all, &kFirstMergedKey, nullptr);
         room_->found = false;
         if (!merged.IsNoSpace()) return;
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
-// room_merge: the merge that gives back the room of deleted keys on a disk that is nearly full.
+// room_merge: the merges that give back the space of deleted keys.
 //
-// RocksDB merges after further flushes, which a full disk never sees. And once a merge has found no
-// room, it wants as much as the next one reads, however little that will write.
+// RocksDB merges after further flushes, which neither an idle node nor a full disk sees. And once a
+// merge has found no room, it wants as much as the next one reads, however little that will write.
 //
 // Owns: when all files are merged at once, and when the newest small ones are. Must not know: what
 // they hold, where room comes from.
@@ -22,17 +22,25 @@ public:
     // `env` must outlive it.
     explicit RoomMerge(rocksdb::Env& env);
 
-    // For the options of the database: stops its own merges while the disk has no room for them.
-    const std::shared_ptr<rocksdb::SstFileManager>& manager() const { return manager_; }
+    // Returns true if that many bytes can be written.
+    using FindRoom = std::function<bool(std::uint64_t)>;
 
-    // Merges if room is short, a quarter of the keys is deleted, and `find_room` finds it for the
-    // bytes of the rest. Blocks meanwhile. A merge that fails changes nothing.
-    void run_if_due(rocksdb::DB& db, const std::function<bool(std::uint64_t)>& find_room) const;
+    // Makes the database stop its own merges while the disk has no room for them, and continue them
+    // while a file consists mostly of tombstones.
+    void configure(rocksdb::Options& options) const;
+
+    // A merge that fails changes nothing.
+
+    // Has the files merged if a quarter of the keys is deleted. That happens in the background,
+    // unless room is short.
+    void run_if_due(rocksdb::DB& db, const FindRoom& find_room) const;
+    // Merges a small state, or one with many deleted keys, if that takes a few seconds at most.
+    void run_if_cheap(rocksdb::DB& db, const FindRoom& find_room) const;
 
 private:
     class Room;
-    using FindRoom = std::function<bool(std::uint64_t)>;
-    void merge_all(rocksdb::DB& db, const FindRoom& find_room) const;
+
+    void merge_all(rocksdb::DB& db, std::uint64_t live_bytes, const FindRoom& find_room) const;
     void merge_newest(rocksdb::DB& db, const FindRoom& find_room) const;
 
     std::shared_ptr<Room> room_;

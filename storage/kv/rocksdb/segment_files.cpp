@@ -71,6 +71,14 @@ rocksdb::Status put(rocksdb::SstFileWriter& writer, std::uint64_t segment,
     return status;
 }
 
+rocksdb::Status remove_from_copy(rocksdb::Options options, const std::string& directory) {
+    options.disable_auto_compactions = true;
+    options.sst_file_manager = nullptr;
+    std::unique_ptr<rocksdb::DB> db;
+    const rocksdb::Status opened = file_format::open(options, directory, db);
+    return opened.ok() ? remove(*db, 0, UINT64_MAX) : opened;
+}
+
 bool exist(rocksdb::DB& db, std::uint64_t first, std::uint64_t last) {
     const std::string low = kv::name_of_block(first, 0), high = kv::name_of_block(last, UINT64_MAX);
     std::vector<rocksdb::LiveFileMetaData> files;

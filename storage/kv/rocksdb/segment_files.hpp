@@ -33,6 +33,9 @@ std::unique_ptr<SegmentSource> open_copy(std::shared_ptr<rocksdb::Env> env,
 rocksdb::Status put(rocksdb::SstFileWriter& writer, std::uint64_t segment,
                     std::span<const std::string_view> blocks);
 
+// Removes all segments from a checkpoint. Its history then begins at its last revision.
+rocksdb::Status remove_from_copy(rocksdb::Options options, const std::string& directory);
+
 // These two functions concern the segments from `first` to `last`, inclusive.
 bool exist(rocksdb::DB& db, std::uint64_t first, std::uint64_t last);
 rocksdb::Status remove(rocksdb::DB& db, std::uint64_t first, std::uint64_t last);

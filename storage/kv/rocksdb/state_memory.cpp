@@ -40,6 +40,7 @@ void copy_usage(const From& from, To& to, Copy copy) {
     copy(from.value_index, to.value_index);
     copy(from.records, to.records);
     copy(from.records_capacity, to.records_capacity);
+    copy(from.borrowed_by_values, to.borrowed_by_values);
     copy(from.changes, to.changes);
 }
 
@@ -80,7 +81,8 @@ void StateMemory::resize(const StateUsage& usage) {
     copy_usage(usage, usage_,
                [](std::uint64_t from, auto& to) { to.store(from, std::memory_order_relaxed); });
     const std::uint64_t taken = usage.leases + usage.sessions + usage.expiries + usage.history +
-                                usage.outcome_notes + usage.value_index + usage.records_capacity;
+                                usage.outcome_notes + usage.value_index + usage.records_capacity +
+                                usage.borrowed_by_values;
     const std::uint64_t capacity = capacity_beside(taken, bytes_);
     if (capacity == cache_capacity()) return;
     capacity_.store(capacity, std::memory_order_relaxed);

@@ -28,6 +28,7 @@ struct StateUsageOf {
     Bytes leases{}, sessions{}, expiries{}, history{}, outcome_notes{}, value_index{};
     // The block cache also leaves room for the capacity of the record cache.
     Bytes records{}, records_capacity{};
+    Bytes borrowed_by_values{};  // The cache of large values exceeds its own size by this much.
     // The changes since the last flush began have a limit of their own, and are only reported.
     Bytes changes{};
 };
