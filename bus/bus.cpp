@@ -264,10 +264,10 @@ void Bus::tell_taken() {
 void Bus::tell_connected() {
     ConnectionCount& count = client_port_.gate().count();
     count.settle(context_.now());
-    const ClientsConnected now{count.connected(), client_port_.gate().refused()};
-    if (now == connected_told_) return;
-    connected_told_ = now;
-    tell({ActorName::gateway}, now);
+    ClientsConnected now{count.connected(), client_port_.gate().refused()};
+    const bool changed = std::exchange(connected_told_, now) != now;
+    now.closed = client_port_.gate().closed().take(context_.now());
+    if (changed || !now.closed.empty()) tell({ActorName::gateway}, std::move(now));
 }
 
 // A long turn may cause an election: then the log names the reason.

@@ -111,7 +111,10 @@ public:
     void on(const PeersUnreachable& unreachable, const Envelope&) {
         status_.on_unreachable(unreachable);
     }
-    void on(const ClientsConnected& connected, const Envelope&) { status_.on_connected(connected); }
+    void on(const ClientsConnected& connected, const Envelope&) {
+        status_.on_connected(connected);
+        watches_.on_closed(connected.closed);
+    }
     void on(const LongestTurn& turn, const Envelope&) { status_.on_turn(turn); }
     void on(const BodyPieceReply& reply, const Envelope&) { writes_.on_pieces(reply); }
     void on(const AuditRead& page, const Envelope&) { audits_.on_read(page); }

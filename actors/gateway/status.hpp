@@ -40,7 +40,9 @@ public:
     void on_peer_up(NodeId peer);
     void on_leader_changed(const LeaderChanged& changed);
     void guarded_by(const GatewayAccess& access) { access_ = &access; }
-    void on_connected(const ClientsConnected& connected) { connected_ = connected; }
+    void on_connected(const ClientsConnected& connected) {
+        connected_ = {connected.connected, connected.refused};
+    }
     void on_settings(std::vector<SettingValue> in_force) { settings_ = std::move(in_force); }
     void on_turn(const LongestTurn& turn) { turn_ = turn; }
     void on_unreachable(const PeersUnreachable& unreachable) { unreachable_ = unreachable; }

@@ -84,6 +84,7 @@ void ClientGate::on_disconnected(int fd, Moment now) {
     else if (shaken_hands_ > 0)
         --shaken_hands_;
     count_.closed(fd);
+    closed_.closed(fd, now);
 }
 
 std::string_view ClientGate::heard(const zmq::message_t& frame) {

@@ -12,6 +12,7 @@
 
 #include <zmq.hpp>
 
+#include "bus/client_port/closed_connections.hpp"
 #include "bus/client_port/connection_count.hpp"
 #include "bus/config.hpp"
 #include "bus/frames.hpp"
@@ -37,6 +38,7 @@ public:
     void look(Moment now) { limit_.look(now); }
     // The connections so far.
     ConnectionCount& count() { return count_; }
+    ClosedConnections& closed() { return closed_; }
     void close() { limit_.close(); }
 
 private:
@@ -48,6 +50,7 @@ private:
     KnownKeys& keys_;
     Complaints& complaints_;
     ConnectionCount count_;
+    ClosedConnections closed_;
     PortLimit limit_;
     bool failed_ = false;           // a handshake; the end of its connection is reported next
     std::size_t shaken_hands_ = 0;  // successful handshakes of open connections

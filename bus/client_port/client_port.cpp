@@ -153,7 +153,10 @@ void ClientPort::add_message(std::vector<ClientFrame>& requests, bool whole) {
     const bool parcel = is_parcel(body) && open_parcel(body, opened_);
     if (is_parcel(body) && !parcel) request.fault = ClientFault::parcel;
     RouteCache::Arrival arrival = routes_.arrived(packed_, parcel);
-    if (arrival.socket_unknown) shared_.load.native_sockets().note(packed_, socket());
+    if (arrival.socket_unknown) {
+        shared_.load.native_sockets().note(packed_, socket());
+        gate_.closed().heard(socket(), client_of(packed_), steady_now());
+    }
     request.route = std::move(arrival.route);
     if (parcel) {
         for (const std::string_view one : opened_) add_copy(requests, request, one);

@@ -87,7 +87,10 @@ struct RepliesTaken {
 struct ClientsConnected {
     std::uint64_t connected = 0;
     std::uint64_t refused = 0;
-    RAFTBUS_FIELDS(ClientsConnected, connected, refused);
+    // These connections have probably closed since the last message. Each is the first frame of its
+    // routes, packed.
+    std::vector<SharedBytes> closed = {};
+    RAFTBUS_FIELDS(ClientsConnected, connected, refused, closed);
 };
 
 // ---- the thread

@@ -527,6 +527,19 @@ void GatewayWatches::maybe_speak(WatchNumber number, std::optional<Duration> lea
     schedule(number, watched);
 }
 
+// One message for each route shows whether the client is gone.
+void GatewayWatches::on_closed(const std::vector<SharedBytes>& connections) {
+    absl::btree_set<std::string_view> closed, probed;
+    for (const SharedBytes& connection : connections)
+        if (by_connection_.contains(connection.view())) closed.insert(connection.view());
+    if (closed.empty()) return;
+    for (auto& [number, watched] : watches_) {
+        const std::string_view route = watched.route.view();
+        if (!watched.request && closed.contains(client_of(route)) && probed.insert(route).second)
+            say(watched, client::ProgressReply{told(watched), ++watched.seq});
+    }
+}
+
 void GatewayWatches::on_leader_changed(const LeaderChanged& leader) {
     leader_ = leader.leader;
     if (leader_) leaderless_.stop();

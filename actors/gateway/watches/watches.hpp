@@ -71,6 +71,8 @@ public:
     void on_news(const WatchEvents& events);
     void on_taken(const StreamsTaken& taken) { streams_.on_taken(taken); }
     void on_report(const ReplicatorReport& report);
+    // Ends the watches of those connections that have really closed.
+    void on_closed(const std::vector<SharedBytes>& connections);
     void on_leader_changed(const LeaderChanged& leader);
     void on_timer(TimerId id);
     void send_waiting();
