@@ -171,7 +171,11 @@ void StateCopy::open(Session& session, const std::string& what) {
         *stored_, head_, [&](std::uint64_t done) { progress.bytes("checking", done, all); });
     if (!counts) refuse(counts.error());
     counts_ = *counts;
-    open_view(session.options);
+    try {
+        open_view(session.options);
+    } catch (const DiskFailed& failed) {
+        throw Failure(Exit::refused, failed.what(), "name another directory with --tmp");
+    }
 }
 
 void StateCopy::open_view(const Options& options) {
@@ -199,7 +203,8 @@ void StateCopy::open_view(const Options& options) {
 void StateCopy::open_view_at(std::uint64_t revision) {
     const bool back = revision < head_.revision;
     auto view =
-        StateView::open(*stored_, made(), back ? std::optional(LogIndex(revision)) : std::nullopt);
+        StateView::open(*stored_, made(), back ? std::optional(LogIndex(revision)) : std::nullopt,
+                        scratch_->path + "/changes");
     if (!view && !back) throw Failure(Exit::refused, view.error().message, "use another backup");
     if (!view)
         throw Failure(

@@ -89,10 +89,10 @@ public:
 
 private:
     bool file(LogIndex first, std::string_view text) {
-        LogIndex next = first;
+        if (std::exchange(file_, first) != first) next_ = first;
         while (std::optional<Write> one = Write::take(text)) {
-            if (one->last >= walk.reached && !write(*one, next)) return false;
-            next = one->last.next();
+            if (one->last >= walk.reached && !write(*one, next_)) return false;
+            next_ = one->last.next();
         }
         return text.find('\0') == std::string_view::npos || damaged();
     }
@@ -119,20 +119,25 @@ private:
 
     // No line is visited unless the whole write is sound.
     bool lines(const Write& one) {
-        std::vector<ArchiveLine> all;
+        const auto wanted = [&](const ArchiveLine& line) {
+            return line.revision > walk.reached && line.revision <= up_to_;
+        };
+        bool empty = true;
         for (std::string_view rest = one.lines; !rest.empty();) {
             const std::optional<ArchiveLine> line = ArchiveLine::parse(take_field('\n', rest));
             if (!line) return one.first ? newer() : damaged();  // The write's checksum matches.
-            if (line->revision <= walk.reached || line->revision > up_to_) continue;
-            if (!line->known()) return newer();
-            all.push_back(*line);
-            all.back().complete = one.first.has_value();
+            if (wanted(*line) && !line->known()) return newer();
+            empty = empty && !wanted(*line);
         }
-        // Revisions without lines may have changed what an older release did not archive.
-        if (all.empty() && !one.first) all.push_back({.revision = walk.reached.next()});
+
         walk.stopped = walk.confirmed = {};
-        for (const ArchiveLine& line : all) {
-            if (visit_(line)) continue;
+        // Revisions without lines may have changed what an older release did not archive.
+        if (empty && !one.first && !visit_({.revision = walk.reached.next()}))
+            return stop(End::asked, {});
+        for (std::string_view rest = one.lines; !rest.empty();) {
+            ArchiveLine line = ArchiveLine::parse(take_field('\n', rest)).value();
+            line.complete = one.first.has_value();
+            if (!wanted(line) || visit_(line)) continue;
             walk.reached = line.revision.previous();
             return stop(End::asked, {});
         }
@@ -161,6 +166,7 @@ private:
     const std::uint64_t incarnation_;
     const LogIndex up_to_;
     const VisitLine& visit_;
+    LogIndex file_, next_;  // The first revision of the current file, and that of its next write.
 };
 
 // The main directory decides which history is followed. The others supply what it lacks.

@@ -67,14 +67,12 @@ struct Finished {
     LogIndex through;
 };
 
-Result<std::string> content_of(const Path& path) {
-    std::ifstream file(path, std::ios::ate);
-    if (!file) return failed(path);
-    std::string text(static_cast<std::size_t>(file.tellg()), '\0');
-    file.seekg(0).read(text.data(), static_cast<std::streamsize>(text.size()));
-    if (file.bad()) return failed(path);
-    text.resize(static_cast<std::size_t>(file.gcount()));
-    return text;
+// Returns the end of the last write that begins its closing line after `from`, or 0.
+std::size_t end_of_last_write(std::string_view text, std::size_t from) {
+    text = text.substr(0, text.rfind('\n') + 1);
+    if (text.size() <= from) return 0;
+    const std::size_t mark = text.substr(from).rfind("\n" + std::string(kThroughMark));
+    return mark == std::string_view::npos ? 0 : text.find('\n', from + mark + 1) + 1;
 }
 
 bool has_zeros(std::string_view line) {
@@ -153,9 +151,20 @@ Status each_file(const std::string& directory, std::string_view name, LogIndex f
     auto at = files->upper_bound(from);
     if (at != files->begin()) --at;
     for (; at != files->end(); ++at) {
-        const auto text = audit::content_of(at->second);
-        if (!text) return text.error();
-        if (!use(at->first, *text)) break;
+        std::ifstream file(at->second);
+        if (!file) return audit::failed(at->second);
+        for (std::string text; file;) {
+            constexpr std::size_t kReadBytes = 1 << 20;
+            const std::size_t kept = text.size();
+            text.resize(kept + kReadBytes);
+            file.read(text.data() + kept, kReadBytes);
+            if (file.bad()) return audit::failed(at->second);
+            text.resize(kept + static_cast<std::size_t>(file.gcount()));
+            const std::size_t whole = file ? audit::end_of_last_write(text, kept) : text.size();
+            if (whole > 0 && !use(at->first, std::string_view(text).substr(0, whole)))
+                return Done{};
+            text.erase(0, whole);
+        }
     }
     return Done{};
 }

@@ -43,8 +43,8 @@ void append_line(std::string& lines, const AuditRecord& record);
 // before that revision. The files may be written meanwhile.
 Result<AuditRead> read_audit_files(const std::string& directory, const ReadAudit& query);
 
-// Calls `use` with the first revision and the whole content of each file of that name, in order,
-// from the one that holds `from` on, until it returns false.
+// Calls `use` with the first revision and the content of each file of that name, in order, from the
+// one that holds `from` on, until it returns false. A large file comes in parts of whole writes.
 Status each_file(const std::string& directory, std::string_view name, LogIndex from,
                  const std::function<bool(LogIndex first, std::string_view text)>& use);
 // Removes the next field, which ends with `end`, from the text.

@@ -9,14 +9,30 @@
 namespace raftbus {
 
 Result<std::unique_ptr<StateView>> StateView::open(KvArchive& stored, WallTime made,
-                                                   std::optional<LogIndex> back_to) {
-    std::unique_ptr<StateView> view(new StateView(stored, made));
+                                                   std::optional<LogIndex> back_to,
+                                                   std::string scratch) {
+    std::unique_ptr<StateView> view(new StateView(stored, made, std::move(scratch)));
     if (const Status loaded = stored.load_parts(view->parts_, back_to.has_value()); !loaded)
         return loaded.error();
     view->take_parts();
     if (back_to)
         if (const Status there = view->go_back_to(*back_to); !there) return there.error();
     return view;
+}
+
+std::string StateView::Amended::encode() const {
+    std::string bytes;
+    append_sized(bytes, value);
+    for (const std::uint64_t number :
+         {revision, static_cast<std::uint64_t>(expires_at.value), ttl_ms, lease})
+        append_varint(bytes, number);
+    return bytes;
+}
+
+StateView::Amended StateView::Amended::decode(std::string_view bytes) {
+    VarintReader in(bytes);
+    return {in.sized(), in.number(), WallTime(static_cast<std::int64_t>(in.number())), in.number(),
+            in.number()};
 }
 
 void StateView::take_parts() {
@@ -62,13 +78,15 @@ Status StateView::go_back_to(LogIndex revision) {
 void StateView::each_change(LogIndex revision,
                             const std::function<bool(const ChangeRecord&)>& use) const {
     const HistoryView view = parts_.history.view({}, parts_.progress.applied.index);
-    const auto page_at = [&](const HistoryPosition& at) {
-        return read_piece(view, stored_, at, 1);
+    // Only the replaced values of later revisions are read from the value files.
+    const std::vector<WantedChanges> wanted{
+        {.keys = {}, .from = {revision.next()}, .values = false}};
+    const auto page_at = [&](const ChangePosition& at) {
+        return read_piece(view, stored_, at, 1, wanted);
     };
     try {
-        HistoryPosition at = page_at({revision}).begin;
-        if (at.revision && at.ordinal == 0)
-            at = page_at({at.revision.previous(), UINT64_MAX}).begin;
+        ChangePosition at = page_at({revision}).begin;
+        if (at.revision && at.offset == 0) at = page_at({at.revision.previous(), UINT64_MAX}).begin;
         while (at < view.end) {
             const HistoryPiece piece = page_at(at);
             const auto each = [&](const ChangeRecord& change, auto) { return use(change); };
@@ -115,11 +133,11 @@ void StateView::drop_leases_granted_after(LogIndex revision) {
 }
 
 void StateView::undo(const ChangeRecord& undo) {
-    std::optional<Amended>& amended = amended_[std::string(undo.key)];
-    if (!undo.before) return;
+    if (!undo.before) return amended_.put(undo.key, {});
     const KvFound& before = *undo.before;
     const ChangeRecord::Leased& leased = undo.leased;
-    amended = {std::string(before.value), before.revision, before.expires_at, 0, leased.id};
+    amended_.put(undo.key,
+                 Amended{before.value, before.revision, before.expires_at, 0, leased.id}.encode());
     lost_leases_ |= may_be_old(LogIndex(undo.revision)) && before.expires_at && !leased.id;
     if (!leased.id) return;
     const Held then{leased.ttl_ms, before.expires_at, name_of(leased.owner), leased.session};
@@ -140,11 +158,11 @@ void StateView::on_time(WallTime time, std::optional<WallTime> clock) {
 }
 
 void StateView::on_change(const Change& change) {
-    std::optional<Amended>& amended = amended_[std::string(change.key)];
-    amended.reset();
-    if (change.event != KeyEvent::set) return;
-    amended = {std::string(change.value), change.revision,
-               change.ttl_ms ? after(change.ttl_ms) : WallTime(), change.ttl_ms, change.lease};
+    if (change.event != KeyEvent::set) return amended_.put(change.key, {});
+    const Amended amended{change.value, change.revision,
+                          change.ttl_ms ? after(change.ttl_ms) : WallTime(), change.ttl_ms,
+                          change.lease};
+    amended_.put(change.key, amended.encode());
 }
 
 void StateView::on_part(const PartChange& change) {
@@ -214,18 +232,22 @@ Result<std::uint64_t> StateView::each(std::string_view prefix,
         expired += !shown;
         wanted = !shown || use(*shown);
     };
-    auto next = amended_.lower_bound(prefix);
+    ScratchMap::Cursor next(amended_, prefix);
+    // Returns true if the key `up_to` itself is amended.
     const auto visit_amended = [&](std::optional<std::string_view> up_to) {
-        for (; wanted && next != amended_.end() && next->first.starts_with(prefix) &&
-               (!up_to || next->first <= *up_to);
-             ++next)
-            if (const std::optional<Amended>& one = next->second)
-                visit({next->first, one->value, one->revision, one->ttl_ms, one->lease},
-                      one->expires_at);
+        bool reached = false;
+        for (; wanted && next.valid() && next.key().starts_with(prefix) &&
+               (!up_to || next.key() <= *up_to);
+             next.next()) {
+            reached = next.key() == up_to;
+            if (next.value().empty()) continue;
+            const Amended one = Amended::decode(next.value());
+            visit({next.key(), one.value, one.revision, one.ttl_ms, one.lease}, one.expires_at);
+        }
+        return reached;
     };
     const Status read = stored_.each(prefix, [&](std::string_view key, const KvFound& found) {
-        visit_amended(key);
-        if (!wanted || amended_.contains(key)) return wanted;
+        if (visit_amended(key) || !wanted) return wanted;
         const std::uint64_t lease = parts_.leases.of(key);
         const WallTime expires_at =
             lease ? parts_.leases.find(lease)->expires_at : found.expires_at;
@@ -242,8 +264,8 @@ Result<std::uint64_t> StateView::each(std::string_view prefix,
 // An archive that has only keys shows the end of a lease only as the loss of its keys.
 std::vector<StateView::Lease> StateView::leases() const {
     std::set<std::uint64_t> bound;
-    for (const auto& [key, amended] : amended_)
-        if (approximate_ && amended) bound.insert(amended->lease);
+    for (ScratchMap::Cursor next(amended_, {}); approximate_ && next.valid(); next.next())
+        if (!next.value().empty()) bound.insert(Amended::decode(next.value()).lease);
     const auto may_have_ended = [&](std::uint64_t id, const Held& lease) {
         const Leases::Lease* stored = parts_.leases.find(id);
         if (bound.contains(id)) return false;

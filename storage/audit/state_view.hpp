@@ -2,14 +2,16 @@
 // state_view: the keys, leases, quotas and settings of a backup, as of its revision, an earlier one
 // from its history, or a later one from an archive.
 //
-// Owns: what differs from the stored state, in memory, and the time that each key and lease has
-// left. Must not know: files, what the view is used for.
+// Owns: the keys that differ from the stored state, in temporary files, and the time that each key
+// and lease has left. Its methods throw DiskFailed if those files fail. Must not know: what the
+// view is used for.
 #pragma once
 
 #include <map>
 
 #include "storage/audit/archive_reader.hpp"
 #include "storage/kv/rocksdb/archive.hpp"
+#include "storage/kv/rocksdb/scratch_map.hpp"
 
 namespace raftbus {
 
@@ -32,9 +34,11 @@ public:
     using Settings = std::map<std::string, std::uint64_t, std::less<>>;  // by name
 
     // `stored` outlives the view. `made`: the time of day of the backup. `back_to`: an earlier
-    // revision; the error says how far back the history reaches.
+    // revision; the error says how far back the history reaches. `scratch` is a directory for the
+    // temporary files, which the caller removes.
     static Result<std::unique_ptr<StateView>> open(KvArchive& stored, WallTime made,
-                                                   std::optional<LogIndex> back_to);
+                                                   std::optional<LogIndex> back_to,
+                                                   std::string scratch);
 
     // These move the view forward.
     void on_time(WallTime time, std::optional<WallTime> clock) override;
@@ -55,11 +59,14 @@ public:
 
 private:
     struct Amended {
-        std::string value;
+        std::string_view value;
         std::uint64_t revision = 0;
         WallTime expires_at;       // 0: never
         std::uint64_t ttl_ms = 0;  // when it was written
         std::uint64_t lease = 0;
+
+        std::string encode() const;
+        static Amended decode(std::string_view bytes);
     };
     struct Held {
         std::uint64_t ttl_ms = 0;
@@ -68,7 +75,8 @@ private:
         bool session = false;
     };
 
-    StateView(KvArchive& stored, WallTime made) : stored_(stored), time_(made) {}
+    StateView(KvArchive& stored, WallTime made, std::string scratch)
+        : stored_(stored), amended_(std::move(scratch)), time_(made) {}
     void take_parts();
     Status go_back_to(LogIndex revision);
     // Calls `use` for the changes from `revision` on, and the one before, until it returns false.
@@ -83,8 +91,8 @@ private:
     std::optional<Key> alive(Key key, WallTime expires_at) const;
 
     KvArchive& stored_;
-    KvParts parts_;                                                       // as stored
-    std::map<std::string, std::optional<Amended>, std::less<>> amended_;  // nullopt: it is absent
+    KvParts parts_;       // as stored
+    ScratchMap amended_;  // An encoded Amended for each changed key; no bytes if the key is absent.
     std::map<std::uint64_t, Held> leases_;
     Quotas quotas_;
     Settings settings_;
