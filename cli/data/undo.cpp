@@ -6,6 +6,7 @@
 #include <span>
 
 #include "cli/data/differences.hpp"
+#include "cli/data/final_changes.hpp"
 #include "cli/data/requests.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "toolkit/display.hpp"
@@ -27,9 +28,13 @@ public:
         : client_(*session.client), revision_(revision) {
         if (revision == 1) return;
         std::vector<KeyDifference> changes = differences(session, revision - 1, revision);
+        const std::vector<bool> is_final = final_changes(client_, changes, revision);
         Progress progress(session.output);
         for (std::size_t i = 0; i < changes.size(); ++i) {
-            add(std::move(changes[i]));
+            if (is_final[i])
+                reverts.push_back({std::move(changes[i])});
+            else
+                add(std::move(changes[i]));
             progress.count("checking", i + 1, changes.size(), "keys");
         }
     }

@@ -191,10 +191,10 @@ public:
         if (!previous.asked) return *this;
         if (!previous.revision) return field("previous", Nil{});
         write_name("previous");
-        MapWriter(sink_.flushed())
-            .field("value", Binary{previous.value})
-            .field("revision", previous.revision)
-            .fields_of(previous.version);
+        MapWriter map(sink_.flushed());
+        map.field("value", Binary{previous.value}).field("revision", previous.revision);
+        map.fields_of(previous.version);
+        if (previous.expiring) map.field("expiring", true);
         return *this;
     }
     void write(Milliseconds time) { packer_.pack_int64(time.of.value / 1000); }

@@ -3,8 +3,9 @@
 
 import unittest
 
-from cluster import eventually
+from cluster import NEWEST, Cluster, eventually
 from commands import HOUR_MS, WithClusters
+from metrics_test import figure, with_http
 
 
 class Undo(WithClusters):
@@ -37,6 +38,33 @@ class Undo(WithClusters):
             self.done(self.node, "SET", key="k", value="guest")
             self.done(self.node, "DELETE", key="k")
             self.assertIn("was written again", self.cli(self.node, "undo", mistake, exits=1).stderr)
+
+    def set_many(self) -> None:
+        self.done(self.node, "TXN", then=[dict(op="SET", key=f"k{n}", value="v") for n in range(1_000)])
+
+    def test_many_keys_take_few_requests_and_keep_their_lifetimes(self) -> None:
+        self.node = self.enterContext(with_http(Cluster(1, ["--history", "1h"])))
+        self.node.wait_until_ready()
+        eventually(lambda: self.node.status(1)["cluster_version"] == NEWEST, "the cluster has agreed on its version")
+        self.set_many()
+        lease = self.done(self.node, "LEASE", ttl_ms=HOUR_MS)["lease"]
+        self.done(self.node, "SET", key="k5", value="v", lease=lease)
+        self.done(self.node, "SET", key="k7", value="v", ttl_ms=HOUR_MS)
+        mistake = self.done(self.node, "DELETE", prefix="k")["revision"]
+        self.done(self.node, "SET", key="k-new", value="v")
+        self.assertIn("undone 1000", self.cli(self.node, "undo", mistake).stdout)
+        self.assertEqual(figure(self.node.node(1), 'request_duration_seconds_count{op="HISTORY",code="OK"}'), 2)
+        self.assertEqual(len(self.contents(self.node)), 1_001)
+        self.assertEqual(set(self.ttls(self.node)), {"k5", "k7"})
+        self.assertEqual(self.leases(self.node), {lease: (HOUR_MS, 1)})
+
+    def test_a_later_write_to_one_of_many_keys_refuses_it(self) -> None:
+        self.set_many()
+        mistake = self.done(self.node, "DELETE", prefix="k")["revision"]
+        self.done(self.node, "SET", key="k999", value="guest")
+        self.done(self.node, "DELETE", key="k999")
+        self.assertIn("was written again", self.cli(self.node, "undo", mistake, exits=1).stderr)
+        self.assertEqual(self.contents(self.node), {})
 
     def test_an_undo_that_stopped_halfway_is_continued(self) -> None:
         self.done(self.node, "TXN", then=[dict(op="SET", key=f"k{n}", value="v") for n in range(600)])

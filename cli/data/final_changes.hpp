@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: MPL-2.0
+// final_changes: finds, with one watch, the keys that undo can revert without reading their
+// history.
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "cli/data/differences.hpp"
+
+namespace raftbus::cli {
+
+// Returns one flag for each of `changes`, which are the differences that `revision` made, in key
+// order. A flag is true only if the revision wrote or deleted the key once, the replaced value had
+// no TTL or lease, and the key has not changed since. All flags are false if a watch cannot tell,
+// or would cost more than a request for each key. Throws Failure.
+std::vector<bool> final_changes(Client& client, std::span<const KeyDifference> changes,
+                                std::uint64_t revision);
+
+}  // namespace raftbus::cli
