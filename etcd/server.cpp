@@ -9,6 +9,7 @@ namespace raftbus::etcd {
 Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logger& log)
     : gateway_(gateway),
       log_(log),
+      needs_user_(options.needs_user),
       tls_(options.tls),
       translator_(gateway, options.translator, steady_now()),
       sockets_(*this, {.thread_name = "raftbus-etcd",
@@ -37,11 +38,11 @@ std::unique_ptr<net::Session> Server::open_session(const net::Stream& stream,
     SessionContext context{translator_,
                            {.number = translator_.new_route(), .socket = stream.socket()},
                            std::move(on_output)};
-    if (stream.tls()) {
+    if (needs_user_) {
         context.route.user = net::common_name_of_peer(*stream.tls());
         if (context.route.user.empty()) {
-            sockets_.complain(
-                "refused a TLS handshake: the certificate must have exactly one common name");
+            sockets_.complain("refused a TLS handshake from " + stream.peer() +
+                              ": the certificate must have exactly one common name");
             return nullptr;
         }
     }

@@ -16,6 +16,7 @@ namespace raftbus::etcd {
 struct ServerOptions {
     Endpoint address;
     std::optional<net::TlsFiles> tls;
+    bool needs_user = false;          // A certificate must name a user of the node's keyring.
     std::size_t connections_max = 0;  // Further connections are closed at once.
     TranslatorOptions translator;
 };
@@ -48,6 +49,7 @@ private:
 
     LocalClients& gateway_;
     spdlog::logger& log_;
+    const bool needs_user_;
     std::optional<net::TlsContext> tls_;
     Translator translator_;
     net::Server sockets_;  // Its thread uses the other members, so it comes last.

@@ -113,3 +113,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The port's TLS certificate expires within 14 days, or has expired. Replace its files.
+      - alert: RaftbusAuthorityExpiresSoon
+        expr: raftbus_authority_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: An authority in --etcd-ca expires within 14 days, or has expired. Add a new one, and remove it.

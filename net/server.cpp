@@ -173,7 +173,7 @@ void Server::flush() {
 void Server::close(Clients::iterator client) {
     const Stream& stream = client->second.connection->stream();
     if (!stream.handshake_error().empty())
-        complain("refused a TLS handshake: " + stream.handshake_error());
+        complain("refused a TLS handshake from " + stream.peer() + ": " + stream.handshake_error());
     // A child process may hold a copy of the socket, which would keep it in the epoll set.
     ::epoll_ctl(epoll_, EPOLL_CTL_DEL, stream.socket(), nullptr);
     clients_.erase(client);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "net/stream.hpp"
 
+#include <netdb.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <sys/socket.h>
@@ -17,12 +18,29 @@ std::ptrdiff_t after_system_error() {
     return errno == EAGAIN || errno == EINTR ? 0 : -1;
 }
 
+std::string address_of_peer(int socket) {
+    sockaddr_storage storage{};
+    auto* const address = reinterpret_cast<sockaddr*>(&storage);
+    socklen_t size = sizeof storage;
+    std::array<char, NI_MAXHOST> host{};
+    if (::getpeername(socket, address, &size) != 0 ||
+        ::getnameinfo(address, size, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST) != 0)
+        return "an unknown address";
+    return host.data();
+}
+
 }  // namespace
 
 Stream::Stream(int socket, SSL_CTX* tls) : socket_(socket), tls_(tls ? SSL_new(tls) : nullptr) {
     if (!tls) return;
     if (!tls_ || SSL_set_fd(tls_, socket) != 1) throw std::bad_alloc();
     SSL_set_accept_state(tls_);
+    address_ = address_of_peer(socket);
+    record_peer_subject(*tls_, subject_);
+}
+
+std::string Stream::peer() const {
+    return subject_.empty() ? address_ : address_ + " (" + subject_ + ")";
 }
 
 Stream::~Stream() {

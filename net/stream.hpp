@@ -35,6 +35,8 @@ public:
     bool awaits_writable() const { return awaits_writable_; }
     // Returns why the TLS handshake has failed, or the empty string.
     const std::string& handshake_error() const { return handshake_error_; }
+    // With TLS, returns the peer's address and the subject of its certificate, for the log.
+    std::string peer() const;
     int socket() const { return socket_; }
     // Returns null without TLS.
     const SSL* tls() const { return tls_; }
@@ -48,6 +50,7 @@ private:
     bool has_transferred_ = false;  // The stream has carried bytes of the application.
     bool is_plain_http_ = false;    // The peer has sent an HTTP request instead of a handshake.
     std::string handshake_error_;
+    std::string address_, subject_;  // They describe the peer of a TLS connection.
 };
 
 }  // namespace raftbus::net

@@ -5,6 +5,8 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
+#include <array>
 #include <ctime>
 #include <filesystem>
 #include <fstream>
@@ -31,6 +33,45 @@ int select_protocol(SSL*, const unsigned char** chosen, unsigned char* size,
     const int result = SSL_select_next_proto(const_cast<unsigned char**>(chosen), size, kProtocols,
                                              sizeof kProtocols - 1, offered, offered_size);
     return result == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
+}
+
+std::int64_t expiry_of(const X509* certificate) {
+    std::tm end{};
+    ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end);
+    return ::timegm(&end);
+}
+
+std::int64_t expiry_of_chain(SSL_CTX* context) {
+    std::int64_t earliest = expiry_of(SSL_CTX_get0_certificate(context));
+    STACK_OF(X509)* chain = nullptr;
+    SSL_CTX_get0_chain_certs(context, &chain);
+    for (int i = 0; i < sk_X509_num(chain); ++i)
+        earliest = std::min(earliest, expiry_of(sk_X509_value(chain, i)));
+    return earliest;
+}
+
+std::int64_t expiry_of_authorities(SSL_CTX* context) {
+    std::int64_t earliest = 0;
+    const STACK_OF(X509_OBJECT)* all = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
+    for (int i = 0; i < sk_X509_OBJECT_num(all); ++i) {
+        const X509* certificate = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(all, i));
+        if (certificate != nullptr && (earliest == 0 || expiry_of(certificate) < earliest))
+            earliest = expiry_of(certificate);
+    }
+    return earliest;
+}
+
+// OpenSSL discards a certificate that it refuses, so the subject is noted during the check.
+int note_subject(int verified, X509_STORE_CTX* check) {
+    const auto* connection = static_cast<const SSL*>(
+        X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    if (auto* subject = static_cast<std::string*>(SSL_get_app_data(connection))) {
+        std::array<char, 256> text{};
+        X509_NAME_oneline(X509_get_subject_name(X509_STORE_CTX_get0_cert(check)), text.data(),
+                          text.size());
+        *subject = text.data();
+    }
+    return verified;
 }
 
 Error unusable(const std::string& path, const std::string& expected) {
@@ -73,7 +114,9 @@ Result<bool> TlsContext::reload() {
         if (SSL_CTX_load_verify_file(context, files_.authority.c_str()) != 1)
             return unusable(files_.authority,
                             "the authorities of client certificates in PEM format");
-        SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+        SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
+                           note_subject);
+        X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
     }
     SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
     SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_RELEASE_BUFFERS);
@@ -84,10 +127,13 @@ Result<bool> TlsContext::reload() {
                         SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
     SSL_CTX_set_alpn_select_cb(context, select_protocol, nullptr);
     context_ = fresh;
-    std::tm end{};
-    ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(context)), &end);
-    expires_ = ::timegm(&end);
+    expires_ = expiry_of_chain(context);
+    authority_expires_ = expiry_of_authorities(context);
     return true;
+}
+
+void record_peer_subject(SSL& connection, std::string& subject) {
+    SSL_set_app_data(&connection, &subject);
 }
 
 std::string common_name_of_peer(const SSL& connection) {

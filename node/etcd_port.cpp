@@ -63,6 +63,7 @@ EtcdPort::EtcdPort(const NodeSettings& settings, spdlog::logger& log) {
     const EtcdSettings& port = settings.ports.etcd;
     if (!port.address) return;
     etcd::ServerOptions options{.address = *port.address,
+                                .needs_user = !settings.keys.empty(),
                                 .connections_max = connections_max(settings),
                                 .translator = {settings.memory / 4, DirectorySize(settings.data)}};
     if (!port.certificate.empty()) options.tls = {port.certificate, port.key, port.authority};

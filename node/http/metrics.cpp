@@ -206,11 +206,14 @@ void add_backups(Exposition& out, const Observed& observed) {
 
 void add_certificates(Exposition& out, const Certificates& certificates) {
     out.family("certificate_expiry_timestamp_seconds",
-               "Unix time at which the port's TLS certificate expires.");
+               "Unix time at which the port's TLS certificate, or one of its chain, expires.");
     for (const auto& [port, tls] :
          {std::pair("etcd", certificates.etcd), std::pair("http", certificates.http),
           std::pair("metrics", certificates.metrics)})
         if (tls) out.sample(tls->expires(), fmt::format(R"(port="{}")", port));
+    out.family("authority_expiry_timestamp_seconds",
+               "Unix time at which the first authority in --etcd-ca expires.");
+    if (certificates.etcd != nullptr) out.sample(certificates.etcd->authority_expires());
 }
 
 void add_peers(Exposition& out, const Vitals& vitals) {

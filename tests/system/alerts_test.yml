@@ -207,6 +207,17 @@ tests:
           - exp_labels: {severity: warning, port: etcd}
             exp_annotations:
               summary: The port's TLS certificate expires within 14 days, or has expired. Replace its files.
+  - interval: 1m
+    input_series:
+      - {series: raftbus_authority_expiry_timestamp_seconds, values: 1210260x26}
+    alert_rule_test:
+      - {alertname: RaftbusAuthorityExpiresSoon, eval_time: 10m, exp_alerts: []}
+      - alertname: RaftbusAuthorityExpiresSoon
+        eval_time: 24m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: An authority in --etcd-ca expires within 14 days, or has expired. Add a new one, and remove it.
   - name: A node's alert lasts as long as its outage, and other targets raise none
     interval: 5m
     input_series:

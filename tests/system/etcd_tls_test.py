@@ -3,11 +3,12 @@
 
 import ssl
 import subprocess
+import time
 import unittest
 
 from cluster import PATIENCE, Cluster, eventually
 from etcd_port import JsonClient, configure, etcdctl
-from metrics_test import get
+from metrics_test import figure, get, with_http
 from secure import SecureCluster
 
 
@@ -57,7 +58,7 @@ class Tls(unittest.TestCase):
         for client in self.connect("admin", foreign), self.connect(None):
             with client, self.assertRaises(OSError):
                 client.ask("kv/range", key="k")
-        self.cluster.wait_for_line(1, "refused a TLS handshake")
+        self.cluster.wait_for_line(1, "refused a TLS handshake from 127.0.0.1 (/CN=admin)")
         self.assertEqual(get(self.node.etcd, "/version"),
                          (400, "This port requires TLS. Use https:// instead of http://.\n"))
 
@@ -77,6 +78,42 @@ class Tls(unittest.TestCase):
         self.assertEqual(serial_number(), first)
         self.issue("node", "--host", "127.0.0.1")
         eventually(lambda: serial_number() != first, "the node has its new certificate")
+
+
+class OtherAuthorities(unittest.TestCase):
+    def issue(self, name, issuer, days, subject, *extensions):
+        signed = ["-CA", f"{issuer}.pem", "-CAkey", f"{issuer}.key"] if issuer else []
+        subprocess.run(["openssl", "req", "-x509", "-config", "/dev/null", "-newkey", "ed25519", "-nodes",
+                        "-subj", subject, "-days", str(days), "-keyout", f"{name}.key", "-out", f"{name}.pem", *signed,
+                        *(word for extension in extensions for word in ("-addext", extension))],
+                       cwd=self.files, check=True, capture_output=True)
+        if issuer:
+            with (self.files / f"{name}.pem").open("a") as chain:
+                chain.write((self.files / f"{issuer}.pem").read_text())
+
+    def connect(self, node, name):
+        context = ssl.create_default_context(cafile=self.files / "root.pem")
+        context.load_cert_chain(self.files / f"{name}.pem", self.files / f"{name}.key")
+        return self.enterContext(JsonClient(node.etcd, context))
+
+    def test_an_intermediate_authority_admits_only_its_own_clients_and_reports_its_expiry(self):
+        cluster = Cluster(1)
+        node, self.files = cluster.node(1), cluster.directory
+        for name, issuer, days in ("root", None, 900), ("ours", "root", 3), ("theirs", "root", 800):
+            self.issue(name, issuer, days, f"/CN={name}", "basicConstraints=critical,CA:TRUE", "keyUsage=keyCertSign")
+        for name, issuer in ("node", "ours"), ("nameless", "ours"), ("stranger", "theirs"):
+            self.issue(name, issuer, 90, f"/O={name}", "subjectAltName=IP:127.0.0.1",
+                       "extendedKeyUsage=serverAuth,clientAuth")
+        end = "-----END CERTIFICATE-----\n"
+        (self.files / "ca.pem").write_text((self.files / "ours.pem").read_text().partition(end)[0] + end)
+        node.options = ["--etcd", node.etcd, "--etcd-cert", str(self.files / "node.pem"),
+                        "--etcd-key", str(self.files / "node.key"), "--etcd-ca", str(self.files / "ca.pem")]
+        configure(self.enterContext(with_http(cluster)))
+        self.connect(node, "nameless").put("k")
+        with self.assertRaises(OSError):
+            self.connect(node, "stranger").put("k")
+        for series in "authority_expiry_timestamp_seconds", 'certificate_expiry_timestamp_seconds{port="etcd"}':
+            self.assertEqual(round((figure(node, series) - time.time()) / 86_400), 3, series)
 
 
 class Options(unittest.TestCase):
