@@ -95,7 +95,10 @@ private:
     using Text = beast::string_view;
     using Failure = beast::error_code;
 
-    void on_request_impl(beast::http::verb, Text method, Text target, int, Failure&) override {
+    void on_request_impl(beast::http::verb, Text method, Text target, int version,
+                         Failure&) override {
+        constexpr int kHttp11 = 11;
+        head.takes_chunks = version >= kHttp11;
         head.method = view_of(method);
         head.target = view_of(target);
     }

@@ -14,6 +14,7 @@ struct HttpHead {
     std::string method, target;
     std::vector<std::pair<std::string, std::string>> headers;  // The names are in lower case.
     bool keeps_connection = false;
+    bool takes_chunks = false;  // HTTP/1.0 has no chunked responses.
 
     // Takes the name in lower case. Returns null if the header is absent.
     const std::string* find(std::string_view name) const;

@@ -94,16 +94,21 @@ void HttpSession::accept_body() {
 
 void HttpSession::respond(int status, std::string_view headers, std::string body) {
     progress_.answered = true;
-    write_head(status, headers, "Content-Length: " + std::to_string(body.size()));
+    write_head(status, headers, "Content-Length: " + std::to_string(body.size()) + "\r\n");
     if (parser_.head().method != "HEAD") write(std::move(body));
 }
 
 void HttpSession::begin_chunks(int status, std::string_view headers) {
     progress_.chunked = true;
-    write_head(status, headers, "Transfer-Encoding: chunked");
+    if (!parser_.head().takes_chunks) {
+        close_after_response();  // The end of the connection is the end of the body.
+        return write_head(status, headers, {});
+    }
+    write_head(status, headers, "Transfer-Encoding: chunked\r\n");
 }
 
 void HttpSession::send_chunk(std::string_view bytes) {
+    if (!parser_.head().takes_chunks) return write(std::string(bytes));
     std::array<char, 16> digits;
     char* const end = std::to_chars(digits.begin(), digits.end(), bytes.size(), 16).ptr;
     std::string chunk(digits.data(), end);
@@ -114,14 +119,14 @@ void HttpSession::send_chunk(std::string_view bytes) {
 
 void HttpSession::end_chunks() {
     progress_.answered = true;
-    write("0\r\n\r\n");
+    write(parser_.head().takes_chunks ? "0\r\n\r\n" : "");
 }
 
 void HttpSession::write_head(int status, std::string_view headers, const std::string& framing) {
     std::string head = "HTTP/1.1 " + std::to_string(status) + " ";
     head.append(http_reason(status)).append("\r\n").append(headers);
     if (!progress_.keeps_connection) head += "Connection: close\r\n";
-    head.append(framing).append("\r\n\r\n");
+    head.append(framing).append("\r\n");
     write(std::move(head));
 }
 

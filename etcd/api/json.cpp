@@ -5,6 +5,7 @@
 
 #include <cctype>
 #include <charconv>
+#include <cmath>
 #include <nlohmann/json.hpp>
 
 namespace raftbus::etcd::json {
@@ -32,13 +33,24 @@ Value value_of(const nlohmann::json& in, DecodingLimits& limits) {
     return in.is_array() ? Value(std::move(list)) : Value(std::move(map));
 }
 
+template <class Number>
+std::optional<Number> number_in(std::string_view text) {
+    Number number = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+    if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+    return number;
+}
+
+// A number with a point or an exponent is accepted only where a double holds every integer.
 template <class Integer>
 std::uint64_t parse_integer(std::string_view text) {
-    Integer number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc() || end != text.data() + text.size())
+    constexpr double kExactEnd = 0x1p53;
+    if (const auto number = number_in<Integer>(text)) return static_cast<std::uint64_t>(*number);
+    const std::optional<double> real = number_in<double>(text);
+    if (!real || std::trunc(*real) != *real || std::abs(*real) >= kExactEnd ||
+        (*real < 0 && std::is_unsigned_v<Integer>))
         throw Malformed("expected an integer of 64 bits");
-    return static_cast<std::uint64_t>(number);
+    return static_cast<std::uint64_t>(static_cast<Integer>(*real));
 }
 
 }  // namespace
@@ -72,6 +84,8 @@ std::uint64_t integer_in(const Value& value, bool is_signed) {
         digits = std::to_string(*number);
     if (const auto* number = std::get_if<std::int64_t>(&value.data))
         digits = std::to_string(*number);
+    if (const auto* number = std::get_if<double>(&value.data))
+        digits = nlohmann::json(*number).dump();
     return is_signed ? parse_integer<std::int64_t>(digits) : parse_integer<std::uint64_t>(digits);
 }
 

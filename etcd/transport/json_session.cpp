@@ -83,8 +83,12 @@ private:
         // Any web page could otherwise make its visitor's browser write to a port on loopback.
         if (head.find("origin") != nullptr)
             return fail(own_error(Code::permission_denied, "requests from web pages are refused"));
-        if (!method) return fail(unimplemented(head.target));
-        if (head.method != (is_page ? "GET" : "POST"))
+        if (!method) {
+            RpcStatus unknown = unimplemented(head.target);
+            if (!head.path().starts_with("/v3")) unknown.code = Code::not_found;
+            return fail(unknown);
+        }
+        if (is_page ? head.method != "GET" && head.method != "HEAD" : head.method != "POST")
             return fail(own_error(Code::unimplemented, is_page ? "this path takes only GET"
                                                                : "this path takes only POST"));
         accept_body();

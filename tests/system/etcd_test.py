@@ -287,6 +287,22 @@ class BadInput(OnEtcdPort):
             connection.sendall(b"*1\r\n$4\r\nPING\r\n")
             self.assertIn(b"neither gRPC nor valid HTTP/1.1", connection.makefile("rb").read())
 
+    def test_a_whole_number_may_have_a_point_or_an_exponent(self):
+        for text, ttl in ("30.0", "30"), ("3e1", "30"), ('"3e1"', "30"), ("30.5", None), ("1e300", None):
+            self.assertEqual(self.client.raw("/v3/lease/grant", f'{{"TTL": {text}}}')[1].get("TTL"), ttl, text)
+
+    def test_head_gets_no_body_and_http_1_0_gets_no_chunks(self):
+        def answer(request):
+            host, port = self.cluster.node(1).etcd.split(":")
+            with socket.create_connection((host, int(port)), PATIENCE) as connection:
+                connection.sendall(request)
+                return connection.makefile("rb").read().split(b"\r\n\r\n", 1)
+        head, body = answer(b"HEAD /health HTTP/1.0\r\n\r\n")
+        self.assertEqual((head.split()[1], body), (b"200", b""))
+        head, body = answer(b'POST /v3/lease/keepalive HTTP/1.0\r\nContent-Length: 9\r\n\r\n{"ID": 7}')
+        self.assertEqual((b"chunked" in head, json.loads(body)["result"]["ID"]), (False, "7"))
+        self.assertEqual(self.client.raw("/nothing")[0], 404)
+
     def test_a_web_page_cannot_write(self):
         body = json.dumps(encoded({"key": self.prefix}))
         self.assertEqual(self.client.raw("/v3/kv/put", body, {"Origin": "http://example.invalid"})[0], 403)
