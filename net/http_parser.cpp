@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "net/http_parser.hpp"
 
+#include <strings.h>
+
 #include <algorithm>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/status.hpp>
@@ -172,6 +174,10 @@ HttpParser::Step HttpParser::read_head(std::string_view& input) {
     std::string_view rest = text;
     if (!beast_->consume(rest)) return {Step::Kind::malformed, beast_->error};
     if (!beast_->is_header_done()) return {Step::Kind::malformed, "its headers are incomplete"};
+    // Beast would assume an empty body, and so take the real body for the next request.
+    for (const auto& [name, value] : beast_->head.headers)
+        if (name == "transfer-encoding" && ::strcasecmp(value.c_str(), "chunked") != 0)
+            return {Step::Kind::malformed, "its Transfer-Encoding is not chunked"};
     beast_->head.keeps_connection = beast_->keep_alive() && !beast_->upgrade();
     return {Step::Kind::head};
 }

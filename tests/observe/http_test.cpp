@@ -74,7 +74,9 @@ TEST(HttpSession, RefusesMalformedRequestsWithoutWaitingForMore) {
     for (const std::string& input : std::vector<std::string>{
              "*1\r\n", "\x16\x03\x01", "PING\r\n", "GET /" + endless,
              "GET / HTTP/1.1\r\nno colon\r\n\r\n", chunked + "Content-Length: 1\r\n\r\n",
-             chunked + "\r\nxyz\r\n", chunked + "\r\n" + endless}) {
+             "POST / HTTP/1.1\r\nTransfer-Encoding: gzip\r\n\r\nGET / HTTP/1.1\r\n\r\n",
+             "POST / HTTP/1.1\r\nTransfer-Encoding: chunked, gzip\r\n\r\n", chunked + "\r\nxyz\r\n",
+             chunked + "\r\n" + endless}) {
         Echo session;
         EXPECT_THAT(session.talk(input), StartsWith("HTTP/1.1 400 Bad Request"))
             << input.substr(0, 80);
