@@ -64,6 +64,9 @@ void watch_signals_to_forward() {
     action = {};
     action.sa_handler = ignore_signal;
     sigaction(SIGPIPE, &action, nullptr);
+    // While SIGCHLD is ignored, the system discards the exit status of the command.
+    action.sa_handler = SIG_DFL;
+    sigaction(SIGCHLD, &action, nullptr);
 }
 
 int take_signal_to_forward() {

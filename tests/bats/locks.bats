@@ -67,6 +67,7 @@ free() { ! held "$1"; }
 
 @test "the exit status is the command's" {
     run -7 locked status -- sh -c 'exit 7'
+    run -7 timeout -s KILL 60 env --ignore-signal=CHLD "$RAFTBUS_BIN" lock status -- sh -c 'exit 7'
     run -143 locked status -- sh -c 'kill -TERM $$'
     run -127 locked status -- no-such-command
     says no-such-command
