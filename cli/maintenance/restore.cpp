@@ -92,10 +92,12 @@ Exit run_restore(Session& session) {
     const StateCopy copy = StateCopy::unpacked(session, options.words[0]);
     const auto plan = moving::RestorePlan::checked(session, copy.view());
     keys::revoke_as_in(copy.counts().keyring, session);
-    if (!options.on("keep-revisions")) raise_revisions_above(session, copy);
-    moving::RevisionFloor(*session.client, [&](std::string_view text) {
-        session.output.note(text);
-    }).compact_past_of(copy.revision());
+    if (!options.on("keep-revisions")) {
+        raise_revisions_above(session, copy);
+        moving::RevisionFloor(*session.client, [&](std::string_view text) {
+            session.output.note(text);
+        }).compact_past_of(copy.revision());
+    }
     if (copy.revision() != copy.head().revision)
         session.output.note(fmt::format("the keys are those of revision {}", copy.revision()));
     for (const std::string& warning : copy.warnings()) session.output.note("warning: " + warning);

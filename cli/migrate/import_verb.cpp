@@ -154,16 +154,16 @@ Options with_limits(const Session& session) {
 }
 
 void raise_revisions(const Session& session, const Intake& intake) {
-    if (intake.revision() == 0 || session.options.on("dry-run")) return;
+    if (intake.revision() == 0 || session.options.on("dry-run") ||
+        session.options.on("keep-revisions"))
+        return;
+    if (intake.keys() == 0)
+        session.output.note(
+            "the cluster's revisions are raised although no key is imported, because the source "
+            "may have issued fencing tokens; --keep-revisions prevents this");
     RevisionFloor floor(*session.client, [&](std::string_view text) { session.output.note(text); });
-    if (!session.options.on("keep-revisions")) {
-        if (intake.keys() == 0)
-            session.output.note(
-                "the cluster's revisions are raised although no key is imported, because the "
-                "source may have issued fencing tokens; --keep-revisions prevents this");
-        floor.keep_above_past(intake.revision());
-    }
-    floor.compact_past_of(intake.revision());
+    floor.keep_above_past(intake.revision());
+    if (intake.keys() > 0) floor.compact_past_of(intake.revision());
 }
 
 void check_report_file(const Options& options) {

@@ -125,7 +125,7 @@ void Mirror::begin() {
     // A mirror that is refused must not take the claim from one that runs.
     expect_safe(source);
     keep_above(source.revision);
-    floor_.compact_past_of(source.revision);
+    if (!settings_.keep_revisions) floor_.compact_past_of(source.revision);
     source_stop_ = ChangeRoute::stop_of(source.cluster, source.incarnation);
     target_stop_ = ChangeRoute::stop_of(target.cluster, target.incarnation);
     const std::optional<Place> place = noted_place();

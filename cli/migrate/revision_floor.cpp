@@ -79,6 +79,7 @@ void RevisionFloor::compact_past_of(std::uint64_t source) {
     if (facts.version() < kKnowsKeyVersions || !target_is_empty()) return;
     const std::uint64_t revision =
         std::min(std::max(facts.revision(), reached_), source + kLeadOfImport);
+    if (revision <= source) return;  // The revisions could not be raised.
     const Reply reply = target_.call({{"op", "COMPACT"}, {"revision", revision}}, Effect::writes);
     if (reply.error() == "COMPACTED") return;
     if (reply.error() != "UNAUTHORIZED")

@@ -234,9 +234,9 @@ class Coordination(OnEtcdPort):
 class MovingIn(unittest.TestCase):
     DUMP = json.dumps({"header": {"revision": 40}, "kvs": [{"key": "aw==", "value": "dg=="}], "count": 1})
 
-    def import_into(self, cluster):
-        subprocess.run([PROGRAM, "import", "--from", "etcd", "-e", cluster.node(1).client, "--key-file", "none"],
-                       input=self.DUMP, text=True, check=True, capture_output=True)
+    def import_into(self, cluster, *options):
+        subprocess.run([PROGRAM, "import", "--from", "etcd", "-e", cluster.node(1).client, "--key-file", "none",
+                        *options], input=self.DUMP, text=True, check=True, capture_output=True)
 
     def test_the_revisions_of_the_source_are_compacted(self):
         with EtcdCluster(size=1) as cluster, JsonClient(cluster.node(1).etcd) as client:
@@ -248,6 +248,14 @@ class MovingIn(unittest.TestCase):
             revision = client.done("kv/put", key="k", value="own")["header"]["revision"]
             self.import_into(cluster)
             self.assertEqual(client.done("kv/range", key="k", revision=revision)["kvs"][0]["value"], "own")
+
+    def test_an_emptied_target_keeps_its_past_if_it_keeps_its_revisions_or_gets_no_key(self):
+        for options in ["--keep-revisions"], ["--prefix", "nothing"]:
+            with EtcdCluster(size=1) as cluster, JsonClient(cluster.node(1).etcd) as client:
+                revision = client.put("k", "own")
+                client.done("kv/deleterange", key="k")
+                self.import_into(cluster, *options)
+                self.assertEqual(client.done("kv/range", key="k", revision=revision)["kvs"][0]["value"], "own")
 
     def test_a_node_refuses_a_data_directory_of_etcd(self):
         cluster = Cluster(size=1)
