@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 # planted.sh: has the simulator search for every planted bug, and prints a table of the results.
 #
-# Owns: the table's head, and its place in tests/planted/results.md. Must not know: the single bugs.
+# Owns: the columns of tests/planted/results.tsv. Must not know: the single bugs.
 set -euo pipefail
 
 usage() {
@@ -10,9 +10,9 @@ usage() {
 usage: tests/planted.sh [--write]
 
 Builds the planted bugs for release in build/ (or RAFTBUS_BUILD), plays seeds until each of them is
-found, and prints a table. Begins with the seeds that found them last time, by the table in
-tests/planted/results.md.
-  --write   begins with seed 1, and writes the table into tests/planted/results.md
+found, and prints a tab-separated table. Begins with the seeds that found them last time, from
+tests/planted/results.tsv.
+  --write   begins with seed 1, and writes the table into tests/planted/results.tsv
 
 Exit code 1 if a bug was not found within its bound, or if a run without a bug failed.
 END
@@ -33,7 +33,7 @@ case ${1:-} in
 esac
 
 cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/.."
-page=tests/planted/results.md
+results=tests/planted/results.tsv
 build=${RAFTBUS_BUILD:-build}
 program=$build/tests/planted/planted
 # shellcheck source=launch/jobs.sh
@@ -54,29 +54,33 @@ fi
 # hunt BUG: writes its row into a file of its own.
 hunt() {
     local seed=
-    [[ -n $write ]] || seed=$(sed -n "s/^| $1 |[^|]*|[^|]*| *\([0-9]*\) of .*/\1/p" "$page")
+    [[ -n $write ]] || seed=$(awk -F '\t' -v bug="$1" '$1 == bug { print $4 }' "$results")
     "$program" hunt "$1" ${seed:+"$seed"} >"$scratch/$1.row" 2>&1 || touch "$scratch/failed"
 }
 export -f hunt
-export program scratch write page
+export program scratch write results
 
 "$program" list | xargs -P "$jobs" -I {} bash -c 'hunt {}'
 
+# as_tsv: converts the program's rows, "| bug | what | where | 4 of 50 | 1.0 s | 0.1 s | rule |".
+# Any other line reports a failure, and passes unchanged.
+as_tsv() {
+    awk -F ' *[|] *' -v OFS='\t' '
+        !/^[|] / { print; next }
+        { split($5, seeds, " of "); sub(/ s$/, "", $6); sub(/ s$/, "", $7) }
+        { print $2, $3, $4, seeds[1], seeds[2], $6, $7, $8 }
+    '
+}
+
 {
-    echo "| bug | what goes wrong | planted in | seeds | virtual time | wall time | caught by |"
-    echo "| --- | --- | --- | --- | --- | --- | --- |"
-    "$program" list | while read -r bug; do cat "$scratch/$bug.row"; done
-} | tee "$scratch/table.md"
+    printf 'bug\twhat_goes_wrong\tplanted_in\tseed\tseeds_max\tvirtual_seconds\twall_seconds\tcaught_by\n'
+    "$program" list | while read -r bug; do cat "$scratch/$bug.row"; done | as_tsv
+} | tee "$scratch/table.tsv"
 
 if [[ -e $scratch/failed ]]; then
     echo "some bugs were not found, or a run without a bug failed: the table is not written" >&2
     exit 1
 fi
 if [[ -n $write ]]; then
-    awk -v table="$scratch/table.md" '
-        /<!-- end of planted bugs -->/ { skips = 0 }
-        !skips { print }
-        /<!-- planted bugs -->/ { skips = 1; while ((getline line < table) > 0) print line }
-    ' "$page" >"$scratch/page.md"
-    cat "$scratch/page.md" >"$page"
+    cat "$scratch/table.tsv" >"$results"
 fi
