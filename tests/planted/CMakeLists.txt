@@ -1,5 +1,5 @@
 # Deliberate bugs, each found by the simulator. tests/planted.sh runs them all and makes the table
-# in tests/planted/results.md. Finding them takes many runs, so only release builds have them.
+# in tests/planted/results.tsv. Finding them takes many runs, so only release builds have them.
 include(plant.cmake)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS mutants.cmake)
 
