@@ -28,7 +28,7 @@ std::optional<Catch> hunt(const Bug& bug, std::uint64_t known);
 // failed.
 std::optional<std::string> control(const Bug& bug, std::uint64_t seed);
 
-// A row of the table in tests/planted/results.md.
+// A row of the table in tests/planted/results.tsv.
 std::string row_of(const Bug& bug, const Catch& caught);
 
 }  // namespace raftbus::planted
