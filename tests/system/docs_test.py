@@ -25,8 +25,7 @@ RUN_ELSEWHERE = [
     ("docs/clients/javascript.md", "system/clients_test.py", "js", False),
     ("docs/clients/cpp.md", "system/library_test.py", "cpp", False),
     ("docs/clients/c.md", "system/library_test.py", "c", False),
-    ("docs/clients/raw-zeromq.md", "system/recipes_test.py",
-     "python js perl php ruby java rust cpp c lua go", False),
+    ("docs/clients/raw-zeromq.md", "system/recipes_test.py", "python js cpp", False),
     ("docs/reference/formats.md", "system/trace_test.py", "python", True),
     *((f"docs/operations/{page}.md", "system/runbooks_test.py", "sh", False)
       for page in ("deploy", "membership", "recovery", "credentials", "backup")),
@@ -43,7 +42,6 @@ NOT_RUN = {
     "a diagram": ("text", "─|--"),
     "a line of the log": ("text", r"\A.*\n\Z"),
     "for another program": ("yaml", "scrape_configs"),
-    "Debian's binding lacks CURVE": ("java", "Curve"),
 }
 SHORTER = {r"--seeds 1\.\.\d+": "--seeds 1..2 --duration 2s", "--seed 17": "--seed 17 --duration 2s",
            "raftbus sim$": "raftbus sim --seed 1 --duration 2s", "--for 30s": "--for 100ms"}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The programs of docs/clients/raw-zeromq.md against a real cluster, with their authentication
-blocks inserted.
+"""The programs of docs/clients/raw-zeromq.md and clients/examples against a real cluster. Those on
+the page get their authentication blocks inserted.
 
 A language that is not installed is skipped, and so is JavaScript where npm's registry cannot be
 reached; the reason says what is missing.
@@ -18,9 +18,13 @@ import tempfile
 import unittest
 from unittest import mock
 
+from cluster import ROOT
 from pages import blocks_of
 from secure import SecureCluster
 
+PAGE = "docs/clients/raw-zeromq.md"
+EXAMPLES = ROOT / "clients/examples"
+WITHOUT_KEY = ["env", "-u", "RAFTBUS_KEY"]
 WRITTEN = "00ff726564"
 LIMIT = 600  # seconds; a compiler or program that takes longer hangs
 JARS = [f"/usr/share/java/{name}.jar" for name in ("jzmq", "msgpack-core")]
@@ -52,8 +56,8 @@ NO_REGISTRY = re.compile(r"\bcode (ENOTFOUND|EAI_AGAIN|ECONN\w+|ENET\w+|EHOST\w+
 
 
 def blocks(language: str) -> list[str]:
-    """The language's program, its authentication block, and any further example."""
-    return [one.text for one in blocks_of("docs/clients/raw-zeromq.md") if one.language == language]
+    """The language's program and its authentication block."""
+    return [one.text for one in blocks_of(PAGE) if one.language == language]
 
 
 def run(*command, folder=None):
@@ -92,9 +96,9 @@ class Recipes(unittest.TestCase):
 
     def write(self, language, file, with_key=True):
         path = self.folder / file
-        program, authentication, *_ = blocks(language)
+        program, authentication = blocks(language)
         key = authentication if with_key else ""
-        path.write_text(re.sub(r".*connect\((?!void)", lambda line: key + line[0], program))
+        path.write_text(re.sub(r".*connect\(", lambda line: key + line[0], program))
         return str(path)
 
     def build(self, *command, folder=None):
@@ -107,6 +111,11 @@ class Recipes(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         found = self.cluster.ask(1, "GET", key=f"recipe/{language}")
         self.assertEqual(found["value"].hex(), WRITTEN)
+
+    def check_example(self, language, *command):
+        """An example file authenticates only if RAFTBUS_KEY is set."""
+        self.check(language, *command)
+        self.check(language, *WITHOUT_KEY, *command, at=self.plain[1])
 
     def check_with_all_keys(self, language, make):
         """`make(with_key)` returns the command. Only the right key gets anything done."""
@@ -135,12 +144,10 @@ class Recipes(unittest.TestCase):
         msgpack = "msgpack-c" if works("pkg-config", "msgpack-c") else "msgpack"  # Version 6 renamed it.
         self.needs(works("pkg-config", "libczmq", msgpack), "libczmq-dev, libmsgpack-dev")
         libraries = run("pkg-config", "--libs", "libczmq", msgpack).stdout.split()
-
-        def built(key):
-            source = self.write("c", f"recipe{key}.c", key)
-            self.build("gcc", source, *libraries, "-o", source[:-2])
-            return [source[:-2]]
-        self.check_with_all_keys("c", built)
+        built = str(self.folder / "recipe-c")
+        self.build("gcc", EXAMPLES / "client.c", *libraries, "-o", built)
+        self.check_with_all_keys("c", lambda key: [built] if key else [*WITHOUT_KEY, built])
+        self.check_example("c", built)
 
     def test_javascript(self):
         self.needs(shutil.which("node") and shutil.which("npm"), "nodejs, npm")
@@ -156,21 +163,21 @@ class Recipes(unittest.TestCase):
     def test_perl(self):
         self.needs(works("perl", "-MZMQ::FFI", "-MData::MessagePack", "-e", "1"),
                    "libzmq-ffi-perl, libdata-messagepack-perl")
-        self.check("perl", "perl", self.write("perl", "recipe.pl"))
+        self.check_example("perl", "perl", EXAMPLES / "client.pl")
 
     def test_php(self):
         loaded = 'exit(extension_loaded("zmq") && extension_loaded("msgpack") ? 0 : 1);'
         self.needs(works("php", "-r", loaded), "php-cli, php-zmq, php-msgpack")
-        self.check("php", "php", self.write("php", "recipe.php"))
+        self.check_example("php", "php", EXAMPLES / "client.php")
 
     def test_ruby(self):
         self.needs(works("ruby", "-rffi-rzmq", "-rmsgpack", "-e", ""),
                    "ruby-ffi-rzmq, ruby-msgpack")
-        self.check("ruby", "ruby", self.write("ruby", "recipe.rb"))
+        self.check_example("ruby", "ruby", EXAMPLES / "client.rb")
 
     def test_lua(self):
         self.needs(works("luajit", "-l", "MessagePack", "-e", ""), "luajit, lua-messagepack")
-        self.check("lua", "luajit", self.write("lua", "recipe.lua"))
+        self.check_example("lua", "luajit", EXAMPLES / "client.lua")
 
     def test_go(self):
         """Go takes half a gigabyte, so cmake/packages-test-extra.txt leaves it out."""
@@ -178,8 +185,8 @@ class Recipes(unittest.TestCase):
                    "golang-go, golang-github-vmihailenco-msgpack.v5-dev")
         built = str(self.folder / "recipe-go")
         self.build("env", "GO111MODULE=off", f"GOPATH={GOPATH}", f"GOCACHE={self.folder / 'go'}",
-                   "go", "build", "-o", built, self.write("go", "recipe.go"))
-        self.check("go", built)
+                   "go", "build", "-o", built, EXAMPLES / "client.go")
+        self.check_example("go", built)
 
     def test_java(self):
         native = glob.glob("/usr/lib/*/jni/libjzmq.so")
@@ -187,7 +194,7 @@ class Recipes(unittest.TestCase):
                    "default-jdk-headless, libzmq-java, libzmq-jni, libmsgpack-java")
         self.check("java", "java", "-XX:TieredStopAtLevel=1", "-cp", ":".join(JARS),
                    "-Djava.library.path=" + os.path.dirname(native[0]),
-                   self.write("java", "Recipe.java", with_key=False), at=self.plain[1])  # it has no CURVE
+                   EXAMPLES / "Client.java", at=self.plain[1])  # it has no CURVE
 
     def test_rust(self):
         crates = ("zmq", "rmp-serde", "serde_bytes", "serde_derive")
@@ -199,9 +206,9 @@ class Recipes(unittest.TestCase):
             (folder / part).mkdir(parents=True)
         (folder / "Cargo.toml").write_text(CARGO_TOML)
         (folder / ".cargo/config.toml").write_text(CARGO_CONFIG)
-        self.write("rust", "rust/src/main.rs")
+        shutil.copyfile(EXAMPLES / "client.rs", folder / "src/main.rs")
         self.build("cargo", "build", "--offline", "--quiet", "--target-dir=target", folder=folder)
-        self.check("rust", str(folder / "target/debug/recipe"))
+        self.check_example("rust", str(folder / "target/debug/recipe"))
 
     def test_cpp(self):
         built = str(self.folder / "recipe")
@@ -210,14 +217,15 @@ class Recipes(unittest.TestCase):
         self.check("cpp", built)
 
     def test_the_failover_example_continues_at_the_second_node_when_the_first_is_dead(self):
-        _, _, code = blocks("python")
-        for number, port in ((1, 7238), (2, 7248)):
-            code = code.replace(f"tcp://127.0.0.1:{port}", self.plain[number])
         # As good as dead: an endpoint that nobody answers at, without waiting for six seconds.
-        code = code.replace(self.plain[1], "tcp://127.0.0.1:1").replace("6000", "500")
-        done = run(sys.executable, "-c", code)
+        code = (EXAMPLES / "failover.py").read_text().replace("6000", "500")
+        done = run(sys.executable, "-c", code, f"ipc://{self.folder}/dead.sock", self.plain[2])
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("'value': b'red'", done.stdout)
+
+    def test_the_page_links_to_every_example(self):
+        linked = re.findall(r"clients/examples/([\w.]+)", (ROOT / PAGE).read_text())
+        self.assertEqual(set(linked), {file.name for file in EXAMPLES.iterdir() if file.is_file()})
 
 
 if __name__ == "__main__":
