@@ -141,7 +141,7 @@ def restore_mib(changes: int) -> int:
             _, status, usage = os.wait4(restore.pid, 0)
         if status != 0:
             sys.exit("past.py: the restore has failed")
-        return usage.ru_maxrss // 1_024
+        return int(usage.ru_maxrss) // 1_024
 
 
 def main() -> None:
