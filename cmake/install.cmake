@@ -11,6 +11,7 @@ install(FILES launch/raftbus.tmpfiles DESTINATION lib/tmpfiles.d
     RENAME raftbus.conf COMPONENT program)
 install(FILES README.md CHANGELOG.md SECURITY.md TYPE DOC COMPONENT program)
 install(DIRECTORY docs TYPE DOC COMPONENT program)
+install(DIRECTORY clients/examples DESTINATION ${CMAKE_INSTALL_DOCDIR}/clients COMPONENT program)
 install(FILES launch/raftbus.conf.example launch/alerts.yml launch/grafana.json
     launch/zookeeper_dump.py
     DESTINATION ${CMAKE_INSTALL_DOCDIR}/launch COMPONENT program)
