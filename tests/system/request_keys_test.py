@@ -78,8 +78,9 @@ class Traces(WithClusters):
         self.assertEqual(cluster.ask(1, "TXN", then=steps)["error"], "QUOTA_EXCEEDED")
         self.assertIn("full/1", self.cli(cluster, "trace", "why", "refused").stdout)
         ask_node(cluster.node(1), ask="faults", sync_us=100_000)
-        self.done(cluster, "TXN", then=[{"op": "SET", "key": "slow/key", "value": ""}])
-        eventually(lambda: "keys: slow/key" in cluster.node(1).log.read_text(), "the slow request is logged")
+        # A node logs one slow request a second, and an earlier one may have been slow too.
+        eventually(lambda: self.done(cluster, "TXN", then=[{"op": "SET", "key": "slow/key", "value": ""}])
+                   and "keys: slow/key" in cluster.node(1).log.read_text(), "the slow request is logged")
         self.assertIn("slow/key", self.cli(cluster, "trace", "why", "slow").stdout)
 
 
