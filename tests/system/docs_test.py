@@ -199,6 +199,9 @@ class Traces(Scene):
         if "--request" in command:
             self.instead["n1-7f3a-42"] = self.record_a_request()
         if command == "raftbus trace why leader" and "n1-7f3a-42" in self.instead:
+            # A follower that misses the broken connection notices the silence instead.
+            noticed = r"the connection of n. to its leader n. broke|n. stopped receiving heartbeats from its leader n."
+            self.reader.varying = re.compile(f"{noticed}|{VARYING.pattern}", VARYING.flags)
             self.cluster.node(self.cluster.wait_until_ready()).kill()
             self.cluster.wait_for_leader()
             self.cluster.wait_until_ready()
