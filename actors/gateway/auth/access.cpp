@@ -41,17 +41,19 @@ auth::Caller GatewayAccess::pass(const Arrival& arrival) {
         turn_away(arrival, caller);
         return {};
     }
-    if (const auto why = arrival.released ? std::nullopt : over_limit(caller, arrival.frame)) {
+    const auto* request = std::get_if<client::Request>(&arrival.decoded.outcome);
+    // A CANCEL only frees resources, so no limit refuses it.
+    const bool cancels = request && std::holds_alternative<client::Cancel>(request->operation);
+    const bool unlimited = arrival.released || cancels;
+    if (const auto why = unlimited ? std::nullopt : over_limit(caller, arrival.frame)) {
         refuse(arrival, {ErrorCode::busy, *why});
         return {};
     }
-    const auto* request = std::get_if<client::Request>(&arrival.decoded.outcome);
     if (request == nullptr) return caller;  // to be told what is wrong with it
 
     auth::Needs needs(holder(caller).grant);
     const auth::Certainty certainty = auth::gate(request->operation, limits_, needs);
-    const bool passes_its_watch =
-        std::holds_alternative<client::Cancel>(request->operation) && account(caller).held > 0;
+    const bool passes_its_watch = cancels && account(caller).held > 0;
     if (!arrival.released && (!needs.met() || !sure_enough(certainty) || passes_its_watch))
         hold(arrival, caller, arrival.deadline);
     else if (!needs.met())
@@ -137,7 +139,11 @@ void GatewayAccess::on(const KeyringChanged& changed) {
 void GatewayAccess::check_watches() {
     const bool recent = keys.recent();
     watches_.end_if([&](const GatewayWatches::Named& watch) -> std::optional<Failure> {
-        if (!honours(watch.caller)) return unauthorized(watch.caller, {});
+        if (!honours(watch.caller)) {
+            Failure failure = unauthorized(watch.caller, {});
+            failure.told = watch.told;  // The client may resume the watch with another key.
+            return failure;
+        }
         if (!recent) return watch_failures::over(watch_failures::kUnconfirmed, watch.told);
         return std::nullopt;
     });
