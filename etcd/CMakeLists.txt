@@ -5,3 +5,11 @@ target_link_libraries(raftbus_translator
 raftbus_library(etcd EXCEPT "^(api|services|translator)/")
 target_link_libraries(raftbus_etcd
     PUBLIC raftbus_translator raftbus_bus raftbus_net PRIVATE PkgConfig::NGHTTP2)
+
+# libnghttp2 has this limit since 1.57, and in the security updates of older versions.
+include(CheckCXXSymbolExists)
+set(CMAKE_REQUIRED_LIBRARIES PkgConfig::NGHTTP2)
+check_cxx_symbol_exists(nghttp2_option_set_stream_reset_rate_limit nghttp2/nghttp2.h NGHTTP2_LIMITS_RESETS)
+if(NGHTTP2_LIMITS_RESETS)
+    target_compile_definitions(raftbus_etcd PRIVATE RAFTBUS_NGHTTP2_LIMITS_RESETS)
+endif()

@@ -5,6 +5,13 @@
 #include "os/clock.hpp"
 
 namespace raftbus::etcd {
+namespace {
+
+constexpr Duration kDrainWithin = std::chrono::seconds(2);
+// Lua's JSON encoder, which APISIX uses, keeps 14 digits.
+constexpr std::int64_t kShortRevisionEnd = 100'000'000'000'000;
+
+}  // namespace
 
 Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logger& log)
     : gateway_(gateway),
@@ -12,6 +19,10 @@ Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logg
       needs_user_(options.needs_user),
       tls_(options.tls),
       translator_(gateway, options.translator, steady_now()),
+      startup_(
+          translator_, options.startup,
+          [this](const std::string& text) { log_.info("etcd port: {}", text); },
+          std::bind_front(&Server::on_complaint, this)),
       sockets_(*this, {.thread_name = "raftbus-etcd",
                        .tls = tls_ ? &*tls_ : nullptr,
                        .connections_max = options.connections_max,
@@ -29,12 +40,25 @@ Result<std::unique_ptr<Server>> Server::open(const ServerOptions& options, Local
     return server;
 }
 
+void Server::start(std::function<void()> on_drained) {
+    on_drained_ = std::move(on_drained);
+    sockets_.start();
+}
+
+void Server::drain() noexcept {
+    drain_wanted_ = true;
+    gateway_.wake_receiver();
+}
+
 std::unique_ptr<net::Session> Server::open_session(const net::Stream& stream,
                                                    std::string_view greeting,
                                                    std::function<void()> on_output) {
     // No method of HTTP/1.1 begins like the preface of HTTP/2.
     constexpr std::string_view kHttp2Start = "PRI ";
     static_assert(kHttp2Start.size() <= net::Connection::kGreetingBytes);
+    const bool is_grpc = greeting.starts_with(kHttp2Start);
+    // etcd's clients leave an endpoint only if it has no connection.
+    if (is_grpc && !translator_.serves()) return nullptr;
     SessionContext context{translator_,
                            {.number = translator_.new_route(), .socket = stream.socket()},
                            std::move(on_output)};
@@ -46,18 +70,32 @@ std::unique_ptr<net::Session> Server::open_session(const net::Stream& stream,
             return nullptr;
         }
     }
-    return greeting.starts_with(kHttp2Start) ? make_grpc_session(std::move(context))
-                                             : make_json_session(std::move(context));
+    return is_grpc ? make_grpc_session(std::move(context)) : make_json_session(std::move(context));
 }
 
 void Server::on_woken() {
     for (const SharedBytes& reply : gateway_.take_replies()) translator_.on_reply(reply.view());
+    if (!drain_wanted_ || drained_by_) return;
+    drained_by_ = translator_.now() + kDrainWithin;
+    translator_.run_at(*drained_by_, [] {});  // The thread must have a turn then.
+    translator_.enter(Translator::Phase::stopping);
 }
 
 // The gateway gets the new requests before this thread turns to the responses.
 void Server::end_turn(Moment now) {
     translator_.advance(now);
     gateway_.flush();
+}
+
+void Server::on_flushed() {
+    gateway_.flush();
+    if (drained_by_ && on_drained_ && (translator_.idle() || translator_.now() >= *drained_by_))
+        std::exchange(on_drained_, nullptr)();
+    if (translator_.view().header().revision >= kShortRevisionEnd &&
+        !std::exchange(warned_of_revisions_, true))
+        on_complaint(
+            "the revisions have more than 14 digits, which clients in Lua, such as APISIX, round; "
+            "import or restore with --keep-revisions for such clients");
 }
 
 void Server::on_reload(const Result<bool>& reloaded) {

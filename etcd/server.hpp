@@ -2,13 +2,14 @@
 // server: the etcd port. One thread handles its sockets, TLS, HTTP and translation, so no client
 // can delay the node's main thread (docs/reference/etcd.md).
 //
-// Owns: which session a client gets, and the translator's turns. Must not know: etcd's methods.
+// Owns: which session a client gets, the translator's turns, and the orderly stop. Must not know:
+// etcd's methods.
 #pragma once
 
 #include <spdlog/logger.h>
 
 #include "bus/client_port/local_clients.hpp"
-#include "etcd/translator/translator.hpp"
+#include "etcd/translator/startup.hpp"
 #include "net/server.hpp"
 
 namespace raftbus::etcd {
@@ -19,6 +20,7 @@ struct ServerOptions {
     bool needs_user = false;          // A certificate must name a user of the node's keyring.
     std::size_t connections_max = 0;  // Further connections are closed at once.
     TranslatorOptions translator;
+    StartupOptions startup = {};
 };
 
 // Its destructor sends the replies that have arrived, and closes all connections.
@@ -28,8 +30,12 @@ public:
     static Result<std::unique_ptr<Server>> open(const ServerOptions& options, LocalClients& gateway,
                                                 spdlog::logger& log);
 
-    // Starts the thread. Call it once.
-    void start() { sockets_.start(); }
+    // Starts the thread. Call it once. The thread calls `on_drained` after drain().
+    void start(std::function<void()> on_drained);
+    // Sends the clients to other nodes, and waits a moment for the calls in progress. It is safe in
+    // a signal handler.
+    void drain() noexcept;
+    const Meters& meters() const { return translator_.meters(); }
     // Returns null without TLS.
     const net::TlsContext* tls() const { return tls_ ? &*tls_ : nullptr; }
 
@@ -42,7 +48,7 @@ private:
     void on_woken() override;
     void begin_turn(Moment now) override { translator_.advance(now); }
     void end_turn(Moment now) override;
-    void on_flushed() override { gateway_.flush(); }
+    void on_flushed() override;
     std::optional<Moment> next_due() const override { return translator_.next_due(); }
     void on_complaint(const std::string& text) override { log_.warn("etcd port: {}", text); }
     void on_reload(const Result<bool>& reloaded) override;
@@ -52,6 +58,11 @@ private:
     const bool needs_user_;
     std::optional<net::TlsContext> tls_;
     Translator translator_;
+    Startup startup_;
+    std::atomic<bool> drain_wanted_{false};
+    std::optional<Moment> drained_by_;  // It is set once the port stops.
+    std::function<void()> on_drained_;  // It is null once it was called.
+    bool warned_of_revisions_ = false;
     net::Server sockets_;  // Its thread uses the other members, so it comes last.
 };
 

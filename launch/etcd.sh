@@ -83,7 +83,8 @@ configure_for_etcd() {
                 current=''
             fi
             if [[ -z $current ]]; then note_etcd_option "$name" "$value"; else note_overridden "$name"; fi
-        elif [[ -z $current || $name == key-versions ]]; then # The port requires key-versions.
+        # The port requires key-versions. In a new cluster, the nodes make the same settings.
+        elif [[ $numbers == "$current"* || $name == key-versions ]]; then
             ask_for_etcd config set "$name" "$default"
             made+="${made:+, }$name = $default"
         fi

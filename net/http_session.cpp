@@ -60,7 +60,7 @@ void HttpSession::produce(std::string& out) {
     const std::size_t before = out.size();
     out.resize(before + std::min<std::uint64_t>(output_.size(), kOutputBytes));
     if (output_.pop(&out[before], out.size() - before) == 0) return;
-    has_progressed_ = true;
+    has_progressed_ = has_sent_ = true;
     on_buffered();
     on_sent();
 }
@@ -78,11 +78,23 @@ void HttpSession::begin_next_request() {
 void HttpSession::drop_stalled(Moment now) {
     const bool waits = progress_.begun && !progress_.received && !may_pause();
     if (std::exchange(has_progressed_, false) || !waits) progress_at_ = now;
-    if (now - progress_at_ >= stall_max_) abort();
+    if (now - progress_at_ >= stall_max_) return abort();
+    if (std::exchange(has_sent_, false) || output_.empty())
+        sent_at_ = now;
+    else
+        on_unread(now - sent_at_);
+}
+
+void HttpSession::close_when_idle() {
+    close_after_response();
+    closing_ = closing_ || !progress_.begun;
+    on_output_();
 }
 
 void HttpSession::abort() {
     broken_ = true;
+    output_ = {};
+    on_buffered();
     on_output_();
 }
 

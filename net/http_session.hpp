@@ -38,6 +38,8 @@ protected:
     virtual void on_malformed(std::string_view reason) = 0;
     // True if the client may pause within the body for any length of time.
     virtual bool may_pause() const { return false; }
+    // The client has read nothing for this long. The subclass may call abort().
+    virtual void on_unread(Duration /*stalled*/) {}
     // buffered_bytes() may have changed.
     virtual void on_buffered() {}
     // The connection has taken a part of the output.
@@ -55,7 +57,9 @@ protected:
     void end_chunks();
     // Call it before the response begins.
     void close_after_response() { progress_.keeps_connection = false; }
-    // Ends the connection without a response.
+    // Ends the connection now if it is idle, and otherwise after the current response.
+    void close_when_idle();
+    // Ends the connection, and discards the output.
     void abort();
 
     bool received() const { return progress_.received; }
@@ -85,6 +89,8 @@ private:
     Progress progress_;
     bool has_progressed_ = true;  // Bytes have moved since the last drop_stalled().
     Moment progress_at_;          // That method last saw progress, or nothing to wait for.
+    bool has_sent_ = true;        // Output has left since the last drop_stalled().
+    Moment sent_at_;              // That method last saw output leave, or none waiting.
     bool closing_ = false;        // The connection ends after the queued output.
     bool broken_ = false;         // The connection ends at once.
 };

@@ -47,6 +47,9 @@ void check_etcd_settings(const NodeSettings& settings) {
     if (files > 0 && !port.address)
         throw Failure(Exit::refused, "TLS files are given for the etcd port, but the port is off",
                       "add --etcd HOST:PORT, or remove these options");
+    if (!port.advertised.empty() && !port.address)
+        throw Failure(Exit::refused, "--etcd-advertise is given, but the etcd port is off",
+                      "add --etcd HOST:PORT, or remove that option");
     if (!port.address || files == 3) return;
     if (files > 0)
         throw Failure(Exit::refused, "TLS on the etcd port needs three files", make_files);
@@ -59,18 +62,22 @@ void check_etcd_settings(const NodeSettings& settings) {
                       make_files);
 }
 
-EtcdPort::EtcdPort(const NodeSettings& settings, spdlog::logger& log) {
+EtcdPort::EtcdPort(const NodeSettings& settings, const Options& options, bool new_node,
+                   spdlog::logger& log) {
     const EtcdSettings& port = settings.ports.etcd;
     if (!port.address) return;
-    etcd::ServerOptions options{.address = *port.address,
-                                .needs_user = !settings.keys.empty(),
-                                .connections_max = connections_max(settings),
-                                .translator = {settings.memory / 4, DirectorySize(settings.data)}};
-    if (!port.certificate.empty()) options.tls = {port.certificate, port.key, port.authority};
+    etcd::ServerOptions server{.address = *port.address,
+                               .needs_user = !settings.keys.empty(),
+                               .connections_max = connections_max(settings),
+                               .translator = {settings.memory / 4, DirectorySize(settings.data)}};
+    server.startup = {.new_node = new_node,
+                      .keeps_history = options.given("history"),
+                      .keeps_value_limit = options.given("value-bytes-max")};
+    if (!port.certificate.empty()) server.tls = {port.certificate, port.key, port.authority};
     clients_ = std::make_unique<LocalClients>();
-    server_ = or_refuse(etcd::Server::open(options, *clients_, log));
+    server_ = or_refuse(etcd::Server::open(server, *clients_, log));
     log.info("serving etcd's API on {}:{}{}", port.address->host, port.address->port,
-             options.tls ? " with TLS" : "");
+             server.tls ? " with TLS" : "");
 }
 
 EtcdPort::~EtcdPort() = default;
@@ -79,8 +86,17 @@ const net::TlsContext* EtcdPort::tls() const {
     return server_ ? server_->tls() : nullptr;
 }
 
-void EtcdPort::start() {
-    if (server_) server_->start();
+const etcd::Meters* EtcdPort::meters() const {
+    return server_ ? &server_->meters() : nullptr;
+}
+
+void EtcdPort::start(std::function<void()> on_drained) {
+    if (server_) server_->start(std::move(on_drained));
+}
+
+bool EtcdPort::drain() noexcept {
+    if (server_) server_->drain();
+    return server_ != nullptr;
 }
 
 std::uint64_t EtcdPort::connections_max(const NodeSettings& settings) {
@@ -90,6 +106,7 @@ std::uint64_t EtcdPort::connections_max(const NodeSettings& settings) {
 
 std::string EtcdPort::url(const NodeSettings& settings, const std::string& peer) {
     if (!settings.ports.etcd.address) return {};
+    if (!settings.ports.etcd.advertised.empty()) return settings.ports.etcd.advertised;
     return (settings.ports.etcd.certificate.empty() ? "http://" : "https://") +
            short_form(reachable(settings.ports.etcd.address->text(), peer));
 }

@@ -6,6 +6,7 @@
 
 #include <spdlog/logger.h>
 
+#include <functional>
 #include <memory>
 
 #include "node/options.hpp"
@@ -16,8 +17,9 @@ namespace net {
 class TlsContext;
 }
 namespace etcd {
+class Meters;
 class Server;
-}
+}  // namespace etcd
 }  // namespace raftbus
 
 namespace raftbus::cli {
@@ -27,20 +29,27 @@ void check_etcd_settings(const NodeSettings& settings);
 
 class EtcdPort {
 public:
-    // Binds the port if the settings have one. Throws Failure{refused}.
-    EtcdPort(const NodeSettings& settings, spdlog::logger& log);
+    // Binds the port if the settings have one. `new_node`: its log is empty. Throws
+    // Failure{refused}.
+    EtcdPort(const NodeSettings& settings, const Options& options, bool new_node,
+             spdlog::logger& log);
     ~EtcdPort();
 
     // Returns null if the port is off.
     LocalClients* clients() const { return clients_.get(); }
     // Returns null without TLS.
     const net::TlsContext* tls() const;
-    void start();
+    // Returns null if the port is off.
+    const etcd::Meters* meters() const;
+    // The port's thread calls `on_drained` once the clients have left after drain().
+    void start(std::function<void()> on_drained);
+    // Returns false if the port is off. It is safe in a signal handler.
+    bool drain() noexcept;
 
     // Returns the maximum number of the port's connections, which is 0 if the port is off.
     static std::uint64_t connections_max(const NodeSettings& settings);
-    // Returns the URL that clients use; empty if the port is off. A port on all addresses takes its
-    // host from the node's peer endpoint.
+    // Returns the URLs that clients use, separated by commas; empty if the port is off. By default,
+    // a port on all addresses takes its host from the node's peer endpoint.
     static std::string url(const NodeSettings& settings, const std::string& peer);
 
 private:

@@ -27,6 +27,7 @@ struct EtcdSettings {
     std::optional<Endpoint> address;  // Nullopt means that the port is off.
     // The paths of the PEM files; all are empty without TLS.
     std::string certificate, key, authority;
+    std::string advertised;  // URLs, separated by commas; empty for the default.
 };
 
 struct HttpSettings {

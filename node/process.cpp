@@ -469,7 +469,7 @@ void log_start(spdlog::logger& log, const Parts& parts, const std::string& data)
 
 // Until the node has stopped. False: it has failed.
 bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& settings,
-                       const Parts& parts, const EtcdPort& etcd_port, BackupScheduler* backups,
+                       const Parts& parts, EtcdPort& etcd_port, BackupScheduler* backups,
                        const NodeLogger& logger) {
     spdlog::logger& log = *logger.logger();
     http::Observed observed{node,
@@ -481,12 +481,13 @@ bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& set
                             parts.state->values(),
                             backups,
                             logger,
-                            {.etcd = etcd_port.tls()}};
+                            {.etcd = etcd_port.tls()},
+                            etcd_port.meters()};
     const HttpPorts ports(observed, parts.keys ? public_key_of(parts.keys->file.server_secret) : "",
                           log);
     const std::jthread inspecting = inspector.start(observed);
     remember(parts, settings);
-    const NodeSignals signals(node, inspector);
+    const NodeSignals signals(node, inspector, etcd_port);
     log_start(log, parts, settings.data);
     node.start();
     if (interrupt_pending()) node.stop();  // The signal came just after the discovery.
@@ -531,7 +532,7 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
         backups = std::make_unique<BackupScheduler>(settings.backups, *log);
     Parts parts = open_parts(settings, inspector, *log);
     NodeConfig config = config_for(settings, parts, log);
-    EtcdPort etcd_port(settings, *log);
+    EtcdPort etcd_port(settings, options, /*new_node=*/!parts.log->last().index, *log);
     if (etcd_port.clients()) config.local_clients.push_back(etcd_port.clients());
     if (backups) config.local_clients.push_back(&backups->clients());
     config.on_fatal = [&](const std::string&) {
@@ -546,7 +547,7 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
     if (backups)
         parts.recorder->gateway().on_backup_wanted(
             std::bind_front(&BackupScheduler::back_up_soon, backups.get()));
-    etcd_port.start();
+    etcd_port.start(&NodeSignals::stop_node);
     const bool clean =
         run_until_stopped(*node, inspector, settings, parts, etcd_port, backups.get(), logger);
     const bool caught_up = clean && parts.log->last() == parts.state->applied();

@@ -12,11 +12,13 @@ namespace {
 // Signal handlers can reach only globals. There is one node in this process.
 std::atomic<Node*> g_node{nullptr};
 std::atomic<Inspector*> g_inspector{nullptr};
+std::atomic<EtcdPort*> g_etcd_port{nullptr};
 std::atomic<bool> g_stopping{false};
 
 extern "C" void on_stop_signal(int signal) {
     if (g_stopping.exchange(true)) _exit(128 + signal);
-    if (Node* node = g_node.load()) node->stop();
+    EtcdPort* const port = g_etcd_port.load();
+    if (port == nullptr || !port->drain()) NodeSignals::stop_node();
 }
 
 extern "C" void on_dump_signal(int) {
@@ -52,7 +54,8 @@ void survive_signals() {
     handle(SIGHUP, on_reload_signal);
 }
 
-NodeSignals::NodeSignals(Node& node, Inspector& inspector) {
+NodeSignals::NodeSignals(Node& node, Inspector& inspector, EtcdPort& etcd_port) {
+    g_etcd_port = &etcd_port;
     g_node = &node;
     g_inspector = &inspector;
     for (const int signal : {SIGINT, SIGTERM, SIGQUIT}) handle(signal, on_stop_signal);
@@ -64,6 +67,11 @@ NodeSignals::NodeSignals(Node& node, Inspector& inspector) {
 NodeSignals::~NodeSignals() {
     g_node = nullptr;
     g_inspector = nullptr;
+    g_etcd_port = nullptr;
+}
+
+void NodeSignals::stop_node() {
+    if (Node* node = g_node.load()) node->stop();
 }
 
 }  // namespace raftbus::cli

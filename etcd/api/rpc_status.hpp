@@ -11,8 +11,10 @@ namespace raftbus::etcd {
 // The numbers are those of gRPC.
 enum class Code : std::uint8_t {
     ok = 0,
+    cancelled = 1,
     unknown = 2,
     invalid_argument = 3,
+    deadline_exceeded = 4,
     not_found = 5,
     permission_denied = 7,
     resource_exhausted = 8,
@@ -38,6 +40,12 @@ inline RpcStatus own_error(Code code, std::string_view text) {
 }
 inline RpcStatus too_many_requests() {
     return etcd_error(Code::resource_exhausted, "too many requests");
+}
+inline RpcStatus server_stopped() {
+    return etcd_error(Code::unavailable, "server stopped");
+}
+inline RpcStatus deadline_exceeded() {
+    return {Code::deadline_exceeded, "context deadline exceeded"};
 }
 
 }  // namespace raftbus::etcd

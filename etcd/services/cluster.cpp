@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/services/cluster.hpp"
 
+#include <absl/strings/str_split.h>
+
+#include "etcd/services/health.hpp"
 #include "etcd/translator/failures.hpp"
 
 namespace raftbus::etcd {
@@ -9,25 +12,11 @@ namespace {
 // Kubernetes sends progress requests only to a server of at least version 3.5.13.
 constexpr const char* kEtcdVersion = "3.6.0";
 
+// Asks in the name of the user, who must be known.
 void with_status(Exchange& exchange, OnReply then) {
     exchange.ask({{"op", "STATUS"}}, [&exchange, then = std::move(then)](const Value& status) {
         exchange.translator().on_status(status);
         then(status);
-    });
-}
-
-std::vector<AlarmMember> alarms_in(const Value& status) {
-    std::vector<AlarmMember> alarms;
-    const std::uint64_t node = status["node"].number();
-    if (status["storage_full"].is_true()) alarms.push_back({node, AlarmType::no_space});
-    if (!status["diverged"].empty() || !status["damaged"].empty())
-        alarms.push_back({node, AlarmType::corrupt});
-    return alarms;
-}
-
-bool counts_versions(const Value& status) {
-    return std::ranges::any_of(status["settings"].list(), [](const Value& setting) {
-        return setting["name"].text() == "key-versions" && setting["value"].number() != 0;
     });
 }
 
@@ -38,7 +27,9 @@ Member member_of(const Value& native) {
                   .is_learner = native["kind"].text() == "learner"};
     if (native["etcd"].empty()) return member;
     member.name = {"n" + std::to_string(member.id)};
-    member.client_urls = {{std::string(native["etcd"].text())}};
+    const std::string urls(native["etcd"].text());
+    for (const absl::string_view url : absl::StrSplit(urls, ','))
+        member.client_urls.push_back({std::string(url)});
     return member;
 }
 
@@ -108,21 +99,6 @@ void serve_authenticate(Exchange& exchange, const Empty&) {
 
 void serve_version(Exchange& exchange, const Empty&) {
     exchange.reply(VersionPage{{kEtcdVersion}, {kEtcdVersion}});
-}
-
-// A node is healthy if it has key versions and no alarm, and a quorum confirms its leader.
-void serve_health(Exchange& exchange, const Empty&) {
-    const auto report = [&exchange](bool healthy) {
-        exchange.send(HealthPage{{healthy ? "true" : "false"}});
-        exchange.finish({healthy ? Code::ok : Code::unavailable});
-    };
-    with_status(exchange, [&exchange, report](const Value& status) {
-        if (status["leader"].number() == 0 || !alarms_in(status).empty() ||
-            !counts_versions(status))
-            return report(false);
-        exchange.try_to({{"op", "HEARTBEAT"}},
-                        [report](const Value& reply) { report(succeeded(reply)); });
-    });
 }
 
 }  // namespace raftbus::etcd

@@ -16,6 +16,5 @@ void serve_move_leader(Exchange& exchange, const MoveLeaderRequest& request);
 // Reports that passwords are not enabled, so that a client with a password continues without it.
 void serve_authenticate(Exchange& exchange, const Empty& request);
 void serve_version(Exchange& exchange, const Empty& request);
-void serve_health(Exchange& exchange, const Empty& request);
 
 }  // namespace raftbus::etcd

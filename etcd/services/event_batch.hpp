@@ -14,7 +14,7 @@ public:
         : exchange_(exchange),
           watch_id_(watch_id),
           fragments_(fragments),
-          memory_(exchange.translator().budget()) {}
+          memory_(exchange.translator().budget(), Pool::events) {}
 
     // Takes a native event.
     void add(const Value& native) {

@@ -14,6 +14,15 @@ std::int64_t seconds_in(const Value& ms) {
     return signed_in(ms) / kMsPerSecond;
 }
 
+// The native replies about leases have no revision.
+template <class Response>
+void reply_with_current_header(Exchange& exchange, Response response) {
+    exchange.with_status([&exchange, response = std::move(response)](const Value&) mutable {
+        response.header = exchange.header();
+        exchange.reply(response);
+    });
+}
+
 // Reads the lease, and its keys from `start` on if that is set.
 void read_lease(Exchange& exchange, const std::shared_ptr<LeaseTimeToLiveResponse>& response,
                 const std::optional<Bytes>& start) {
@@ -22,14 +31,14 @@ void read_lease(Exchange& exchange, const std::shared_ptr<LeaseTimeToLiveRespons
     exchange.ask(std::move(request), [&exchange, response](const Value& reply) {
         const Value& lease = reply["leases"][0];
         if (lease.empty())
-            return exchange.reply(LeaseTimeToLiveResponse{exchange.header(), response->id, -1});
+            return reply_with_current_header(exchange,
+                                             LeaseTimeToLiveResponse{{}, response->id, -1});
         for (const Value& key : reply["keys"].list()) response->keys.emplace_back(key.text());
         if (reply["more"].is_true())
             return read_lease(exchange, response, response->keys.back() + '\0');
-        response->header = exchange.header();
         response->ttl = seconds_in(lease["left_ms"]);
         response->granted_ttl = seconds_in(lease["ttl_ms"]);
-        exchange.reply(*response);
+        reply_with_current_header(exchange, std::move(*response));
     });
 }
 
@@ -47,9 +56,9 @@ void list_leases(Exchange& exchange, const std::shared_ptr<std::vector<ListedLea
                          all->push_back({lease["left_ms"].number(), {signed_in(lease["lease"])}});
                      if (reply["more"].is_true()) return list_leases(exchange, all);
                      std::ranges::stable_sort(*all, {}, &ListedLease::left_ms);
-                     LeaseLeasesResponse response{exchange.header()};
+                     LeaseLeasesResponse response;
                      for (const ListedLease& one : *all) response.leases.push_back(one.lease);
-                     exchange.reply(response);
+                     reply_with_current_header(exchange, std::move(response));
                  });
 }
 
@@ -60,6 +69,7 @@ public:
     void renew(const LeaseId& lease) {
         const std::uint64_t number = answered_ + renewals_.size();
         renewals_.push_back({lease.id});
+        exchange_.translator().view().refresh();  // Its reply precedes that of the renewal.
         exchange_.ask({{"op", "RENEW"}, {"leases", Value::List{native_number(lease.id)}}},
                       [this, number](const Value& reply) {
                           renewals_.at(number - answered_).ttl =
@@ -103,7 +113,7 @@ void serve_grant(Exchange& exchange, const LeaseGrantRequest& grant) {
         if (failed_with(reply, "CONDITION_FAILED"))
             return exchange.finish(etcd_error(Code::failed_precondition, "lease already exists"));
         if (!succeeded(reply)) return exchange.finish(status_of(reply));
-        exchange.reply(LeaseResponse{exchange.header(), signed_in(reply["lease"]), ttl});
+        reply_with_current_header(exchange, LeaseResponse{{}, signed_in(reply["lease"]), ttl});
     });
 }
 

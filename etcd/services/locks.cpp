@@ -14,6 +14,8 @@ namespace {
 
 // A contender that has no lease gets one of this length, which nobody renews.
 constexpr std::uint64_t kDefaultLeaseMs = 60'000;
+// A request that the node makes for a contender is repeated after this time.
+constexpr Duration kLockRetry = std::chrono::milliseconds(200);
 
 using OnHeld = std::function<void(const LeaderKey& key, const ResponseHeader& header)>;
 
@@ -38,12 +40,15 @@ TxnRequest if_created_at(const Bytes& key, std::int64_t revision) {
 }
 
 // Calls `then` with the revision of the first matching change after `after`, or with 0 if the
-// changes since then are no longer known.
+// caller must read the keys again.
 void await_change(Exchange& exchange, Value::Map watch, std::int64_t after,
                   const std::function<void(std::int64_t revision)>& then) {
     watch.emplace_back("from", native_number(after + 1));
     exchange.watch(std::move(watch), [&exchange, then](const Value& message) {
         if (failed_with(message, "COMPACTED")) return then(0);
+        // The read shows whether the user has really lost access, or only has a new key.
+        if (is_throttled(message) || lost_its_key(message))
+            return exchange.run_after(kLockRetry, [then] { then(0); });
         if (!succeeded(message)) return exchange.finish(status_of(message));
         if (message["event"].empty()) return;
         exchange.cancel_watch(message["id"].number());
@@ -70,12 +75,10 @@ void await_turn(Exchange& exchange, const LeaderKey& own, const OnHeld& then) {
 
 // Removes the key of a call that has failed, provided that the call has created the key and no
 // retry has written it since. A retry has the same key, lease and create revision.
-class Withdrawal {
+class Withdrawal : public std::enable_shared_from_this<Withdrawal> {
 public:
     Withdrawal(Exchange& exchange, Bytes key)
-        : native_(exchange.translator().native()),
-          route_(exchange.call().route),
-          key_(std::move(key)) {}
+        : translator_(exchange.translator()), route_(exchange.call().route), key_(std::move(key)) {}
 
     // The two events happen in either order, because a Put can outlast its call.
     void key_created(std::uint64_t revision) {
@@ -88,17 +91,28 @@ public:
     }
 
 private:
+    static constexpr int kAttemptsMax = 300;
+
     void withdraw_if_due() {
         if (!failed_ || created_ == 0) return;
-        native_.send(route_, {{"op", "DELETE"}, {"key", Blob{key_}}, {"if_revision", created_}},
-                     nullptr);
+        const auto retry = [self = shared_from_this()](const Value& reply) {
+            const bool may_pass_later =
+                !succeeded(reply) &&
+                (is_throttled(reply) || status_of(reply).code == Code::unavailable);
+            if (may_pass_later && ++self->attempts_ < kAttemptsMax)
+                self->translator_.run_at(self->translator_.now() + kLockRetry,
+                                         [self] { self->withdraw_if_due(); });
+        };
+        translator_.native().send(
+            route_, {{"op", "DELETE"}, {"key", Blob{key_}}, {"if_revision", created_}}, retry);
     }
 
-    NativeClient& native_;
+    Translator& translator_;
     const LocalRoute route_;
     const Bytes key_;
     std::uint64_t created_ = 0;  // The revision of the call's Put, if that has created the key.
     bool failed_ = false;
+    int attempts_ = 0;
 };
 
 void contend(Exchange& exchange, CampaignRequest contender, const OnHeld& then) {

@@ -2,6 +2,7 @@
 #include "etcd/services/ranges.hpp"
 
 #include "etcd/services/keys.hpp"
+#include "etcd/services/long_range.hpp"
 #include "etcd/services/selection.hpp"
 #include "etcd/translator/failures.hpp"
 
@@ -14,35 +15,44 @@ constexpr std::int64_t kPageKeysMax = 4'096;
 // The functions that wait for its native replies keep a read alive.
 class RangeRead : public std::enable_shared_from_this<RangeRead> {
 public:
-    RangeRead(Exchange& exchange, RangeRequest request, OnRange then)
+    RangeRead(Exchange& exchange, RangeRequest request, OnRange then, RangeHooks hooks)
         : exchange_(exchange),
           request_(std::move(request)),
           then_(std::move(then)),
+          hooks_(std::move(hooks)),
           rest_{std::max<std::int64_t>(request_.revision, 0), request_.key, request_.range_end},
-          memory_(exchange.translator().budget()) {}
+          memory_(exchange.translator().budget(), Pool::lists) {}
 
     void start() {
-        if (request_.range_end.empty()) return ask({{"op", "GET"}}, &RangeRead::on_key);
+        if (request_.range_end.empty()) return ask({{"op", "GET"}}, rest_, &RangeRead::on_key);
         request_.count_only ? count_rest() : ask_page();
     }
 
 private:
     // The first reply fixes the revision. This node has it from then on, so no leader is needed.
-    void ask(Value::Map request, void (RangeRead::*handler)(const Value&)) {
-        add_keys(request, rest_.key, rest_.range_end);
+    void ask(Value::Map request, const CountCache::Range& keys,
+             void (RangeRead::*handler)(const Value&)) {
+        add_keys(request, keys.key, keys.range_end);
         request.emplace_back("with_version", true);
         if (rest_.revision > 0) request.emplace_back("at", native_number(rest_.revision));
         if (request_.serializable || newest_ > 0) request.emplace_back("consistency", "local");
-        exchange_.ask(std::move(request), [self = shared_from_this(), handler](const Value& reply) {
-            if (self->newest_ == 0) self->newest_ = reply["applied"].number();
-            self->rest_.revision = signed_in(reply["at"]);
-            (*self.*handler)(reply);
-        });
+        exchange_.try_to(std::move(request),
+                         [self = shared_from_this(), handler](const Value& reply) {
+                             if (!succeeded(reply)) return self->on_failure(reply);
+                             if (self->newest_ == 0) self->newest_ = reply["applied"].number();
+                             self->rest_.revision = signed_in(reply["at"]);
+                             (*self.*handler)(reply);
+                         });
+    }
+
+    void on_failure(const Value& failure) {
+        if (hooks_.on_compacted && failed_with(failure, "COMPACTED")) return hooks_.on_compacted();
+        exchange_.finish(status_of(failure));
     }
 
     void on_key(const Value& reply) {
         if (reply["found"].is_true()) selection_.add(key_value_of(request_.key, reply));
-        finish(0);
+        if (keep_keys(/*complete=*/true)) finish(0);
     }
 
     bool stops_at_limit() const { return request_.limit > 0 && selection_.follows_keys(); }
@@ -54,13 +64,13 @@ private:
              {"limit", native_number(std::min(wanted, kPageKeysMax))},
              {"keys_only", !selection_.needs_values()},
              {"reverse", selection_.reversed()}},
-            &RangeRead::on_page);
+            rest_, &RangeRead::on_page);
     }
 
     void on_page(const Value& page) {
         const Value::List& items = page["items"].list();
         for (const Value& item : items) selection_.add(key_value_of(item));
-        if (!within_budget()) return;
+        if (!keep_keys(!page["more"].is_true())) return;
         if (!page["more"].is_true()) return finish(0);
         const Bytes last(items.back()[0].text());
         if (selection_.reversed() && is_open_end(last)) return finish(0);  // No key is below it.
@@ -68,27 +78,53 @@ private:
             rest_.range_end = last;
         else
             rest_.key = last + '\0';
-        if (!stops_at_limit() || selection_.count() < request_.limit) return ask_page();
-        const auto known = exchange_.translator().counts().take(
-            {rest_.revision, request_.key, request_.range_end});
-        known ? finish(*known - selection_.count()) : count_rest();
+        if (stops_at_limit() && selection_.count() >= request_.limit) return count_rest();
+        if (memory_.bytes() > exchange_.translator().budget().share()) return end_early();
+        if (!hooks_.on_keys) return ask_page();
+        exchange_.await_reader([self = shared_from_this()] { self->ask_page(); });
     }
 
-    bool within_budget() {
-        const Budget& budget = exchange_.translator().budget();
-        memory_.set(selection_.bytes());
-        if (memory_.bytes() > budget.response_bytes_max())
-            exchange_.finish(own_error(
-                Code::resource_exhausted,
-                "the range has more than " + std::to_string(budget.response_bytes_max()) +
-                    " bytes: read it in pages with a limit, or raise the node option memory"));
-        else if (budget.exhausted())
-            exchange_.finish(too_many_requests());
-        return exchange_.open();
+    // Returns false if the read has given up its keys, to begin again when there is room for them.
+    bool keep_keys(bool complete) {
+        if (hooks_.on_keys) hooks_.on_keys(selection_.finish().kvs);
+        const bool fits = selection_.bytes() <= Budget::kSmallBytes ||
+                          (complete && !exchange_.translator().budget().full(Pool::lists)) ||
+                          exchange_.enter_lists();
+        if (fits)
+            memory_.set(selection_.bytes());
+        else
+            exchange_.await_lists([&exchange = exchange_, request = request_, then = then_,
+                                   hooks = hooks_] { read_range(exchange, request, then, hooks); });
+        return fits && exchange_.open();
     }
 
-    void count_rest() { ask({{"op", "COUNT"}}, &RangeRead::on_count); }
+    void end_early() {
+        if (selection_.arrives_in_order() && request_.limit > 0) return count_rest();
+        if (selection_.arrives_in_order() && hooks_.on_too_large) {
+            RangeRequest again = request_;
+            again.revision = rest_.revision;
+            again.serializable = true;
+            return hooks_.on_too_large(std::move(again), exchange_.header(newest_));
+        }
+        exchange_.finish(own_error(
+            Code::resource_exhausted,
+            "the range has more than " + std::to_string(exchange_.translator().budget().share()) +
+                " bytes: read it in pages with a limit, or raise the node option memory"));
+    }
+
+    void count_rest() {
+        const CountCache::Entry* const known = exchange_.translator().counts().find(
+            exchange_.call().route.user, {rest_.revision, request_.key, request_.range_end});
+        if (known == nullptr) return ask({{"op", "COUNT"}}, rest_, &RangeRead::on_count);
+        known_ = known->count;
+        if (known->range.key == request_.key) return finish(known_ - selection_.count());
+        ask({{"op", "COUNT"}}, {rest_.revision, known->range.key, request_.key},
+            &RangeRead::on_count_before);
+    }
     void on_count(const Value& reply) { finish(signed_in(reply["count"])); }
+    void on_count_before(const Value& reply) {
+        finish(known_ - signed_in(reply["count"]) - selection_.count());
+    }
 
     // `unread` keys of the range follow those in the selection.
     void finish(std::int64_t unread) {
@@ -97,7 +133,7 @@ private:
         response.count += unread;
         if (unread > 0 && !request_.count_only) {
             response.more = true;
-            exchange_.translator().counts().add(rest_, unread);
+            exchange_.translator().counts().add({exchange_.call().route.user, rest_, unread});
         }
         then_(std::move(response));
     }
@@ -105,24 +141,28 @@ private:
     Exchange& exchange_;
     const RangeRequest request_;
     const OnRange then_;
+    const RangeHooks hooks_;
     Selection selection_{request_};
     CountCache::Range rest_;    // The keys that are not read yet. Revision 0 means the newest.
     std::uint64_t newest_ = 0;  // The store's revision at the first reply; 0 before that.
+    std::int64_t known_ = 0;    // The cached count of a range that contains the requested one.
     Charge memory_;
 };
 
 }  // namespace
 
-void read_range(Exchange& exchange, RangeRequest request, OnRange then) {
+void read_range(Exchange& exchange, RangeRequest request, OnRange then, RangeHooks hooks) {
     if (request.key.empty()) return exchange.finish(key_not_provided());
     if (request.revision >= static_cast<std::int64_t>(kIndexEnd))
         return exchange.finish(future_revision());
-    std::make_shared<RangeRead>(exchange, std::move(request), std::move(then))->start();
+    std::make_shared<RangeRead>(exchange, std::move(request), std::move(then), std::move(hooks))
+        ->start();
 }
 
 void serve_range(Exchange& exchange, RangeRequest request) {
     read_range(exchange, std::move(request),
-               [&exchange](const RangeResponse& response) { exchange.reply(response); });
+               [&exchange](const RangeResponse& response) { exchange.reply(response); },
+               {.on_too_large = std::bind_front(send_long_range, std::ref(exchange))});
 }
 
 }  // namespace raftbus::etcd

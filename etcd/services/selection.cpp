@@ -70,7 +70,8 @@ RangeResponse Selection::finish() {
     keep_best();
     if (request_.keys_only)
         for (KeyValue& key : keys_) key.value.clear();
-    return {.kvs = std::move(keys_), .more = more_, .count = count_};
+    bytes_ = 0;
+    return {.kvs = std::exchange(keys_, {}), .more = more_, .count = count_};
 }
 
 }  // namespace raftbus::etcd

@@ -17,6 +17,11 @@ public:
     // True if the response has the first keys of the range, or with reversed() the last ones.
     bool follows_keys() const;
     bool reversed() const { return follows_keys() && request_.sort_order == SortOrder::descend; }
+    // True if the keys arrive in the order of the response.
+    bool arrives_in_order() const {
+        return follows_keys() || (request_.sort_target == SortTarget::key &&
+                                  request_.sort_order != SortOrder::descend);
+    }
     bool needs_values() const {
         return !request_.keys_only || request_.sort_target == SortTarget::value;
     }
@@ -25,7 +30,7 @@ public:
     void add(KeyValue key);
     std::int64_t count() const { return count_; }
     std::uint64_t bytes() const { return bytes_; }
-    // Returns the response without its header. Call it once.
+    // Returns the response without its header, with the keys that were added since the last call.
     RangeResponse finish();
 
 private:

@@ -3,6 +3,7 @@
 
 #include "etcd/services/keys.hpp"
 #include "etcd/services/ranges.hpp"
+#include "etcd/services/read_only_txn.hpp"
 #include "etcd/services/selection.hpp"
 #include "etcd/services/txn_check.hpp"
 #include "etcd/services/writes.hpp"
@@ -24,20 +25,44 @@ Value condition_of(const Compare& compare) {
     return condition;
 }
 
-Value read_step_of(const RangeRequest& range) {
-    Value::Map step{{"op", range.range_end.empty() ? "GET" : range.count_only ? "COUNT" : "SCAN"}};
-    add_keys(step, range.key, range.range_end);
-    if (!range.range_end.empty() && !range.count_only)
-        step.insert(step.end(), {{"whole", true}, {"keys_only", !Selection(range).needs_values()}});
-    return step;
+// Such a Range takes two steps: a SCAN up to the limit, and a COUNT.
+bool stops_at_limit(const RangeRequest& range) {
+    return !range.range_end.empty() && !range.count_only && range.limit > 0 &&
+           Selection(range).follows_keys();
 }
 
-RangeResponse response_of(const RangeRequest& range, const Value& result) {
+void append_read_steps(Value::List& steps, const RangeRequest& range) {
+    const Selection selection(range);
+    const auto append = [&](Value::Map step) {
+        add_keys(step, range.key, range.range_end);
+        steps.emplace_back(std::move(step));
+    };
+    if (range.range_end.empty()) return append({{"op", "GET"}});
+    if (range.count_only) return append({{"op", "COUNT"}});
+    if (!stops_at_limit(range))
+        return append({{"op", "SCAN"}, {"whole", true}, {"keys_only", !selection.needs_values()}});
+    append({{"op", "SCAN"},
+            {"limit", native_number(range.limit)},
+            {"keys_only", !selection.needs_values()},
+            {"reverse", selection.reversed()}});
+    append({{"op", "COUNT"}});
+}
+
+const Value& take_first(std::span<const Value>& results) {
+    return std::exchange(results, results.subspan(1)).front();
+}
+
+RangeResponse take_response(std::span<const Value>& results, const RangeRequest& range) {
+    const Value& result = take_first(results);
     Selection selection(range);
     if (result["found"].is_true()) selection.add(key_value_of(range.key, result));
     for (const Value& item : result["items"].list()) selection.add(key_value_of(item));
     RangeResponse response = selection.finish();
     response.count += signed_in(result["count"]);
+    if (stops_at_limit(range)) {
+        response.count = signed_in(take_first(results)["count"]);
+        response.more = response.count > std::ssize(response.kvs);
+    }
     return response;
 }
 
@@ -85,14 +110,15 @@ private:
             if (op.request_range->revision > 0)
                 unread_.push_back(op.request_range.get());
             else
-                steps.push_back(read_step_of(*op.request_range));
+                append_read_steps(steps, *op.request_range);
         }
         return steps;
     }
 
     void on_past(RangeResponse response) {
         for (const KeyValue& key : response.kvs) memory_.add(bytes_of(key));
-        if (memory_.bytes() > exchange_.translator().budget().response_bytes_max())
+        memory_.move_to(exchange_.pool_for(memory_.bytes()));
+        if (memory_.bytes() > exchange_.translator().budget().share())
             return exchange_.finish(
                 own_error(Code::resource_exhausted,
                           "the ranges of this Txn are too large: read them separately"));
@@ -110,25 +136,36 @@ private:
     }
 
     ResponseOp take_result(const RequestOp& op, std::span<const Value>& results) {
-        const auto next = [&]() -> const Value& {
-            return std::exchange(results, results.subspan(1)).front();
-        };
-        if (op.request_put)
-            return {.response_put =
-                        boxed(PutResponse{{}, previous_in(op.request_put->key, next())})};
-        if (op.request_delete_range)
-            return {.response_delete_range =
-                        boxed(take_response(results, *op.request_delete_range))};
-        if (op.request_txn) return {.response_txn = boxed(response_to(*op.request_txn, next()))};
+        if (op.request_put) {
+            note_write();
+            return {.response_put = boxed(
+                        PutResponse{{}, previous_in(op.request_put->key, take_first(results))})};
+        }
+        if (op.request_delete_range) {
+            DeleteRangeResponse response = take_response(results, *op.request_delete_range);
+            if (response.deleted > 0) note_write();
+            return {.response_delete_range = boxed(std::move(response))};
+        }
+        if (op.request_txn)
+            return {.response_txn = boxed(response_to(*op.request_txn, take_first(results)))};
         const RangeRequest& range = *op.request_range;
         return {.response_range = boxed(range.revision > 0 ? std::move(past_.at(&range))
-                                                           : response_of(range, next()))};
+                                                           : take_response(results, range))};
     }
 
     template <class Response>
-    std::unique_ptr<Response> boxed(Response response) const {
+    std::unique_ptr<Response> boxed(Response response) {
         response.header = header_;
-        return std::make_unique<Response>(std::move(response));
+        auto box = std::make_unique<Response>(std::move(response));
+        if (before_writes_) before_writes_->push_back(&box->header);
+        return box;
+    }
+
+    // The steps before the first write saw the previous revision.
+    void note_write() {
+        if (!before_writes_) return;
+        for (ResponseHeader* const header : *before_writes_) --header->revision;
+        before_writes_.reset();
     }
 
     Exchange& exchange_;
@@ -139,12 +176,20 @@ private:
     Charge memory_;  // The memory of past_.
     Value::Map native_;
     ResponseHeader header_;
+    // The headers of the results so far, while no step has changed a key.
+    std::optional<std::vector<ResponseHeader*>> before_writes_{std::in_place};
 };
 
 }  // namespace
 
 void run_txn(Exchange& exchange, TxnRequest txn, OnTxn then) {
     if (const auto fault = fault_in(txn)) return exchange.finish(*fault);
+    if (is_read_only(txn)) {
+        const auto run_in_log = [&exchange, then](TxnRequest same) {
+            std::make_shared<TxnRun>(exchange, std::move(same), then)->proceed();
+        };
+        return read_txn(exchange, std::move(txn), std::move(then), run_in_log);
+    }
     std::make_shared<TxnRun>(exchange, std::move(txn), std::move(then))->proceed();
 }
 

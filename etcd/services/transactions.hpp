@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
-// transactions: the method Txn, as one native TXN.
+// transactions: the method Txn. A Txn that may write is one native TXN.
 //
 // No command may read the past, so a Range with a revision is read before the TXN is sent. Any
-// other Range is a SCAN of the whole range, to which the filters, the order and the limit apply
-// afterwards.
+// other Range is a SCAN. If it has filters or another order than that of the keys, the SCAN reads
+// the whole range, and the limit applies afterwards.
 #pragma once
 
 #include "etcd/translator/exchange.hpp"

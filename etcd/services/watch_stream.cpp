@@ -13,6 +13,8 @@ constexpr std::int64_t kNoWatch = -1;  // The id of a refusal, and of the whole 
 constexpr std::uint64_t kProgressNotifyMs = 5'000;
 // Progress is asked for again after this time if a watch is still reading the past.
 constexpr Duration kProgressRetry = 20ms;
+// A watch that finds no memory for an event continues after this time.
+constexpr Duration kMemoryRetry = 100ms;
 // Several revisions share a response up to this size.
 constexpr std::uint64_t kBatchBytes = 128 << 10;
 
@@ -155,6 +157,9 @@ private:
 
     void on_event(std::int64_t id, const Value& event) {
         Watcher& watcher = watchers_.at(id);
+        const Budget& budget = exchange_.translator().budget();
+        if (watcher.partial_revision == 0 && budget.used(Pool::events) >= 2 * budget.share())
+            return suspend(id, signed_in(event["revision"]));
         watcher.partial_revision = event["more"].is_true() ? signed_in(event["revision"]) : 0;
         watcher.parts = event["part"].number() + 1;
         if (signed_in(event["revision"]) < watcher.request.start_revision ||
@@ -164,12 +169,11 @@ private:
         const bool was_due = events.has_complete_revision();
         events.add(event);
         if (events.bytes() >= kBatchBytes) events.flush();
-        const Budget& budget = exchange_.translator().budget();
-        if (events.bytes() > budget.response_bytes_max())
+        if (events.bytes() > budget.share())
             return cancel(id, "raftbus: the events of one revision have more than " +
-                                  std::to_string(budget.response_bytes_max()) +
+                                  std::to_string(budget.share()) +
                                   " bytes: read the keys, and watch from the next revision");
-        if (events.bytes() >= kBatchBytes && budget.exhausted())
+        if (events.bytes() >= kBatchBytes && budget.used(Pool::events) >= 3 * budget.share())
             return interrupt(
                 own_error(Code::unavailable, "the node is short of memory for events"));
         if (was_due || !events.has_complete_revision()) return;
@@ -177,12 +181,26 @@ private:
         due_.push_back(id);
     }
 
+    // The node keeps the events from that revision on, so the port need not hold them.
+    void suspend(std::int64_t id, std::int64_t revision) {
+        Watcher& watcher = watchers_.at(id);
+        watcher.events.flush();
+        watcher.begun = false;
+        ++subscriptions_;
+        exchange_.cancel_watch(watcher.native_id);
+        exchange_.run_after(kMemoryRetry, [this, id, revision, native_id = watcher.native_id] {
+            const auto found = watchers_.find(id);
+            if (found != watchers_.end() && found->second.native_id == native_id)
+                subscribe(id, revision);
+        });
+    }
+
     void on_failure(std::int64_t id, const Value& failure) {
         // A watch from a future revision begins now, and its early events are dropped.
         if (creating_ == id && failed_with(failure, "BAD_REVISION"))
             return subscribe(id, signed_in(failure["revision"]) + 1);
         // Some clients do not resume a stream, so a slow reader's watch continues here.
-        if (failed_because(failure, Incident::Reason::fell_behind)) {
+        if (failed_because(failure, Incident::Reason::fell_behind) || lost_its_key(failure)) {
             const std::int64_t partial = watchers_.at(id).partial_revision;
             return subscribe(id, partial > 0 ? partial : signed_in(failure["revision"]) + 1);
         }

@@ -2,13 +2,12 @@
 // count_cache: remembers how many keys follow a page of a range, at the page's revision.
 //
 // Every page of a listing reports the number of remaining keys. Counting them anew for each page
-// would make the listing quadratic.
+// would make the listing quadratic. A client may send its pages to several nodes in turn, so an
+// entry also serves later pages, which count only the keys in between.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <deque>
-#include <optional>
 #include <string>
 
 namespace raftbus::etcd {
@@ -18,28 +17,30 @@ public:
     struct Range {
         std::int64_t revision = 0;
         std::string key, range_end;
-        bool operator==(const Range&) const = default;
+    };
+    struct Entry {
+        std::string user;  // Another user may lack the permission to count the keys in between.
+        Range range;
+        std::int64_t count = 0;
     };
 
-    void add(Range range, std::int64_t count) {
+    void add(Entry entry) {
         if (entries_.size() == kEntriesMax) entries_.pop_front();
-        entries_.push_back({std::move(range), count});
+        entries_.push_back(std::move(entry));
     }
-    // Removes the entry, because a listing asks for each page once.
-    std::optional<std::int64_t> take(const Range& range) {
-        const auto found = std::ranges::find(entries_, range, &Entry::range);
-        if (found == entries_.end()) return std::nullopt;
-        const std::int64_t count = found->count;
-        entries_.erase(found);
-        return count;
+    // Returns the shortest known range that contains `range` and has the same end, or null.
+    const Entry* find(const std::string& user, const Range& range) const {
+        const Entry* best = nullptr;
+        for (const Entry& entry : entries_)
+            if (entry.range.revision == range.revision && entry.range.key <= range.key &&
+                entry.range.range_end == range.range_end && entry.user == user &&
+                (best == nullptr || entry.range.key > best->range.key))
+                best = &entry;
+        return best;
     }
 
 private:
     static constexpr std::size_t kEntriesMax = 256;
-    struct Entry {
-        Range range;
-        std::int64_t count;
-    };
     std::deque<Entry> entries_;  // The oldest entry is first.
 };
 

@@ -11,8 +11,18 @@ using namespace std::chrono_literals;
 
 // A native request may take as long as the client waits, within these bounds.
 constexpr Duration kNativeTimeoutDefault = 7s, kNativeTimeoutMax = 60s;
+// A request that a limit has refused is repeated after this time.
+constexpr Duration kThrottledRetry = 100ms;
+
 // Events pause at the first number of unsent bytes, and continue at the second.
-constexpr std::uint64_t kPauseAtBytes = 1 << 20, kResumeAtBytes = 256 << 10;
+struct FlowBounds {
+    std::uint64_t pause_at, resume_at;
+};
+constexpr FlowBounds kUsualFlow{1 << 20, 256 << 10}, kScarceFlow{16 << 10, 0};
+
+FlowBounds flow_bounds(const Budget& budget) {
+    return budget.full(Pool::events) ? kScarceFlow : kUsualFlow;
+}
 
 }  // namespace
 
@@ -20,22 +30,38 @@ Exchange::Exchange(Translator& translator, Call call, Responder& responder)
     : translator_(translator),
       call_(std::move(call)),
       responder_(&responder),
-      held_bytes_(translator.budget()) {}
+      held_bytes_(translator.budget()) {
+    if (call_.timeout) deadline_ = translator.now() + *call_.timeout;
+}
 
 void Exchange::start() {
     if (!open()) return;
     started_ = true;
+    if (call_.method->streams()) supervise();
     call_.method->begin(*this);
     for (const std::string& request : std::exchange(held_, {})) deliver(request);
     held_bytes_.set(0);
     if (requests_ended_) end_requests();
 }
 
+void Exchange::refuse(const RpcStatus& status) {
+    if (!open()) return;
+    std::exchange(responder_, nullptr)->refuse(status);
+    close(status.code);
+}
+
+void Exchange::supervise() {
+    if (!std::exchange(supervised_, true)) translator_.supervise(shared_from_this());
+}
+
+// A client resumes a stream that ends as unavailable.
 void Exchange::receive(std::string_view request) {
     if (!open()) return;
     const Budget& budget = translator_.budget();
-    if (budget.exhausted() || responder_->connection_unsent() >= budget.connection_bytes_max())
-        return finish(too_many_requests());
+    if (!budget.admits(request.size()) || responder_->unsent() >= 2 * budget.share())
+        return finish(call_.method->shape == Shape::both_stream
+                          ? own_error(Code::unavailable, "the node is short of memory for requests")
+                          : too_many_requests());
     if (started_) return deliver(request);
     held_bytes_.add(sizeof(std::string) + held_.emplace_back(request).size());
 }
@@ -68,37 +94,78 @@ void Exchange::end_requests() {
 
 void Exchange::send_bytes(std::string message) {
     if (!open()) return;
+    leave_lists();
     responder_->send(std::move(message));
-    if (!watch_route_ || paused_ || responder_->unsent() < kPauseAtBytes) return;
+    if (!watch_route_ || paused_ ||
+        responder_->unsent() < flow_bounds(translator_.budget()).pause_at)
+        return;
     paused_ = true;
     translator_.native().set_flow(*watch_route_, LocalFlow::paused);
 }
 
+void Exchange::send_part(std::string part, std::uint64_t message_bytes) {
+    if (open()) responder_->send_part(std::move(part), message_bytes);
+}
+
+// The transport is in the middle of its output, so the waiting function runs later.
 void Exchange::on_sent() {
-    if (!paused_ || !open() || responder_->unsent() > kResumeAtBytes) return;
+    if (!open()) return;
+    if (on_read_ && responder_->unsent() <= kUsualFlow.resume_at)
+        run_after({}, std::exchange(on_read_, nullptr));
+    if (!paused_ || responder_->unsent() > flow_bounds(translator_.budget()).resume_at) return;
     paused_ = false;
     translator_.native().set_flow(*watch_route_, LocalFlow::open);
+}
+
+void Exchange::await_reader(std::function<void()> then) {
+    if (!open()) return;
+    if (responder_->unsent() <= kUsualFlow.resume_at) return then();
+    on_read_ = std::move(then);
+    supervise();
+}
+
+bool Exchange::enter_lists() {
+    if (!ticket_) ticket_ = translator_.lists().try_enter();
+    return ticket_ != nullptr;
+}
+
+void Exchange::await_lists(std::function<void()> then) {
+    on_admitted_ = std::move(then);
+    translator_.lists().wait(weak_from_this());
+    supervise();
+}
+
+void Exchange::on_admitted(ListQueue::Ticket ticket) {
+    if (!open()) return;
+    ticket_ = std::move(ticket);
+    std::exchange(on_admitted_, nullptr)();
 }
 
 void Exchange::finish(const RpcStatus& status) {
     if (!open()) return;
     std::exchange(responder_, nullptr)->finish(status);
-    close(status.code != Code::ok);
+    close(status.code);
 }
 
 void Exchange::abandon() {
-    if (std::exchange(responder_, nullptr)) close(/*failed=*/true);
+    if (std::exchange(responder_, nullptr)) close(Code::cancelled);
 }
 
-void Exchange::close(bool failed) {
+void Exchange::close(Code code) {
+    translator_.meters().count_call(call_.method, code);
+    leave_lists();
+    on_admitted_ = on_read_ = nullptr;
     while (!watches_.empty()) cancel_watch(*watches_.begin());
     if (watch_route_) translator_.native().set_flow(*watch_route_, LocalFlow::closed);
-    if (failed && on_failure) on_failure();
+    if (code != Code::ok && on_failure) on_failure();
 }
 
 OnReply Exchange::while_open(OnReply on_reply) {
     return [self = weak_from_this(), on_reply = std::move(on_reply)](const Value& reply) {
-        if (const auto exchange = self.lock(); exchange && exchange->open()) on_reply(reply);
+        const auto exchange = self.lock();
+        if (!exchange || !exchange->open()) return;
+        exchange->admitted_ = exchange->admitted_ || succeeded(reply);
+        on_reply(reply);
     };
 }
 
@@ -109,29 +176,54 @@ void Exchange::ask(Value::Map request, OnReply on_success, OnReply on_any_reply)
     try_to(std::move(request), std::move(on_reply), std::move(on_any_reply));
 }
 
-// A reply that is needed after the end of the call must not end with the call's deadline.
+// Each request of a stream is a call of its own for the user's limits.
 void Exchange::try_to(Value::Map request, OnReply on_reply, OnReply on_any_reply) {
-    Duration timeout =
-        std::clamp<Duration>(call_.timeout.value_or(kNativeTimeoutDefault), 1ms, kNativeTimeoutMax);
+    if (admitted_ && call_.method->shape != Shape::both_stream)
+        persist(std::move(request), std::move(on_reply), std::move(on_any_reply),
+                deadline_.value_or(translator_.now() + kNativeTimeoutMax));
+    else
+        send_native(std::move(request), std::move(on_reply), std::move(on_any_reply));
+}
+
+void Exchange::persist(Value::Map request, OnReply on_reply, OnReply on_any_reply, Moment until) {
+    auto retry = [this, request, on_reply = std::move(on_reply), on_any_reply,
+                  until](const Value& reply) {
+        if (!is_throttled(reply) || translator_.now() >= until) return on_reply(reply);
+        supervise();
+        run_after(kThrottledRetry, [=, this] { persist(request, on_reply, on_any_reply, until); });
+    };
+    send_native(std::move(request), std::move(retry), std::move(on_any_reply));
+}
+
+Value::Map::value_type Exchange::native_timeout(Duration least) const {
+    const Duration left = deadline_ ? *deadline_ - translator_.now() : kNativeTimeoutDefault;
+    const Duration timeout = std::clamp(left, least, kNativeTimeoutMax);
+    return {"timeout_ms", static_cast<std::uint64_t>(timeout / 1ms)};
+}
+
+// A reply that is needed after the end of the call must not end with the call's deadline.
+void Exchange::send_native(Value::Map request, OnReply on_reply, OnReply on_any_reply) {
+    if (is_overdue()) return finish(deadline_exceeded());
+    request.push_back(native_timeout(on_any_reply ? kNativeTimeoutDefault : Duration(1ms)));
     on_reply = while_open(std::move(on_reply));
-    if (on_any_reply) {
-        timeout = std::max<Duration>(timeout, kNativeTimeoutDefault);
+    if (on_any_reply)
         on_reply = [first = std::move(on_any_reply),
                     second = std::move(on_reply)](const Value& reply) {
             first(reply);
             second(reply);
         };
-    }
-    request.emplace_back("timeout_ms", static_cast<std::uint64_t>(timeout / 1ms));
     translator_.native().send(call_.route, std::move(request), std::move(on_reply));
 }
 
-void Exchange::tell(Value::Map request) {
-    translator_.native().send(call_.route, std::move(request), nullptr);
+void Exchange::ask_as_node(Value::Map request, OnReply on_reply) {
+    request.push_back(native_timeout(1ms));
+    translator_.native().send({}, std::move(request), while_open(std::move(on_reply)));
 }
 
 std::uint64_t Exchange::watch(Value::Map request, OnReply on_message) {
     NativeClient& native = translator_.native();
+    leave_lists();
+    supervise();
     if (!watch_route_) {
         watch_route_ = {translator_.new_route(), call_.route.user, call_.route.socket};
         native.set_flow(*watch_route_, LocalFlow::open);

@@ -23,17 +23,21 @@ struct Call {
     LocalRoute route = {};                 // The route of the connection.
     std::optional<Duration> timeout = {};  // The client waits this long.
     bool needs_leader = false;             // The client prefers an error to waiting for a leader.
+    std::string query = {};                // The query of a page's URL.
 };
 
 // The transport's end of a call. Its methods must not destroy the exchange.
 class Responder {
 public:
     virtual void send(std::string message) = 0;
-    // It is called at most once, and nothing is sent afterwards.
+    // Sends the next part of the call's only message, which has `message_bytes` in all.
+    virtual void send_part(std::string part, std::uint64_t message_bytes) = 0;
+    // One of these two methods is called at most once, and nothing is sent afterwards. The second
+    // one ends a call that has had no effect.
     virtual void finish(const RpcStatus& status) = 0;
-    // These two return the bytes that wait for the client: of this call, and of its connection.
+    virtual void refuse(const RpcStatus& status) { finish(status); }
+    // Returns the bytes of this call that wait for the client.
     virtual std::uint64_t unsent() const = 0;
-    virtual std::uint64_t connection_unsent() const = 0;
 
 protected:
     ~Responder() = default;
@@ -50,14 +54,19 @@ public:
 
     // Requests are held until start() is called.
     void start();
+    // Ends a call that was not started.
+    void refuse(const RpcStatus& status);
     void receive(std::string_view request);
     void end_requests();
     // The client has read some responses.
     void on_sent();
+    void on_admitted(ListQueue::Ticket ticket);
     // The client is gone, and the responder is no longer used.
     void abandon();
     bool open() const { return responder_ != nullptr; }
     const Call& call() const { return call_; }
+    std::optional<Moment> deadline() const { return deadline_; }
+    bool is_overdue() const { return deadline_ && translator_.now() >= *deadline_; }
 
     // ---- for methods
 
@@ -72,10 +81,15 @@ public:
                                             : protobuf::decode<Message>(request);
     }
     template <class Message>
-    void send(const Message& response) {
-        send_bytes(call_.format == Format::json ? json::encode(response)
-                                                : protobuf::encode(response));
+    std::string encode(const Message& response) const {
+        return call_.format == Format::json ? json::encode(response) : protobuf::encode(response);
     }
+    template <class Message>
+    void send(const Message& response) {
+        send_bytes(encode(response));
+    }
+    void send_bytes(std::string message);
+    void send_part(std::string part, std::uint64_t message_bytes);
     // Does nothing if the exchange has ended.
     void finish(const RpcStatus& status = {});
     template <class Message>
@@ -84,14 +98,30 @@ public:
         finish();
     }
 
-    // Sends a native request. If that fails, the exchange finishes with the matching error.
+    // Sends a native request. If that fails, the exchange finishes with the matching error. Once a
+    // request of the call has succeeded, later ones wait for the user's limits instead of failing.
     // `on_any_reply` is called first, and even after the end of the exchange, so it must not refer
     // to the exchange.
     void ask(Value::Map request, OnReply on_success, OnReply on_any_reply = {});
     // Sends a native request, and passes on a failure too.
     void try_to(Value::Map request, OnReply on_reply, OnReply on_any_reply = {});
-    // Sends a native request whose reply is ignored. It works even after the end of the exchange.
-    void tell(Value::Map request);
+    // These two methods ask in the name of the node, so they need no permission. The second one
+    // also makes the header current.
+    void ask_as_node(Value::Map request, OnReply on_reply);
+    void with_status(OnReply then) { translator_.view().with_status(while_open(std::move(then))); }
+
+    // Returns true if the call may collect a large response, until it sends one or begins a watch.
+    bool enter_lists();
+    // Returns the pool for results that the call keeps while it reads further ones. They count as a
+    // list only if the call has entered, because it could otherwise wait for its own memory.
+    Pool pool_for(std::uint64_t bytes) {
+        return bytes > Budget::kSmallBytes && enter_lists() ? Pool::lists : Pool::calls;
+    }
+    void leave_lists() { ticket_.reset(); }
+    // These two methods call `then` once the call has entered the lists, and once the client has
+    // read most of what was sent. Only one function may wait at a time.
+    void await_lists(std::function<void()> then);
+    void await_reader(std::function<void()> then);
 
     // Begins a native watch, and returns its id. All watches of an exchange share one route.
     std::uint64_t watch(Value::Map request, OnReply on_message);
@@ -102,18 +132,27 @@ public:
 
     void run_after(Duration delay, std::function<void()> work);
     Translator& translator() { return translator_; }
-    ResponseHeader header(std::uint64_t revision = 0) { return translator_.header(revision); }
+    ResponseHeader header(std::uint64_t revision = 0) {
+        return translator_.view().header(revision);
+    }
 
 private:
     void deliver(std::string_view request);
-    void send_bytes(std::string message);
-    void close(bool failed);
+    void supervise();
+    Value::Map::value_type native_timeout(Duration least) const;
+    void persist(Value::Map request, OnReply on_reply, OnReply on_any_reply, Moment until);
+    void send_native(Value::Map request, OnReply on_reply, OnReply on_any_reply);
+    void close(Code code);
     OnReply while_open(OnReply on_reply);
 
     Translator& translator_;
     const Call call_;
     Responder* responder_;  // It is null once the exchange has ended.
-    bool started_ = false, requests_ended_ = false;
+    std::optional<Moment> deadline_;
+    bool started_ = false, requests_ended_ = false, supervised_ = false;
+    bool admitted_ = false;  // A native request of the call has succeeded.
+    ListQueue::Ticket ticket_;
+    std::function<void()> on_admitted_, on_read_;
     std::vector<std::string> held_;  // These requests arrived before start().
     Charge held_bytes_;
 

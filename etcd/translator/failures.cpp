@@ -18,7 +18,7 @@ RpcStatus status_of(const Value& failure) {
     // A node that is stopping or has diverged sends its clients to another node.
     if (error == "DAMAGED" || failed_because(failure, Incident::Reason::stopping) ||
         failed_because(failure, Incident::Reason::state_wrong))
-        return etcd_error(Code::unavailable, "server stopped");
+        return server_stopped();
     if (error == "BUSY") return too_many_requests();
     if (error == "TOO_LARGE")
         return own_error(failed_because(failure, Incident::Reason::transaction_limit)
@@ -27,6 +27,10 @@ RpcStatus status_of(const Value& failure) {
                          message);
     if (error == "UNSUPPORTED") return own_error(Code::failed_precondition, message);
     return own_error(error == "BAD_REQUEST" ? Code::invalid_argument : Code::internal, message);
+}
+
+bool is_throttled(const Value& reply) {
+    return failed_with(reply, "BUSY") && status_of(reply).code == Code::resource_exhausted;
 }
 
 }  // namespace raftbus::etcd

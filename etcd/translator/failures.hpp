@@ -19,8 +19,17 @@ inline bool failed_because(const Value& reply, Incident::Reason reason) {
     return reply["reason"].text() == to_string(reason);
 }
 
+// Returns true if a running watch has ended because the user's key is no longer valid. A
+// certificate stands for the user's current key, so a new watch succeeds if the key was only
+// rotated.
+inline bool lost_its_key(const Value& message) {
+    return failed_with(message, "UNAUTHORIZED") && !message["revision"].empty();
+}
+
 // A write whose outcome is unknown always times out, so that no client takes it for refused.
 RpcStatus status_of(const Value& failure);
+// Returns true if a limit on the load has refused the request, so that it may pass later.
+bool is_throttled(const Value& reply);
 
 inline RpcStatus no_leader() {
     return etcd_error(Code::unavailable, "no leader");

@@ -2,6 +2,7 @@
 #include "etcd/translator/methods.hpp"
 
 #include "etcd/services/cluster.hpp"
+#include "etcd/services/health.hpp"
 #include "etcd/services/leases.hpp"
 #include "etcd/services/locks.hpp"
 #include "etcd/services/ranges.hpp"
@@ -47,15 +48,22 @@ constexpr Method kMethods[] = {
      Shape::response_stream},
     {"/v3electionpb.Election/Resign", "/v3/election/resign", one<serve_resign>},
     {"/etcdserverpb.Cluster/MemberList", "/v3/cluster/member/list", one<serve_member_list>},
-    {"/etcdserverpb.Maintenance/Status", "/v3/maintenance/status", one<serve_status>},
-    {"/etcdserverpb.Maintenance/Alarm", "/v3/maintenance/alarm", one<serve_alarm>},
+    {"/etcdserverpb.Maintenance/Status", "/v3/maintenance/status", one<serve_status>, Shape::unary,
+     Purpose::report},
+    {"/etcdserverpb.Maintenance/Alarm", "/v3/maintenance/alarm", one<serve_alarm>, Shape::unary,
+     Purpose::report},
     {"/etcdserverpb.Maintenance/Defragment", "/v3/maintenance/defragment", one<serve_defragment>},
     {"/etcdserverpb.Maintenance/MoveLeader", "/v3/maintenance/transfer-leadership",
      one<serve_move_leader>},
     {"/etcdserverpb.Auth/Authenticate", "/v3/auth/authenticate", one<serve_authenticate>},
-    {"", "/version", one<serve_version>},
-    {"", "/health", one<serve_health>},
+    {"/grpc.health.v1.Health/Check", "", one<serve_health_check>, Shape::unary, Purpose::report},
+    {"/grpc.health.v1.Health/Watch", "", one<serve_health_watch>, Shape::response_stream},
+    {"", "/version", one<serve_version>, Shape::unary, Purpose::report},
+    {"", "/health", one<serve_health>, Shape::unary, Purpose::report},
+    {"", "/livez", one<serve_liveness>, Shape::unary, Purpose::text_report},
+    {"", "/readyz", one<serve_readiness>, Shape::unary, Purpose::text_report},
 };
+static_assert(std::size(kMethods) <= Meters::kMethodsMax);
 
 struct Alternative {
     std::string_view grpc_prefix, json_prefix, command;

@@ -14,11 +14,19 @@ class Exchange;
 
 enum class Shape : std::uint8_t { unary, response_stream, both_stream };
 
+enum class Purpose : std::uint8_t {
+    service,  // Only a node that serves takes such a call.
+    report,   // The method reports on the node, so it also answers while the node does not serve.
+    text_report,  // It is a report in plain text.
+};
+
 struct Method {
-    std::string_view grpc_name;  // It is empty for a page that exists only in JSON.
-    std::string_view json_path;
-    void (*begin)(Exchange&);  // Sets the handlers of the exchange.
+    std::string_view grpc_name;  // It is empty for a page, which exists only in HTTP/1.1.
+    std::string_view json_path;  // It is empty for a method that exists only in gRPC.
+    void (*begin)(Exchange&);    // Sets the handlers of the exchange.
     Shape shape = Shape::unary;
+    Purpose purpose = Purpose::service;
+    bool is_page() const { return grpc_name.empty(); }
     bool streams() const { return shape != Shape::unary; }
 };
 

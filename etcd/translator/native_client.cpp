@@ -12,7 +12,7 @@ std::uint64_t NativeClient::send(const LocalRoute& route, Value::Map request, On
     request.emplace_back("id", id);
     std::string body = pack(Value(std::move(request)));
     pending_.emplace(id, Pending{std::make_shared<OnReply>(std::move(on_reply)), replies,
-                                 Charge(budget_, kRequestOverhead + body.size())});
+                                 Charge(budget_, Pool::calls, kRequestOverhead + body.size())});
     gateway_.send(route, std::move(body));
     return id;
 }

@@ -34,6 +34,8 @@ public:
         gateway_.set_flow(route.number, flow);
     }
 
+    bool idle() const { return pending_.empty(); }
+
     // Takes one message of the gateway.
     void on_reply(std::string_view body);
 

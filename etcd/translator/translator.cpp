@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/translator/translator.hpp"
 
-#include <charconv>
-
 #include "etcd/translator/exchange.hpp"
 #include "etcd/translator/failures.hpp"
 #include "etcd/translator/methods.hpp"
@@ -12,9 +10,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The facts are refreshed at the first age, and calls wait for new ones from the second age on.
+// The status is refreshed at the first age, and calls wait for a new one from the second age on.
 constexpr Duration kRefreshStatusAfter = 500ms, kStatusUsableFor = 2s;
-// A stream that requires a leader ends after about three election timeouts without one.
+// A call that requires a leader ends after about three election timeouts without one.
 constexpr Duration kLeaderlessMax = 1500ms;
 
 }  // namespace
@@ -23,83 +21,140 @@ Translator::Translator(LocalSender& gateway, TranslatorOptions options, Moment n
     : options_(std::move(options)),
       budget_(options_.memory_bytes),
       native_(gateway, budget_),
+      view_(native_, std::bind_front(&Translator::on_status, this)),
+      lists_(budget_),
       now_(now) {}
 
 std::shared_ptr<Exchange> Translator::begin(Call call, Responder& responder) {
-    const bool needs_leader = call.needs_leader, streams = call.method->streams();
     auto exchange = std::make_shared<Exchange>(*this, std::move(call), responder);
-    if (needs_leader && streams) {
-        if (needing_leader_.empty()) run_at(now_ + kRefreshStatusAfter, [this] { check_leader(); });
-        needing_leader_.push_back(exchange);
-    }
-    const Duration age = status_at_ ? now_ - *status_at_ : Duration::max();
-    const bool waits = age >= kStatusUsableFor || (needs_leader && leaderless_since_);
-    if (waits || age >= kRefreshStatusAfter) ask_status();
+    const Duration age = view_.age(now_);
+    const bool waits = age >= kStatusUsableFor || phase_ == Phase::starting || !view_.able() ||
+                       (exchange->call().needs_leader && view_.leaderless_for());
+    if (waits || age >= kRefreshStatusAfter) view_.refresh();
     if (waits)
         waiting_.push_back(exchange);
     else
-        exchange->start();
+        start_or_refuse(*exchange);
     return exchange;
+}
+
+// A gRPC client may send a call before it has read that it should leave. A client of JSON is not
+// told in advance, so its call must fail.
+void Translator::start_or_refuse(Exchange& exchange) {
+    const Call& call = exchange.call();
+    const bool in_time = view_.able() && call.format == Format::protobuf && !call.method->streams();
+    if (call.method->purpose == Purpose::service && !serves() && !in_time)
+        exchange.refuse(server_stopped());
+    else if (call.needs_leader && view_.leaderless_for())
+        exchange.finish(no_leader());
+    else
+        exchange.start();
+}
+
+void Translator::start_waiting() {
+    for (const std::weak_ptr<Exchange>& waiting : std::exchange(waiting_, {})) {
+        const std::shared_ptr<Exchange> exchange = waiting.lock();
+        if (!exchange || !exchange->open()) continue;
+        if (exchange->is_overdue())
+            exchange->finish(deadline_exceeded());
+        else if (phase_ == Phase::starting && exchange->call().method->purpose == Purpose::service)
+            waiting_.push_back(waiting);
+        else
+            start_or_refuse(*exchange);
+    }
 }
 
 void Translator::advance(Moment now) {
     now_ = now;
     while (!timers_.empty() && timers_.begin()->first <= now_)
         timers_.extract(timers_.begin()).mapped()();
+    while (lists_.due())
+        if (auto [exchange, ticket] = lists_.admit(); exchange)
+            exchange->on_admitted(std::move(ticket));
+    meters_.memory_bytes.store(budget_.used(), std::memory_order_relaxed);
 }
 
 std::optional<Moment> Translator::next_due() const {
+    if (lists_.due()) return now_;
     return timers_.empty() ? std::nullopt : std::optional(timers_.begin()->first);
 }
 
-ResponseHeader Translator::header(std::uint64_t revision) {
-    header_.revision = std::max(header_.revision, static_cast<std::int64_t>(revision));
-    ResponseHeader header = header_;
-    if (revision > 0) header.revision = static_cast<std::int64_t>(revision);
-    return header;
+// ---- the serving state
+
+void Translator::enter(Phase phase) {
+    if (phase_ == Phase::stopping) return;
+    const bool served = serves();
+    phase_ = phase;
+    on_state_changed(served);
 }
 
 void Translator::on_status(const Value& status) {
-    const std::string_view cluster = status["cluster"].text();
-    std::from_chars(cluster.data(), cluster.data() + cluster.size(), header_.cluster_id, 16);
-    header_.member_id = status["node"].number();
-    header_.raft_term = status["term"].number();
-    header(status["applied"].number());
-    status_at_ = now_;
-    if (status["leader"].number() != 0)
-        leaderless_since_.reset();
-    else if (!leaderless_since_)
-        leaderless_since_ = now_;
+    const bool served = serves();
+    if (succeeded(status)) view_.take(status, now_);
+    on_state_changed(served);
 }
 
-void Translator::ask_status() {
-    if (std::exchange(asking_, true)) return;
-    native_.send({}, {{"op", "STATUS"}}, [this](const Value& status) {
-        asking_ = false;
-        if (succeeded(status)) on_status(status);
-        serve_waiting();
-    });
-}
-
-void Translator::serve_waiting() {
-    for (const std::weak_ptr<Exchange>& waiting : std::exchange(waiting_, {})) {
-        const std::shared_ptr<Exchange> exchange = waiting.lock();
-        if (!exchange) continue;
-        if (exchange->call().needs_leader && leaderless_since_) exchange->finish(no_leader());
-        exchange->start();
+void Translator::on_state_changed(bool served) {
+    meters_.ready = phase_ == Phase::running && serves();
+    if (served && !serves()) {
+        for (Peer* const peer : peers_) peer->on_service_ended();
+        check_supervised();
+        check_later();
     }
+    start_waiting();
 }
 
-void Translator::check_leader() {
-    const bool lost = leaderless_since_ && *status_at_ - *leaderless_since_ >= kLeaderlessMax;
-    std::erase_if(needing_leader_, [&](const std::weak_ptr<Exchange>& stream) {
-        const std::shared_ptr<Exchange> exchange = stream.lock();
-        if (exchange && lost) exchange->finish(no_leader());
-        return !exchange || !exchange->open();
+void Translator::attach(Peer& peer) {
+    peers_.insert(&peer);
+    meters_.connections = peers_.size();
+    check_later();
+}
+
+void Translator::detach(Peer& peer) {
+    peers_.erase(&peer);
+    meters_.connections = peers_.size();
+}
+
+// ---- calls that wait
+
+void Translator::supervise(const std::shared_ptr<Exchange>& exchange) {
+    supervised_.push_back(exchange);
+    end_at_deadline(exchange);
+    if (!serves()) run_at(now_, [this] { check_supervised(); });
+    check_later();
+}
+
+// A timer is set only shortly before the deadline, because it cannot be removed.
+void Translator::end_at_deadline(const std::shared_ptr<Exchange>& exchange) {
+    const std::optional<Moment> deadline = exchange->deadline();
+    if (deadline && *deadline - now_ <= kRefreshStatusAfter)
+        exchange->run_after(*deadline - now_,
+                            [call = exchange.get()] { call->finish(deadline_exceeded()); });
+}
+
+// A port without clients stays asleep for as long as it serves.
+void Translator::check_later() {
+    if (std::exchange(check_due_, true)) return;
+    run_at(now_ + kRefreshStatusAfter, [this] {
+        check_due_ = false;
+        check_supervised();
+        if (supervised_.empty() && peers_.empty() && serves()) return;
+        view_.refresh();
+        check_later();
     });
-    if (needing_leader_.empty()) return;
-    ask_status();
-    run_at(now_ + kRefreshStatusAfter, [this] { check_leader(); });
+}
+
+void Translator::check_supervised() {
+    const bool lost_leader = view_.leaderless_for() >= kLeaderlessMax;
+    for (const std::weak_ptr<Exchange>& supervised : std::exchange(supervised_, {})) {
+        const std::shared_ptr<Exchange> exchange = supervised.lock();
+        if (!exchange) continue;
+        if (!serves()) exchange->finish(server_stopped());
+        if (lost_leader && exchange->call().needs_leader) exchange->finish(no_leader());
+        if (!exchange->open()) continue;
+        end_at_deadline(exchange);
+        supervised_.push_back(supervised);
+    }
 }
 
 }  // namespace raftbus::etcd

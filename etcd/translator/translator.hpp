@@ -2,21 +2,21 @@
 // translator: serves etcd's calls with requests of the native protocol. It has no I/O and no clock:
 // its owner passes in the calls, the gateway's replies and the time.
 //
-// Owns: what all calls share: the native client, the memory budget, timers, and the facts about the
-// cluster that every response has in its header. Must not know: sockets, HTTP, TLS.
+// Owns: what all calls share: the native client, the memory budget, timers, and the serving state.
+// Must not know: sockets, HTTP, TLS.
 #pragma once
 
 #include <map>
+#include <set>
 #include <vector>
 
-#include "etcd/api/messages.hpp"
 #include "etcd/translator/count_cache.hpp"
-#include "etcd/translator/native_client.hpp"
-#include "messages/types.hpp"
+#include "etcd/translator/list_queue.hpp"
+#include "etcd/translator/meters.hpp"
+#include "etcd/translator/node_view.hpp"
 
 namespace raftbus::etcd {
 
-class Exchange;
 class Responder;
 struct Call;
 
@@ -26,9 +26,26 @@ struct TranslatorOptions {
     std::function<std::uint64_t()> data_bytes = [] { return 1; };
 };
 
+// A client's connection, as the translator sees it.
+class Peer {
+public:
+    // The node has ceased to serve. The connection must send its client away, and end once the
+    // calls in progress are answered. The method must not destroy the connection.
+    virtual void on_service_ended() = 0;
+
+protected:
+    ~Peer() = default;
+};
+
 class Translator {
 public:
-    // The gateway must outlive the translator, and the translator all of its exchanges.
+    enum class Phase : std::uint8_t {
+        starting,  // Calls wait, except for reports.
+        running,
+        stopping,  // The calls of open gRPC connections are served, unless they would wait.
+    };
+
+    // The gateway must outlive the translator, and the translator all of its exchanges and peers.
     Translator(LocalSender& gateway, TranslatorOptions options, Moment now);
 
     // The responder must live until the exchange has finished or was abandoned.
@@ -40,39 +57,61 @@ public:
     // Returns a number that no other route has.
     std::uint64_t new_route() { return ++last_route_; }
 
+    // ---- the serving state
+
+    // The phase is `running` at first. It never leaves `stopping`.
+    void enter(Phase phase);
+    Phase phase() const { return phase_; }
+    // Returns false while clients should turn to other nodes. A lack of a quorum is no such reason.
+    bool serves() const { return phase_ != Phase::stopping && view_.able(); }
+    void attach(Peer& peer);
+    void detach(Peer& peer);
+    // Returns true if no connection is open, and no native request is in flight.
+    bool idle() const { return peers_.empty() && native_.idle(); }
+
     // ---- for exchanges
 
     Moment now() const { return now_; }
     void run_at(Moment when, std::function<void()> work) { timers_.emplace(when, std::move(work)); }
+    // The call may wait for any length of time. The translator ends it at its deadline, when the
+    // node ceases to serve, and, if the call requires a leader, when the node has lost its leader.
+    void supervise(const std::shared_ptr<Exchange>& exchange);
     NativeClient& native() { return native_; }
+    NodeView& view() { return view_; }
     Budget& budget() { return budget_; }
+    ListQueue& lists() { return lists_; }
     CountCache& counts() { return counts_; }
+    Meters& meters() { return meters_; }
+    const Meters& meters() const { return meters_; }
     const TranslatorOptions& options() const { return options_; }
-    // With a revision of 0, the header has the newest revision that the translator has seen.
-    ResponseHeader header(std::uint64_t revision = 0);
+
     // Takes the facts of a STATUS reply.
     void on_status(const Value& status);
 
 private:
-    void ask_status();
-    void serve_waiting();
-    void check_leader();
+    void on_state_changed(bool served);
+    void start_or_refuse(Exchange& exchange);
+    void start_waiting();
+    void check_later();
+    void check_supervised();
+    void end_at_deadline(const std::shared_ptr<Exchange>& exchange);
 
     const TranslatorOptions options_;
     Budget budget_;
     NativeClient native_;
+    NodeView view_;
+    ListQueue lists_;
     CountCache counts_;
+    Meters meters_;
     Moment now_;
     std::multimap<Moment, std::function<void()>> timers_;
     std::uint64_t last_route_ = 0;  // Route 0 is the translator's own.
 
-    ResponseHeader header_{.revision = 1};
-    std::optional<Moment> status_at_;               // When the last STATUS reply arrived.
-    std::optional<Moment> leaderless_since_;        // It is set while the node knows no leader.
-    bool asking_ = false;                           // A STATUS request is in flight.
-    std::vector<std::weak_ptr<Exchange>> waiting_;  // These calls wait for that request.
-    // These streams end if the node has no leader. check_leader() is due while there are any.
-    std::vector<std::weak_ptr<Exchange>> needing_leader_;
+    Phase phase_ = Phase::running;
+    std::set<Peer*> peers_;
+    std::vector<std::weak_ptr<Exchange>> waiting_;  // These calls wait for a status, or the start.
+    std::vector<std::weak_ptr<Exchange>> supervised_;
+    bool check_due_ = false;  // A timer for the periodic check is set.
 };
 
 }  // namespace raftbus::etcd

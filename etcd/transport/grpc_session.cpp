@@ -4,8 +4,6 @@
 #include <fmt/format.h>
 #include <nghttp2/nghttp2.h>
 
-#include <charconv>
-
 #include "etcd/translator/exchange.hpp"
 #include "etcd/translator/methods.hpp"
 #include "etcd/transport/output_queue.hpp"
@@ -18,19 +16,8 @@ constexpr std::uint32_t kStreamsMax = 4'096;
 constexpr std::int32_t kStreamWindowBytes = 4 << 20, kConnectionWindowBytes = 16 << 20;
 constexpr std::size_t kPrefixBytes = 5;  // A message begins with a flag and a length of 32 bits.
 constexpr std::size_t kPathBytesMax = 256;
-
-// Returns nullopt unless the text is up to eight digits and a unit.
-std::optional<Duration> timeout_from(std::string_view text) {
-    constexpr std::string_view kUnits = "numSMH";
-    constexpr std::int64_t kMicroseconds[] = {0, 1, 1'000, 1'000'000, 60'000'000, 3'600'000'000};
-    std::uint32_t number = 0;
-    if (text.size() < 2 || text.size() > 9) return std::nullopt;
-    const std::size_t unit = kUnits.find(text.back());
-    if (unit == kUnits.npos ||
-        std::from_chars(&text.front(), &text.back(), number).ptr != &text.back())
-        return std::nullopt;
-    return Duration(unit == 0 ? number / 1'000 : number * kMicroseconds[unit]);
-}
+// A client that was asked to leave may begin calls for this long, because they may be under way.
+constexpr Duration kLeaveWithin = std::chrono::milliseconds(500);
 
 std::string percent_encoded(std::string_view text) {
     std::string encoded;
@@ -58,7 +45,7 @@ std::string_view view_at(const std::uint8_t* bytes, std::size_t size) {
 struct GrpcConnection {
     SessionContext context;
     nghttp2_session* http2 = nullptr;
-    std::uint64_t unsent = 0;  // The bytes in the queues of all streams.
+    std::uint64_t unsent = 0;  // The bytes of small responses in the queues of all streams.
 };
 
 class GrpcStream final : private Responder {
@@ -73,7 +60,7 @@ public:
     GrpcStream(GrpcStream&&) = delete;
     ~GrpcStream() {
         if (exchange_) exchange_->abandon();
-        connection_.unsent -= output_.size();
+        note_sent(output_.size());
     }
 
     void on_header(std::string_view name, std::string_view value) {
@@ -88,8 +75,15 @@ public:
         if (!is_grpc_)
             return finish(own_error(Code::unimplemented,
                                     "HTTP/2 serves only gRPC: send JSON requests by HTTP/1.1"));
-        if (!call_.method) return finish(unimplemented(path_));
+        if (!call_.method) {
+            translator().meters().count_call(nullptr, Code::unimplemented);
+            return finish(unimplemented(path_));
+        }
         exchange_ = translator().begin(call_, *this);
+        // No request has arrived yet, so the call has had no effect.
+        if (!call_.method->streams() &&
+            connection_.unsent >= translator().budget().connection_bytes_max())
+            exchange_->finish(too_many_requests());
     }
 
     void on_data(std::string_view bytes) {
@@ -101,7 +95,7 @@ public:
             const std::size_t rest = take_messages(input_.append(bytes)).size();
             if (rest < input_.size()) input_ = input_.substr(input_.size() - rest);
         }
-        if (!input_.empty() && translator().budget().exhausted())
+        if (!input_.empty() && !translator().budget().admits(input_.size()))
             exchange_->finish(too_many_requests());
         if (status_ || input_.empty()) std::string().swap(input_);
         input_bytes_.set(input_.size());
@@ -114,16 +108,43 @@ public:
         exchange_->end_requests();
     }
 
-    bool stalled() {
-        // A stream in both directions may stay open without any request.
-        const bool awaits_request =
-            !has_request_ && !status_ && !(exchange_ && call_.method->shape == Shape::both_stream);
-        return (awaits_request || !input_.empty() || !output_.empty()) &&
-               translator().now() - progress_at_ >= kStallMax;
+    // The memory is freed at once, because the reset may wait behind a socket that is full. A
+    // client resumes a stream that is refused, but it must not repeat a call that may have had an
+    // effect.
+    void drop_if_stalled() {
+        if (dropped_ || !stalled()) return;
+        if (exchange_) exchange_->abandon();
+        const bool resumable = output_.pool() == Pool::events;
+        reset(resumable ? NGHTTP2_REFUSED_STREAM : NGHTTP2_ENHANCE_YOUR_CALM);
     }
 
 private:
     Translator& translator() { return connection_.context.translator; }
+
+    bool stalled() {
+        const Duration idle = translator().now() - progress_at_;
+        if (!output_.empty() && idle >= kScarceStallMax &&
+            translator().budget().full(output_.pool()))
+            return true;
+        // A stream in both directions may stay open without any request.
+        const bool awaits_request =
+            !has_request_ && !status_ && !(exchange_ && call_.method->shape == Shape::both_stream);
+        const bool awaits_reader = !output_.empty() && output_.pool() != Pool::events;
+        return (awaits_request || !input_.empty() || awaits_reader) && idle >= kStallMax;
+    }
+
+    void reset(std::uint32_t code) {
+        dropped_ = true;
+        status_ = server_stopped();  // It is not sent. It only ends the input.
+        note_sent(output_.size());
+        output_.clear();
+        nghttp2_submit_rst_stream(connection_.http2, NGHTTP2_FLAG_NONE, id_, code);
+        connection_.context.on_output();
+    }
+
+    void note_sent(std::uint64_t bytes) {
+        if (output_.pool() == Pool::calls) connection_.unsent -= bytes;
+    }
 
     // Passes on the complete messages, and returns the remaining bytes.
     std::string_view take_messages(std::string_view bytes) {
@@ -148,18 +169,28 @@ private:
 
     void send(std::string message) override {
         const std::size_t size = message.size();
+        send_part(std::move(message), size);
+    }
+    void send_part(std::string part, std::uint64_t size) override {
+        const Pool pool = pool_of_response(*call_.method, size);
         if (output_.empty()) progress_at_ = translator().now();
-        output_.push({'\0', char(size >> 24), char(size >> 16), char(size >> 8), char(size)});
-        output_.push(std::move(message));
-        connection_.unsent += kPrefixBytes + size;
+        if (message_left_ == 0) {
+            message_left_ = size;
+            output_.push({'\0', char(size >> 24), char(size >> 16), char(size >> 8), char(size)},
+                         pool);
+            if (pool == Pool::calls) connection_.unsent += kPrefixBytes + size;
+        }
+        message_left_ -= part.size();
+        output_.push(std::move(part), pool);
         respond();
     }
     void finish(const RpcStatus& status) override {
         status_ = status;
         respond();
     }
+    // gRPC's clients repeat such a call, on another connection if they have one.
+    void refuse(const RpcStatus&) override { reset(NGHTTP2_REFUSED_STREAM); }
     std::uint64_t unsent() const override { return output_.size(); }
-    std::uint64_t connection_unsent() const override { return connection_.unsent; }
 
     // A call that ends without a message has its status in the headers, and no trailers.
     void respond() {
@@ -188,10 +219,10 @@ private:
     }
 
     ssize_t fill(char* out, std::size_t room, std::uint32_t& flags) {
-        deferred_ = output_.empty() && !status_;
+        deferred_ = dropped_ || (output_.empty() && !status_);
         if (deferred_) return NGHTTP2_ERR_DEFERRED;
         const std::size_t size = output_.pop(out, room);
-        connection_.unsent -= size;
+        note_sent(size);
         progress_at_ = translator().now();
         exchange_->on_sent();
         if (output_.empty() && status_) {
@@ -218,10 +249,12 @@ private:
     bool has_request_ = false;         // A complete message has arrived.
     bool responding_ = false;          // The response's headers were submitted.
     bool deferred_ = false;            // libnghttp2 waits to be told of new output.
+    bool dropped_ = false;             // The stream was reset.
+    std::uint64_t message_left_ = 0;   // The bytes of the current message that are still to come.
     Moment progress_at_;
 };
 
-class GrpcSession final : public Session {
+class GrpcSession final : public Session, private Peer {
 public:
     explicit GrpcSession(SessionContext context) : connection_{std::move(context)} {
         nghttp2_session_callbacks* callbacks = nullptr;
@@ -237,6 +270,11 @@ public:
         nghttp2_option_set_no_closed_streams(options, 1);
         // etcd's Go client may put a whole URL into :authority, which HTTP's rules would reject.
         nghttp2_option_set_no_http_messaging(options, 1);
+#ifdef RAFTBUS_NGHTTP2_LIMITS_RESETS
+        // Clients cancel answered streams routinely. A cancelled call costs no more than another
+        // one, and its native requests count against the same limits until they are answered.
+        nghttp2_option_set_stream_reset_rate_limit(options, UINT32_MAX, UINT32_MAX);
+#endif
         const int error = nghttp2_session_server_new2(&connection_.http2, callbacks, this, options);
         nghttp2_session_callbacks_del(callbacks);
         nghttp2_option_del(options);
@@ -248,9 +286,11 @@ public:
                                 std::size(settings));
         nghttp2_session_set_local_window_size(connection_.http2, NGHTTP2_FLAG_NONE, 0,
                                               kConnectionWindowBytes);
+        connection_.context.translator.attach(*this);
     }
     GrpcSession(GrpcSession&&) = delete;
     ~GrpcSession() override {
+        connection_.context.translator.detach(*this);
         streams_.clear();
         nghttp2_session_del(connection_.http2);
     }
@@ -278,17 +318,28 @@ public:
                            !nghttp2_session_want_write(connection_.http2));
     }
 
-    void drop_stalled(Moment) override {
-        for (auto& [id, stream] : streams_) {
-            if (!stream->stalled()) continue;
-            nghttp2_submit_rst_stream(connection_.http2, NGHTTP2_FLAG_NONE, id,
-                                      NGHTTP2_ENHANCE_YOUR_CALM);
-            connection_.context.on_output();
-        }
+    void drop_stalled(Moment now) override {
+        for (auto& [id, stream] : streams_) stream->drop_if_stalled();
+        if (!leave_by_ || now < *leave_by_) return;
+        leave_by_.reset();
+        nghttp2_submit_goaway(connection_.http2, NGHTTP2_FLAG_NONE,
+                              nghttp2_session_get_last_proc_stream_id(connection_.http2),
+                              NGHTTP2_NO_ERROR, nullptr, 0);
+        connection_.context.on_output();
     }
 
 private:
-    static GrpcSession& self(void* session) { return *static_cast<GrpcSession*>(session); }
+    // After the first GOAWAY, a client closes the connection once its calls are answered. The
+    // second one ends the connection of a client that does not (RFC 9113, section 6.8).
+    void on_service_ended() override {
+        nghttp2_submit_shutdown_notice(connection_.http2);
+        leave_by_ = connection_.context.translator.now() + kLeaveWithin;
+        connection_.context.on_output();
+    }
+
+    static GrpcSession& self(void* session) {
+        return *static_cast<GrpcSession*>(session);
+    }
     static GrpcStream* stream_of(void* session, std::int32_t id) {
         const auto found = self(session).streams_.find(id);
         return found == self(session).streams_.end() ? nullptr : found->second.get();
@@ -342,7 +393,8 @@ private:
 
     GrpcConnection connection_;
     std::unordered_map<std::int32_t, std::unique_ptr<GrpcStream>> streams_;
-    bool broken_ = false;  // libnghttp2 has reported a fatal error.
+    std::optional<Moment> leave_by_;  // The second GOAWAY is due then.
+    bool broken_ = false;             // libnghttp2 has reported a fatal error.
 };
 
 }  // namespace

@@ -14,7 +14,8 @@
 namespace raftbus::etcd {
 namespace {
 
-constexpr std::string_view kJsonHeaders = "Content-Type: application/json\r\n";
+constexpr std::string_view kJsonHeaders = "Content-Type: application/json\r\n",
+                           kTextHeaders = "Content-Type: text/plain; charset=utf-8\r\n";
 
 int http_status_of(Code code) {
     switch (code) {
@@ -35,6 +36,9 @@ int http_status_of(Code code) {
             return 501;
         case Code::unavailable:
             return 503;
+        case Code::deadline_exceeded:
+            return 504;
+        case Code::cancelled:
         case Code::unknown:
         case Code::internal:
             break;
@@ -56,14 +60,18 @@ std::string stream_error_body(const RpcStatus& status) {
 }
 
 // Turns each HTTP request into one call. The session's buffers count against the port's budget.
-class JsonSession final : public net::HttpSession, private Responder {
+class JsonSession final : public net::HttpSession, private Responder, private Peer {
 public:
     explicit JsonSession(SessionContext context)
         : HttpSession(context.on_output, kStallMax),
           context_(std::move(context)),
-          charge_(context_.translator.budget()) {}
+          input_bytes_(context_.translator.budget()),
+          output_bytes_(context_.translator.budget()) {
+        context_.translator.attach(*this);
+    }
     JsonSession(JsonSession&&) = delete;
     ~JsonSession() override {
+        context_.translator.detach(*this);
         if (call_.exchange) call_.exchange->abandon();
     }
 
@@ -71,6 +79,7 @@ private:
     struct Call {
         // It is null if the request was refused at its headers.
         std::shared_ptr<Exchange> exchange;
+        const Method* method = nullptr;
         bool streams = false, has_object = false;
         std::optional<std::string> response;  // The message of a call that does not stream.
     };
@@ -79,7 +88,8 @@ private:
 
     void on_head(const net::HttpHead& head) override {
         const Method* method = find_json_method(head.path());
-        const bool is_page = method && method->grpc_name.empty();
+        const bool is_page = method && method->is_page();
+        if (!context_.translator.serves()) close_after_response();
         // Any web page could otherwise make its visitor's browser write to a port on loopback.
         if (head.find("origin") != nullptr)
             return fail(own_error(Code::permission_denied, "requests from web pages are refused"));
@@ -92,17 +102,21 @@ private:
             return fail(own_error(Code::unimplemented, is_page ? "this path takes only GET"
                                                                : "this path takes only POST"));
         accept_body();
+        call_.method = method;
         call_.streams = method->streams();
         const std::string* const leader = head.find("grpc-metadata-hasleader");
         const bool needs_leader = leader != nullptr && absl::EqualsIgnoreCase(*leader, "true");
         call_.exchange = context_.translator.begin(
-            {method, Format::json, context_.route, {}, needs_leader}, *this);
+            {method, Format::json, context_.route, timeout_from(head.header("grpc-timeout")),
+             needs_leader, std::string(is_page ? head.query() : "")},
+            *this);
     }
 
     void on_body(std::string_view bytes) override {
         while (!answered() && objects_.consume(bytes)) pass_object();
         if (objects_.text().size() > 2 * kMessageBytesMax) fail(request_too_large());
-        if (!objects_.text().empty() && context_.translator.budget().exhausted())
+        if (!objects_.text().empty() &&
+            !context_.translator.budget().admits(objects_.text().size()))
             fail(too_many_requests());
         if (answered()) objects_.clear();
     }
@@ -127,7 +141,17 @@ private:
     bool may_pause() const override {
         return is_open() && call_.streams && objects_.text().empty();
     }
-    void on_buffered() override { charge_.set(buffered_bytes() + objects_.text().size()); }
+    void on_buffered() override {
+        input_bytes_.set(buffered_bytes() - unsent_bytes() + objects_.text().size());
+        output_bytes_.set(unsent_bytes());
+    }
+    void on_unread(Duration stalled) override {
+        if (stalled < kScarceStallMax || !context_.translator.budget().full(output_bytes_.pool()))
+            return;
+        if (call_.exchange) call_.exchange->abandon();
+        abort();
+    }
+    void on_service_ended() override { close_when_idle(); }
     void on_sent() override {
         if (call_.exchange) call_.exchange->on_sent();
     }
@@ -148,6 +172,7 @@ private:
     }
 
     void send(std::string message) override {
+        output_bytes_.move_to(pool_of_response(*call_.method, message.size()));
         if (!call_.streams) {
             call_.response = std::move(message);
             return;
@@ -155,21 +180,28 @@ private:
         if (!sends_chunks()) begin_chunks(http_status_of(Code::ok), kJsonHeaders);
         send_chunk(R"({"result":)" + message + "}\n");
     }
+    void send_part(std::string part, std::uint64_t message_bytes) override {
+        output_bytes_.move_to(pool_of_response(*call_.method, message_bytes));
+        if (!sends_chunks()) begin_chunks(http_status_of(Code::ok), kJsonHeaders);
+        if (!part.empty()) send_chunk(part);
+    }
     void finish(const RpcStatus& status) override {
+        // Only a broken connection tells the client that a message is incomplete.
+        if (sends_chunks() && !call_.streams && status.code != Code::ok) return abort();
         if (sends_chunks()) {
             if (status.code != Code::ok) send_chunk(stream_error_body(status) + '\n');
             return end_chunks();
         }
         std::optional<std::string> response = std::exchange(call_.response, std::nullopt);
-        respond(http_status_of(status.code), kJsonHeaders,
+        const bool is_text = response && call_.method->purpose == Purpose::text_report;
+        respond(http_status_of(status.code), is_text ? kTextHeaders : kJsonHeaders,
                 response ? *std::move(response) : error_body(status));
     }
     std::uint64_t unsent() const override { return unsent_bytes(); }
-    std::uint64_t connection_unsent() const override { return unsent_bytes(); }
 
     SessionContext context_;
     JsonSplitter objects_;
-    Charge charge_;
+    Charge input_bytes_, output_bytes_;
     Call call_;
 };
 

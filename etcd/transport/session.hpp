@@ -13,14 +13,22 @@ namespace raftbus::etcd {
 
 // A transport refuses a larger request before it has received all of it.
 inline constexpr std::size_t kMessageBytesMax = 2 << 20;
-// A request or a response that makes no progress for this long is given up.
+// A request or a response that makes no progress for this long is given up. The responses of a
+// stream may wait for any length of time.
 inline constexpr Duration kStallMax = std::chrono::seconds(60);
+// While a pool of the budget is full, all responses in it are given up after this time.
+inline constexpr Duration kScarceStallMax = std::chrono::seconds(5);
 
 struct SessionContext {
     Translator& translator;
     LocalRoute route;
     std::function<void()> on_output;  // It is called when produce() has new bytes.
 };
+
+// Reads the header grpc-timeout. Returns nullopt unless the text is up to eight digits and a unit.
+std::optional<Duration> timeout_from(std::string_view text);
+// Returns the pool that a response of this size counts against while it waits for its client.
+Pool pool_of_response(const Method& method, std::uint64_t bytes);
 
 // Destroying a session abandons its calls.
 using net::Session;

@@ -13,6 +13,7 @@
 #include "node/config/history.hpp"
 #include "node/config/row.hpp"
 #include "node/discovery.hpp"
+#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli {
 
@@ -111,6 +112,19 @@ void read_etcd(const Setting& setting, NodeSettings& settings) {
     const auto endpoint = parse_endpoint("tcp://" + setting.value);
     if (!endpoint) refuse(setting, "is not HOST:PORT", "use an address such as 127.0.0.1:2379");
     settings.ports.etcd.address = *endpoint;
+}
+
+void read_etcd_advertise(const Setting& setting, NodeSettings& settings) {
+    constexpr std::size_t kBytesMax = 1'024;
+    const auto is_url = [](const std::string& url) {
+        return (url.starts_with("http://") || url.starts_with("https://")) &&
+               parse_endpoint("tcp" + url.substr(url.find(':')));
+    };
+    const std::vector<std::string> urls = split_list(setting.value);
+    if (urls.empty() || !std::ranges::all_of(urls, is_url) || setting.value.size() > kBytesMax)
+        refuse(setting, "is not a short list of URLs with ports",
+               "use a list such as https://db1.example:2379,https://10.0.0.1:2379");
+    settings.ports.etcd.advertised = fmt::format("{}", fmt::join(urls, ","));
 }
 
 void read_peer_encryption(const Setting& setting, NodeSettings& settings) {

@@ -17,6 +17,7 @@ void read_metrics(const Setting& setting, NodeSettings& settings);
 void read_discover(const Setting& setting, NodeSettings& settings);
 void read_backup_every(const Setting& setting, NodeSettings& settings);
 void read_etcd(const Setting& setting, NodeSettings& settings);
+void read_etcd_advertise(const Setting& setting, NodeSettings& settings);
 void read_peer_encryption(const Setting& setting, NodeSettings& settings);
 void read_plain_client(const Setting& setting, NodeSettings& settings);
 void read_history(const Setting& setting, NodeSettings& settings);

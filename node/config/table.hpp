@@ -124,6 +124,11 @@ inline constexpr Row kRows[] = {
          "address to listen on for clients of etcd's v3 API, in gRPC and JSON (default: disabled)",
      .example = "127.0.0.1:2379",
      .section = "etcd's API (docs/reference/etcd.md)"},
+    {.name = "etcd-advertise",
+     .kind = Custom{"URL,...", read_etcd_advertise},
+     .help =
+         "the URLs that etcd's member list gives for this node (default: the address of --etcd)",
+     .example = "https://db1.example:2379"},
     {.name = "etcd-cert",
      .kind = Path{RAFTBUS_AT(ports.etcd.certificate), "FILE"},
      .help =

@@ -32,7 +32,8 @@ public:
         const char* const type = name.ends_with("_total")              ? "counter"
                                  : name.ends_with("_duration_seconds") ? "histogram"
                                                                        : "gauge";
-        name_ = fmt::format("{}{}", name.starts_with("process_") ? "" : "raftbus_", name);
+        const bool is_standard = name.starts_with("process_") || name.starts_with("grpc_");
+        name_ = fmt::format("{}{}", is_standard ? "" : "raftbus_", name);
         text += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name_, help, type);
         return *this;
     }
@@ -216,6 +217,20 @@ void add_certificates(Exposition& out, const Certificates& certificates) {
     if (certificates.etcd != nullptr) out.sample(certificates.etcd->authority_expires());
 }
 
+void add_etcd_port(Exposition& out, const etcd::Meters* meters) {
+    out.family("etcd_connections", "Number of open connections to the etcd port.");
+    if (meters != nullptr) out.sample(meters->connections.load());
+    out.family("etcd_memory_bytes", "Bytes of requests and responses that the etcd port holds.");
+    if (meters != nullptr) out.sample(meters->memory_bytes.load());
+    out.family("grpc_server_handled_total",
+               "Calls of the etcd port that have ended, also in JSON.");
+    if (meters == nullptr) return;
+    for (const auto& [type, service, method, code, count] : meters->calls())
+        out.sample(count, fmt::format(
+                              R"(grpc_code="{}",grpc_method="{}",grpc_service="{}",grpc_type="{}")",
+                              code, method, service, type));
+}
+
 void add_peers(Exposition& out, const Vitals& vitals) {
     const auto each = [&](const char* name, const char* help, std::uint64_t PeerTraffic::*field) {
         out.family(name, help);
@@ -395,6 +410,7 @@ std::string metrics_text(const Observed& observed, const Vitals* vitals) {
     out.family("log_lines_dropped_total", "Lines of the server log that its output did not accept.")
         .sample(observed.logger.dropped_lines());
     add_certificates(out, observed.certificates);
+    add_etcd_port(out, observed.etcd_port);
     add_process(out);
     return std::move(out.text);
 }

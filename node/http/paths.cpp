@@ -72,6 +72,8 @@ Response answer_path(const Observed& observed, const Request& request) {
     std::string warning;
     if (vitals && path == "/readyz") {
         checks = readiness_of(status);
+        if (observed.etcd_port != nullptr)
+            checks.push_back({"etcd", observed.etcd_port->ready ? "" : "the port does not serve"});
         warning = exclude_checks(checks, request.query);
     }
     checks.insert(checks.begin(), {"actors", vitals ? "" : "no answer within a second"});

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "bus/node.hpp"
+#include "etcd/translator/meters.hpp"
 #include "messages/protocol/value.hpp"
 #include "node/backup/scheduler.hpp"
 #include "node/logger.hpp"
@@ -31,6 +32,7 @@ struct Observed {
     const BackupScheduler* backups;  // It is null if the node writes no backups.
     const NodeLogger& logger;
     Certificates certificates;
+    const etcd::Meters* etcd_port;  // It is null if the port is off.
 };
 
 // Waits up to a second for the node's main thread.

@@ -23,11 +23,13 @@ public:
     void send(std::string message) override {
         deliver(std::bind_front(handlers_.on_message, std::move(message)));
     }
+    void send_part(std::string part, std::uint64_t message_bytes) override {
+        if ((parts_ += part).size() == message_bytes) send(std::exchange(parts_, {}));
+    }
     void finish(const etcd::RpcStatus& status) override {
         deliver(std::bind_front(handlers_.on_status, status));
     }
     std::uint64_t unsent() const override { return 0; }
-    std::uint64_t connection_unsent() const override { return 0; }
 
     std::shared_ptr<etcd::Exchange> exchange;
 
@@ -41,6 +43,7 @@ private:
     Cluster& cluster_;
     const EtcdPorts::Handlers handlers_;
     Moment delivered_at_;
+    std::string parts_;
 };
 
 class EtcdPorts::Port final : public LocalSender, public std::enable_shared_from_this<Port> {

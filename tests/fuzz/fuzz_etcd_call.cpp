@@ -46,9 +46,9 @@ private:
 class CountingResponder final : public etcd::Responder {
 public:
     void send(std::string) override { CHECK(finishes_ == 0, "nothing follows the status"); }
+    void send_part(std::string part, std::uint64_t) override { send(std::move(part)); }
     void finish(const etcd::RpcStatus&) override { CHECK(++finishes_ == 1, "a call ends once"); }
     std::uint64_t unsent() const override { return 0; }
-    std::uint64_t connection_unsent() const override { return 0; }
 
 private:
     int finishes_ = 0;

@@ -12,24 +12,66 @@ struct SilentGateway final : LocalSender {
     void set_flow(std::uint64_t, LocalFlow) override {}
 };
 
-// Begins a call on stream 1, sends no message, and lets the limit for stalls pass.
-bool is_reset_without_a_request(const std::string& path, std::size_t missing_bytes = 0) {
-    using namespace std::string_literals;
+using namespace std::string_literals;
+
+const std::string kPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0"s;
+constexpr char kHeaders = 1, kReset = 3, kEndHeaders = 4;
+
+std::string frame(char type, char flags, int stream, const std::string& payload) {
+    return "\0\0"s + char(payload.size()) + type + flags + "\0\0"s + char(stream >> 8) +
+           char(stream) + payload;
+}
+
+std::string call_of(const std::string& path, int stream = 1) {
     const auto literal = [](const std::string& name, const std::string& value) {
         return "\0"s + char(name.size()) + name + char(value.size()) + value;
     };
-    const std::string fields = literal(":path", path) + literal("content-type", "application/grpc");
-    const std::string bytes = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0"s + "\0\0"s +
-                              char(fields.size()) + "\1\4\0\0\0\1"s + fields;
+    return frame(kHeaders, kEndHeaders, stream,
+                 literal(":path", path) + literal("content-type", "application/grpc"));
+}
+
+struct Connection {
     SilentGateway gateway;
-    etcd::Translator translator(gateway, {}, Moment());
-    const auto session = etcd::make_grpc_session({translator, {1}, [] {}});
-    session->receive(bytes.substr(0, bytes.size() - missing_bytes));
-    translator.advance(Moment() + etcd::kStallMax);
-    session->drop_stalled(translator.now());
-    std::string output;
-    session->produce(output);
-    return output.find("\0\0\4\3\0\0\0\0\1"s) != std::string::npos;  // RST_STREAM
+    etcd::Translator translator{gateway, {}, Moment()};
+    const std::unique_ptr<net::Session> session = etcd::make_grpc_session({translator, {1}, [] {}});
+
+    std::string output_after(Duration time) {
+        translator.advance(translator.now() + time);
+        session->drop_stalled(translator.now());
+        std::string output;
+        session->produce(output);
+        return output;
+    }
+};
+
+// Begins a call on stream 1, sends no message, and lets the limit for stalls pass.
+bool is_reset_without_a_request(const std::string& path, std::size_t missing_bytes = 0) {
+    const std::string bytes = kPreface + call_of(path);
+    Connection connection;
+    connection.session->receive(bytes.substr(0, bytes.size() - missing_bytes));
+    return connection.output_after(etcd::kStallMax).find("\0\0\4\3\0\0\0\0\1"s) !=
+           std::string::npos;
+}
+
+TEST(GrpcSession, OutlastsThousandsOfCancellations) {
+    Connection connection;
+    connection.session->receive(kPreface);
+    for (int stream = 1; stream < 6'000; stream += 2)
+        connection.session->receive(call_of("/etcdserverpb.Lease/LeaseKeepAlive", stream) +
+                                    frame(kReset, 0, stream, "\0\0\0\x08"s));
+    connection.output_after({});
+    EXPECT_FALSE(connection.session->ended());
+}
+
+TEST(GrpcSession, AnnouncesAStopBeforeItEnds) {
+    const std::string first_goaway = "\0\0\x08\7\0\0\0\0\0\x7f\xff\xff\xff"s;
+    Connection connection;
+    connection.session->receive(kPreface);
+    connection.translator.enter(etcd::Translator::Phase::stopping);
+    EXPECT_NE(connection.output_after({}).find(first_goaway), std::string::npos);
+    EXPECT_FALSE(connection.session->ended());
+    connection.output_after(std::chrono::seconds(1));
+    EXPECT_TRUE(connection.session->ended());
 }
 
 TEST(GrpcSession, ResetsACallWhoseRequestNeverArrives) {

@@ -14,7 +14,7 @@ import subprocess
 import unittest
 
 from chaos_test import Nemesis
-from cluster import ROOT, eventually
+from cluster import PATIENCE, ROOT, eventually
 from diagnosis_test import ask_node
 from etcd_port import EtcdCluster
 
@@ -57,6 +57,25 @@ class Partitioner(Nemesis):
             ask_node(node, ask="faults", deaf_to=0)
 
 
+def cause_faults(cluster, _):
+    nemesis = Partitioner(cluster, random.Random(SEED))
+    nemesis.partition()
+    nemesis.run(SECONDS)
+
+
+def restart_in_turn(cluster, records):
+    """Restarts the leader and a follower twice, and lets the clients work in between."""
+    for is_leader in True, False, True, False:
+        leader = cluster.wait_until_ready()
+        node = cluster.node(leader if is_leader else cluster.others(leader)[0])
+        node.terminate()
+        assert node.process.wait(PATIENCE) == 0, node.log_tail()
+        cluster.start(node.number)
+        cluster.wait_until_ready()
+        size = records.stat().st_size
+        eventually(lambda size=size: records.stat().st_size > size + 100_000, "the clients continue")
+
+
 class Timeline:
     """The keys at each revision, according to the events of one watch."""
 
@@ -79,7 +98,7 @@ class Timeline:
 class Chaos(unittest.TestCase):
     def test_random_clients_under_faults(self):
         print(f"etcd chaos: {SECONDS:.0f} s, seed {SEED}")
-        records = self.run_clients()
+        records = self.run_clients(cause_faults)
         requests = [one for one in records if one["Kind"] not in ("event", "progress")]
         answered = [one for one in requests if not one["Error"]]
         print(f"etcd chaos: {len(answered)} of {len(requests)} requests were answered")
@@ -96,19 +115,25 @@ class Chaos(unittest.TestCase):
         self.assertEqual(set(written) - possible, set(), "refused writes have taken effect")
         self.assertEqual(len(written), len(set(written)), "a write has taken effect twice")
 
-    def run_clients(self):
+    def test_a_rolling_restart_fails_no_call_and_leaves_no_gap_in_a_watch(self):
+        records = self.run_clients(restart_in_turn, ALL_ENDPOINTS="1")
+        self.assertEqual([one for one in records if one["Error"]], [])
+        events = [self.events_of(records, watcher) for watcher in range(WATCHERS)]
+        self.assertTrue(events[1:] == events[:-1], "the watches differ")
+        self.assertEqual(len(events[0]), sum(one["Changed"] for one in records))
+
+    def run_clients(self, disturb, **environment):
         program = build_clients()
         options = ["--allow-faults", "--log-keep-entries", "50", "--segment-bytes", "64KiB"]
         cluster = self.enterContext(EtcdCluster(options=options))
         path = cluster.directory / "records"
         with path.open("w") as output:
             clients = subprocess.Popen([program, str(SEED), *cluster.etcd_endpoints().split(",")],
-                                       stdin=subprocess.PIPE, stdout=output, stderr=subprocess.PIPE, text=True)
+                                       stdin=subprocess.PIPE, stdout=output, stderr=subprocess.PIPE, text=True,
+                                       env={**os.environ, **environment})
         self.addCleanup(clients.kill)
         eventually(lambda: path.stat().st_size, "the clients have begun")
-        nemesis = Partitioner(cluster, random.Random(SEED))
-        nemesis.partition()
-        nemesis.run(SECONDS)
+        disturb(cluster, path)
         complaints = clients.communicate(timeout=180)[1]
         self.assertEqual(clients.returncode, 0, complaints[-1000:])
         cluster.wait_until_equal(seconds=60)

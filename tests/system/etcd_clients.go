@@ -3,6 +3,8 @@
 // prints each outcome as a line of JSON. etcd_chaos_test.py checks these lines.
 //
 // usage: etcd_clients SEED ENDPOINT...
+//
+// Each worker uses one endpoint, or all of them if the variable ALL_ENDPOINTS is set.
 package main
 
 import (
@@ -69,8 +71,16 @@ func connect(endpoints ...string) *clientv3.Client {
 	return client
 }
 
+// A worker with all endpoints must not fail, however busy the machine is.
+func patience() time.Duration {
+	if os.Getenv("ALL_ENDPOINTS") != "" {
+		return 30 * time.Second
+	}
+	return 2 * time.Second
+}
+
 func perform(client *clientv3.Client, r *record) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), patience())
 	defer cancel()
 	switch r.Kind {
 	case "put":
@@ -168,7 +178,11 @@ func main() {
 		working.Add(1)
 		go func(i int) {
 			defer working.Done()
-			work(stop, connect(endpoints[i%len(endpoints)]), i, rand.New(rand.NewSource(seed+int64(i))))
+			own := endpoints
+			if os.Getenv("ALL_ENDPOINTS") == "" {
+				own = endpoints[i%len(endpoints):][:1]
+			}
+			work(stop, connect(own...), i, rand.New(rand.NewSource(seed+int64(i))))
 		}(i)
 	}
 	_, err = io.Copy(io.Discard, os.Stdin)

@@ -11,6 +11,9 @@ import unittest
 
 from cluster import PATIENCE, PROGRAM, Cluster, eventually
 from etcd_port import EtcdCluster, JsonClient, encoded, etcdctl
+from metrics_test import get
+
+PROBES = "/livez", "/health?serializable=true", "/readyz?exclude=linearizable_read", "/readyz"
 
 
 def keys_in(response):
@@ -141,6 +144,40 @@ class Ranges(OnEtcdPort):
         self.assertEqual([one["key"] for one in response["prev_kvs"]], keys[2:])
 
 
+class Transactions(OnEtcdPort):
+    def test_a_txn_without_writes_takes_no_revision(self):
+        written = self.client.put(self.prefix + "a", "1")
+        self.client.put(self.prefix + "b", "2")
+        all_after = {**self.all_keys, "target": "MOD", "result": "GREATER", "mod_revision": written}
+        inner = {"compare": [all_after], "failure": [{"request_range": {**self.all_keys, "limit": 1}}]}
+        before = self.cluster.status(1)["last"]
+        for _ in range(50):
+            response = self.client.done("kv/txn", compare=[{"key": self.prefix + "a", "target": "VALUE", "value": "1"}],
+                                        success=[{"request_txn": inner}])
+        self.assertLess(self.cluster.status(1)["last"] - before, 25)
+        found = response["responses"][0]["response_txn"]["responses"][0]["response_range"]
+        self.assertEqual((keys_in(found), found["count"]), ([self.prefix + "a"], 2))
+        self.assertEqual(found["header"], response["header"])
+
+    def test_each_result_has_the_revision_that_its_step_saw(self):
+        self.client.put(self.prefix, "old")
+        read = {"request_range": {"key": self.prefix}}
+        write = {"request_put": {"key": self.prefix, "value": "new"}}
+        response = self.client.done("kv/txn", success=[read, write, read])
+        for step, value in (0, "old"), (2, "new"):
+            result = response["responses"][step]["response_range"]
+            again = self.client.done("kv/range", key=self.prefix, revision=result["header"]["revision"])
+            self.assertEqual((result["kvs"][0]["value"], again["kvs"][0]["value"]), (value, value))
+
+    def test_a_range_beside_a_write_applies_its_limit_first(self):
+        for name in "abcde":
+            self.client.put(self.prefix + name, "x" * 1_000_000)
+        last = {"request_range": {**self.all_keys, "limit": 1, "sort_order": "DESCEND"}}
+        response = self.client.done("kv/txn", success=[{"request_put": {"key": self.prefix}}, last])
+        found = response["responses"][1]["response_range"]
+        self.assertEqual((keys_in(found), found["count"], found["more"]), ([self.prefix + "e"], 6, True))
+
+
 class Watches(OnEtcdPort):
     def watch(self, number=2, **options):
         responses = self.connect(number).stream("watch", {"create_request": {**self.all_keys, **options}})
@@ -210,6 +247,13 @@ class Coordination(OnEtcdPort):
             waiter.connection.request("POST", "/v3/lock/lock", json.dumps(encoded({"name": self.id()})))
             eventually(lambda: self.client.done("kv/range", **self.all_keys)["count"] == 2, "the waiter has a key")
         eventually(lambda: keys_in(self.client.done("kv/range", **self.all_keys)) == [held], "its key is gone")
+
+    def test_a_waiter_gives_up_at_its_deadline(self):
+        held = self.client.done("lock/lock", name=self.id())["key"]
+        status, response = self.client.raw("/v3/lock/lock", json.dumps(encoded({"name": self.id()})),
+                                           {"Grpc-Timeout": "2S"})
+        self.assertEqual((status, response["code"]), (504, 4))
+        eventually(lambda: keys_in(self.client.done("kv/range", **self.all_keys)) == [held], "the waiter has left")
 
     def test_a_cancelled_call_leaves_the_key_of_its_retry(self):
         first = self.client.done("lock/lock", name=self.id())["key"]
@@ -318,13 +362,6 @@ class BadInput(OnEtcdPort):
 
 
 class Conditions(unittest.TestCase):
-    def test_a_cluster_without_key_versions_names_the_setting(self):
-        cluster = Cluster(1)
-        cluster.node(1).options = ["--etcd", cluster.node(1).etcd]
-        self.enterContext(cluster).wait_until_ready()
-        self.assertIn("config set key-versions on", etcdctl(cluster.node(1).etcd, "put", "k", "v", fails=True))
-        self.assertEqual(self.enterContext(JsonClient(cluster.node(1).etcd)).raw("/health")[0], 503)
-
     def test_a_node_without_a_quorum_is_unhealthy_and_serves_serializable_reads(self):
         cluster = self.enterContext(EtcdCluster())
         client = self.enterContext(JsonClient(cluster.node(1).etcd))
@@ -334,5 +371,8 @@ class Conditions(unittest.TestCase):
         eventually(lambda: cluster.status(1)["leader"] == 0, "the node has no leader")
         self.assertEqual(client.raw("/health"), (503, {"health": "false"}))
         self.assertEqual(keys_in(client.done("kv/range", key="k", serializable=True)), ["k"])
+        read = {"request_range": {"key": "k", "serializable": True}}
+        self.assertEqual(keys_in(client.done("kv/txn", success=[read])["responses"][0]["response_range"]), ["k"])
+        self.assertEqual([get(cluster.node(1).etcd, path)[0] for path in PROBES], [200, 200, 200, 503])
         response = client.raw("/v3/kv/put", '{"key": "aw=="}', {"Grpc-Metadata-Hasleader": "true"})[1]
         self.assertEqual(response["message"], "etcdserver: no leader")

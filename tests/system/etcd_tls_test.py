@@ -49,6 +49,26 @@ class Tls(unittest.TestCase):
         self.cluster.cli("keys", "revoke", "shop")
         self.assertEqual(client.ask("kv/range", key="shop/a").get("code"), 7)
 
+    def test_a_byte_limit_delays_the_later_pages_of_a_range(self):
+        self.cluster.add("shop", "--write", "shop/", "--bytes-per-second", "100KiB")
+        self.issue("shop")
+        for first in range(0, 5_000, 1_000):
+            self.cluster.done(1, "TXN", then=[{"op": "SET", "key": f"shop/{first + n}", "value": "v" * 30}
+                                              for n in range(1_000)])
+        self.assertEqual(len(self.connect("shop").done("kv/range", key="shop/", range_end="shop0")["kvs"]), 5_000)
+
+    def test_a_watch_outlasts_the_rotation_of_a_key_but_not_its_revocation(self):
+        self.cluster.add("shop", "--write", "shop/")
+        for name in "shop", "admin":
+            self.issue(name)
+        responses = self.connect("shop").stream("watch", {"create_request": {"key": "shop/a"}})
+        self.assertTrue(next(responses)["created"])
+        self.cluster.cli("keys", "rotate", "shop", "--grace", "0", "--out", self.files / "next.key")
+        revision = self.connect("admin").put("shop/a")
+        self.assertEqual(next(responses)["events"][0]["kv"]["mod_revision"], revision)
+        self.cluster.cli("keys", "revoke", "shop")
+        self.assertEqual(next(responses)["cancel_reason"], "etcdserver: permission denied")
+
     def test_unknown_users_and_authorities_get_nothing(self):
         self.issue("stranger")
         self.assertEqual(self.connect("stranger").ask("kv/range", key="k").get("code"), 7)

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/services/read_only_txn.hpp"
+
+#include "etcd/services/keys.hpp"
+#include "etcd/services/ranges.hpp"
+
+namespace raftbus::etcd {
+namespace {
+
+std::strong_ordering order_of(const KeyValue& key, const Compare& compare) {
+    switch (compare.target) {
+        case CompareTarget::version:
+            return key.version <=> compare.version;
+        case CompareTarget::create:
+            return key.create_revision <=> compare.create_revision;
+        case CompareTarget::mod:
+            return key.mod_revision <=> compare.mod_revision;
+        case CompareTarget::lease:
+            return key.lease <=> compare.lease;
+        case CompareTarget::value:
+            break;
+    }
+    return key.value <=> compare.value;
+}
+
+bool holds_for(const KeyValue& key, const Compare& compare) {
+    const std::strong_ordering order = order_of(key, compare);
+    // These results are in the order of CompareResult.
+    const bool results[] = {std::is_eq(order), std::is_gt(order), std::is_lt(order),
+                            std::is_neq(order)};
+    return results[static_cast<std::size_t>(compare.result)];
+}
+
+void set_headers(TxnResponse& response, const ResponseHeader& header) {
+    response.header = header;
+    for (ResponseOp& op : response.responses) {
+        if (op.response_range) op.response_range->header = header;
+        if (op.response_txn) set_headers(*op.response_txn, header);
+    }
+}
+
+// Makes one read at a time. The functions that wait for the replies keep it alive.
+class TxnReader : public std::enable_shared_from_this<TxnReader> {
+public:
+    TxnReader(Exchange& exchange, TxnRequest txn, OnTxn then,
+              std::function<void(TxnRequest)> otherwise)
+        : exchange_(exchange),
+          txn_(std::move(txn)),
+          then_(std::move(then)),
+          otherwise_(std::move(otherwise)),
+          memory_(exchange.translator().budget()) {
+        survey(txn_);
+        levels_.push_back({&txn_, &response_});
+    }
+
+    void proceed() {
+        while (!levels_.empty()) {
+            Level& level = levels_.back();
+            TxnResponse& response = *level.response;
+            if (response.succeeded && level.compared < level.txn->compare.size())
+                return check(level.txn->compare[level.compared++], response);
+            const auto& branch = response.succeeded ? level.txn->success : level.txn->failure;
+            if (response.responses.size() == branch.size()) {
+                levels_.pop_back();
+                continue;
+            }
+            const RequestOp& op = branch[response.responses.size()];
+            ResponseOp& result = response.responses.emplace_back();
+            if (op.request_range) return read(*op.request_range, result);
+            result.response_txn = std::make_unique<TxnResponse>(TxnResponse{{}, true, {}});
+            levels_.push_back({op.request_txn.get(), result.response_txn.get()});
+        }
+        // A user needs the permission for all keys of the Txn, also for those that were not read.
+        if (!unread_.empty() && (revision_ == 0 || !exchange_.call().route.user.empty()))
+            return probe();
+        if (revision_ > 0) return finish();
+        exchange_.with_status([self = shared_from_this()](const Value&) { self->finish(); });
+    }
+
+private:
+    // A transaction that has begun, and the number of its comparisons that were made.
+    struct Level {
+        const TxnRequest* txn = nullptr;
+        TxnResponse* response = nullptr;
+        std::size_t compared = 0;
+    };
+    using Keys = std::pair<Bytes, Bytes>;  // A key and the end of its range.
+
+    void survey(const TxnRequest& txn) {
+        for (const Compare& compare : txn.compare) unread_.emplace(compare.key, compare.range_end);
+        for (const auto* branch : {&txn.success, &txn.failure}) {
+            for (const RequestOp& op : *branch) {
+                if (op.request_txn) survey(*op.request_txn);
+                if (!op.request_range) continue;
+                unread_.emplace(op.request_range->key, op.request_range->range_end);
+                serializable_ = serializable_.value_or(true) && op.request_range->serializable;
+            }
+        }
+    }
+
+    void ask(RangeRequest range, OnRange then, RangeHooks hooks = {}) {
+        const auto self = shared_from_this();
+        unread_.erase({range.key, range.range_end});
+        range.serializable = revision_ > 0 || serializable_.value_or(false);
+        if (range.revision <= 0) {
+            range.revision = revision_;
+            hooks.on_compacted = [self] { self->otherwise_(std::move(self->txn_)); };
+        }
+        const auto next = [self, then = std::move(then)](RangeResponse response) {
+            if (self->revision_ == 0) self->revision_ = response.header.revision;
+            then(std::move(response));
+            if (self->exchange_.open()) self->proceed();
+        };
+        read_range(exchange_, std::move(range), next, std::move(hooks));
+    }
+
+    // An absent key has no value, and all of its numbers are 0.
+    void check(const Compare& compare, TxnResponse& response) {
+        const bool of_value = compare.target == CompareTarget::value;
+        const auto check_keys = [&compare, &response](const std::vector<KeyValue>& keys) {
+            for (const KeyValue& key : keys)
+                response.succeeded = response.succeeded && holds_for(key, compare);
+        };
+        const auto check_absence = [&compare, &response, of_value](const RangeResponse& found) {
+            if (found.count == 0) response.succeeded = !of_value && holds_for({}, compare);
+        };
+        ask({.key = compare.key, .range_end = compare.range_end, .keys_only = !of_value},
+            check_absence, {.on_keys = check_keys});
+    }
+
+    void read(const RangeRequest& range, ResponseOp& result) {
+        ask(range, [this, &result](RangeResponse response) {
+            for (const KeyValue& key : response.kvs) memory_.add(bytes_of(key));
+            memory_.move_to(exchange_.pool_for(memory_.bytes()));
+            result.response_range = std::make_unique<RangeResponse>(std::move(response));
+            // One page with a limit may exceed the share.
+            if (memory_.bytes() > 2 * exchange_.translator().budget().share())
+                exchange_.finish(
+                    own_error(Code::resource_exhausted,
+                              "the ranges of this Txn are too large: read them separately"));
+        });
+    }
+
+    void probe() {
+        const Keys keys = std::move(unread_.extract(unread_.begin()).value());
+        Value::Map request{{"op", keys.second.empty() ? "GET" : "SCAN"}, {"with_version", true}};
+        add_keys(request, keys.first, keys.second);
+        if (!keys.second.empty())
+            request.insert(request.end(), {{"limit", native_number(1)}, {"keys_only", true}});
+        if (revision_ > 0 || serializable_.value_or(false))
+            request.emplace_back("consistency", "local");
+        exchange_.ask(std::move(request), [self = shared_from_this()](const Value& reply) {
+            if (self->revision_ == 0) self->revision_ = signed_in(reply["applied"]);
+            self->proceed();
+        });
+    }
+
+    void finish() {
+        set_headers(response_, exchange_.header(static_cast<std::uint64_t>(revision_)));
+        then_(response_);
+    }
+
+    Exchange& exchange_;
+    TxnRequest txn_;
+    const OnTxn then_;
+    const std::function<void(TxnRequest)> otherwise_;
+    TxnResponse response_{{}, true, {}};
+    std::vector<Level> levels_;  // The innermost transaction is last.
+    std::set<Keys> unread_;
+    std::optional<bool> serializable_;  // It is nullopt if the Txn has no Range.
+    std::int64_t revision_ = 0;         // The revision of all reads; 0 before the first one.
+    Charge memory_;                     // The memory of response_.
+};
+
+}  // namespace
+
+bool is_read_only(const TxnRequest& txn) {
+    const auto reads = [](const RequestOp& op) {
+        return op.request_range || (op.request_txn && is_read_only(*op.request_txn));
+    };
+    return std::ranges::all_of(txn.success, reads) && std::ranges::all_of(txn.failure, reads);
+}
+
+void read_txn(Exchange& exchange, TxnRequest txn, OnTxn then,
+              std::function<void(TxnRequest)> otherwise) {
+    std::make_shared<TxnReader>(exchange, std::move(txn), std::move(then), std::move(otherwise))
+        ->proceed();
+}
+
+}  // namespace raftbus::etcd

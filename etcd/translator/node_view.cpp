@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/translator/node_view.hpp"
+
+#include <charconv>
+
+namespace raftbus::etcd {
+namespace {
+
+// A node whose log lacks more committed entries than this would keep its clients waiting.
+constexpr std::uint64_t kMissingEntriesMax = 20'000;
+
+bool is_able(const Value& status) {
+    const bool removed = !status["member"].empty() && !status["member"].is_true();
+    const std::uint64_t committed = status["applied"].number() + status["behind"].number();
+    return !removed && status["damaged"].empty() && status["diverged"].empty() &&
+           committed <= status["last"].number() + kMissingEntriesMax;
+}
+
+}  // namespace
+
+void NodeView::refresh() {
+    if (std::exchange(asking_, true)) return;
+    native_.send({}, {{"op", "STATUS"}},
+                 [this, served = std::exchange(waiting_, {})](const Value& status) {
+                     asking_ = false;
+                     on_reply_(status);
+                     for (const OnReply& then : served) then(status);
+                     if (!waiting_.empty()) refresh();
+                 });
+}
+
+void NodeView::with_status(OnReply then) {
+    waiting_.push_back(std::move(then));
+    refresh();
+}
+
+void NodeView::take(const Value& status, Moment now) {
+    const std::string_view cluster = status["cluster"].text();
+    std::from_chars(cluster.data(), cluster.data() + cluster.size(), header_.cluster_id, 16);
+    header_.member_id = status["node"].number();
+    header_.raft_term = status["term"].number();
+    header(status["applied"].number());
+    status_at_ = now;
+    able_ = is_able(status);
+    if (status["leader"].number() != 0)
+        leaderless_since_.reset();
+    else if (!leaderless_since_)
+        leaderless_since_ = now;
+}
+
+ResponseHeader NodeView::header(std::uint64_t revision) {
+    header_.revision = std::max(header_.revision, static_cast<std::int64_t>(revision));
+    ResponseHeader header = header_;
+    if (revision > 0) header.revision = static_cast<std::int64_t>(revision);
+    return header;
+}
+
+std::optional<Duration> NodeView::leaderless_for() const {
+    if (!leaderless_since_ || !status_at_) return std::nullopt;
+    return *status_at_ - *leaderless_since_;
+}
+
+}  // namespace raftbus::etcd

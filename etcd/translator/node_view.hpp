@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: MPL-2.0
+// node_view: what the etcd port knows about its node, from the replies to STATUS.
+//
+// Owns: the header of responses, and whether the node is able to serve. At most one of its requests
+// is in flight, however many calls wait for the reply.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "etcd/api/messages.hpp"
+#include "etcd/translator/native_client.hpp"
+#include "messages/types.hpp"
+
+namespace raftbus::etcd {
+
+class NodeView {
+public:
+    // `on_reply` is called for each reply, before the functions that wait for it.
+    NodeView(NativeClient& native, OnReply on_reply)
+        : native_(native), on_reply_(std::move(on_reply)) {}
+
+    // Requests a status unless one is on its way.
+    void refresh();
+    // Passes a status that is requested after this call to `then`.
+    void with_status(OnReply then);
+    void take(const Value& status, Moment now);
+
+    // With a revision of 0, the header has the newest revision that the port has seen.
+    ResponseHeader header(std::uint64_t revision = 0);
+    Duration age(Moment now) const { return status_at_ ? now - *status_at_ : Duration::max(); }
+    // Returns false if the node is removed, damaged or diverged, or lacks much of the log.
+    bool able() const { return able_; }
+    // Returns for how long the node has known no leader; nullopt if it knows one.
+    std::optional<Duration> leaderless_for() const;
+
+private:
+    NativeClient& native_;
+    const OnReply on_reply_;
+    ResponseHeader header_{.revision = 1};
+    std::optional<Moment> status_at_;         // When the last reply arrived.
+    std::optional<Moment> leaderless_since_;  // It is set while the node knows no leader.
+    bool able_ = true;
+    bool asking_ = false;           // A request is in flight.
+    std::vector<OnReply> waiting_;  // These functions wait for the next request.
+};
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/translator/startup.hpp"
+
+#include <fmt/format.h>
+
+#include "etcd/services/health.hpp"
+#include "etcd/translator/failures.hpp"
+#include "messages/raft/versions.hpp"
+
+namespace raftbus::etcd {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Calls wait at most this long for a leader to be known, and for the settings of a new cluster.
+constexpr Duration kLeaderPatience = 2s, kSettingsPatience = 10s;
+constexpr Duration kPollWhileStarting = 50ms, kPollLater = 1s;
+// A node with an empty log may also be joining an old cluster, which has a longer log than this.
+constexpr std::uint64_t kNewClusterEntriesMax = 1'000;
+
+constexpr std::string_view kHistorySettings[] = {"history-bytes", "history-revisions",
+                                                 "history-time"};
+constexpr std::uint64_t kHistoryBytes = 4ULL << 30, kValueBytesMax = 1536 << 10;
+
+bool is_chosen(const Value& status, std::string_view setting) {
+    return setting_in(status, setting)["revision"].number() != 0;
+}
+bool is_on(const Value& status, std::string_view setting) {
+    return setting_in(status, setting)["value"].number() != 0;
+}
+
+std::vector<std::pair<std::string_view, std::uint64_t>> missing_settings(
+    const Value& status, const StartupOptions& options) {
+    std::vector<std::pair<std::string_view, std::uint64_t>> missing;
+    if (!options.keeps_history &&
+        std::ranges::none_of(kHistorySettings, std::bind_front(is_chosen, std::cref(status))))
+        for (const std::string_view name : kHistorySettings)
+            missing.emplace_back(name, name == "history-bytes" ? kHistoryBytes : 0);
+    if (!options.keeps_value_limit && !is_chosen(status, "value-bytes-max"))
+        missing.emplace_back("value-bytes-max", kValueBytesMax);
+    if (!is_chosen(status, "key-versions")) missing.emplace_back("key-versions", 1);
+    return missing;
+}
+
+}  // namespace
+
+Startup::Startup(Translator& translator, const StartupOptions& options, Report inform, Report warn)
+    : translator_(translator),
+      options_(options),
+      inform_(std::move(inform)),
+      warn_(std::move(warn)),
+      begun_(translator.now()) {
+    translator_.enter(Translator::Phase::starting);
+    poll({});
+}
+
+void Startup::poll(Duration delay) {
+    translator_.run_at(translator_.now() + delay, [this] {
+        translator_.view().with_status(std::bind_front(&Startup::on_status, this));
+    });
+}
+
+void Startup::on_status(const Value& status) {
+    if (translator_.phase() == Translator::Phase::stopping) return;
+    const std::uint64_t entries =
+        std::max(status["last"].number(), status["applied"].number() + status["behind"].number());
+    options_.new_node = options_.new_node && entries <= kNewClusterEntriesMax;
+    const bool has_leader = status["leader"].number() != 0;
+    const bool done = has_leader && (options_.new_node ? configure(status) : advise(status));
+    const Duration patience = options_.new_node ? kSettingsPatience : kLeaderPatience;
+    const bool starting = !done && translator_.now() - begun_ < patience;
+    if (!starting) translator_.enter(Translator::Phase::running);
+    if (!done) poll(starting ? kPollWhileStarting : kPollLater);
+}
+
+// Returns true once no setting is missing. An entry that is not applied yet may be a user's
+// setting, which must not be overwritten, so a busy log delays the change for a moment.
+bool Startup::configure(const Value& status) {
+    if (status["cluster_version"].number() < kKnowsKeyVersions || changing_ > 0) return false;
+    const auto missing = missing_settings(status, options_);
+    if (missing.empty()) return true;
+    if (status["applied"].number() < status["last"].number() &&
+        translator_.now() - begun_ < kLeaderPatience)
+        return false;
+    for (const auto& [name, value] : missing) {
+        ++changing_;
+        const std::string change = fmt::format("{} = {}", name, value);
+        translator_.native().send({}, {{"op", "CONFIG"}, {"name", name}, {"value", value}},
+                                  [this, change](const Value& reply) {
+                                      --changing_;
+                                      if (succeeded(reply))
+                                          inform_("the cluster is new, so it now has " + change);
+                                  });
+    }
+    return false;
+}
+
+// Returns false until the node has applied the settings that its log had at the start.
+bool Startup::advise(const Value& status) {
+    log_end_ = std::min(log_end_.value_or(UINT64_MAX), status["last"].number());
+    if (status["applied"].number() < *log_end_ || status["behind"].number() > kNewClusterEntriesMax)
+        return false;
+    if (!is_on(status, "key-versions"))
+        warn_("it cannot serve keys until you run: raftbus config set key-versions on");
+    if (std::ranges::none_of(kHistorySettings, std::bind_front(is_on, std::cref(status))))
+        warn_("it cannot serve earlier revisions until you run: raftbus config set history 4GiB");
+    return true;
+}
+
+}  // namespace raftbus::etcd
