@@ -217,9 +217,9 @@ TEST_F(TwoNodes, AnOlderReleaseIsToldSo) {
     ASSERT_TRUE(refusal.ok());
     EXPECT_EQ(refusal->cause, RefusalCause::wrong_version);
     EXPECT_EQ(refusal->version, kVersions.newest);
-    two.logged(
-        "refused node 1, which supports cluster version 12: this node supports 1..11; upgrade this "
-        "node");
+    two.logged("refused node 1, which supports cluster version " +
+               std::to_string(kVersions.newest + 1) + ": this node supports 1.." +
+               std::to_string(kVersions.newest) + "; upgrade this node");
 }
 
 TEST_F(TwoNodes, OfTwoProcessesWithOneIdTheLaterOneIsTold) {
