@@ -198,6 +198,7 @@ bool Simulation::converged() const {
 // Returns true if the recovery is extended by another period. At the lowest rate, a large state
 // needs several periods to reach the nodes that are behind or damaged. A client at a former member
 // needs one, because that node ends its watches by a timer that was set while its clock was slow.
+// Otherwise the recovery gets one last second, because a snapshot may have arrived a moment ago.
 bool Simulation::recovery_gets_time() {
     constexpr unsigned kExtensionsMax = 7;
     const auto leader = cluster_.leader();
@@ -207,11 +208,15 @@ bool Simulation::recovery_gets_time() {
     phase_end_ += kRecovery;
     for (const NodeId former : configuration->removed)
         if (extensions_ == 1 && cluster_.node(former).runs() && !workload_.idle()) return true;
-    return std::ranges::any_of(configuration->members, [&](const Member& member) {
+    const auto needs_snapshot = [&](const Member& member) {
         const SimNode& node = cluster_.node(member.node);
         return node.runs() &&
                (node.kv().applied().index.next() < first || node.state_machine().damage());
-    });
+    };
+    if (std::ranges::any_of(configuration->members, needs_snapshot)) return true;
+    phase_end_ -= kRecovery - std::chrono::seconds(1);
+    extensions_ = kExtensionsMax;
+    return true;
 }
 
 // The log has the address that the node has.
