@@ -218,7 +218,10 @@ class Watches(OnEtcdPort):
 
     def test_a_reader_that_pauses_delays_nobody_and_misses_nothing(self):
         responses = self.watch(1)
-        revisions = [self.client.put(self.prefix, "x" * 500_000) for _ in range(60)]
+        # Under the sanitizers, writes in JSON could outlast the minute for which a socket may stall.
+        with self.cluster.client(1) as native:
+            revisions = [native.done("SET", key=self.prefix, value="x" * 500_000, timeout_ms=25_000)["revision"]
+                         for _ in range(60)]
         time.sleep(12)  # The gateway ends a native watch that is not read for 10 seconds.
         self.assertEqual([event["kv"]["mod_revision"] for event in events_of(responses, 60)], revisions)
 
