@@ -74,7 +74,7 @@ public:
         if (!unread_.empty() && (revision_ == 0 || !exchange_.call().route.user.empty()))
             return probe();
         if (revision_ > 0) return finish();
-        exchange_.with_status([self = shared_from_this()](const Value&) { self->finish(); });
+        otherwise_(std::move(txn_));
     }
 
 private:

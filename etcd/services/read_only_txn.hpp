@@ -10,9 +10,9 @@ namespace raftbus::etcd {
 // Returns true if no branch writes, at any depth.
 bool is_read_only(const TxnRequest& txn);
 
-// Passes the response to `then`, or finishes the exchange with an error. If the revision of the
-// first read is lost before the last one, as it may be without a history, `otherwise` gets the Txn
-// back.
+// Passes the response to `then`, or finishes the exchange with an error. `otherwise` gets the Txn
+// back if it names no key, and so has no read that tells the revision. It also does if the revision
+// of the first read is lost before the last one, as it may be without a history.
 void read_txn(Exchange& exchange, TxnRequest txn, OnTxn then,
               std::function<void(TxnRequest)> otherwise);
 

@@ -13,7 +13,7 @@ from etcd_port import EtcdCluster, JsonClient
 from metrics_test import get, run
 
 REQUESTS = int(os.environ.get("RAFTBUS_ETCD_REQUESTS", "1000"))
-SEED = int(os.environ.get("RAFTBUS_CHAOS_SEED") or random.SystemRandom().randrange(10**9))
+SEED = int(os.environ.get("RAFTBUS_CHAOS_SEED", "611808487"))  # This seed soon draws an empty Txn.
 KEYS = "abcdef"
 REVISION_FIELDS = {"revision", "create_revision", "mod_revision"}
 
