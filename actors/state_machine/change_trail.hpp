@@ -27,7 +27,7 @@ public:
     void paused();
     void applied(std::uint64_t incarnation);
 
-    // The same for one step of a long deletion.
+    // These methods take the place of those above for one step of a long deletion.
     ChangeSink* late_sink(ChangeSink* next);
     void deletion_paused();
     void deletion_ended();

@@ -52,8 +52,8 @@ public:
     void erased(std::uint64_t revision, bool found, const Previous& previous = {});
     // `more`: keys are left; nullopt: all were to go.
     void erased_many(std::uint64_t revision, std::uint64_t keys, std::optional<bool> more = {});
-    // The same for a deletion whose count may be filled in later. The count takes eight bytes, and
-    // the method returns the offset at which they end.
+    // Writes the result of a deletion whose count may be filled in later. The count takes eight
+    // bytes, and the method returns the offset at which they end.
     std::size_t erased_all(std::uint64_t revision, std::uint64_t keys);
     // `value` is nullopt if the key was not found, and `ttl` if the client did not ask for it.
     void got(std::optional<std::string_view> value, std::uint64_t revision,
