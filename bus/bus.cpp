@@ -267,7 +267,7 @@ void Bus::tell_connected() {
     ClientsConnected now{count.connected(), client_port_.gate().refused()};
     const bool changed = std::exchange(connected_told_, now) != now;
     now.closed = client_port_.gate().closed().take(context_.now());
-    if (changed || !now.closed.empty()) tell({ActorName::gateway}, std::move(now));
+    if (changed || !now.closed.empty()) tell({ActorName::gateway}, now);
 }
 
 // A long turn may cause an election: then the log names the reason.
