@@ -95,7 +95,7 @@ void Server::on_flushed() {
         !std::exchange(warned_of_revisions_, true))
         on_complaint(
             "the revisions have more than 14 digits, which clients in Lua, such as APISIX, round; "
-            "import or restore with --keep-revisions for such clients");
+            "for such clients, restore a backup into a new cluster with --keep-revisions");
 }
 
 void Server::on_reload(const Result<bool>& reloaded) {

@@ -27,7 +27,7 @@ EntryId end_of(const Inspection& found) {
 }  // namespace
 
 Result<SoleSurvivor> plan_sole_survivor(const Inspection& found, std::uint64_t random,
-                                        LogIndex above) {
+                                        WallTime wall_time) {
     if (!found.identity || !found.log) return Error{"the directory is incomplete"};
     const NodeId self = found.identity->node;
     const Configuration now = configuration_of(found);
@@ -53,6 +53,8 @@ Result<SoleSurvivor> plan_sole_survivor(const Inspection& found, std::uint64_t r
     std::ranges::sort(plan.configuration.removed);
     plan.term = std::max(found.log->hard_state.term, end_of(found).term).next();
     plan.end = end_of(found).index;
+    const LogIndex above = revision_by_clock(wall_time, now.epoch);
+    plan.configuration.epoch = epoch_above(above, now.epoch);
     plan.index = (gap_origin(plan.end, above) + kIncarnationGap).next();
     plan.configuration.incarnation =
         next_incarnation(random, plan.index, Incarnation::Cause::recovered);

@@ -23,9 +23,10 @@ struct SoleSurvivor {
 };
 
 // `found` is a directory without damage. `random` tells the new incarnation from all others. Its
-// revisions are greater than `above`, too. The error says why it cannot be done.
+// revisions are also greater than those that `wall_time` stands for. The error says why it cannot
+// be done.
 Result<SoleSurvivor> plan_sole_survivor(const Inspection& found, std::uint64_t random,
-                                        LogIndex above = {});
+                                        WallTime wall_time = {});
 
 // Appends the plan to the log, durably. A crash leaves all of it or nothing; it can then be planned
 // and done again. After an error, which names the obstacle, the membership is unchanged.

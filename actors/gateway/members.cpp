@@ -52,11 +52,10 @@ MemberChange change_of(const client::Demote& demote) {
             {.node = demote.node, .voter = !demote.learner, .disk = demote.disk}};
 }
 MemberChange change_of(const client::Incarnate& incarnate, std::uint64_t random) {
-    if (incarnate.skip_only) return {.kind = ChangeKind::skip, .above = incarnate.above};
-    MemberChange change{.kind = ChangeKind::incarnate};
-    change.incarnation = next_incarnation(random, {}, {}).id;
-    change.above = incarnate.above;
-    return change;
+    return {.kind = incarnate.skip_only ? ChangeKind::skip : ChangeKind::incarnate,
+            .incarnation = incarnate.skip_only ? 0 : next_incarnation(random, {}, {}).id,
+            .above = incarnate.above,
+            .epoch = incarnate.epoch};
 }
 MemberChange change_of(const client::Update& update) {
     return {ChangeKind::update,

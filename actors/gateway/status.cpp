@@ -139,6 +139,7 @@ void GatewayStatus::answer(const Asked& asked) {
         .settings = settings_,
         .page = options_.page,
         .options = options_.common_options,
+        .epoch = asked.replicator->epoch,
     };
     if (asked.for_bus) tell_bus(asked, status);
     for (const RequestKey key : asked.keys) {

@@ -128,8 +128,7 @@ Exit run_recover(Session& session) {
             refuse_damaged(found);
         }
 
-        SoleSurvivor plan =
-            or_refuse(plan_sole_survivor(found, draw_id(), revision_by_clock(wall_now())));
+        SoleSurvivor plan = or_refuse(plan_sole_survivor(found, draw_id(), wall_now()));
         move_survivor(plan, address);
         if (yes) {
             or_refuse(become_sole_survivor(*disk, found, plan));

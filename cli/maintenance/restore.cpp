@@ -7,17 +7,19 @@
 #include "cli/maintenance/scheduled_backups.hpp"
 #include "cli/maintenance/state_copy.hpp"
 #include "cli/migrate/revision_floor.hpp"
-#include "toolkit/client/cluster_facts.hpp"
 
 namespace raftbus::cli {
 namespace {
 
+moving::RevisionFloor floor_of(Session& session) {
+    return {*session.client, [&session](std::string_view text) { session.output.note(text); }};
+}
+
 // Makes the cluster's revisions greater than any that a client of the old cluster can remember.
 // Sessions and watches end with an error that names the restore. An error: the cluster cannot do
 // so.
-Status begin_incarnation(Session& session, std::uint64_t above) {
-    ClusterFacts::settled(*session.client);
-    const Reply reply = moving::incarnate(*session.client, {{"above", above}});
+Status begin_incarnation(Session& session, const moving::RestoredData& data) {
+    const Reply reply = floor_of(session).incarnate_for(data);
     if (moving::cannot_incarnate(reply)) return Error{std::string(reply.body["message"].text())};
     session.output.note(
         fmt::format("revisions continue from {}", succeeded(reply).body["revision"].number()));
@@ -34,8 +36,7 @@ Exit begin_after_volumes(Session& session) {
                       "raftbus restore --volumes is for nodes that run on restored directories");
     const std::uint64_t known = session.options.number("above").value_or(0);
     keys::suspend_others(session);
-    if (const Status begun = begin_incarnation(session, moving::above_for_restore(0, 0, known));
-        !begun)
+    if (const Status begun = begin_incarnation(session, {known}); !begun)
         throw Failure(Exit::refused,
                       fmt::format("{}: {}",
                                   session.client->key()
@@ -55,8 +56,8 @@ void raise_revisions_above(Session& session, const StateCopy& copy) {
     const BackupHead& head = copy.head();
     const std::optional<std::uint64_t> above = session.options.number("above");
     const std::uint64_t known = std::max({head.revision, copy.revision(), above.value_or(0)});
-    const Status begun = begin_incarnation(
-        session, moving::above_for_restore(head.revision, head.made_ms * 1'000, known));
+    const Status begun =
+        begin_incarnation(session, {known, head.revision, head.made_ms * 1'000, head.epoch});
     if (begun) return;
     if (above)
         throw Failure(Exit::refused, "no key was written: " + begun.error().message,
@@ -94,9 +95,7 @@ Exit run_restore(Session& session) {
     keys::revoke_as_in(copy.counts().keyring, session);
     if (!options.on("keep-revisions")) {
         raise_revisions_above(session, copy);
-        moving::RevisionFloor(*session.client, [&](std::string_view text) {
-            session.output.note(text);
-        }).compact_past_of(copy.revision());
+        floor_of(session).compact_past_of(copy.revision());
     }
     if (copy.revision() != copy.head().revision)
         session.output.note(fmt::format("the keys are those of revision {}", copy.revision()));

@@ -71,7 +71,8 @@ SourceState state_of(Client& cluster, const std::string& prefix) {
     if (status.endpoint != read.endpoint)
         throw Failure(Exit::not_executed, "a node has stopped answering", "try again");
     return {std::string(status.body["cluster"].text()), status.body["incarnation"].number(),
-            status.body["applied"].number(), cluster_name(status.body)};
+            status.body["applied"].number(), cluster_name(status.body),
+            status.body["epoch"].number()};
 }
 
 Mirror::Mirror(Client& source, Client& target, MirrorSettings settings,
@@ -124,6 +125,7 @@ void Mirror::begin() {
     target_keys_.open_end = ClusterFacts::of(target_).open_end();
     // A mirror that is refused must not take the claim from one that runs.
     expect_safe(source);
+    source_epoch_ = source.epoch;
     keep_above(source.revision);
     if (!settings_.keep_revisions) floor_.compact_past_of(source.revision);
     source_stop_ = ChangeRoute::stop_of(source.cluster, source.incarnation);
@@ -208,7 +210,7 @@ void Mirror::expect_no_echo(const Value& change) const {
 }
 
 void Mirror::keep_above(std::uint64_t revision) {
-    if (!settings_.keep_revisions) floor_.keep_above(revision);
+    if (!settings_.keep_revisions) floor_.keep_above(revision, source_epoch_);
 }
 
 // Claims the notes, so that no earlier write changes them afterwards.

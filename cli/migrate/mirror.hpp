@@ -39,6 +39,7 @@ struct SourceState {
     std::uint64_t incarnation = 0;
     std::uint64_t revision = 0;  // no acknowledged write is newer
     std::string name = {};       // The name is for messages; `cluster` is the ID.
+    std::uint64_t epoch = 0;
 };
 SourceState state_of(Client& cluster, const std::string& prefix);
 
@@ -104,6 +105,7 @@ private:
     const std::function<void(std::string_view)> tell_;
     Notes notes_;
     RevisionFloor floor_;
+    std::uint64_t source_epoch_ = 0;
     KeyRange source_keys_, target_keys_;     // those with the prefix
     std::string source_stop_, target_stop_;  // see ChangeRoute
     bool started_ = false;              // begin() has succeeded once: `replace` no longer applies

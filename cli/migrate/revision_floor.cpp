@@ -6,7 +6,6 @@
 #include "messages/raft/membership.hpp"
 #include "messages/raft/versions.hpp"
 #include "os/clock.hpp"
-#include "toolkit/client/cluster_facts.hpp"
 #include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli::moving {
@@ -15,33 +14,30 @@ namespace {
 // How far the target is put ahead of a source whose revisions are above the floor of the clock.
 constexpr std::uint64_t kLeadOfMirror = 1 << 16, kLeadOfImport = 1 << 30;
 
-std::uint64_t floor_of_clock() {
-    return revision_by_clock(wall_now()).value + kIncarnationGap;
+std::uint64_t by_clock(WallTime time, std::uint64_t epoch) {
+    return revision_by_clock(time, WallTime(static_cast<std::int64_t>(epoch))).value;
 }
 
-}  // namespace
-
-const OptionSpec kKeepRevisions{
-    .name = "keep-revisions",
-    .help =
-        "do not raise the cluster's revisions; fencing tokens may fall, and new sequence keys "
-        "may overwrite old ones"};
+std::uint64_t floor_of_clock(std::uint64_t epoch) {
+    return by_clock(wall_now(), epoch) + kIncarnationGap;
+}
 
 // An older release added a gap with every restore, so its revisions may be several gaps ahead of
 // the clock. That lead is kept: the result then still grows with the time.
-std::uint64_t above_for_restore(std::uint64_t made_at, std::uint64_t made_us, std::uint64_t known) {
-    const std::uint64_t now = revision_by_clock(wall_now()).value;
-    if (now < kIncarnationGap) return known;  // the clock is not set
-    const std::uint64_t lead = made_at > made_us ? made_at - made_us : 0;
-    const std::uint64_t above =
-        std::max(now, revision_by_clock(WallTime(static_cast<std::int64_t>(made_us))).value) +
-        lead / kIncarnationGap * kIncarnationGap;
-    return known < above + kIncarnationGap ? above : known;
+std::uint64_t above_for_restore(const RestoredData& data, std::uint64_t epoch) {
+    const std::uint64_t now = by_clock(wall_now(), epoch);
+    if (now < kIncarnationGap) return data.known;  // the clock is not set
+    const std::uint64_t made = by_clock(WallTime(static_cast<std::int64_t>(data.made_us)), epoch);
+    const std::uint64_t lead = data.made_at > made ? data.made_at - made : 0;
+    const std::uint64_t above = std::max(now, made) + lead / kIncarnationGap * kIncarnationGap;
+    return data.known < above + kIncarnationGap ? above : data.known;
 }
 
-Reply incarnate(Client& cluster, Value::Map fields) {
+// Sends INCARNATE with these fields, again if the outcome is unknown.
+Reply incarnate(Client& cluster, Value::Map fields, std::uint64_t epoch) {
     constexpr int kAttemptsMax = 3;
     fields.emplace(fields.begin(), "op", "INCARNATE");
+    if (epoch) fields.emplace_back("epoch", epoch);
     for (int attempt = 1;; ++attempt) {
         const bool doubtful = attempt > 1;
         try {
@@ -60,18 +56,34 @@ Reply incarnate(Client& cluster, Value::Map fields) {
     }
 }
 
+}  // namespace
+
+const OptionSpec kKeepRevisions{
+    .name = "keep-revisions",
+    .help =
+        "do not raise the cluster's revisions; fencing tokens may fall, and new sequence keys "
+        "may overwrite old ones"};
+
 bool cannot_incarnate(const Reply& reply) {
     return reply.error() == "BAD_REQUEST" || reply.error() == "UNSUPPORTED";
 }
 
+Reply RevisionFloor::incarnate_for(const RestoredData& data) {
+    const std::uint64_t epoch = choose_epoch(ClusterFacts::settled(target_), data.epoch);
+    return incarnate(target_, {{"above", above_for_restore(data, epoch)}}, epoch);
+}
+
 // A source with small revisions was never restored or mirrored into, and stays below one gap.
-void RevisionFloor::keep_above(std::uint64_t source) {
-    raise(std::max(source, kIncarnationGap), source + kLeadOfMirror);
+void RevisionFloor::keep_above(std::uint64_t source, std::uint64_t epoch) {
+    raise(std::max(source, kIncarnationGap), source + kLeadOfMirror, epoch);
 }
 
 void RevisionFloor::keep_above_past(std::uint64_t source) {
     const std::uint64_t wanted = source + kLeadOfImport;
-    raise(source < kIncarnationGap ? kIncarnationGap : std::max(wanted, floor_of_clock()), wanted);
+    if (source < kIncarnationGap)
+        raise(kIncarnationGap, wanted, std::nullopt);
+    else
+        raise(std::max(wanted, floor_of_clock(0)), wanted, 0);
 }
 
 void RevisionFloor::compact_past_of(std::uint64_t source) {
@@ -92,18 +104,21 @@ void RevisionFloor::compact_past_of(std::uint64_t source) {
 }
 
 // Unless the target is above `needed`, raises it above `wanted` and the floor of the clock.
-void RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted) {
+void RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted,
+                          std::optional<std::uint64_t> source_epoch) {
     if (warned_ || reached_ > needed) return;
     const ClusterFacts facts = ClusterFacts::settled(target_);
     reached(facts.revision());
     if (reached_ > needed) return;
-    const std::uint64_t above = std::max(wanted, floor_of_clock());
+    const std::uint64_t epoch = choose_epoch(facts, source_epoch);
+    const std::uint64_t above = std::max(wanted, floor_of_clock(epoch));
     std::string remedy = "upgrade all nodes of the target, and repeat the command";
     // An older cluster can only begin another incarnation, which ends its sessions and watches.
     const bool skips = facts.version() >= kKnowsBounds;
     if (skips || (facts.version() >= 2 && target_is_empty())) {
         const Reply reply = incarnate(
-            target_, {{"above", skips ? above : above - kIncarnationGap}, {"skip_only", skips}});
+            target_, {{"above", skips ? above : above - kIncarnationGap}, {"skip_only", skips}},
+            epoch);
         if (cannot_incarnate(reply))
             remedy = fmt::format("they cannot be raised above {}: {}", above,
                                  reply.body["message"].text());
@@ -117,6 +132,21 @@ void RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted) {
         "warning: the revisions of the target may be lower than those of the source, so fencing "
         "tokens may fall and new sequence keys may overwrite old ones; {}",
         remedy));
+}
+
+// The earlier epoch gives the higher revisions. An unused target has nothing to stay above.
+std::uint64_t RevisionFloor::choose_epoch(const ClusterFacts& target,
+                                          std::optional<std::uint64_t> source) {
+    const bool can_record = target.version() >= kKnowsEpochs;
+    const std::uint64_t own = can_record ? target.epoch() : 0;
+    if (!source) return own;
+    if (*source <= own) return *source;
+    if (can_record && target.revision() < kIncarnationGap && target_is_empty()) return *source;
+    warn_(
+        "warning: this cluster is older than the source, so its revisions pass those that a "
+        "backup of the source gets elsewhere; to replace it, restore one of its own backups, or "
+        "pass --above");
+    return own;
 }
 
 bool RevisionFloor::target_is_empty() {

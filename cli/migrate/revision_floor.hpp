@@ -2,28 +2,30 @@
 // revision_floor: keeps the revisions of a cluster above those of the cluster that its keys come
 // from. Fencing tokens and the names of sequence keys are revisions, so they must never fall.
 //
-// Owns: how far revisions are raised. They continue from the time of day in microseconds plus
+// Owns: how far revisions are raised. They continue from the microseconds since an epoch plus
 // kIncarnationGap. Time passes faster than revisions are assigned, so that is above the revisions
-// of every earlier copy, known or not. Must not know: what is copied.
+// of every earlier copy with this epoch, known or not. Epochs are microseconds since 1970; data
+// without one has the epoch 0. Must not know: what is copied.
 #pragma once
 
 #include <functional>
 
-#include "toolkit/client/client.hpp"
+#include "toolkit/client/cluster_facts.hpp"
 #include "toolkit/options.hpp"
 
 namespace raftbus::cli::moving {
 
 extern const OptionSpec kKeepRevisions;
 
-// The field `above` of the INCARNATE for a restore. The backup was made at `made_us`, at revision
-// `made_at`; `known` is the highest revision that is known to have been assigned.
-std::uint64_t above_for_restore(std::uint64_t made_at, std::uint64_t made_us, std::uint64_t known);
+// What is known of the revisions of restored data.
+struct RestoredData {
+    std::uint64_t known = 0;    // The highest revision that is known to have been assigned.
+    std::uint64_t made_at = 0;  // The revision of the backup.
+    std::uint64_t made_us = 0;  // The time of the backup.
+    std::optional<std::uint64_t> epoch = {};  // nullopt: the data is the cluster's own.
+};
 
-// Sends INCARNATE with these fields, again if the outcome is unknown. Returns a refusal only if no
-// attempt can have been executed; otherwise throws Failure{unknown}.
-Reply incarnate(Client& cluster, Value::Map fields);
-// Whether the cluster's version, or the range of its revisions, makes that request impossible.
+// Whether the cluster's version, or the range of its revisions, makes INCARNATE impossible.
 bool cannot_incarnate(const Reply& reply);
 
 // Raises the revisions of a cluster without disturbing its clients. If the cluster or this client's
@@ -34,9 +36,13 @@ public:
     RevisionFloor(Client& target, std::function<void(std::string_view)> warn)
         : target_(target), warn_(std::move(warn)) {}
 
-    // The source is at this revision now.
-    void keep_above(std::uint64_t source);
-    // The source was at this revision at some time, and may have continued since.
+    // Begins another incarnation for a restore, which does end sessions and watches. Returns a
+    // refusal only if no attempt can have been executed; otherwise throws Failure{unknown}.
+    Reply incarnate_for(const RestoredData& data);
+    // The source, which has that epoch, is at this revision now.
+    void keep_above(std::uint64_t source, std::uint64_t epoch);
+    // The source was at this revision at some time, and may have continued since. Its epoch is not
+    // known.
     void keep_above_past(std::uint64_t source);
     // If the target has no keys, compacts the revisions that the source may have issued up to now.
     // They would otherwise read as a past in which the store was empty. Call it after raising them.
@@ -45,7 +51,9 @@ public:
     void reached(std::uint64_t revision) { reached_ = std::max(reached_, revision); }
 
 private:
-    void raise(std::uint64_t needed, std::uint64_t wanted);
+    void raise(std::uint64_t needed, std::uint64_t wanted,
+               std::optional<std::uint64_t> source_epoch);
+    std::uint64_t choose_epoch(const ClusterFacts& target, std::optional<std::uint64_t> source);
     bool target_is_empty();
 
     Client& target_;

@@ -13,6 +13,7 @@ bool is_able(const Value& status) {
     const bool removed = !status["member"].empty() && !status["member"].is_true();
     const std::uint64_t committed = status["applied"].number() + status["behind"].number();
     return !removed && status["damaged"].empty() && status["diverged"].empty() &&
+           status["snapshot_bytes"].empty() &&
            committed <= status["last"].number() + kMissingEntriesMax;
 }
 

@@ -93,9 +93,10 @@ struct ReplicatorReport {
     // Since the leader was last heard; at a leader, a majority. nullopt: not in this term.
     std::optional<Duration> leader_age = {};
     Duration promised = {};  // The node has promised not to vote for this much longer.
+    WallTime epoch = {};     // As in the configuration.
     RAFTBUS_FIELDS(ReplicatorReport, ask, first, last, commit, members, storage_answers, member,
                    version, storage_full, cluster, incarnation, kept_out, leader_commit, followers,
-                   end, leader_age, promised);
+                   end, leader_age, promised, epoch);
 };
 struct StateCounts {
     std::uint64_t sessions = 0;

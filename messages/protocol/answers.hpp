@@ -127,6 +127,7 @@ struct StatusReply {
     std::string_view page = {};               // The URL of the web UI; empty if it is off.
     std::string_view user = {};               // The user who asks; empty without a credential.
     std::vector<CommonOption> options = {};
+    WallTime epoch = {};  // As in the configuration.
 };
 
 // A watch has begun: every change after the revision will be reported.

@@ -415,7 +415,8 @@ private:
     Promote read(As<Promote>) { return {member()}; }
     Demote read(As<Demote>) { return {member(), flag(Field::learner), number(Field::disk)}; }
     Incarnate read(As<Incarnate>) {
-        return {LogIndex(number(Field::above)), flag(Field::skip_only)};
+        return {LogIndex(number(Field::above)), flag(Field::skip_only),
+                WallTime(static_cast<std::int64_t>(std::min(number(Field::epoch), kIndexEnd)))};
     }
     Update read(As<Update>) {
         const Update update{member(), fields_.text(Field::peer).value_or(""),

@@ -41,7 +41,7 @@ RAFTBUS_REQUEST_FIELDS(op, id, timeout_ms, trace, session, seq, key, value, if_r
                        max_revision, only, after, keys_max, bytes_max, no_end, left_ms, owner,
                        skip_only, with_ttl, keep_ttl, with_version, keep_value, existing, whole,
                        lease_id, all_ids, with_progress, revision, compare, is, to, sort, new_term,
-                       schedule);
+                       schedule, epoch);
 #undef RAFTBUS_REQUEST_FIELDS
 
 enum class Consistency : std::uint8_t { linearizable, lease, local };
@@ -341,7 +341,10 @@ struct Update {
 struct Incarnate {
     LogIndex above;
     bool skip_only = false;  // the incarnation continues, with revisions above `above`
-    std::uint32_t min_version() const { return skip_only ? kKnowsBounds : 0; }
+    WallTime epoch = {};     // the cluster's new epoch; 0 keeps the present one
+    std::uint32_t min_version() const {
+        return epoch != WallTime() ? kKnowsEpochs : skip_only ? kKnowsBounds : 0;
+    }
 };
 
 struct Keys {};

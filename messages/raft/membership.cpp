@@ -158,6 +158,10 @@ Result<Configuration> plan_update(Configuration now, const MemberChange& change)
     return now;
 }
 
+WallTime epoch_after(const MemberChange& change, const Configuration& now) {
+    return epoch_above(change.above, change.epoch == WallTime() ? now.epoch : change.epoch);
+}
+
 // The leader sets its first index when it appends the configuration.
 Result<Configuration> plan_incarnation(Configuration now, const MemberChange& change) {
     if (now.version < 2)
@@ -168,13 +172,15 @@ Result<Configuration> plan_incarnation(Configuration now, const MemberChange& ch
         return Error{"the revision is too high: no revisions are left above it"};
     now.incarnation =
         next_incarnation(change.incarnation, change.above, Incarnation::Cause::restored);
+    now.epoch = epoch_after(change, now);
     return now;
 }
 
-Result<Configuration> plan_skip(const Configuration& now, const MemberChange& change) {
+Result<Configuration> plan_skip(Configuration now, const MemberChange& change) {
     if (now.version < kKnowsBounds)
         return Error{"skipping revisions needs cluster version 9: upgrade all nodes"};
     if (change.above.value >= kIndexEnd / 2) return Error{"no revisions are left above that one"};
+    now.epoch = epoch_after(change, now);
     return now;
 }
 

@@ -55,8 +55,10 @@ struct Configuration {
     bool formed = false;        // the entry with that id is committed for certain
     std::string by = {};        // the name that asked for it; empty: the cluster itself, or no name
     WallTime asked = {};        // when, by the leader's clock; 0 without a name
+    WallTime epoch = {};        // revision_by_clock() counts from here; 0: the cluster has no epoch
+    std::size_t fields_in_use() const { return epoch == WallTime() ? 9 : 10; }
     RAFTBUS_FIELDS(Configuration, members, before, removed, version, incarnation, cluster, formed,
-                   by, asked);
+                   by, asked, epoch);
 
     bool joint() const { return !before.empty(); }
     // Looks among the members and, while joint, among those before; null: in neither.
@@ -87,12 +89,27 @@ Incarnation next_incarnation(std::uint64_t id, LogIndex since, Incarnation::Caus
 // How many indexes are skipped before an incarnation whose revisions must be greater than all that
 // were ever assigned: more than a cluster assigns between two backups.
 inline constexpr std::uint64_t kIncarnationGap = std::uint64_t{1} << 40;
+// Returns the epoch of a cluster that is formed now. It is at least two gaps in the past, which
+// tolerates a clock that is one gap behind. It changes only every 204 days, so most clusters that
+// replace each other share it even if they have no backup in common.
+inline WallTime epoch_of_new_cluster(WallTime now) {
+    constexpr std::int64_t kStep = std::int64_t{1} << 44, kAge = 2 * kIncarnationGap;
+    return WallTime(std::max(now.value - kAge, std::int64_t{0}) / kStep * kStep);
+}
 // The same copy may be restored twice, and knows nothing of the revisions of the first time. So
-// they also continue above the time of day in microseconds, which grows faster. 0 if the clock is
-// absurd.
-inline LogIndex revision_by_clock(WallTime now) {
+// they also continue above the microseconds since the epoch, which grow faster. An epoch that the
+// clock contradicts is ignored. Returns 0 if the clock is absurd.
+inline LogIndex revision_by_clock(WallTime now, WallTime epoch) {
     const auto us = static_cast<std::uint64_t>(now.value);
-    return LogIndex(us < kIndexEnd / 16 * 7 ? us : 0);
+    const auto start = static_cast<std::uint64_t>(epoch.value);
+    if (us >= kIndexEnd / 16 * 7) return {};
+    return LogIndex(us > start && us - start >= kIncarnationGap ? us - start : us);
+}
+// Returns the epoch of a cluster whose revisions rise above `above`. Once they have been counted
+// from 1970, the cluster has no epoch.
+inline WallTime epoch_above(LogIndex above, WallTime epoch) {
+    constexpr LogIndex kMicrosecondsUntil2005(std::uint64_t{1} << 50);
+    return above < kMicrosecondsUntil2005 ? epoch : WallTime();
 }
 // The index that a gap is counted from, given the last index that is known. While revisions stay
 // below the time of day plus one gap, every later incarnation begins above them, also one that
@@ -124,7 +141,7 @@ struct StoredConfiguration {
 
 // `incarnate`, `update` and `moved` need version 2. `update`: an operator gives a member another
 // address; `moved`: the member itself does. `skip` needs kKnowsBounds: the leader leaves out the
-// indexes up to `above`, and appends the unchanged configuration after them.
+// indexes up to `above`, and appends a configuration after them.
 enum class ChangeKind : std::uint8_t {
     add,
     remove,
@@ -146,7 +163,9 @@ struct MemberChange {
     // are greater than `above`, and than all that were assigned here.
     std::uint64_t incarnation = 0;  // its id
     LogIndex above;
-    RAFTBUS_FIELDS(MemberChange, kind, member, incarnation, above);
+    WallTime epoch = {};  // incarnate, skip: the epoch that `above` counts from; 0: the cluster's
+    std::size_t fields_in_use() const { return epoch == WallTime() ? 4 : 5; }
+    RAFTBUS_FIELDS(MemberChange, kind, member, incarnation, above, epoch);
 };
 
 // The change is complete. `now` is not joint.

@@ -62,6 +62,9 @@ inline constexpr std::uint32_t kKnowsLongTransactions = 12;
 // From this version on, a snapshot carries each large value once, however often the keys and the
 // history refer to it (storage/values/packed_values.hpp).
 inline constexpr std::uint32_t kKnowsPackedValues = 12;
+// From this version on, a cluster can take over the epoch of a backup
+// (messages/raft/membership.hpp).
+inline constexpr std::uint32_t kKnowsEpochs = 12;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

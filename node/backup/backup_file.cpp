@@ -40,6 +40,7 @@ std::string encode(const BackupHead& head) {
     // The length of a name has no limit, but that of the header has.
     if (head.cluster_name.size() <= kHeadBytesMax / 2)
         fields.emplace_back("cluster_name", head.cluster_name);
+    if (head.epoch) fields.emplace_back("epoch", head.epoch);
     const std::string map = pack(std::move(fields));
     std::string bytes(kMagic);
     bytes += le32(head.at ? kBackupVersion : kBackupVersion - 1) +
@@ -76,7 +77,8 @@ public:
         const BackupHead head{
             text("cluster"), number("node"),    number("revision"),          number("term"),
             text("digest"),  number("time_us"), number("made_ms"),           number("size"),
-            text("version"), number("at"),      (*value)["local"].is_true(), text("cluster_name")};
+            text("version"), number("at"),      (*value)["local"].is_true(), text("cluster_name"),
+            number("epoch")};
         left_ = head.size;
         return head;
     }
@@ -143,7 +145,8 @@ BackupHead head_of(const Value& piece, const Value& status, bool local) {
             .size = piece["size"].number(),
             .version = std::string(status["version"].text()),
             .local = local,
-            .cluster_name = std::string(status["cluster_name"].text())};
+            .cluster_name = std::string(status["cluster_name"].text()),
+            .epoch = status["epoch"].number()};
 }
 
 std::string local_warning(const BackupHead& head) {

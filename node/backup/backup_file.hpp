@@ -33,9 +33,10 @@ struct BackupHead {
     bool local = false;          // no quorum has confirmed that the node was up to date
     // The name for people; `cluster` is the ID. The name is empty in an older backup.
     std::string cluster_name = {};
+    std::uint64_t epoch = 0;  // The cluster's epoch, in microseconds since 1970; 0 if it has none.
 };
 
-// Returns the fields that commands print as JSON. The file stores them and `cluster_name`.
+// Returns the fields that commands print as JSON. The file also stores the last two.
 Value::Map fields_of(const BackupHead& head);
 
 // Returns the header for the first reply to BACKUP. `status` is the same node's reply to STATUS.

@@ -301,7 +301,7 @@ TEST_F(InspectionTest, ASurvivorContinuesAfterTheSnapshotThatReplacedItsLog) {
     found.log->configurations = {stored(40, 3)};
     found.state->applied = {LogIndex(35), Term(5)};
     found.state->configuration = stored(33, 9);
-    const auto plan = plan_sole_survivor(found, 5, LogIndex(1'000));
+    const auto plan = plan_sole_survivor(found, 5, WallTime(1'000));
     ASSERT_TRUE(plan.ok()) << plan.error().message;
     EXPECT_EQ(plan->end, LogIndex(35));
     EXPECT_EQ(plan->index, LogIndex(1'001) + kIncarnationGap);

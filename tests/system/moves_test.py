@@ -38,6 +38,13 @@ class Moves(WithClusters):
         self.done(imported, "SET", key="watched", value="v")
         self.assertEqual(watcher.receive().get("key"), b"watched")
 
+    def test_an_import_keeps_revisions_within_14_digits_and_a_repeated_one_raises_them(self) -> None:
+        (self.home / "export").write_text('{"key":"k","value":"v","revision":5000}\n')
+        first, second = self.cluster(), self.cluster()
+        for target in first, second:
+            self.cli(target, "import", self.home / "export")
+        self.assertTrue(5_000 < self.token(first) < self.token(second) < 10**14)
+
     def test_a_mirror_stays_above_a_source_whose_revisions_jump(self) -> None:
         source, target = self.cluster(), self.cluster(size=3)
         self.mirror(source, target)

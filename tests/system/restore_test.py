@@ -5,11 +5,15 @@ import json
 import shutil
 import stat
 import subprocess
+import time
 import unittest
 
 from cluster import Cluster, eventually
 from commands import HOUR_MS, WithClusters
 from secure import SecureCluster
+
+SHORT_REVISION_END = 10**14  # Lua's JSON encoder rounds longer numbers.
+YEAR_US = 365 * 24 * 3_600 * 10**6
 
 
 class Restores(WithClusters):
@@ -128,6 +132,60 @@ class Restores(WithClusters):
         self.cli(clusters[1], "restore", self.file)
         tokens.append(self.token(clusters[1]))
         self.assertEqual(tokens, sorted(tokens))
+        self.assertLess(tokens[-1], SHORT_REVISION_END)
+
+    def cluster_formed_earlier(self, years: float) -> Cluster:
+        cluster = self.cluster()
+        self.done(cluster, "INCARNATE", skip_only=True, above=1_000, epoch=self.epoch(cluster) - int(years * YEAR_US))
+        return cluster
+
+    def epoch(self, cluster: Cluster) -> int | None:
+        return self.done(cluster, "STATUS").get("epoch")
+
+    def test_restores_and_mirrors_inherit_the_epoch_of_an_older_cluster(self) -> None:
+        old, restored, again, mirrored = self.cluster_formed_earlier(1), self.cluster(), self.cluster(), self.cluster()
+        self.done(old, "SET", key="k", value="v")
+        self.cli(old, "backup", self.file)
+        self.cli(restored, "restore", self.file)
+        tokens = [self.token(restored)]
+        self.cli(restored, "backup", self.home / "second.rbb")
+        self.cli(again, "restore", self.home / "second.rbb")
+        tokens.append(self.token(again))
+        self.cli(mirrored, "mirror", old.node(1).client, "--once")
+        tokens.append(self.token(mirrored))
+        self.stop(again)
+        again.start()
+        again.wait_until_ready()
+        self.assertEqual({self.epoch(one) for one in (restored, again, mirrored)}, {self.epoch(old)})
+        self.assertEqual(tokens, sorted(tokens))
+        self.assertTrue(YEAR_US < tokens[0] and tokens[-1] < SHORT_REVISION_END, tokens)
+
+    def test_an_older_target_takes_the_epoch_only_while_it_is_unused(self) -> None:
+        source, unused, used = self.cluster(), self.cluster_formed_earlier(1), self.cluster_formed_earlier(1)
+        self.cli(source, "backup", self.file)
+        self.assertNotIn("warning", self.cli(unused, "restore", self.file).stderr)
+        self.assertEqual(self.epoch(unused), self.epoch(source))
+        self.done(used, "SET", key="k", value="v")
+        self.assertIn("this cluster is older", self.cli(used, "restore", self.file, "--force").stderr)
+        self.assertLess(self.epoch(used), self.epoch(source))
+
+    def test_data_without_an_epoch_counts_from_1970(self) -> None:
+        source, target = self.cluster(), self.cluster()
+        # An earlier release restores like this.
+        self.done(source, "INCARNATE", above=time.time_ns() // 1_000)
+        self.assertIsNone(self.epoch(source))
+        self.cli(source, "backup", self.file)
+        self.cli(target, "restore", self.file)
+        self.assertIsNone(self.epoch(target))
+        self.assertGreater(self.token(target), self.token(source))
+
+    def test_an_epoch_in_the_future_is_ignored(self) -> None:
+        source, first, second = self.cluster_formed_earlier(-5), self.cluster(), self.cluster()
+        self.cli(source, "backup", self.file)
+        for target in first, second:
+            self.cli(target, "restore", self.file)
+        self.assertGreater(self.token(second), self.token(first))
+        self.assertGreater(self.token(first), time.time_ns() // 1_000)
 
 
 class Copies(WithClusters):

@@ -20,6 +20,7 @@ public:
         return std::max<std::uint64_t>(1, status_["cluster_version"].number());
     }
     std::uint64_t revision() const { return status_["applied"].number(); }
+    std::uint64_t epoch() const { return status_["epoch"].number(); }
     // The value in force at that node; nullopt if its release does not report settings.
     std::optional<std::uint64_t> setting(std::string_view name) const {
         return setting_in(status_, name);

@@ -45,6 +45,8 @@ std::optional<Configuration> Formation::form(const Peers& peers) {
     if (bound * 2 <= voters.size()) return std::nullopt;
     CHECK(found.cluster_id, "0 means that there is no id");
     next.cluster = found.cluster_id;
+    if (options_.versions.newest >= kKnowsEpochs)
+        next.epoch = epoch_of_new_cluster(context_.wall_time());
     // A leader of an older version would drop the directories.
     next.version = std::max(next.version, kKnowsDisks);
     context_.log(LogLevel::info, "the cluster has formed with ID " + id_text(next.cluster));
