@@ -65,6 +65,8 @@ inline constexpr std::uint32_t kKnowsPackedValues = 12;
 // From this version on, a cluster can take over the epoch of a backup
 // (messages/raft/membership.hpp).
 inline constexpr std::uint32_t kKnowsEpochs = 12;
+// From this version on, a step that lacks both its key and its lease reports the lease, like etcd.
+inline constexpr std::uint32_t kKnowsLeaseBeforeKey = 12;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

@@ -321,6 +321,7 @@ class BadInput(OnEtcdPort):
         for path, request, code, text in [
                 ("kv/put", {}, 3, "key is not provided"),
                 ("kv/put", {"key": self.prefix, "ignore_value": True}, 3, "key not found"),
+                ("kv/put", {"key": self.prefix, "ignore_value": True, "lease": 77}, 5, "requested lease not found"),
                 ("kv/put", {"key": self.prefix, "lease": -3}, 5, "requested lease not found"),
                 ("kv/range", {"key": "k", "revision": 2**62}, 11, "mvcc: required revision is a future revision"),
                 ("kv/txn", {"success": [put, put]}, 3, "duplicate key given in txn request"),

@@ -77,7 +77,7 @@ bool TransactionPlan::plan(const TransactionStep& step, Work& work) {
     if (returns || counts || step.existing || step.action() == StepAction::update)
         held = before(step, work);
     if (!held) return false;
-    if (step.existing && !held->size)
+    if (step.existing && !held->size && !(obstacle_ && parts.version >= kKnowsLeaseBeforeKey))
         obstacle_ = {.by = Obstacle::key_not_found, .subject = Obstructed::subject_of(step.key)};
     if (returns) bytes_ += held->size.value_or(0);
     written_.push_back(after(step, *held));
