@@ -46,6 +46,18 @@ TEST(RecordCache, DropsTheOldestRecordsFirst) {
     for (int i = 900; i < 1'000; ++i) EXPECT_TRUE(cache.find(std::to_string(i))) << i;
 }
 
+TEST(RecordCache, KeysThatAreReadAndErasedDisplaceNothing) {
+    RecordCache cache;
+    cache.resize(10'000);
+    cache.add("kept", {"value", 1, {}});
+    for (int i = 0; i < 1'000; ++i) {
+        cache.add(std::to_string(i), {"value", 1, {}});
+        cache.erase(std::to_string(i));
+    }
+    EXPECT_TRUE(cache.find("kept"));
+    EXPECT_LT(cache.bytes(), 1'000U);
+}
+
 TEST(RecordCache, AnswersAfterAFlushAndIsEmptiedByASnapshot) {
     testing::Replica replica({.record_cache_bytes = 1 << 20}), other;
     replica.run(testing::set("key", "first"));

@@ -84,7 +84,15 @@ void RecordCache::append(std::string_view key) {
     ++entries_;
 }
 
+// A write often follows the read of its key at once. The newest entry therefore returns its memory,
+// or a long deletion would fill the cache with obsolete entries.
 void RecordCache::remove(std::string_view key) {
+    const Entry* const entry = index_.find(key);
+    const std::size_t bytes = Entry::bytes_for(key.size() + entry->record_size);
+    Block& newest = blocks_.back();
+    if (reinterpret_cast<const char*>(entry) + bytes == newest.memory.get() + newest.used &&
+        newest.used >= bytes)
+        newest.used -= bytes;
     index_.erase(key);
     --entries_;
 }
