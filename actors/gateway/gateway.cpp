@@ -180,7 +180,16 @@ std::optional<Failure> Gateway::refusal_of(const ClientFrame& frame, const clien
     const bool damaged = unserved_ && unserved_->code == ErrorCode::damaged;
     if (unserved_ && (needs_state(op) || (damaged && op == kOp<client::Snapshot>)))
         return unserved_;
+    if (phase_ == Phase::removed && needs_leader(request.operation))
+        return Failure{ErrorCode::no_leader,
+                       "this node was removed from the cluster: send the request to another one"};
     return std::nullopt;
+}
+
+bool Gateway::needs_leader(const client::Operation& operation) const {
+    const Op op = client::op_of(operation);
+    return is_write(op) || op == kOp<client::Renew> ||
+           (is_query(op) && consistency_of(operation) != client::Consistency::local);
 }
 
 Moment Gateway::deadline_of(const client::Decoded& decoded) const {
@@ -322,9 +331,7 @@ bool Gateway::awaits_version(const client::Request& request) const {
         {request.needs_version.value_or(0), op == kOp<client::OpenSession> ? 2U : 0U,
          request.traceparent.empty() || !is_write(op) ? 0U : kKnowsTraceContext});
     const bool too_old = versions_.cluster() < wanted && versions_.may_speak(wanted);
-    if (!catch_up_.done())
-        return too_old || is_write(op) || op == kOp<client::Renew> ||
-               (is_query(op) && consistency_of(request.operation) != client::Consistency::local);
+    if (!catch_up_.done()) return too_old || needs_leader(request.operation);
     return too_old && !version_wait_.timed_out();
 }
 
@@ -487,7 +494,11 @@ void Gateway::on(const ClusterChanged& changed, const Envelope&) {
     writes_.cluster_speaks(versions_.cluster());
     writes_.belongs_to(changed.incarnation);
     retry_waiting();
-    if (changed.expelled) watches_.expelled();
+    if (!changed.expelled) return;
+    watches_.expelled();
+    if (phase_ != Phase::running) return;
+    phase_ = Phase::removed;
+    stop_.start(kStopWithin);
 }
 
 void Gateway::on(const SettingsChanged& changed, const Envelope&) {
@@ -520,7 +531,7 @@ void Gateway::on_timer(TimerId id) {
     if (deadline_.fired(id)) expire(in_flight_.due(context_.now(), kExpireAtOnce));
     if (stop_.fired(id)) {
         expire(in_flight_.all());
-        watches_.drop();
+        if (stopping()) watches_.drop();
     }
     writes_.on_timer(id);
     reads_.on_timer(id);

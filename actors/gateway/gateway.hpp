@@ -134,8 +134,9 @@ public:
     std::size_t proposals_outstanding() const { return writes_.outstanding_count(); }
 
 private:
-    enum class Phase : std::uint8_t { running, stopping, stopped };
-    bool stopping() const { return phase_ != Phase::running; }
+    // A node that was removed from the cluster serves only what needs no other node.
+    enum class Phase : std::uint8_t { running, stopping, stopped, removed };
+    bool stopping() const { return phase_ == Phase::stopping || phase_ == Phase::stopped; }
 
     void expire(const std::vector<RequestKey>& keys);
     client::Failure expired(RequestKey key, const InFlightRequest& request);
@@ -144,6 +145,7 @@ private:
     void take(const ClientFrame& frame, std::optional<Moment> held_until = {});
     std::optional<client::Failure> refusal_of(const ClientFrame& frame,
                                               const client::Decoded& decoded, bool waits) const;
+    bool needs_leader(const client::Operation& operation) const;
     Moment deadline_of(const client::Decoded& decoded) const;
     RequestKey admit(const ClientFrame& frame, const client::Decoded& decoded, Moment deadline,
                      auth::Caller caller);
@@ -195,7 +197,7 @@ private:
 
     Timer deadline_;
     Moment deadline_at_;  // when it fires, if it runs
-    Timer stop_;
+    Timer stop_;          // It ends the requests that were in flight at a stop or a removal.
     RAFTBUS_STATE(options_, limits_, requests_taken_, leader_, applied_, unserved_, phase_,
                   versions_, catch_up_, in_flight_, replies_, writes_, reads_, renewals_, status_,
                   log_, elections_, snapshots_, backups_, audits_, members_, watches_, access_,

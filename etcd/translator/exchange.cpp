@@ -171,9 +171,22 @@ OnReply Exchange::while_open(OnReply on_reply) {
 
 void Exchange::ask(Value::Map request, OnReply on_success, OnReply on_any_reply) {
     auto on_reply = [this, on_success = std::move(on_success)](const Value& reply) {
-        succeeded(reply) ? on_success(reply) : finish(status_of(reply));
+        succeeded(reply) ? on_success(reply) : fail(reply);
     };
     try_to(std::move(request), std::move(on_reply), std::move(on_any_reply));
+}
+
+// The lack of a leader may mean that the node was removed a moment ago. etcd's client repeats a
+// write on another node only if the call is refused, so a call without any effect waits for that
+// news.
+void Exchange::fail(const Value& reply) {
+    const RpcStatus status = status_of(reply);
+    if (admitted_ || call_.method->streams() || !failed_with(reply, "NO_LEADER") ||
+        reply["executed"].text() == "unknown")
+        return finish(status);
+    translator_.view().with_status(while_open([this, status](const Value&) {
+        translator_.serves() ? finish(status) : refuse(server_stopped());
+    }));
 }
 
 // Each request of a stream is a call of its own for the user's limits.

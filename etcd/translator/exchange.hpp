@@ -142,6 +142,7 @@ private:
     Value::Map::value_type native_timeout(Duration least) const;
     void persist(Value::Map request, OnReply on_reply, OnReply on_any_reply, Moment until);
     void send_native(Value::Map request, OnReply on_reply, OnReply on_any_reply);
+    void fail(const Value& reply);
     void close(Code code);
     OnReply while_open(OnReply on_reply);
 

@@ -81,6 +81,23 @@ class Running(unittest.TestCase):
             self.assertEqual(client.ask("kv/range", key="k", serializable=True)["code"], 14)
         self.assertEqual([get(gone.etcd, path)[0] for path in ("/livez", "/readyz")], [200, 503])
 
+    def test_no_request_waits_at_a_removed_node(self):
+        cluster = self.enterContext(EtcdCluster())
+        leader = cluster.wait_until_ready()
+        gone = cluster.node(cluster.others(leader)[0])
+        client = self.enterContext(cluster.client(gone.number))
+        client.done("SET", key="k", value="v")
+        gone.pause()
+        client.send("GET", key="k", timeout_ms=60_000)
+        self.assertTrue(cluster.ask(leader, "REMOVE", node=gone.number)["ok"])
+        gone.resume()
+        client.receive()  # This fails long before the request's timeout.
+        eventually(lambda: not cluster.status(gone.number)["member"], "the node knows of its removal")
+        reply = eventually(lambda: (one := client.ask("SET", key="k", value="w", timeout_ms=60_000))
+                           and "removed" in one["message"] and one, "the node names its removal")
+        self.assertEqual((reply["error"], reply["executed"]), ("NO_LEADER", "no"))
+        self.assertEqual(client.done("GET", key="k", consistency="local")["value"], b"v")
+
     def test_headers_follow_the_node(self):
         cluster = self.enterContext(EtcdCluster())
         leader = cluster.wait_until_ready()
