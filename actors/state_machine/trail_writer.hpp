@@ -51,7 +51,7 @@ public:
 
     // True while the disk is so far behind that no further batch should be applied.
     bool backlogged() const { return writing_bytes_ > kWritingBytesMax; }
-    static constexpr std::uint64_t kWritingBytesMax = 32 << 20;
+    static constexpr std::uint64_t kWritingBytesMax = 8 << 20;
     // Hands what has gathered to a job.
     void write();
     // Adds a mark that the files have every change up to that time. Returns false, and adds
