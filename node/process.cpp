@@ -510,7 +510,7 @@ bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& set
 
 Exit run_node_process(const Options& options, const ReadOptions& reread) {
     const NodeSettings settings = node_settings(options);
-    economize_memory();
+    economize_memory(settings.memory);
     survive_signals();
     if (!settings.log_file.empty()) log_to_file(settings.log_file);
     NodeLogger logger(settings.log_level, settings.log_format);

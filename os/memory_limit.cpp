@@ -81,9 +81,10 @@ std::uint64_t memory_limit(const std::filesystem::path& root) {
     return std::min({machine_memory(), data_limit(), control_group_limit(root)});
 }
 
-void economize_memory() {
-    constexpr std::uint64_t kAmpleBytes = 2ULL << 30;
-    if (memory_limit() < kAmpleBytes) share_one_heap();
+void economize_memory(std::uint64_t budget) {
+    // The threads' own heaps can retain about 100 MiB of free memory.
+    constexpr std::uint64_t kAmpleBytes = 2ULL << 30, kAmpleBudget = 512 << 20;
+    if (memory_limit() < kAmpleBytes || budget < kAmpleBudget) share_one_heap();
     if (data_limit() != RLIM_INFINITY) shrink_stacks();
 }
 

@@ -18,9 +18,9 @@ HostMemory host_memory();
 // its control group and that group's ancestors. `root` is where /proc and /sys are mounted.
 std::uint64_t memory_limit(const std::filesystem::path& root = "/");
 
-// If the process has little memory, trades some speed of the allocator for a lower peak. Call this
-// function before the process starts a thread.
-void economize_memory();
+// If the process has little memory or a small budget, trades some speed of the allocator for a
+// lower peak. Call this function before the process starts a thread.
+void economize_memory(std::uint64_t budget);
 
 // Returns the text of an exception. The text of a failed allocation includes the next step.
 const char* explain(const std::exception& error);
