@@ -22,6 +22,12 @@ std::uint64_t floor_of_clock(std::uint64_t epoch) {
     return by_clock(wall_now(), epoch) + kIncarnationGap;
 }
 
+// The clock orders only revisions that are below its floor, so the epoch moves back if it must.
+std::uint64_t epoch_covering(std::uint64_t revision, std::uint64_t epoch) {
+    const std::uint64_t floor = floor_of_clock(epoch);
+    return revision < floor ? epoch : epoch - std::min(epoch, revision - floor + 1);
+}
+
 // An older release added a gap with every restore, so its revisions may be several gaps ahead of
 // the clock. That lead is kept: the result then still grows with the time.
 std::uint64_t above_for_restore(const RestoredData& data, std::uint64_t epoch) {
@@ -69,7 +75,9 @@ bool cannot_incarnate(const Reply& reply) {
 }
 
 Reply RevisionFloor::incarnate_for(const RestoredData& data) {
-    const std::uint64_t epoch = choose_epoch(ClusterFacts::settled(target_), data.epoch);
+    const ClusterFacts facts = ClusterFacts::settled(target_);
+    const std::uint64_t epoch =
+        epoch_covering(std::max(data.known, facts.revision()), choose_epoch(facts, data.epoch));
     return incarnate(target_, {{"above", above_for_restore(data, epoch)}}, epoch);
 }
 
@@ -110,7 +118,7 @@ void RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted,
     const ClusterFacts facts = ClusterFacts::settled(target_);
     reached(facts.revision());
     if (reached_ > needed) return;
-    const std::uint64_t epoch = choose_epoch(facts, source_epoch);
+    const std::uint64_t epoch = epoch_covering(wanted, choose_epoch(facts, source_epoch));
     const std::uint64_t above = std::max(wanted, floor_of_clock(epoch));
     std::string remedy = "upgrade all nodes of the target, and repeat the command";
     // An older cluster can only begin another incarnation, which ends its sessions and watches.

@@ -169,6 +169,17 @@ class Restores(WithClusters):
         self.assertIn("this cluster is older", self.cli(used, "restore", self.file, "--force").stderr)
         self.assertLess(self.epoch(used), self.epoch(source))
 
+    def test_revisions_keep_rising_after_a_restore_far_above_the_clock(self) -> None:
+        source, first, second = (self.cluster() for _ in range(3))
+        self.cli(source, "backup", self.file)
+        self.cli(first, "restore", self.file, "--above", SHORT_REVISION_END // 2)
+        self.assertGreater(self.token(first), SHORT_REVISION_END // 2)
+        self.cli(first, "backup", self.home / "second.rbb")
+        self.cli(first, "restore", "--volumes")
+        token = self.token(first)
+        self.cli(second, "restore", self.home / "second.rbb")
+        self.assertTrue(token < self.token(second) < SHORT_REVISION_END)
+
     def test_data_without_an_epoch_counts_from_1970(self) -> None:
         source, target = self.cluster(), self.cluster()
         # An earlier release restores like this.
