@@ -26,9 +26,11 @@ Status begin_incarnation(Session& session, const moving::RestoredData& data) {
     return Done{};
 }
 
-constexpr const char* kStartAllNodes =
-    "raising the revisions needs all nodes to have been started with this release (see raftbus "
-    "status)";
+const char* advice_on_raising(std::uint64_t known) {
+    if (known >= kIndexEnd / 2) return "revisions must stay below 2^52: check --above";
+    return "raising the revisions needs all nodes to have been started with this release (see "
+           "raftbus status)";
+}
 
 Exit begin_after_volumes(Session& session) {
     if (!session.options.words.empty())
@@ -43,7 +45,7 @@ Exit begin_after_volumes(Session& session) {
                                       ? "users were suspended, but the revisions were not raised"
                                       : "nothing was changed",
                                   begun.error().message),
-                      kStartAllNodes);
+                      advice_on_raising(known));
     print_record(session.output, {{"restored", "volumes"}},
                  "revisions were raised; earlier sessions and watches end with an error that names "
                  "the restore");
@@ -61,7 +63,7 @@ void raise_revisions_above(Session& session, const StateCopy& copy) {
     if (begun) return;
     if (above)
         throw Failure(Exit::refused, "no key was written: " + begun.error().message,
-                      kStartAllNodes);
+                      advice_on_raising(known));
     session.output.note(
         "warning: revisions and fencing tokens may be smaller than those of the old cluster: " +
         begun.error().message);
@@ -86,6 +88,11 @@ void print_restored(const Output& output, const moving::Restored& restored,
 
 Exit run_restore(Session& session) {
     const Options& options = session.options;
+    if (options.on("keep-revisions") && (options.given("above") || options.on("volumes")))
+        session.output.note(options.on("volumes") ? "warning: --keep-revisions is ignored, because "
+                                                    "--volumes only raises the revisions"
+                                                  : "warning: --above is ignored, because "
+                                                    "--keep-revisions leaves the revisions alone");
     if (options.on("volumes")) return begin_after_volumes(session);
     if (options.words.empty())
         throw Failure(Exit::refused, "FILE is missing",

@@ -86,6 +86,13 @@ class Restores(WithClusters):
         self.assertIn("fencing tokens may be smaller", self.cli(new, "restore", self.file).stderr)
         self.assertEqual(self.contents(new), {b"k": b"v"})
 
+    def test_options_without_an_effect_and_a_revision_out_of_range_are_named(self) -> None:
+        source, target = self.cluster(), self.cluster()
+        self.cli(source, "backup", self.file)
+        self.assertIn("check --above", self.cli(target, "restore", self.file, "--above", 2**53, exits=2).stderr)
+        self.assertIn("--above is ignored",
+                      self.cli(target, "restore", self.file, "--above", 5, "--keep-revisions").stderr)
+
     def test_a_past_revision_has_the_times_and_leases_of_then(self) -> None:
         old, new = self.cluster("--history", "1h"), self.cluster()
         lease = self.done(old, "LEASE", ttl_ms=HOUR_MS)["lease"]
