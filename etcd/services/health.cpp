@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "etcd/translator/failures.hpp"
+#include "etcd/translator/methods.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -26,6 +27,13 @@ bool has_parameter(const Exchange& exchange, std::string_view parameter) {
 
 bool excludes(const Exchange& exchange, std::string_view name) {
     return has_parameter(exchange, fmt::format("exclude={}", name));
+}
+
+// A path such as /readyz/non_learner asks for that check alone.
+bool omits_check(const Exchange& exchange, std::string_view name) {
+    const std::string_view path = exchange.call().method->json_path;
+    const std::size_t slash = path.rfind('/');
+    return excludes(exchange, name) || (slash > 0 && path.substr(slash + 1) != name);
 }
 
 bool has_alarm(const Value& status, AlarmType type) {
@@ -52,7 +60,7 @@ void report_checks(Exchange& exchange, const std::vector<ProbeCheck>& checks) {
     std::string lines;
     bool passed = true;
     for (const auto& [name, fault] : checks) {
-        if (excludes(exchange, name)) continue;
+        if (omits_check(exchange, name)) continue;
         passed = passed && fault.empty();
         lines += fault.empty() ? fmt::format("[+]{} ok\n", name)
                                : fmt::format("[-]{} failed: {}\n", name, fault);
@@ -108,7 +116,7 @@ void serve_readiness(Exchange& exchange, const Empty&) {
             {"data_corruption", has_alarm(status, AlarmType::corrupt) ? "alarm CORRUPT" : ""},
             {"serializable_read", service_fault(exchange, status)},
             {"non_learner", status["role"].text() == "learner" ? "the node is a learner" : ""}};
-        if (excludes(exchange, "linearizable_read")) return report_checks(exchange, local);
+        if (omits_check(exchange, "linearizable_read")) return report_checks(exchange, local);
         check_quorum(exchange, status, [&exchange, local](bool confirmed) {
             std::vector<ProbeCheck> all = local;
             all.push_back({"linearizable_read", confirmed ? "" : "no quorum confirms a leader"});

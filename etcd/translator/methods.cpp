@@ -61,7 +61,12 @@ constexpr Method kMethods[] = {
     {"", "/version", one<serve_version>, Shape::unary, Purpose::report},
     {"", "/health", one<serve_health>, Shape::unary, Purpose::report},
     {"", "/livez", one<serve_liveness>, Shape::unary, Purpose::text_report},
+    {"", "/livez/serializable_read", one<serve_liveness>, Shape::unary, Purpose::text_report},
     {"", "/readyz", one<serve_readiness>, Shape::unary, Purpose::text_report},
+    {"", "/readyz/data_corruption", one<serve_readiness>, Shape::unary, Purpose::text_report},
+    {"", "/readyz/serializable_read", one<serve_readiness>, Shape::unary, Purpose::text_report},
+    {"", "/readyz/linearizable_read", one<serve_readiness>, Shape::unary, Purpose::text_report},
+    {"", "/readyz/non_learner", one<serve_readiness>, Shape::unary, Purpose::text_report},
 };
 static_assert(std::size(kMethods) <= Meters::kMethodsMax);
 

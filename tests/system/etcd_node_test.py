@@ -80,6 +80,8 @@ class Running(unittest.TestCase):
         with JsonClient(gone.etcd) as client:
             self.assertEqual(client.ask("kv/range", key="k", serializable=True)["code"], 14)
         self.assertEqual([get(gone.etcd, path)[0] for path in ("/livez", "/readyz")], [200, 503])
+        self.assertEqual([get(gone.etcd, f"/readyz/{check}")[0] for check in ("data_corruption", "serializable_read")],
+                         [200, 503])
 
     def test_no_request_waits_at_a_removed_node(self):
         cluster = self.enterContext(EtcdCluster())
