@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/server.hpp"
 
+#include <ctime>
+
 #include "etcd/transport/session.hpp"
 #include "os/clock.hpp"
 
@@ -33,6 +35,10 @@ Result<std::unique_ptr<Server>> Server::open(const ServerOptions& options, Local
     std::unique_ptr<Server> server(new Server(options, gateway, log));
     if (server->tls_)
         if (const Result<bool> loaded = server->tls_->reload(); !loaded) return loaded.error();
+    if (server->tls_ && server->tls_->expires() < std::time(nullptr))
+        log.warn(
+            "etcd port: the node's certificate has expired, so clients will refuse it; replace its "
+            "files");
     if (const Status bound = server->sockets_.listen(options.address); !bound)
         return Error{fmt::format(
             "cannot listen for etcd clients on {}:{}: {}; choose another address with --etcd",

@@ -69,6 +69,14 @@ class Tls(unittest.TestCase):
         self.cluster.cli("keys", "revoke", "shop")
         self.assertEqual(next(responses)["cancel_reason"], "etcdserver: permission denied")
 
+    def test_a_node_that_starts_with_an_expired_certificate_says_so(self):
+        self.issue("brief", "--host", "127.0.0.1", "--expires", "1s")
+        expired = time.time() + 2
+        self.node.options = [word.replace("tls/node", "tls/brief") for word in self.node.options]
+        eventually(lambda: time.time() > expired, "the certificate has expired")
+        self.cluster.restart(1)
+        self.cluster.wait_for_line(1, "certificate has expired")
+
     def test_unknown_users_and_authorities_get_nothing(self):
         self.issue("stranger")
         self.assertEqual(self.connect("stranger").ask("kv/range", key="k").get("code"), 7)
