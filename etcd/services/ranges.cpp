@@ -115,7 +115,9 @@ private:
     void count_rest() {
         const CountCache::Entry* const known = exchange_.translator().counts().find(
             exchange_.call().route.user, {rest_.revision, request_.key, request_.range_end});
-        if (known == nullptr) return ask({{"op", "COUNT"}}, rest_, &RangeRead::on_count);
+        // A range that starts beyond its end is not a part of the known range.
+        if (known == nullptr || !range_contains(request_.key, request_.range_end, request_.key))
+            return ask({{"op", "COUNT"}}, rest_, &RangeRead::on_count);
         known_ = known->count;
         if (known->range.key == request_.key) return finish(known_ - selection_.count());
         ask({{"op", "COUNT"}}, {rest_.revision, known->range.key, request_.key},

@@ -127,6 +127,13 @@ class Ranges(OnEtcdPort):
             self.assertEqual((keys_in(page), page["count"], "more" in page),
                              (keys[first:first + 4], 10 - first, first < 8))
 
+    def test_a_range_that_starts_beyond_the_end_of_a_paged_one_counts_no_key(self):
+        keys = self.fill(10)
+        revision = self.client.done("kv/range", key=keys[0], range_end=keys[5], limit=1)["header"]["revision"]
+        self.client.done("kv/range", key=keys[0], range_end=keys[5], limit=1, revision=revision)
+        self.assertNotIn("count", self.client.done("kv/range", key=keys[9], range_end=keys[5], revision=revision,
+                                                   count_only=True))
+
     def test_filters_and_the_order_apply_before_the_limit(self):
         revisions = [self.client.put(self.prefix + name, value) for name, value in ("c1", "a3", "b2", "c4")]
         for options, expected in [({"sort_target": "CREATE"}, "ca"), ({"sort_target": "VALUE"}, "ba"),
