@@ -4,42 +4,21 @@
 tests/soak.sh etcd runs these tests, and sets RAFTBUS_KUBE_BIN to the folder of kube-apiserver.
 """
 
-import contextlib
 import glob
 import http.client
 import json
 import os
-import secrets
 import shutil
-import ssl
 import subprocess
 import time
 import unittest
 
+from api_server import MAPS, ApiServer, fetch, running
 from cluster import PROGRAM, eventually, free_ports
 from etcd_port import EtcdCluster, etcdctl
 
 SECONDS = float(os.environ.get("RAFTBUS_ETCD_SECONDS", "60"))
 SECONDS_BETWEEN_KILLS = 3
-MAPS = "/api/v1/namespaces/default/configmaps"
-
-
-@contextlib.contextmanager
-def running(command, log):
-    with open(log, "ab") as output:
-        process = subprocess.Popen([*map(str, command)], cwd="/",
-                                   stdin=subprocess.DEVNULL, stdout=output, stderr=output)
-    try:
-        yield process
-    except BaseException:
-        print(log.read_text(errors="replace")[-3000:])
-        raise
-    finally:
-        process.terminate()
-        with contextlib.suppress(subprocess.TimeoutExpired):
-            process.wait(15)
-        process.kill()
-        process.wait()
 
 
 def under_leader_kills(cluster, seconds):
@@ -55,55 +34,21 @@ def under_leader_kills(cluster, seconds):
     print(f"the leader was killed {kills} times")
 
 
-def fetch(connection, method, path, body=None, headers=None):
-    """Returns the status and the body, or (0, "") if the server does not answer."""
-    try:
-        with contextlib.closing(connection):
-            connection.request(method, path, body and json.dumps(body), headers or {})
-            response = connection.getresponse()
-            return response.status, response.read().decode()
-    except (OSError, http.client.HTTPException):
-        return 0, ""
-
-
 class Kubernetes(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(EtcdCluster())
-        self.folder, self.port, self.token = self.cluster.directory, free_ports(3), secrets.token_hex()
-        (self.folder / "tokens").write_text(f"{self.token},tester,1,system:masters\n")
-        subprocess.run(["openssl", "genrsa", "-out", self.folder / "accounts.key"], check=True, capture_output=True)
-
-    def call(self, method, path, body=None):
-        context = ssl.create_default_context()
-        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-        connection = http.client.HTTPSConnection("127.0.0.1", self.port, timeout=60, context=context)
-        status, text = fetch(connection, method, path, body,
-                             {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"})
-        return status, [json.loads(line) for line in text.splitlines() if line.startswith("{")]
-
-    @contextlib.contextmanager
-    def api_server(self, stores):
-        key = self.folder / "accounts.key"
-        options = {"etcd-servers": ",".join(f"http://{store}" for store in stores.split(",")),
-                   "etcd-compaction-interval": "20s", "bind-address": "127.0.0.1", "advertise-address": "127.0.0.1",
-                   "secure-port": self.port, "cert-dir": self.folder / "certificates",
-                   "endpoint-reconciler-type": "none",
-                   "token-auth-file": self.folder / "tokens", "service-cluster-ip-range": "192.0.2.0/24",
-                   "service-account-issuer": "https://127.0.0.1", "service-account-key-file": key,
-                   "service-account-signing-key-file": key}
-        with running([f"{os.environ['RAFTBUS_KUBE_BIN']}/kube-apiserver",
-                      *(f"--{name}={value}" for name, value in options.items())], self.folder / "kube.log"):
-            eventually(lambda: time.sleep(0.5) or self.call("GET", "/readyz")[0] == 200, "kube-apiserver is ready", 180)
-            yield
+        self.folder, self.port = self.cluster.directory, free_ports(2)
+        self.api = ApiServer(self.folder)
+        self.call = self.api.call
 
     def version_on_etcd(self):
         """Creates an object on etcd, moves all data to raftbus, and returns the object's resource version."""
-        store, peer = f"127.0.0.1:{self.port + 1}", f"http://127.0.0.1:{self.port + 2}"
+        store, peer = f"127.0.0.1:{self.port}", f"http://127.0.0.1:{self.port + 1}"
         with running(["etcd", "--data-dir", self.folder / "etcd", "--listen-client-urls", f"http://{store}",
                       "--advertise-client-urls", f"http://{store}", "--listen-peer-urls", peer,
                       "--initial-advertise-peer-urls", peer, "--initial-cluster", f"default={peer}"],
                      self.folder / "etcd.log"):
-            with self.api_server(store):
+            with self.api.serving([f"http://{store}"]):
                 counter = {"metadata": {"name": "counter"}, "data": {"n": "0"}}
                 eventually(lambda: self.call("POST", MAPS, counter)[0] == 201, "the object is created")
                 version = int(self.call("GET", MAPS)[1][0]["metadata"]["resourceVersion"])
@@ -118,7 +63,7 @@ class Kubernetes(unittest.TestCase):
 
     def test_a_control_plane_moves_in_and_loses_no_update(self):
         old_version = self.version_on_etcd()
-        with self.api_server(self.cluster.etcd_endpoints()):
+        with self.api.serving(f"http://{node.etcd}" for node in self.cluster.nodes.values()):
             first = int(self.read_counter()["metadata"]["resourceVersion"])
             self.assertGreater(first, old_version)
             acknowledged, unknown = 0, 0

@@ -24,15 +24,14 @@ import shutil
 import signal
 import socket
 import socketserver
-import ssl
 import subprocess
 import threading
 import time
 import traceback
 
+from api_server import UNVERIFIED_TLS, fetch, running
 from cluster import PROGRAM, eventually
 from etcd_port import EtcdCluster
-from etcd_soak import fetch, running
 
 NETWORK = "192.0.2"
 NAME_SERVERS = f"{NETWORK}.1", f"{NETWORK}.2"  # These are also the addresses of the bridge.
@@ -44,8 +43,6 @@ PODS = "/api/v1/namespaces/default/pods"
 CONTROLLERS = ["statefulset", "endpointslice", "disruption", "serviceaccount", "persistentvolume-binder",
                "pvc-protection"]
 CLONE_NEWNET = 0x40000000
-UNVERIFIED_TLS = ssl.create_default_context()  # A kubelet's probes do not verify certificates either.
-UNVERIFIED_TLS.check_hostname, UNVERIFIED_TLS.verify_mode = False, ssl.CERT_NONE
 
 
 def ip(*commands, prefix=()):
