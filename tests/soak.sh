@@ -41,7 +41,8 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   clients     kills the leader under the Python, JavaScript, C++ and C clients, KILLS times for each
               (default 1000), after 10000 writes each time
   etcd        runs etcd's Go client, kube-apiserver and Patroni on the etcd port under faults,
-              SECONDS each (default 60). Needs Debian's etcd-server, patroni, python3-etcd and
+              SECONDS each (default 60), and then a control plane with 20,000 objects through
+              restarts and a replaced member. Needs Debian's etcd-server, patroni, python3-etcd and
               postgresql; micromamba installs conda-forge's kubernetes-server in build/
   kubernetes  installs, upgrades and scales the Helm chart on a real control plane, and runs its pods
               in namespaces. Needs root, and Debian's bubblewrap, dnsmasq-base and iproute2;
@@ -139,7 +140,7 @@ if [[ ${1:-} == etcd ]]; then
     [[ -d build/kubernetes ]] ||
         micromamba create -y -q -p "$PWD/build/kubernetes" -c conda-forge kubernetes-server
     RAFTBUS_KUBE_BIN=$PWD/build/kubernetes/bin RAFTBUS_ETCD_SECONDS=${2:-60} \
-        exec "$python" tests/system/run.py etcd_chaos_test etcd_soak
+        exec "$python" tests/system/run.py etcd_chaos_test etcd_soak control_plane_soak
 fi
 
 if [[ ${1:-} == kubernetes ]]; then
@@ -220,7 +221,7 @@ if [[ ${1:-} == upgrade ]]; then
         echo "==== from $revision"
         build_old "$revision"
         RAFTBUS_OLD_BIN=$PWD/build/upgrade/$revision/build/raftbus RAFTBUS_MIXED_SECONDS=${2:-3600} \
-            "$python" tests/system/run.py upgrade_test
+            "$python" tests/system/run.py upgrade_test released_data_test
         ! grep -q "^$revision 8$" tests/system/old_releases.txt ||
             RAFTBUS_OLD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
                 "$python" tests/system/run.py released_log_test
