@@ -14,17 +14,11 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from cluster import eventually, free_ports  # type: ignore  # noqa: E402
+from cluster import cpu_seconds, eventually, free_ports  # type: ignore  # noqa: E402
 from etcd_port import EtcdCluster, JsonClient  # type: ignore  # noqa: E402
 from metrics_test import get  # type: ignore  # noqa: E402
 
 KEYS, VALUE_BYTES, RANGES = 6_000, 6_000, 200
-
-
-def cpu_seconds(pid: int) -> float:
-    """Returns the CPU time that the process has used."""
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text("utf-8").rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def write_all(client: JsonClient) -> int:
@@ -45,7 +39,7 @@ def range_ms(address: str, pid: int) -> float:
         began = cpu_seconds(pid)
         for _ in range(RANGES):
             assert client.done("kv/range", key="k/", range_end="k0", revision=old, limit=1)["count"] == KEYS
-        return 1_000 * (cpu_seconds(pid) - began) / RANGES
+        return float(1_000 * (cpu_seconds(pid) - began) / RANGES)
 
 
 def main() -> None:

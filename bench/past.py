@@ -18,7 +18,7 @@ from collections.abc import Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
 from client import Client  # type: ignore  # noqa: E402
-from cluster import PROGRAM, Cluster  # type: ignore  # noqa: E402
+from cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore  # noqa: E402
 
 STEPS = 1_000  # The number of writes in one transaction.
 PATIENT = {"timeout_ms": 60_000}
@@ -94,22 +94,17 @@ def measure_passing_writes() -> None:
               f"| {p99(alone):.1f} ms; {p99(beside):.1f} ms |")
 
 
-def cpu_seconds(cluster: Cluster) -> float:
-    """Returns the CPU time that the node has used."""
-    fields = pathlib.Path(f"/proc/{cluster.node(1).process.pid}/stat").read_text("utf-8").rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-
 def measure_undo() -> None:
     """Prints the node's CPU time for undoing a deletion, relative to writing its keys."""
     with node_with_all_features("1GiB") as (cluster, client):
-        began = cpu_seconds(cluster)
+        pid = cluster.node(1).process.pid
+        began = cpu_seconds(pid)
         fill(client, "k/", 100_000, value_bytes=100)
-        writing = cpu_seconds(cluster) - began
+        writing = cpu_seconds(pid) - began
         revision = client.done("DELETE", prefix="k/", **PATIENT)["revision"]
-        began = cpu_seconds(cluster)
+        began = cpu_seconds(pid)
         subprocess.run(command(cluster, "undo", revision), check=True, capture_output=True)
-        ratio = (cpu_seconds(cluster) - began) / writing
+        ratio = (cpu_seconds(pid) - began) / writing
         print(f"| The node's CPU time for `undo` of 100,000 keys, relative to writing them | {ratio:.1f} |")
 
 

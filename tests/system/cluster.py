@@ -44,6 +44,12 @@ def eventually(condition, what, seconds=PATIENCE):
         time.sleep(_STEP)
 
 
+def cpu_seconds(pid):
+    """Returns the CPU time that the process has used."""
+    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
 def _port_range():
     """[first, end) of the ports that this process may use. Below 32768: above it a reconnecting
     peer can meet itself."""
