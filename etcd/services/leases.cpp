@@ -69,12 +69,13 @@ public:
     void renew(const LeaseId& lease) {
         const std::uint64_t number = answered_ + renewals_.size();
         renewals_.push_back({lease.id});
-        exchange_.translator().view().refresh();  // Its reply precedes that of the renewal.
         exchange_.ask({{"op", "RENEW"}, {"leases", Value::List{native_number(lease.id)}}},
                       [this, number](const Value& reply) {
-                          renewals_.at(number - answered_).ttl =
-                              seconds_in(reply["leases"][0]["ttl_ms"]);
-                          answer();
+                          const std::int64_t ttl = seconds_in(reply["leases"][0]["ttl_ms"]);
+                          exchange_.with_status([this, number, ttl](const Value&) {
+                              renewals_.at(number - answered_).ttl = ttl;
+                              answer();
+                          });
                       });
     }
     void end() {

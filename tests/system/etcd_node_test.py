@@ -107,6 +107,10 @@ class Running(unittest.TestCase):
         writer, granter, watcher = (self.enterContext(JsonClient(cluster.node(i).etcd)) for i in (leader, other, other))
         for _ in range(10):
             self.assertLessEqual(writer.put("k"), granter.done("lease/grant", TTL=600)["header"]["revision"])
+        for _ in range(50):
+            revision = writer.put("k")
+            renewed, = granter.stream("lease/keepalive", {"ID": 7})
+            self.assertLessEqual(revision, renewed["header"]["revision"])
         responses = watcher.stream("watch", {"create_request": {"key": "watched"}})
         term = next(responses)["header"]["raft_term"]
         writer.done("maintenance/transfer-leadership", targetID=other)
