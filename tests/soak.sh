@@ -197,6 +197,7 @@ fi
 build_old() {
     local old=build/upgrade/$1 msgpack
     [[ ! -x $old/build/raftbus ]] || return 0
+    require libcivetweb-dev libhttp-parser-dev # Only earlier revisions use these.
     mkdir -p "$old"
     git archive "$1" | tar -x -C "$old"
     # Early revisions would find msgpack for C, which the tests install, and fail to link.
