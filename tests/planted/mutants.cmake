@@ -196,7 +196,7 @@ mutate(past_skipped actors/state_machine/watches/watch_registry.cpp
     REPLACE [[state.next = std::max(state.next, reached);]]
     BY [[state.next = reached.revision > applied ? reached : ChangePosition{reached.revision.next()};]])
 mutate(removed_watch_silent actors/gateway/gateway.cpp
-    REPLACE [[if (changed.expelled) watches_.expelled();]])
+    REPLACE [[watches_.expelled();]])
 mutate(removed_watch_silent actors/gateway/watches/watches.cpp
     REPLACE [[end_all(watch_failures::kLeaderless);]] BY [[return;]])
 mutate(events_not_numbered actors/gateway/watches/watches.cpp
