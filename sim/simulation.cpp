@@ -208,12 +208,17 @@ bool Simulation::recovery_gets_time() {
     phase_end_ += kRecovery;
     for (const NodeId former : configuration->removed)
         if (extensions_ == 1 && cluster_.node(former).runs() && !workload_.idle()) return true;
-    const auto needs_snapshot = [&](const Member& member) {
+    // With a slow disk and the smallest buffers, a node applies only a few dozen entries a second.
+    constexpr std::uint64_t kBacklogEntries = 32;
+    const LogIndex newest = cluster_.node(*leader).kv().applied().index;
+    const auto is_far_behind = [&](const Member& member) {
         const SimNode& node = cluster_.node(member.node);
-        return node.runs() &&
-               (node.kv().applied().index.next() < first || node.state_machine().damage());
+        if (!node.runs()) return false;
+        const LogIndex applied = node.kv().applied().index;
+        return applied.next() < first || applied + kBacklogEntries < newest ||
+               node.state_machine().damage();
     };
-    if (std::ranges::any_of(configuration->members, needs_snapshot)) return true;
+    if (std::ranges::any_of(configuration->members, is_far_behind)) return true;
     phase_end_ -= kRecovery - std::chrono::seconds(1);
     extensions_ = kExtensionsMax;
     return true;
