@@ -2,6 +2,8 @@
 #include "cli/observe/checkpoint.hpp"
 
 #include <filesystem>
+#include <set>
+#include <thread>
 
 #include "storage/disk/posix_disk.hpp"
 #include "storage/inspection.hpp"
@@ -12,10 +14,41 @@
 namespace raftbus::cli {
 namespace {
 
+namespace fs = std::filesystem;
+
+// A running node removes files in a short burst after each flush. The copy is repeated this often.
+constexpr int kCopyRetries = 4;
+constexpr std::chrono::milliseconds kCopyRetryDelay{200};
+
 Failure unusable(const std::string& why) {
     return {Exit::refused, "cannot use a copy of the data directory: " + why,
             "if the node is running, its files may have changed during the copy, so try again; "
             "TMPDIR needs enough free space for the copy"};
+}
+
+std::set<fs::path> files_in(const fs::path& directory) {
+    return {fs::directory_iterator(directory), fs::directory_iterator()};
+}
+
+// The state comes first, so that the log reaches at least as far. Links would not do: a node writes
+// over the files that it has dropped.
+void copy_files(const std::string& directory, const std::string& to) {
+    fs::copy(state_path(directory), state_path(to));
+    for (const fs::path& file : files_in(directory)) {
+        const std::string name = file.filename();
+        if (name == "identity" || name.starts_with("seg-") || name.starts_with("val-"))
+            fs::copy_file(file, fs::path(to) / name);
+    }
+}
+
+// Returns false if the node removed a file or changed its state's files during the copy.
+bool copy_undisturbed(const std::string& directory, const std::string& to) try {
+    const std::set<fs::path> state_files = files_in(state_path(directory));
+    copy_files(directory, to);
+    return files_in(state_path(directory)) == state_files;
+} catch (const fs::filesystem_error& failed) {
+    if (failed.code() != std::errc::no_such_file_or_directory) throw;
+    return false;
 }
 
 }  // namespace
@@ -32,21 +65,16 @@ bool Checkpoint::is_in(const std::string& directory) {
     return std::filesystem::is_directory(state_path(directory), unreadable);
 }
 
-// The state comes first, so that the log reaches at least as far. Links would not do: a node writes
-// over the files that it has dropped.
 void Checkpoint::copy(const std::string& directory, const std::string& to) try {
-    namespace fs = std::filesystem;
     if (!is_in(directory))
         throw Failure(Exit::refused, directory + " is not the data directory of a node",
                       "pass a data directory with --data");
-    fs::copy(state_path(directory), state_path(to));
-    std::vector<fs::path> files(fs::directory_iterator(directory), {});
-    std::ranges::sort(files);
-    for (const fs::path& file : files) {
-        const std::string name = file.filename();
-        if (name == "identity" || name.starts_with("seg-") || name.starts_with("val-"))
-            fs::copy_file(file, fs::path(to) / name);
+    for (int retry = 0; retry < kCopyRetries; ++retry) {
+        if (copy_undisturbed(directory, to)) return;
+        for (const fs::path& copied : files_in(to)) fs::remove_all(copied);
+        std::this_thread::sleep_for(kCopyRetryDelay);
     }
+    copy_files(directory, to);
 } catch (const std::filesystem::filesystem_error& failed) {
     throw unusable(failed.path1().string() + ": " + failed.code().message());
 }

@@ -17,7 +17,7 @@ public:
     explicit Checkpoint(const std::string& directory);
 
     static bool is_in(const std::string& directory);
-    // Copies what a replay needs into `to`, which exists. Throws Failure.
+    // Copies what a replay needs into `to`, an empty directory. Throws Failure.
     static void copy(const std::string& directory, const std::string& to);
     KvState& state() const { return *state_; }
     Log& log() const { return *log_; }
