@@ -78,7 +78,9 @@ struct Line {
     }
     std::string operator()(const KeepAlive&) const { return "KeepAlive"; }
     std::string operator()(const Incarnate& incarnate) const {
-        return "Incarnate above " + std::to_string(incarnate.above.value);
+        std::string text = "Incarnate above " + std::to_string(incarnate.above.value);
+        if (incarnate.epoch == WallTime()) return text;
+        return text + ", epoch " + std::to_string(incarnate.epoch.value);
     }
 };
 
