@@ -14,7 +14,8 @@ constexpr std::pair<std::string_view, std::uint64_t> kGuardedFields[] = {
     {"left_ms", kKnowsBounds},           {"skip_only", kKnowsBounds},
     {"with_version", kKnowsKeyVersions}, {"existing", kKnowsKeyVersions},
     {"keep_value", kKnowsKeyVersions},   {"whole", kKnowsKeyVersions},
-    {"lease_id", kKnowsKeyVersions},     {"sort", kKnowsKeyVersions}};
+    {"lease_id", kKnowsKeyVersions},     {"sort", kKnowsKeyVersions},
+    {"epoch", kKnowsEpochs}};
 
 std::uint64_t version_needed_by(const Value::Map& fields) {
     std::uint64_t needed = 0;
