@@ -57,7 +57,7 @@ TEST(Client, SaysThatNobodyIsReachable) {
 
 TEST(Client, AWriteWhoseOutcomeIsUnknownIsNotRepeated) {
     TestServer breaks([](const Value&) { return hang_up(); });
-    TestServer other(fine);
+    TestServer other(fine, breaks);
     Client client({breaks.endpoint(), other.endpoint()}, 5s);
     const Failure failure = failure_of(client, kSet, Effect::writes);
     EXPECT_EQ(failure.exit, Exit::unknown);
@@ -70,7 +70,7 @@ TEST(Client, AWriteThatABusyNodeMayHaveExecutedIsNotRepeated) {
     TestServer busy([](const Value&) {
         return reply({{"ok", false}, {"error", "BUSY"}, {"executed", "unknown"}});
     });
-    TestServer other(fine);
+    TestServer other(fine, busy);
     Client client({busy.endpoint(), other.endpoint()}, 5s);
     const Reply answer = client.call(kSet, Effect::writes);
     EXPECT_EQ(answer.error(), "BUSY");
@@ -80,7 +80,7 @@ TEST(Client, AWriteThatABusyNodeMayHaveExecutedIsNotRepeated) {
 
 TEST(Client, AReadIsAskedOfTheNextNode) {
     TestServer breaks([](const Value&) { return hang_up(); });
-    TestServer other(fine);
+    TestServer other(fine, breaks);
     Client client({breaks.endpoint(), other.endpoint()}, 5s);
     EXPECT_TRUE(client.call(kGet, Effect::reads).ok());
     EXPECT_THAT(other.ops(), ElementsAre("GET"));
@@ -95,7 +95,7 @@ TEST(Client, AWriteWithoutAnAnswerIsUnknownToo) {
 
 TEST(Client, WhatWasNotExecutedIsTriedAgainElsewhere) {
     TestServer lost([](const Value&) { return refuse_with("NO_LEADER"); });
-    TestServer led(fine);
+    TestServer led(fine, lost);
     Client client({lost.endpoint(), led.endpoint()}, 5s);
     EXPECT_TRUE(client.call(kSet, Effect::writes).ok());
     EXPECT_THAT(lost.ops(), ElementsAre("SET"));
@@ -157,10 +157,12 @@ TEST(ClientSession, AWriteWithoutAnAnswerIsRepeatedElsewhereUnderItsNumber) {
         places.push_back(place(request));
         return hang_up();
     }));
-    TestServer other([&](const Value& request) {
-        places.push_back(place(request));
-        return fine(request);
-    });
+    TestServer other(
+        [&](const Value& request) {
+            places.push_back(place(request));
+            return fine(request);
+        },
+        breaks);
     Client client({breaks.endpoint(), other.endpoint()}, 5s);
     EXPECT_TRUE(client.call(kSet, Effect::writes_once).ok());
     EXPECT_THAT(other.ops(), ElementsAre("SET"));
@@ -190,7 +192,7 @@ TEST(ClientSession, ThatIsGoneIsReplacedIfNothingMayHaveHappenedUnderIt) {
 
 TEST(ClientSession, C2_ThatIsGoneAfterAnAttemptWithoutAnAnswerLeavesTheWriteUnknown) {
     TestServer breaks(with_session([](const Value&) { return hang_up(); }));
-    TestServer other([](const Value&) { return refuse_with("SESSION_EXPIRED"); });
+    TestServer other([](const Value&) { return refuse_with("SESSION_EXPIRED"); }, breaks);
     Client client({breaks.endpoint(), other.endpoint()}, 5s);
     const Failure failure = failure_of(client, kSet, Effect::writes_once);
     EXPECT_EQ(failure.exit, Exit::unknown);
@@ -200,11 +202,11 @@ TEST(ClientSession, C2_ThatIsGoneAfterAnAttemptWithoutAnAnswerLeavesTheWriteUnkn
 
 TEST(ClientSession, ARefusalAfterAnAttemptWithoutAnAnswerLeavesTheWriteUnknown) {
     TestServer breaks(with_session([](const Value&) { return hang_up(); }));
-    TestServer other([](const Value&) { return refuse_with("NO_LEADER"); });
+    TestServer other([](const Value&) { return refuse_with("NO_LEADER"); }, breaks);
     Client client({breaks.endpoint(), other.endpoint()}, 300ms);
     EXPECT_EQ(failure_of(client, kSet, Effect::writes_once).exit, Exit::unknown);
     TestServer breaks_too(with_session([](const Value&) { return hang_up(); }));
-    TestServer knows([](const Value&) { return refuse_with("CONDITION_FAILED"); });
+    TestServer knows([](const Value&) { return refuse_with("CONDITION_FAILED"); }, breaks_too);
     Client lucky({breaks_too.endpoint(), knows.endpoint()}, 5s);
     EXPECT_EQ(lucky.call(kSet, Effect::writes_once).error(), "CONDITION_FAILED")
         << "the session's answer";
@@ -214,7 +216,7 @@ TEST(ClientSession, ARefusalThatPrecedesTheSessionDoesNotSettleAnEarlierAttempt)
     for (const char* code :
          {"TOO_LARGE", "BAD_REQUEST", "UNSUPPORTED", "UNAUTHORIZED", "NO_SPACE"}) {
         TestServer breaks(with_session([](const Value&) { return hang_up(); }));
-        TestServer refuses([code](const Value&) { return refuse_with(code); });
+        TestServer refuses([code](const Value&) { return refuse_with(code); }, breaks);
         Client client({breaks.endpoint(), refuses.endpoint()}, 5s);
         const Failure failure = failure_of(client, kSet, Effect::writes_once);
         EXPECT_EQ(failure.exit, Exit::unknown) << code;
@@ -318,7 +320,7 @@ Reaction old_watch(std::size_t changes) {
 
 TEST(WatchFeed, ContinuesWithinARevisionAndKnowsThePlaceOfWhatWasTaken) {
     TestServer first([](const Value&) { return old_watch(2); });
-    TestServer second([](const Value&) { return old_watch(3); });
+    TestServer second([](const Value&) { return old_watch(3); }, first);
     const Client client({first.endpoint(), second.endpoint()}, 5s);
     std::vector<std::string> notes, seen;
     WatchFeed feed(client, {.prefix = true},

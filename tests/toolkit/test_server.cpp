@@ -11,6 +11,22 @@
 #include "messages/protocol/value_codec.hpp"
 
 namespace raftbus::cli {
+namespace {
+
+constexpr auto kLook = std::chrono::milliseconds(5);
+
+// Binds the socket to a loopback port that the system chooses, and returns its endpoint.
+std::string bind_to_loopback(int socket) {
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t length = sizeof address;
+    (void)bind(socket, reinterpret_cast<sockaddr*>(&address), length);
+    (void)getsockname(socket, reinterpret_cast<sockaddr*>(&address), &length);
+    return "tcp://127.0.0.1:" + std::to_string(ntohs(address.sin_port));
+}
+
+}  // namespace
 
 Reaction reply(Value::Map fields) {
     return {{std::move(fields)}};
@@ -33,6 +49,15 @@ TestServer::TestServer(Handler handler)
     thread_ = std::thread([this] { serve(); });
 }
 
+TestServer::TestServer(Handler handler, const TestServer& first)
+    : router_(context_, zmq::socket_type::router), handler_(std::move(handler)) {
+    router_.set(zmq::sockopt::linger, 0);
+    const int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    endpoint_ = bind_to_loopback(listener);
+    (void)listen(listener, SOMAXCONN);
+    thread_ = std::thread([this, &first, listener] { serve_after(first, listener); });
+}
+
 TestServer::~TestServer() {
     ends_ = true;
     thread_.join();
@@ -43,8 +68,14 @@ std::vector<std::string> TestServer::ops() const {
     return ops_;
 }
 
+void TestServer::serve_after(const TestServer& first, int listener) {
+    while (!ends_ && first.ops().empty()) std::this_thread::sleep_for(kLook);
+    router_.set(zmq::sockopt::use_fd, listener);  // The socket closes the listener.
+    router_.bind(endpoint_);
+    serve();
+}
+
 void TestServer::serve() {
-    constexpr auto kLook = std::chrono::milliseconds(5);
     while (!ends_) {
         zmq::pollitem_t item{router_.handle(), 0, ZMQ_POLLIN, 0};
         zmq::poll(&item, 1, kLook);
@@ -76,15 +107,8 @@ bool TestServer::answer() {
     return !reaction.hang_up;
 }
 
-DeadEndpoint::DeadEndpoint() : socket_(socket(AF_INET, SOCK_STREAM, 0)) {
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t length = sizeof address;
-    (void)bind(socket_, reinterpret_cast<sockaddr*>(&address), length);
-    (void)getsockname(socket_, reinterpret_cast<sockaddr*>(&address), &length);
-    endpoint_ = "tcp://127.0.0.1:" + std::to_string(ntohs(address.sin_port));
-}
+DeadEndpoint::DeadEndpoint()
+    : socket_(socket(AF_INET, SOCK_STREAM, 0)), endpoint_(bind_to_loopback(socket_)) {}
 
 DeadEndpoint::~DeadEndpoint() {
     close(socket_);

@@ -30,6 +30,9 @@ public:
 
     // Listens on a loopback port that the system chooses. Calls `handler` in the server's thread.
     explicit TestServer(Handler handler);
+    // Completes no handshake until `first` has received a request. A client that knows both servers
+    // therefore asks `first` before this one, however slowly it connects.
+    TestServer(Handler handler, const TestServer& first);
     ~TestServer();
 
     const std::string& endpoint() const { return endpoint_; }
@@ -37,6 +40,7 @@ public:
     std::vector<std::string> ops() const;
 
 private:
+    void serve_after(const TestServer& first, int listener);
     void serve();
     bool answer();
 
