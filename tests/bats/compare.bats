@@ -61,7 +61,7 @@ results() {
     cp "$top/tests/load/compare/results.tsv" "$out"
     run -0 --separate-stderr table "$out"
     [ "$output" = "$(<"$out/table.md")" ]
-    diff -u "$top/tests/load/compare/table.md" "$out/table.md"
+    diff -u "$top/tests/load/compare/expected_table.txt" "$out/table.md"
 }
 
 @test "the median of the rounds counts, not the mean and not the last" {
