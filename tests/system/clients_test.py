@@ -30,6 +30,7 @@ from torture import torture
 BUILT = shutil.ignore_patterns("node_modules", "dist", "build", "*.tgz", "*.egg-info", ".*_cache")
 VERSION = re.search(r"project\(raftbus VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
 LICENCE = (ROOT / "LICENSE").read_text()
+RECIPES = "clients/examples/coordination"
 
 
 class Package:
@@ -173,10 +174,11 @@ class Python(ScriptPackage, unittest.TestCase):
     @classmethod
     def install(cls):
         cls.call(*cls.INSTALL, cls.app, cls.source)
-        page = (ROOT / "docs/clients/coordination.md").read_text()
-        cls.recipes = dict(re.findall(r"```python\n# (\w+\.py)\n(.*?)```", page, re.DOTALL))
-        for file, code in cls.recipes.items():
-            (cls.app / file).write_text(code)
+        cls.recipes = [shutil.copy(file, cls.app) for file in (ROOT / RECIPES).glob("*.py")]
+
+    def test_the_page_links_to_every_recipe(self):
+        linked = re.findall(rf"{RECIPES}/([\w.]+)", (ROOT / "docs/clients/coordination.md").read_text())
+        self.assertCountEqual(linked, map(os.path.basename, self.recipes))
 
     def test_the_recipes_of_etcd(self):
         self.call(*self.command("concurrency_test.py"),

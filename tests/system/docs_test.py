@@ -21,7 +21,6 @@ NOTATIONS = {"mermaid", "abnf"}
 # (page, the test that reads it, the languages that it takes, only the first block of each)
 RUN_ELSEWHERE = [
     ("docs/clients/python.md", "system/clients_test.py", "python", False),
-    ("docs/clients/coordination.md", "system/clients_test.py", "python", False),
     ("docs/clients/javascript.md", "system/clients_test.py", "js", False),
     ("docs/clients/cpp.md", "system/library_test.py", "cpp", False),
     ("docs/clients/c.md", "system/library_test.py", "c", False),
