@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// docs/reference/formats.md against the code: its tables, its sizes and its example are read and
+// storage/log/layout.txt against the code: its tables, its sizes and its example are read and
 // compared.
 #include <gtest/gtest.h>
 
@@ -17,7 +17,7 @@ namespace raftbus::testing {
 namespace log_format_test {
 
 std::string the_page() {
-    std::ifstream file(raftbus::testing::in_checkout("docs/reference/formats.md"));
+    std::ifstream file(raftbus::testing::in_checkout("storage/log/layout.txt"));
     std::ostringstream text;
     text << file.rdbuf();
     return text.str();

@@ -30,7 +30,6 @@ RUN_ELSEWHERE = [
       for page in ("deploy", "membership", "recovery", "credentials", "backup")),
     ("docs/operations/kubernetes.md", "system/kubernetes_soak.py", "sh", False),
     ("docs/reference/protocol.md", "messages/protocol_page_test.cpp", "hex", False),
-    ("docs/reference/formats.md", "storage/log_format_test.cpp", "hex", True),
 ]
 # reason: (the language of a block that may give it, what that block has to contain)
 NOT_RUN = {
