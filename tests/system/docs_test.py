@@ -18,18 +18,17 @@ from secure import SecureCluster
 
 RUN_HERE = {"console", "sh", "python"}
 NOTATIONS = {"mermaid", "abnf"}
-# (page, the test that reads it, the languages that it takes, only the first block of each)
+# (page, the test that reads it, the languages that it takes)
 RUN_ELSEWHERE = [
-    ("docs/clients/python.md", "system/clients_test.py", "python", False),
-    ("docs/clients/javascript.md", "system/clients_test.py", "js", False),
-    ("docs/clients/cpp.md", "system/library_test.py", "cpp", False),
-    ("docs/clients/c.md", "system/library_test.py", "c", False),
-    ("docs/clients/raw-zeromq.md", "system/recipes_test.py", "python js cpp", False),
-    ("docs/reference/formats.md", "system/trace_test.py", "python", True),
-    *((f"docs/operations/{page}.md", "system/runbooks_test.py", "sh", False)
+    ("docs/clients/python.md", "system/clients_test.py", "python"),
+    ("docs/clients/javascript.md", "system/clients_test.py", "js"),
+    ("docs/clients/cpp.md", "system/library_test.py", "cpp"),
+    ("docs/clients/c.md", "system/library_test.py", "c"),
+    ("docs/clients/raw-zeromq.md", "system/recipes_test.py", "python js cpp"),
+    *((f"docs/operations/{page}.md", "system/runbooks_test.py", "sh")
       for page in ("deploy", "membership", "recovery", "credentials", "backup")),
-    ("docs/operations/kubernetes.md", "system/kubernetes_soak.py", "sh", False),
-    ("docs/reference/protocol.md", "messages/protocol_page_test.cpp", "hex", False),
+    ("docs/operations/kubernetes.md", "system/kubernetes_soak.py", "sh"),
+    ("docs/reference/protocol.md", "messages/protocol_page_test.cpp", "hex"),
 ]
 # reason: (the language of a block that may give it, what that block has to contain)
 NOT_RUN = {
@@ -46,8 +45,8 @@ SHORTER = {r"--seeds 1\.\.\d+": "--seeds 1..2 --duration 2s", "--seed 17": "--se
 ENDLESS = {"raftbus trace --actor election"}
 
 
-def fate(block, before):
-    """Where the block is run: "here", "elsewhere" or "nowhere". `before`: those above it."""
+def fate(block):
+    """Where the block is run: "here", "elsewhere" or "nowhere"."""
     if block.mark.startswith("quoted from "):
         source = (ROOT / block.mark.removeprefix("quoted from ")).read_text()
         assert set(block.text.splitlines()) <= set(source.splitlines()), f"{block}: a wrong quotation"
@@ -64,17 +63,15 @@ def fate(block, before):
         return "nowhere"
     if block.language in NOTATIONS:
         return "nowhere"
-    first = all(other.language != block.language for other in before)
-    for page, _, languages, only_first in RUN_ELSEWHERE:
-        if page == block.page and block.language in languages.split() and (first or not only_first):
+    for page, _, languages in RUN_ELSEWHERE:
+        if page == block.page and block.language in languages.split():
             return "elsewhere"
     assert block.language in RUN_HERE, f"{block}: no test runs it, and it does not say why"
     return "here"
 
 
 def blocks_run(where, page, text=None):
-    blocks = blocks_of(page, text)
-    return [block for i, block in enumerate(blocks) if fate(block, blocks[:i]) == where]
+    return [block for block in blocks_of(page, text) if fate(block) == where]
 
 
 @functools.cache
@@ -84,7 +81,7 @@ def help_of(verb):
 
 class Marks(unittest.TestCase):
     def test_other_tests_read_the_pages_that_are_left_to_them(self):
-        for page, test, languages, _ in RUN_ELSEWHERE:
+        for page, test, languages in RUN_ELSEWHERE:
             self.assertIn(page.rpartition("/")[2], (ROOT / "tests" / test).read_text())
             self.assertLessEqual(set(languages.split()), {one.language for one in blocks_of(page)})
 

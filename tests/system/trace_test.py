@@ -2,7 +2,6 @@
 """`raftbus trace` on real nodes: what is left out at the source, the past, and files."""
 
 import json
-import re
 import signal
 import subprocess
 import sys
@@ -155,8 +154,8 @@ class Trace(unittest.TestCase):
         self.assertEqual({event["request"] for event in self.events("read", file, "--key", "colour")}, {request})
         self.assertIn("slowest step", self.trace("read", file, "--request", request, "--view", "path").stdout)
         events = self.events("read", file)
-        reader = re.search(r"```python\n(.*?)```", (ROOT / "docs/reference/formats.md").read_text(), re.S)[1]
-        lines = subprocess.check_output([sys.executable, "-c", reader, file], text=True).splitlines()
+        reader = ROOT / "clients/examples/traces/read_trace.py"
+        lines = subprocess.check_output([sys.executable, reader, file], text=True).splitlines()
         self.assertEqual([line for line in lines if "left out" not in line],
                          ["{node} {actor} {kind} {text}".format(**event) for event in events])
         self.assertIn("exists", self.trace("read", file, "-w", file, exits=2).stderr)
