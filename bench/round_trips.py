@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MPL-2.0
-"""Measures a secured cluster of three nodes at several round-trip times. Prints the table of sizing.md.
+"""Measures a secured cluster of three nodes at several round-trip times. Prints a table of performance.md.
 
 Each node has its own network namespace. Packets between nodes pass through delay.cpp, and clients
 reach the nodes without a delay. The run needs root, g++ and iproute2, and takes under four minutes.
