@@ -107,7 +107,7 @@ void RevisionFloor::compact_past_of(std::uint64_t source) {
     else if (facts.setting("key-versions").value_or(0) != 0)
         warn_(
             fmt::format("warning: the revisions of the source read as an empty past here; run "
-                        "raftbus compact {} with an operator credential",
+                        "etcdctl compact {} with an operator's certificate",
                         revision));
 }
 
