@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """A restore brings back the whole state, or fails before it writes."""
 
+import itertools
 import json
 import shutil
 import stat
@@ -166,6 +167,27 @@ class Restores(WithClusters):
         self.assertEqual({self.epoch(one) for one in (restored, again, mirrored)}, {self.epoch(old)})
         self.assertEqual(tokens, sorted(tokens))
         self.assertTrue(YEAR_US < tokens[0] and tokens[-1] < SHORT_REVISION_END, tokens)
+
+    def secured_with_every_record(self, name: str) -> SecureCluster:
+        records = ["--audit", f"{self.home}/{name}-audit", "--archive", f"{self.home}/{name}-archive"]
+        return self.enterContext(SecureCluster(1, ["--history", "1h", *records]))
+
+    def test_the_epoch_survives_restores_from_archives_with_roles_and_quotas(self) -> None:
+        clusters = [self.secured_with_every_record(str(number)) for number in range(3)]
+        epoch = self.epoch(clusters[0]) - YEAR_US
+        self.done(clusters[0], "INCARNATE", skip_only=True, above=1_000, epoch=epoch)
+        self.done(clusters[0], "QUOTA", prefix="", keys_max=10)
+        revisions = []
+        for number, (source, target) in enumerate(itertools.pairwise(clusters)):
+            source.cli("backup", self.file, "--force")
+            revisions.append(self.done(source, "SET", key=f"after-backup/{number}", value="v")["revision"])
+            self.stop(source)
+            target.cli("restore", self.file, "--archive", self.home / f"{number}-archive")
+            self.assertEqual(self.epoch(target), epoch)
+        revisions.append(self.token(clusters[-1]))
+        self.assertEqual(set(self.contents(clusters[-1])), {b"after-backup/0", b"after-backup/1"})
+        self.assertEqual([quota["keys_max"] for quota in self.done(clusters[-1], "QUOTAS")["quotas"]], [10])
+        self.assertTrue(revisions[0] < YEAR_US < revisions[1] < revisions[2] < SHORT_REVISION_END, revisions)
 
     def test_an_older_target_takes_the_epoch_only_while_it_is_unused(self) -> None:
         source, unused, used = self.cluster(), self.cluster_formed_earlier(1), self.cluster_formed_earlier(1)
