@@ -16,7 +16,7 @@ install(FILES launch/raftbus.conf.example launch/alerts.yml launch/grafana.json
     launch/zookeeper_dump.py
     DESTINATION ${CMAKE_INSTALL_DOCDIR}/launch COMPONENT program)
 install(CODE "
-    set(program \"$<TARGET_FILE:raftbus>\")
+    set(built_program \"$<TARGET_FILE:raftbus>\")
     set(scratch \"${CMAKE_BINARY_DIR}/generated\")
     set(bin_dir \"${CMAKE_INSTALL_BINDIR}\")
     set(data_dir \"${CMAKE_INSTALL_DATADIR}\")

@@ -9,7 +9,7 @@ set(debug_file "${scratch}/raftbus.debug")
 if(NOT CMAKE_INSTALL_DO_STRIP)
     file(MAKE_DIRECTORY "${scratch}")
     execute_process(
-        COMMAND "${objcopy}" --only-keep-debug --compress-debug-sections "${program}" "${debug_file}"
+        COMMAND "${objcopy}" --only-keep-debug --compress-debug-sections "${built_program}" "${debug_file}"
         COMMAND_ERROR_IS_FATAL ANY)
     file(INSTALL "${debug_file}" DESTINATION "${folder}/.debug")
     execute_process(

@@ -11,14 +11,14 @@ endif()
 
 file(REMOVE_RECURSE "${scratch}")
 file(MAKE_DIRECTORY "${scratch}/man1")
-execute_process(COMMAND "${program}" help --man "${scratch}/man1" COMMAND_ERROR_IS_FATAL ANY)
+execute_process(COMMAND "${built_program}" help --man "${scratch}/man1" COMMAND_ERROR_IS_FATAL ANY)
 file(INSTALL "${scratch}/man1" DESTINATION "${man_dir}")
 
 set(shells bash zsh fish)
 set(folders bash-completion/completions zsh/site-functions fish/vendor_completions.d)
 set(names raftbus _raftbus raftbus.fish)
 foreach(shell folder name IN ZIP_LISTS shells folders names)
-    execute_process(COMMAND "${program}" completion ${shell} OUTPUT_FILE "${scratch}/${name}"
+    execute_process(COMMAND "${built_program}" completion ${shell} OUTPUT_FILE "${scratch}/${name}"
         COMMAND_ERROR_IS_FATAL ANY)
     file(INSTALL "${scratch}/${name}" DESTINATION "${data_dir}/${folder}")
 endforeach()

@@ -8,7 +8,7 @@ setup_file() { new_home; }
 
 # install_to PREFIX: the part of the installation that runs the program, below this test's folder.
 install_to() {
-    DESTDIR=$BATS_TEST_TMPDIR cmake "-DCMAKE_INSTALL_PREFIX=$1" "-Dprogram=$RAFTBUS_BIN" \
+    DESTDIR=$BATS_TEST_TMPDIR cmake "-DCMAKE_INSTALL_PREFIX=$1" "-Dbuilt_program=$RAFTBUS_BIN" \
         "-Dscratch=$BATS_TEST_TMPDIR/scratch" -Dbin_dir=bin -Ddata_dir=share -Dman_dir=share/man \
         -Dunit_dir=lib/systemd/system -P "$top/cmake/install_generated.cmake"
 }
@@ -55,12 +55,11 @@ words() { grep -oE '[[:alnum:]-]+' | sort -u; }
 }
 
 @test "the installed program has its debug information in a separate file, which gdb finds" {
-    local installed=$BATS_TEST_TMPDIR/opt/x/bin/raftbus round
-    install -D "$RAFTBUS_BIN" "$installed"
-    for round in first second; do
-        DESTDIR=$BATS_TEST_TMPDIR cmake -DCMAKE_INSTALL_PREFIX=/opt/x "-Dprogram=$RAFTBUS_BIN" \
-            "-Dscratch=$BATS_TEST_TMPDIR/$round" -Dbin_dir=bin -Dobjcopy=objcopy \
-            -P "$top/cmake/install_debug.cmake"
+    local build=${RAFTBUS_BIN%/*} installed=$BATS_TEST_TMPDIR/opt/x/bin/raftbus
+    [[ -f $build/cmake_install.cmake ]] || skip "RAFTBUS_BIN is not in a build directory"
+    for _ in first second; do
+        DESTDIR=$BATS_TEST_TMPDIR run -0 cmake --install "$build" --prefix /opt/x --component program
+        [[ $output != *Warning* ]]
     done
     run -0 readelf --sections --wide "$installed"
     [[ $output == *.symtab* && $output != *.debug_info* ]]
