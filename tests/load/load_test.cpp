@@ -30,6 +30,7 @@ public:
                         [](const Asked&) { return Answer::ok; })
         : answer_(std::move(answer)), socket_(context_, ZMQ_ROUTER) {
         socket_.set(zmq::sockopt::rcvtimeo, 5);
+        socket_.set(zmq::sockopt::linger, 0);  // A load may end before its last replies are sent.
         socket_.bind("tcp://127.0.0.1:*");
         endpoint_ = socket_.get(zmq::sockopt::last_endpoint);
         thread_ = std::thread([this] { serve(); });
