@@ -98,6 +98,23 @@ void note_settings(const Output& output, const std::vector<NodeView>& views) {
     }
 }
 
+std::string_view cause_of_cut(std::string_view cut) {
+    if (cut == "disk") return "its disk is short of free space";
+    if (cut == "segments") return "the history has reached its maximum number of files";
+    return "the history has reached its size limit";
+}
+
+void note_cut_histories(const Output& output, const std::vector<NodeView>& views) {
+    for (const NodeView& view : views) {
+        if (!view.status) continue;
+        const std::string_view cut = (*view.status)["history_cut"].text();
+        if (cut.empty()) continue;
+        output.note(fmt::format("{} has cut its history before revision {}, because {}",
+                                node_name(view.node), (*view.status)["history_first"].number(),
+                                cause_of_cut(cut)));
+    }
+}
+
 // For a terminal that is too narrow for the whole table. Each node keeps its one line, and numbers
 // and troubles keep all their characters. Boxes go first, then half of the digest, then columns.
 void print_narrow_status(const Output& output, Records records,
@@ -154,6 +171,7 @@ void print_status(const Output& output, const std::vector<NodeView>& views) {
     else
         print_list(output, whole);
     note_settings(output, views);
+    note_cut_histories(output, views);
 }
 
 // While some members know a newer version than the cluster speaks: how long they can go back to

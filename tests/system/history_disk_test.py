@@ -88,6 +88,9 @@ class OnDisk(unittest.TestCase):
             set_all(client, [b"x" * 50_000] * 30, "elsewhere")
             self.assertEqual(client.done("SCAN", start="b", end="c", at=at)["items"][0][1], b"old")
             self.assertEqual(client.done("STATUS")["history_cut"], "bytes")
+            status = subprocess.run([PROGRAM, "status", "-e", cluster.node(1).client, "-o", "text"],
+                                    capture_output=True, text=True, check=True, timeout=60)
+            self.assertRegex(status.stderr, r"n1 has cut its history before revision \d+, because .* size limit")
 
             def metrics():
                 with urllib.request.urlopen(f"http://{cluster.node(1).http}/metrics") as page:
