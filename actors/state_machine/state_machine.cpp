@@ -317,7 +317,7 @@ StateReport StateMachine::report() const {
                      incoming_.size(),
                      incoming_.received(),
                      parts.leases.ids().size(),
-                     parts.history.first(report.applied),
+                     std::max(parts.floor, parts.history.first(report.applied)),
                      parts.history.log().bytes(),
                      parts.history.cut(),
                      reads_.key_reader().loaded() + prefetcher_.reader().loaded(),

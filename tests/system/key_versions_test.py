@@ -191,6 +191,7 @@ class Lifecycle(unittest.TestCase):
             client.done("COMPACT", revision=revisions[3])
             self.assertEqual(client.ask("COMPACT", revision=revisions[3])["error"], "COMPACTED")
             self.assertEqual(client.ask("COMPACT", revision=10**9)["error"], "BAD_REVISION")
+            eventually(lambda: client.done("STATUS")["history_first"] == revisions[3], "the status shows the floor")
         for i in 1, 2:
             cluster.ask(i, "SNAPSHOT")
         cluster.kill_all()
