@@ -5,6 +5,7 @@
 
 #include "actors/dispatch.hpp"
 #include "messages/check.hpp"
+#include "storage/kv/deletion/long_deletion.hpp"
 
 namespace raftbus {
 
