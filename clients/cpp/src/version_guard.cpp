@@ -10,11 +10,16 @@ namespace {
 
 // The table omits the fields whose requests an older node rejects, such as `no_end` and `compare`.
 constexpr std::pair<std::string_view, std::uint64_t> kGuardedFields[] = {
-    {"keep_ttl", kKnowsBounds},          {"with_ttl", kKnowsBounds},
-    {"left_ms", kKnowsBounds},           {"skip_only", kKnowsBounds},
-    {"with_version", kKnowsKeyVersions}, {"existing", kKnowsKeyVersions},
-    {"keep_value", kKnowsKeyVersions},   {"whole", kKnowsKeyVersions},
-    {"lease_id", kKnowsKeyVersions},     {"sort", kKnowsKeyVersions},
+    {"keep_ttl", kKnowsBounds},
+    {"with_ttl", kKnowsBounds},
+    {"left_ms", kKnowsBounds},
+    {"skip_only", kKnowsBounds},
+    {"with_version", kKnowsKeyVersions},
+    {"existing", kKnowsKeyVersions},
+    {"keep_value", kKnowsKeyVersions},
+    {"whole", kKnowsKeyVersions},
+    {"lease_id", kKnowsKeyVersions},
+    {"sort", kKnowsKeyVersions},
     {"epoch", kKnowsEpochs}};
 
 std::uint64_t version_needed_by(const Value::Map& fields) {
