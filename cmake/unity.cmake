@@ -51,8 +51,12 @@ function(raftbus_link_hot_first program)
     endforeach()
 endfunction()
 
-# raftbus_logs(layer...): these layers log through spdlog. See cmake/fmt_instance.hpp.
+# raftbus_logs(layer...): these layers log through spdlog. See cmake/fmt_instance.hpp. Debian builds
+# fmt with GCC, and clang gives that instance another symbol name, so only GCC can share it.
 function(raftbus_logs)
+    if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+        return()
+    endif()
     foreach(layer ${ARGN})
         target_compile_options(raftbus_${layer} PRIVATE "SHELL:-include cmake/fmt_instance.hpp")
     endforeach()
