@@ -17,7 +17,7 @@ struct Method;
 
 class Meters {
 public:
-    static constexpr std::size_t kMethodsMax = 40;
+    static constexpr std::size_t kMethodsMax = 80;
 
     // The names are those of the labels of gRPC's Prometheus metrics.
     struct Calls {
