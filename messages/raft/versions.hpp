@@ -67,6 +67,10 @@ inline constexpr std::uint32_t kKnowsPackedValues = 12;
 inline constexpr std::uint32_t kKnowsEpochs = 12;
 // From this version on, a step that lacks both its key and its lease reports the lease, like etcd.
 inline constexpr std::uint32_t kKnowsLeaseBeforeKey = 12;
+// From this version on, members may have the names and URLs that etcd's API reports.
+inline constexpr std::uint32_t kKnowsMemberLabels = 12;
+// From this version on, the setting txn-parts-max admits transactions of more than 1,024 parts.
+inline constexpr std::uint32_t kKnowsLargeTransactions = 12;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {
