@@ -122,6 +122,9 @@ Status Bus::bind() {
     const NodeConfig& config = shared_.config;
     const bool insecure = config.insecure_bind;
     Status bound = peers_at_.bind(config.peer_bind, keys_.peer_secret(), insecure);
+    if (config.peer_urls)
+        for (const std::string& endpoint : config.peer_urls->more_binds)
+            if (bound) bound = peers_at_.bind(endpoint, keys_.peer_secret(), insecure);
     Listener plain(client_port_.socket(), kPlainClientsRole);
     if (bound && !config.plain_client_bind.empty())
         bound = client_port_.bind(plain, config.plain_client_bind, {});

@@ -21,6 +21,7 @@ namespace raftbus {
 using namespace std::chrono_literals;
 
 class LocalClients;
+class PeerTunnels;
 
 // A thread and the actors that it serves, the most urgent first by ActorName's order.
 struct WorkerSpec {
@@ -92,6 +93,13 @@ struct KeyOptions {
     PeerEncryption peers = PeerEncryption::require;
 };
 
+// How a node of `raftbus etcd` differs. Its client and trace ports are Unix sockets, and its peer
+// port tells a new member about the cluster, because that member knows only peer URLs.
+struct PeerUrlOptions {
+    std::vector<std::string> more_binds;  // The peer port listens on these endpoints too.
+    PeerTunnels* tunnels = nullptr;       // It must outlive the node. Null: links connect directly.
+};
+
 struct NodeConfig {
     NodeId id;
     std::string cluster;             // the cluster's id
@@ -106,6 +114,7 @@ struct NodeConfig {
     std::optional<KeyOptions> keys;  // nullopt: all ports are plain
     // The queues of the clients inside this process, which must outlive the node.
     std::vector<LocalClients*> local_clients;
+    std::optional<PeerUrlOptions> peer_urls;
 
     std::uint64_t disk = 0;         // the id of the data directory; 0: it has none
     Versions versions = kVersions;  // that this node speaks
@@ -129,6 +138,8 @@ struct NodeConfig {
 
     // As STATUS says it.
     std::string_view security() const {
+        if (peer_urls && peer_urls->tunnels != nullptr) return "tls";
+        if (peer_urls && insecure_bind) return "plain-peers";
         if (!keys) return insecure_bind ? "insecure" : "loopback";
         const bool plain =
             keys->peers != PeerEncryption::require || plain_client_bind.starts_with("tcp://");

@@ -22,12 +22,12 @@ constexpr std::size_t kAnswersPerCheck = 10'000;
 
 }  // namespace
 
-PeerLink::PeerLink(zmq::context_t& context, const Member& peer, std::string address,
-                   auth::ClientKey key, const LinkOptions& options, std::string preamble,
-                   LinkEvents& events, std::uint64_t number)
+PeerLink::PeerLink(zmq::context_t& context, const Member& peer, Target target, auth::ClientKey key,
+                   const LinkOptions& options, std::string preamble, LinkEvents& events,
+                   std::uint64_t number)
     : context_(context),
       peer_(peer),
-      address_(std::move(address)),
+      target_(std::move(target)),
       key_(std::move(key)),
       options_(options),
       preamble_(std::move(preamble)),
@@ -56,7 +56,7 @@ void PeerLink::open() {
     // a peer is not sent more than check() reads.
     socket_.set(zmq::sockopt::rcvhwm, 0);
     socket_.set(zmq::sockopt::maxmsgsize, kAnswerBytesMax);
-    socket_.set(zmq::sockopt::ipv6, address_.find('[') != std::string::npos);
+    socket_.set(zmq::sockopt::ipv6, address().find('[') != std::string::npos);
     socket_.set(zmq::sockopt::heartbeat_ivl, milliseconds_of(options_.heartbeat));
     socket_.set(zmq::sockopt::heartbeat_timeout, milliseconds_of(options_.heartbeat_timeout));
     socket_.set(zmq::sockopt::connect_timeout, milliseconds_of(options_.connect_timeout));
@@ -71,7 +71,7 @@ void PeerLink::open() {
     monitor_.set(zmq::sockopt::linger, 0);
     monitor_.connect(monitor);
     connect_with(socket_, key_);
-    socket_.connect(address_);
+    socket_.connect(target_.tunnel ? target_.tunnel->endpoint() : address());
     failed_ = false;
     in_vain_ = rejected_ = false;
     stirred_ = true;
@@ -93,6 +93,12 @@ void PeerLink::rebuild(Moment now) {
         close();
         throw;
     }
+}
+
+std::string PeerLink::trouble() const {
+    if (up_) return {};
+    const std::string of_tunnel = target_.tunnel ? target_.tunnel->trouble() : "";
+    return of_tunnel.empty() ? std::string(trouble_) : of_tunnel;
 }
 
 SendResult PeerLink::send(Frames& message) {
@@ -178,8 +184,8 @@ void PeerLink::on_monitor_event(std::uint16_t event) {
 std::string_view PeerLink::connect_trouble() const {
     // It failed at once: on this machine that is a refusal; elsewhere there may also be no route.
     if (!connecting_)
-        return is_loopback(address_) ? "connection refused"
-                                     : "connection refused, or no route to it";
+        return is_loopback(address()) ? "connection refused"
+                                      : "connection refused, or no route to it";
     const bool slow = steady_now() - *connecting_ >= options_.connect_timeout * 9 / 10;
     return slow ? "no answer: the host is down or unreachable" : "connection refused";
 }

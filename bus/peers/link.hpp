@@ -18,6 +18,7 @@
 
 #include "bus/config.hpp"
 #include "bus/frames.hpp"
+#include "bus/peers/tunnels.hpp"
 #include "os/event_source.hpp"
 
 namespace raftbus {
@@ -34,9 +35,13 @@ public:
 
 class PeerLink final : public EventSource {
 public:
-    // `address`: where to connect, tcp://ADDRESS:PORT. `number`: names the monitor; unique among
-    // the links of this node. Throws zmq::error_t.
-    PeerLink(zmq::context_t& context, const Member& peer, std::string address, auth::ClientKey key,
+    struct Target {
+        std::string address;                 // tcp://ADDRESS:PORT
+        std::unique_ptr<PeerTunnel> tunnel;  // It leads to that address. Null: connect directly.
+    };
+
+    // `number`: names the monitor; unique among the links of this node. Throws zmq::error_t.
+    PeerLink(zmq::context_t& context, const Member& peer, Target target, auth::ClientKey key,
              const LinkOptions& options, std::string preamble, LinkEvents& events,
              std::uint64_t number);
     ~PeerLink() override;
@@ -46,15 +51,15 @@ public:
     bool up() const { return up_; }
     // An attempt to connect has failed since the socket was made.
     bool in_vain() const { return in_vain_; }
-    const std::string& address() const { return address_; }
+    const std::string& address() const { return target_.address; }
     // Takes effect with the next rebuild().
-    void set_address(std::string address) { address_ = std::move(address); }
+    void set_target(Target target) { target_ = std::move(target); }
     const auth::ClientKey& key() const { return key_; }
     void set_key(auth::ClientKey key) { key_ = std::move(key); }
     // The other end has hung up during the handshake: it may want another key.
     bool rejected() const { return rejected_ && !up_; }
     // Why it is not up, as far as the monitor tells; empty while nothing has failed.
-    std::string_view trouble() const { return up_ ? std::string_view{} : trouble_; }
+    std::string trouble() const;
 
     // Sends at once or not at all. Frame 0 is reserved for the preamble. Leaves `message` empty.
     SendResult send(Frames& message);
@@ -84,7 +89,7 @@ private:
 
     zmq::context_t& context_;
     const Member peer_;
-    std::string address_;
+    Target target_;
     auth::ClientKey key_;
     const LinkOptions options_;
     std::string preamble_;

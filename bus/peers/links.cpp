@@ -141,13 +141,26 @@ void PeerLinks::take_names(Moment now) {
 
 // ---- links
 
+// Returns nullopt if the link needs a tunnel, and none can be opened.
+std::optional<PeerLink::Target> PeerLinks::target_of(const Wanted& wanted, Moment now) {
+    const std::string address = wanted.places.current();
+    const std::optional<PeerUrlOptions>& urls = shared_.config.peer_urls;
+    if (!urls || urls->tunnels == nullptr) return PeerLink::Target{address, nullptr};
+    auto tunnel = urls->tunnels->open(wanted.member.node, wanted.places.host_of(address), address);
+    if (tunnel) return PeerLink::Target{address, std::move(*tunnel)};
+    complain(wanted.member, tunnel.error().message, now);
+    return std::nullopt;
+}
+
 std::unique_ptr<PeerLink> PeerLinks::made(const Wanted& wanted, Moment now) {
     const Member& member = wanted.member;
     const std::vector<auth::ClientKey> ways = keys_.ways_to(member.node);
     if (ways.empty()) return nullptr;
     const auth::ClientKey& key = wanted.link ? wanted.link->key() : ways.front();
+    std::optional<PeerLink::Target> target = target_of(wanted, now);
+    if (!target) return nullptr;
     try {
-        return std::make_unique<PeerLink>(shared_.zmq, member, wanted.places.current(), key,
+        return std::make_unique<PeerLink>(shared_.zmq, member, std::move(*target), key,
                                           shared_.config.link, preamble_for(member.node), events_,
                                           ++links_made_);
     } catch (const zmq::error_t& error) {
@@ -164,9 +177,11 @@ bool PeerLinks::make(Wanted& wanted, Moment now) {
 }
 
 void PeerLinks::rebuild(Wanted& wanted, Moment now, Poller& watched) {
+    std::optional<PeerLink::Target> target = target_of(wanted, now);
+    if (!target) return;  // The next check tries again.
     watched.unwatch(*wanted.link);
     wanted.tried_since = now;
-    wanted.link->set_address(wanted.places.current());
+    wanted.link->set_target(std::move(*target));
     try {
         wanted.link->rebuild(now);
         watched.watch(*wanted.link);
@@ -306,7 +321,7 @@ std::vector<UnreachablePeer> PeerLinks::unreachable() const {
                                        ? "its host name cannot be resolved"
                                        : "this node has no socket for it"});
         else if (!wanted.link->trouble().empty())
-            peers.push_back({peer, std::string(wanted.link->trouble())});
+            peers.push_back({peer, wanted.link->trouble()});
     }
     return peers;
 }

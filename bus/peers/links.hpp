@@ -79,6 +79,7 @@ private:
     void move(Wanted& wanted, const Member& member, Moment now, Poller& watched);
     void ask(Wanted& wanted, Moment now);
     void take_names(Moment now);
+    std::optional<PeerLink::Target> target_of(const Wanted& wanted, Moment now);
     std::unique_ptr<PeerLink> made(const Wanted& wanted, Moment now);
     // Makes the link if it is missing and an address is known. True: it was made.
     bool make(Wanted& wanted, Moment now);

@@ -90,6 +90,8 @@ bool PeerPort::take(std::size_t bound) {
 }
 
 void PeerPort::take_message(Moment now) {
+    if (frames_.size() == 2 && shared_.config.peer_urls && view_of(frames_[1]) == kMembersQuestion)
+        return answer_joiner();
     if (frames_.size() <= kHeadFrame) return complain("short", "it has too few frames", now);
     const auto preamble = decode_preamble(view_of(frames_[kPreambleFrame]));
     if (!preamble) {
@@ -174,6 +176,15 @@ bool PeerPort::answer_client() {
     send_frames(socket_, answer);
     set_ready(true);
     return true;
+}
+
+void PeerPort::answer_joiner() {
+    Frames answer;
+    answer.push_back(std::move(frames_[0]));
+    answer.push_back(copied_frame(shared_.config.cluster));
+    answer.push_back(copied_frame(encode_configuration(admission_.configuration())));
+    send_frames(socket_, answer);
+    set_ready(true);
 }
 
 void PeerPort::complain(const std::string& cause, const std::string& text, Moment now) {

@@ -19,6 +19,10 @@
 
 namespace raftbus {
 
+// A node that is about to join sends this frame alone to a port with NodeConfig::peer_urls. The
+// answer has two frames: the cluster's name, and the encoded configuration in force.
+inline constexpr std::string_view kMembersQuestion = "raftbus-members";
+
 class PeerPort final : public EventSource {
 public:
     // A provisional peer was admitted, which is not a member as far as this node knows.
@@ -44,6 +48,7 @@ private:
     void take_admitted(const Preamble& preamble, Moment now);
     void refuse(RefusalCause cause, const Preamble& preamble, Moment now);
     bool answer_client();
+    void answer_joiner();
     void complain(const std::string& cause, const std::string& text, Moment now);
 
     NodeShared& shared_;

@@ -49,6 +49,8 @@ public:
                 LogIndex committed, const Configuration& configuration = {});
     // The id of this node's cluster; 0: it is not formed.
     std::uint64_t formed() const { return configuration_.formed ? configuration_.cluster : 0; }
+    // Returns the configuration in force, which has no members until follow() was called.
+    const Configuration& configuration() const { return configuration_; }
     LogIndex committed() const { return committed_; }
     // The cluster speaks this version: a peer that does not know it is refused.
     void require(std::uint32_t version) { spoken_ = std::max(spoken_, version); }

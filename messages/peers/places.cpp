@@ -75,6 +75,12 @@ std::string PeerPlaces::current() const {
     return std::ranges::find(all, current_) == all.end() ? all.front() : current_;
 }
 
+std::string PeerPlaces::host_of(std::string_view target) const {
+    for (const Place& place : places_)
+        if (std::ranges::count(targets_of(place), target) > 0) return place.endpoint.host;
+    return {};
+}
+
 bool PeerPlaces::is_configured(std::string_view target) const {
     const std::vector<std::string> there =
         places_.empty() ? std::vector<std::string>() : targets_of(places_.front());

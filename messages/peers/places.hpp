@@ -32,6 +32,8 @@ public:
 
     // What to connect to, tcp://ADDRESS:PORT with a numeric address; empty: none is known.
     std::string current() const;
+    // Returns the host, as it was configured, that a result of current() belongs to.
+    std::string host_of(std::string_view target) const;
     bool several() const { return targets().size() > 1; }
     bool is_configured(std::string_view target) const;
     // The current one does not work: goes on to the next.

@@ -39,7 +39,8 @@ std::vector<HealthCheck> health_checks(const Value& status) {
                      : ""},
             {"", unreachable},
             {"", security == "transition" ? "still accepts unauthenticated connections" : ""},
-            {"", security == "insecure" ? "no authentication (--insecure-bind)" : ""}};
+            {"", security == "insecure" ? "no authentication (--insecure-bind)" : ""},
+            {"", security == "plain-peers" ? "no authentication of peers (http peer URLs)" : ""}};
 }
 
 }  // namespace
