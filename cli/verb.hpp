@@ -47,6 +47,7 @@ struct Verb {
     Words words = Words::none;
     bool speaks_to_cluster = true;  // takes --endpoints and the other common options
     bool in_shell = true;
+    bool has_own_syntax = false;  // It gets all its arguments unparsed, as Options::words.
     bool (*offline)(const Options&) = nullptr;  // true: this time it needs no client
     Exit (*run)(Session&) = nullptr;
 
@@ -89,6 +90,7 @@ Verb export_verb();
 Verb import_verb();
 Verb mirror_verb();
 Verb node_verb();
+Verb etcd_verb();
 Verb set_verb();
 Verb get_verb();
 Verb ttl_verb();

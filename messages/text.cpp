@@ -122,6 +122,10 @@ private:
             if (name == "disk" && f == 0) return;
         if constexpr (std::is_same_v<F, LogIndex>)
             if ((name == "state_wanted" || name == "as_of") && !f) return;
+        if constexpr (std::is_same_v<F, MemberLabels>)
+            if (f.empty()) return;
+        if constexpr (std::is_same_v<F, NodeId>)
+            if (name == "highest_removed" && !f) return;
         if constexpr (std::is_same_v<F, Duration>)
             if (name == "promised" && f == Duration()) return;
         if constexpr (std::is_same_v<F, bool>)

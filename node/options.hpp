@@ -6,6 +6,7 @@
 // know: files, sockets, how a node is put together.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,11 +24,15 @@
 
 namespace raftbus::cli {
 
+struct EtcdMemberSettings;  // node/etcd/member_settings.hpp
+
 struct EtcdSettings {
     std::optional<Endpoint> address;  // Nullopt means that the port is off.
     // The paths of the PEM files; all are empty without TLS.
     std::string certificate, key, authority;
     std::string advertised;  // URLs, separated by commas; empty for the default.
+    // It is set only by `raftbus etcd`, and then describes the port instead of the fields above.
+    std::shared_ptr<const EtcdMemberSettings> member;
 };
 
 struct HttpSettings {

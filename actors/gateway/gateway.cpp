@@ -342,7 +342,8 @@ void Gateway::set_limits() {
     };
     limits_ = {limit("key-bytes-max", options_.key_bytes_max),
                limit("value-bytes-max", options_.value_bytes_max), options_.leases,
-               limit("key-versions", options_.key_versions) != 0};
+               limit("key-versions", options_.key_versions) != 0,
+               limit("txn-parts-max", options_.txn_parts_max)};
 }
 
 void Gateway::caught_up() {

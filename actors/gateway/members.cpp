@@ -45,7 +45,11 @@ bool passes(Refusal why) {
 
 MemberChange change_of(const client::Add& add) {
     return {ChangeKind::add,
-            {add.node, !add.learner, std::string(add.peer), std::string(add.client)}};
+            {.node = add.node,
+             .voter = !add.learner,
+             .peer = std::string(add.peer),
+             .client = std::string(add.client),
+             .labels = {.peer_urls = std::string(add.peer_urls)}}};
 }
 MemberChange change_of(const client::Demote& demote) {
     return {ChangeKind::demote,
@@ -61,7 +65,9 @@ MemberChange change_of(const client::Update& update) {
     return {ChangeKind::update,
             {.node = update.node,
              .peer = std::string(update.peer),
-             .client = std::string(update.client)}};
+             .client = std::string(update.client),
+             .labels = {std::string(update.name), std::string(update.peer_urls),
+                        std::string(update.client_urls)}}};
 }
 MemberChange change_of(ChangeKind kind, NodeId node) {
     return {kind, {node}};

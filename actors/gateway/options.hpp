@@ -61,7 +61,9 @@ struct GatewayOptions {
     // The state's options, for STATUS.
     HistoryLimits history;
     std::uint64_t collect_rate = 0;
-    std::uint64_t key_versions = 0;  // Only the cluster's setting changes this value.
+    // Only the cluster's settings change these two values.
+    std::uint64_t key_versions = 0;
+    std::uint64_t txn_parts_max = client::kTxnPartsMax;
     // After a start, requests wait until the node knows the cluster's version and settings. False
     // only for a gateway whose replicator is played by hand.
     bool catches_up = true;

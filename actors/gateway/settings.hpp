@@ -22,7 +22,8 @@ inline std::uint64_t& option_named(std::string_view name, GatewayOptions& option
         {"watches-max", &options.watches_max},
         {"watches-per-client-max", &options.watches_per_client_max},
         {"collect-rate", &options.collect_rate},
-        {"key-versions", &options.key_versions}};
+        {"key-versions", &options.key_versions},
+        {"txn-parts-max", &options.txn_parts_max}};
     static_assert(std::size(all) == std::size(kTunables));
     const auto* found = std::ranges::find(all, name, [](const auto& one) { return one.first; });
     CHECK(found != std::end(all), "each tunable is an option");

@@ -140,6 +140,7 @@ void GatewayStatus::answer(const Asked& asked) {
         .page = options_.page,
         .options = options_.common_options,
         .epoch = asked.replicator->epoch,
+        .highest_removed = asked.replicator->highest_removed,
     };
     if (asked.for_bus) tell_bus(asked, status);
     for (const RequestKey key : asked.keys) {

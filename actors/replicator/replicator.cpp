@@ -502,7 +502,8 @@ void Replicator::on(const AskReport& ask, const Envelope& envelope) {
                          !removed_ && has_wrong_directory(), leader_commit_, std::move(followers),
                          log_.end_report(),
                          heard ? std::optional(context_.now() - *heard) : std::nullopt,
-                         std::max(promise_.remaining(), Duration()), configuration.epoch});
+                         std::max(promise_.remaining(), Duration()), configuration.epoch,
+                         configuration.removed.empty() ? NodeId() : configuration.removed.back()});
 }
 
 LogIndex Replicator::matched() const {

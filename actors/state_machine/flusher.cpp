@@ -25,7 +25,7 @@ std::function<void()> Flusher::prepare(bool may_begin) {
         return {};
     }
     const auto damage = std::make_shared<std::string>();
-    phase_ = Writing{damage};
+    phase_ = Writing{damage, context_.now()};
     return [damage, job = std::move(job)] { *damage = damage_in(job); };
 }
 
@@ -53,13 +53,15 @@ bool Flusher::begin() {
 
 std::string Flusher::finish(bool damaged) {
     CHECK(std::holds_alternative<Writing>(phase_), "a flush was begun");
-    std::string damage = *std::get<Writing>(std::exchange(phase_, Idle())).damage;
+    const Writing writing = std::get<Writing>(std::exchange(phase_, Idle()));
+    std::string damage = *writing.damage;
     const bool written = state_.end_flush();
     if (damaged || !damage.empty()) return damage;
     if (!written) {
         postpone();
         return {};
     }
+    times_.add(context_.now() - writing.begun);
     if (std::exchange(postponed_, false))
         context_.log(LogLevel::info, "disk space for the state is available again");
     context_.log(LogLevel::debug, "the state is flushed up to " + to_text(state_.flushed()));

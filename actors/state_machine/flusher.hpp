@@ -14,6 +14,7 @@
 #include "actors/state_machine/pacer.hpp"
 #include "actors/state_machine/snapshots/backup_reader.hpp"
 #include "actors/state_machine/value_collector.hpp"
+#include "messages/time_buckets.hpp"
 
 namespace raftbus {
 
@@ -49,12 +50,15 @@ public:
 
     bool idle() const { return std::holds_alternative<Idle>(phase_); }
     bool postponed() const { return postponed_; }
+    // Returns how long the successful flushes took to write.
+    const TimeBuckets& times() const { return times_; }
 
 private:
     struct Idle {};
     struct Preparing {};  // Preparation may take several turns.
     struct Writing {
         std::shared_ptr<std::string> damage;  // The job writes it; empty if it found none.
+        Moment begun;
     };
 
     bool begin();
@@ -72,6 +76,7 @@ private:
                      state_timer::kFlushDeletions};  // It runs while a flush would free space.
     std::vector<std::uint64_t> asks_;                // These requests wait for the next flush.
     std::vector<std::uint64_t> asks_in_flush_;       // The current or postponed flush covers these.
+    TimeBuckets times_;
 };
 
 }  // namespace raftbus

@@ -326,7 +326,8 @@ StateReport StateMachine::report() const {
                      parts.quotas.fullest(&Quota::keys, &Quota::keys_max),
                      parts.quotas.fullest(&Quota::bytes, &Quota::bytes_max),
                      archive_.writer().gaps(),
-                     archive_.writer().lag()};
+                     archive_.writer().lag(),
+                     flusher_.times()};
     return report;
 }
 

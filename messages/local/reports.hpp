@@ -92,11 +92,12 @@ struct ReplicatorReport {
     LogEndReport end = {};
     // Since the leader was last heard; at a leader, a majority. nullopt: not in this term.
     std::optional<Duration> leader_age = {};
-    Duration promised = {};  // The node has promised not to vote for this much longer.
-    WallTime epoch = {};     // As in the configuration.
+    Duration promised = {};       // The node has promised not to vote for this much longer.
+    WallTime epoch = {};          // As in the configuration.
+    NodeId highest_removed = {};  // The highest id of a former member; 0 if none was removed.
     RAFTBUS_FIELDS(ReplicatorReport, ask, first, last, commit, members, storage_answers, member,
                    version, storage_full, cluster, incarnation, kept_out, leader_commit, followers,
-                   end, leader_age, promised, epoch);
+                   end, leader_age, promised, epoch, highest_removed);
 };
 struct StateCounts {
     std::uint64_t sessions = 0;
@@ -113,9 +114,11 @@ struct StateCounts {
     std::optional<std::uint64_t> quota_keys_used = {}, quota_bytes_used = {};
     std::uint64_t archive_gaps = 0;  // The gaps that have begun since the node started.
     std::uint64_t archive_lag = 0;   // The applied entries that are not written yet.
+    TimeBuckets flush_times = {};    // How long the flushes of the state took to write.
     RAFTBUS_FIELDS(StateCounts, sessions, expiring, flushed, snapshot_bytes, snapshot_received,
                    leases, history_first, history_bytes, history_cut, background_lookups,
-                   blocking_lookups, quota_keys_used, quota_bytes_used, archive_gaps, archive_lag);
+                   blocking_lookups, quota_keys_used, quota_bytes_used, archive_gaps, archive_lag,
+                   flush_times);
 };
 // state machine -> gateway: the report.
 struct StateReport {

@@ -119,7 +119,7 @@ struct StatusReply {
     std::vector<UnreachablePeer> unreachable;  // members that this node cannot reach
     std::string_view cluster_name;             // as files and peers know the cluster
     std::uint64_t incarnation = 0;             // of the cluster; 0: it has none
-    std::string_view security = {};            // "keys", "transition", "loopback" or "insecure"
+    std::string_view security = {};            // As NodeConfig::security() describes it.
     std::uint64_t unauthorized = 0;  // requests that were refused as such, since the start
     std::uint64_t behind = 0;        // entries that are known to be committed, and not applied here
     StateCounts counts = {};
@@ -128,6 +128,7 @@ struct StatusReply {
     std::string_view user = {};               // The user who asks; empty without a credential.
     std::vector<CommonOption> options = {};
     WallTime epoch = {};  // As in the configuration.
+    NodeId highest_removed = {};
 };
 
 // A watch has begun: every change after the revision will be reported.

@@ -261,6 +261,7 @@ private:
             version = kKnowsLeases;
         if (std::ranges::any_of(parts.conditions, &TxnCondition::extended))
             version = kKnowsKeyVersions;
+        if (size > kTxnPartsMax) version = kKnowsLargeTransactions;
         for (const auto* steps : {&parts.then, &parts.otherwise})
             for (const TxnStep& step : *steps)
                 std::visit(
@@ -409,7 +410,10 @@ private:
     }
     // The leader judges the endpoints: it knows the membership.
     Add read(As<Add>) {
-        return {member(), endpoint(Field::peer), endpoint(Field::client), flag(Field::learner)};
+        const std::string_view urls = fields_.text(Field::peer_urls).value_or("");
+        return {member(), endpoint(Field::peer),
+                urls.empty() ? endpoint(Field::client) : fields_.text(Field::client).value_or(""),
+                flag(Field::learner), urls};
     }
     Remove read(As<Remove>) { return {member()}; }
     Promote read(As<Promote>) { return {member()}; }
@@ -419,9 +423,13 @@ private:
                 WallTime(static_cast<std::int64_t>(std::min(number(Field::epoch), kIndexEnd)))};
     }
     Update read(As<Update>) {
-        const Update update{member(), fields_.text(Field::peer).value_or(""),
-                            fields_.text(Field::client).value_or("")};
-        if (update.peer.empty() && update.client.empty())
+        const Update update{member(),
+                            fields_.text(Field::peer).value_or(""),
+                            fields_.text(Field::client).value_or(""),
+                            fields_.text(Field::name).value_or(""),
+                            fields_.text(Field::peer_urls).value_or(""),
+                            fields_.text(Field::client_urls).value_or("")};
+        if (update.peer.empty() && update.client.empty() && !update.has_labels())
             missing("'peer' or 'client' (str), the node's new endpoint: tcp://HOST:PORT");
         return update;
     }

@@ -19,6 +19,7 @@ struct Limits {
     std::uint64_t value_bytes_max = 1 << 20;
     bool leases = false;        // the cluster runs with leader leases
     bool key_versions = false;  // The cluster's setting key-versions is on.
+    std::uint64_t txn_parts_max = kTxnPartsMax;
 };
 
 struct Decoded {

@@ -152,6 +152,10 @@ public:
             .field("speaks", Versions{info.oldest, info.newest})
             .field("bound", info.member.disk != 0);
         if (!info.etcd.empty()) map.field("etcd", std::string_view(info.etcd));
+        const auto& [name, peer_urls, client_urls] = info.member.labels;
+        if (!name.empty()) map.field("name", std::string_view(name));
+        if (!peer_urls.empty()) map.field("peer_urls", std::string_view(peer_urls));
+        if (!client_urls.empty()) map.field("client_urls", std::string_view(client_urls));
     }
     void write(const LogEntry& entry) {
         MapWriter map(sink_.flushed());

@@ -41,7 +41,7 @@ RAFTBUS_REQUEST_FIELDS(op, id, timeout_ms, trace, session, seq, key, value, if_r
                        max_revision, only, after, keys_max, bytes_max, no_end, left_ms, owner,
                        skip_only, with_ttl, keep_ttl, with_version, keep_value, existing, whole,
                        lease_id, all_ids, with_progress, revision, compare, is, to, sort, new_term,
-                       schedule, epoch);
+                       schedule, epoch, peer_urls, client_urls);
 #undef RAFTBUS_REQUEST_FIELDS
 
 enum class Consistency : std::uint8_t { linearizable, lease, local };
@@ -221,9 +221,11 @@ struct Members {};
 struct Snapshot {};
 struct Add {
     NodeId node;
-    std::string_view peer;    // ZeroMQ endpoint
-    std::string_view client;  // ZeroMQ endpoint
-    bool learner = false;     // it stays a learner
+    std::string_view peer;            // ZeroMQ endpoint
+    std::string_view client;          // ZeroMQ endpoint
+    bool learner = false;             // it stays a learner
+    std::string_view peer_urls = {};  // With these URLs, `client` may be empty.
+    std::uint32_t min_version() const { return peer_urls.empty() ? 0 : kKnowsMemberLabels; }
 };
 struct Remove {
     NodeId node;
@@ -304,8 +306,9 @@ struct Txn {
     std::uint32_t version = 0;  // the oldest cluster version that supports all of its parts
     std::uint32_t min_version() const { return version; }
 };
-// Conditions and steps of one transaction; and the limit before kKnowsLeases.
-inline constexpr std::size_t kTxnPartsMax = 1'024;
+// Conditions and steps of one transaction, unless the setting txn-parts-max admits more; and the
+// limit before kKnowsLeases.
+inline constexpr std::size_t kTxnPartsMax = find_tunable("txn-parts-max")->least;
 inline constexpr std::size_t kPlainTxnPartsMax = 128;
 
 // Has an id, which all its replies carry.
@@ -331,11 +334,15 @@ struct Cancel {};
 struct KeepAlive {
     bool with_progress = false;  // The reply follows the events, and has the revision they reach.
 };
-// The node has another address from now on. Empty: that one is unchanged; not both are empty.
+// The node has other addresses or labels from now on. An empty field is unchanged, and not all are
+// empty.
 struct Update {
     NodeId node;
     std::string_view peer;
     std::string_view client;
+    std::string_view name = {}, peer_urls = {}, client_urls = {};
+    bool has_labels() const { return !name.empty() || !peer_urls.empty() || !client_urls.empty(); }
+    std::uint32_t min_version() const { return has_labels() ? kKnowsMemberLabels : 0; }
 };
 // Begins another incarnation, whose revisions are above all of this one and above `above`.
 struct Incarnate {

@@ -88,6 +88,7 @@ void append_reply(std::string& out, const ReplyHead& head, const StatusReply& re
         map.field("history_cut", name_of(reply.counts.history_cut));
     if (reply.epoch != WallTime())
         map.field("epoch", static_cast<std::uint64_t>(reply.epoch.value));
+    if (reply.highest_removed) map.field("highest_removed", reply.highest_removed);
     if (reply.counts.snapshot_bytes) map.field("snapshot_bytes", reply.counts.snapshot_bytes);
     if (!reply.options.empty()) map.field("options", reply.options);
     if (!reply.page.empty()) map.field("page", reply.page);

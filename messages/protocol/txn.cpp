@@ -37,8 +37,8 @@ public:
         add_conditions(top);
         add_steps(top, "then", txn_.then);
         add_steps(top, "else", txn_.otherwise);
-        if (count_ > kTxnPartsMax)
-            bad("a TXN takes at most " + std::to_string(kTxnPartsMax) +
+        if (count_ > limits_.txn_parts_max)
+            bad("a TXN takes at most " + std::to_string(limits_.txn_parts_max) +
                 " conditions and ops in 'if', 'then' and 'else' together, not " +
                 std::to_string(count_));
         if (!given_)
@@ -94,7 +94,7 @@ private:
             return bad("field '" + std::string(list) + "' must be an array of maps, not " +
                        std::string(to_string(found.kind)));
         count_ += array.number;
-        for (std::uint64_t i = 0; i < array.number && count_ <= kTxnPartsMax; ++i) {
+        for (std::uint64_t i = 0; i < array.number && count_ <= limits_.txn_parts_max; ++i) {
             place_ = level.place + std::string(list) + "[" + std::to_string(i) + "]";
             if (fields_.failure() || !reader.read(map)) return;
             if (map.kind == MsgpackKind::map)

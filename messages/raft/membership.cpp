@@ -59,6 +59,24 @@ std::string endpoint_in_use(const Configuration& now, const Member& wanted) {
     return {};
 }
 
+std::string why_not_to_label(const Configuration& now, const MemberLabels& labels) {
+    if (!labels.empty() && now.version < kKnowsMemberLabels)
+        return "the names and URLs of members need cluster version 12: upgrade all nodes";
+    if (std::max({labels.name.size(), labels.peer_urls.size(), labels.client_urls.size()}) >
+        MemberLabels::kBytesMax)
+        return "a member's name, and each list of its URLs, may have at most " +
+               std::to_string(MemberLabels::kBytesMax) + " bytes";
+    return {};
+}
+
+// Returns `labels` with those fields of `changed` that are not empty.
+MemberLabels relabelled(MemberLabels labels, const MemberLabels& changed) {
+    if (!changed.name.empty()) labels.name = changed.name;
+    if (!changed.peer_urls.empty()) labels.peer_urls = changed.peer_urls;
+    if (!changed.client_urls.empty()) labels.client_urls = changed.client_urls;
+    return labels;
+}
+
 std::string why_not_to_add(const Configuration& now, const Member& wanted) {
     if (!wanted.node) return "a node ID must be at least 1";
     if (now.was_removed(wanted.node))
@@ -73,8 +91,11 @@ std::string why_not_to_add(const Configuration& now, const Member& wanted) {
     }
     if (const std::string fault = endpoint_fault(wanted.peer); !fault.empty())
         return "field 'peer': " + fault;
-    if (const std::string fault = endpoint_fault(wanted.client); !fault.empty())
+    // A member with peer URLs runs as `raftbus etcd`, which has no native client port.
+    const bool has_client = !wanted.client.empty() || wanted.labels.peer_urls.empty();
+    if (const std::string fault = endpoint_fault(wanted.client); has_client && !fault.empty())
         return "field 'client': " + fault;
+    if (std::string why = why_not_to_label(now, wanted.labels); !why.empty()) return why;
     if (wanted.peer == wanted.client) return "the peer and client endpoints must differ";
     if (now.members.size() >= kMembersMax)
         return "this cluster has " + std::to_string(now.members.size()) +
@@ -140,6 +161,7 @@ std::string why_not_to_update(const Configuration& now, const MemberChange& chan
         if (const std::string fault = endpoint->empty() ? "" : endpoint_fault(*endpoint);
             !fault.empty())
             return "field '" + std::string(field) + "': " + fault;
+    if (std::string why = why_not_to_label(now, wanted.labels); !why.empty()) return why;
     // A node knows its own address best: the member that was known there has moved, too, or is
     // down. So two members can exchange their addresses.
     if (change.kind == ChangeKind::moved) return {};
@@ -152,6 +174,7 @@ Result<Configuration> plan_update(Configuration now, const MemberChange& change)
     Member& member = *among(now.members, change.member.node);
     if (!change.member.peer.empty()) member.peer = change.member.peer;
     if (!change.member.client.empty()) member.client = change.member.client;
+    member.labels = relabelled(member.labels, change.member.labels);
     if (member.peer == member.client)
         return Error{"the peer and client endpoints must differ, but " + member.peer +
                      " would be used for both"};
@@ -323,7 +346,8 @@ bool fulfilled(const Configuration& now, const MemberChange& change) {
         case ChangeKind::update:
         case ChangeKind::moved:
             return known && (wanted.peer.empty() || known->peer == wanted.peer) &&
-                   (wanted.client.empty() || known->client == wanted.client);
+                   (wanted.client.empty() || known->client == wanted.client) &&
+                   relabelled(known->labels, wanted.labels) == known->labels;
     }
     return false;
 }

@@ -23,6 +23,16 @@
 
 namespace raftbus {
 
+// How etcd's API describes a member. Raft does not use these texts. They need kKnowsMemberLabels.
+struct MemberLabels {
+    static constexpr std::size_t kBytesMax = 1'024;  // This limit applies to each field.
+
+    std::string name = {};                         // It is empty until the member has started.
+    std::string peer_urls = {}, client_urls = {};  // Commas separate the URLs.
+    bool empty() const { return name.empty() && peer_urls.empty() && client_urls.empty(); }
+    RAFTBUS_FIELDS(MemberLabels, name, peer_urls, client_urls);
+};
+
 struct Member {
     NodeId node;
     bool voter = true;       // false: learner
@@ -30,7 +40,9 @@ struct Member {
     std::string client;      // ZeroMQ endpoint for clients; empty: not known
     bool promote = false;    // a learner that becomes a voter as soon as it has caught up
     std::uint64_t disk = 0;  // the id of its data directory; 0: not bound to one yet
-    RAFTBUS_FIELDS(Member, node, voter, peer, client, promote, disk);
+    MemberLabels labels = {};
+    std::size_t fields_in_use() const { return labels.empty() ? 6 : 7; }
+    RAFTBUS_FIELDS(Member, node, voter, peer, client, promote, disk, labels);
 };
 
 // Names the history that a log's indexes belong to. Drawn when the cluster begins to speak version
@@ -157,7 +169,7 @@ struct MemberChange {
     ChangeKind kind = ChangeKind::add;
     // add: the new member, with `voter` if it is to become one. demote: `node`, `voter` if it is to
     // become one again by itself, and the `disk` that it will return with, if known. update, moved:
-    // `node` and its endpoints; an empty one is unchanged. Otherwise `node` only.
+    // `node`, its endpoints and its labels; an empty one is unchanged. Otherwise `node` only.
     Member member;
     // incarnate: begin another incarnation, since a backup is about to be restored. Its revisions
     // are greater than `above`, and than all that were assigned here.

@@ -125,13 +125,14 @@ Configuration Formation::with_disks(const Survey& survey) const {
     return next;
 }
 
-// Returns the newest version that all members support, or 0 if a member was not heard yet.
+// Returns the newest version that all members are known, or assumed, to support.
 std::uint32_t Formation::common_version() const {
     std::uint32_t version = options_.versions.newest;
     for (const Member& member : log_.configuration().members) {
         if (member.node == context_.self().node) continue;
         const auto known = speaks_.find(member.node);
-        version = std::min(version, known == speaks_.end() ? 0 : known->second.newest);
+        version = std::min(
+            version, known == speaks_.end() ? options_.assumed_version : known->second.newest);
     }
     return version;
 }
