@@ -10,6 +10,8 @@
 namespace raftbus {
 namespace {
 
+constexpr std::uint64_t kStoredPartsMax = find_tunable("txn-parts-max")->most;
+
 // ---- bytes: [items_max, bytes_max, [condition, ...], [step, ...], [step, ...]], where a condition
 // is [key, value or nil, revision or nil, present or nil], and a step [kind, key, value, ttl_ms,
 // end or nil, limit, keys_only]. Only where they are used, there follow: `alone`; unchanged_since,
@@ -187,7 +189,7 @@ public:
     // Reads a number of a transaction's parts.
     bool get(std::uint32_t& count) {
         std::uint64_t number = 0;
-        if (!get(number) || number > client::kTxnPartsMax) return false;
+        if (!get(number) || number > kStoredPartsMax) return false;
         count = static_cast<std::uint32_t>(number);
         return true;
     }
@@ -268,7 +270,7 @@ public:
     template <class T>
     bool get(std::vector<T>& all) {
         std::uint64_t size;
-        if (!array(size) || size > client::kTxnPartsMax) return false;
+        if (!array(size) || size > kStoredPartsMax) return false;
         for (; size > 0; --size)
             if (!get(all.emplace_back())) return false;
         return true;
@@ -289,6 +291,8 @@ std::string sequence_key(std::string_view key, std::uint64_t revision) {
 }
 
 std::uint32_t Transaction::min_version() const {
+    if (std::max({conditions.size(), then.size(), otherwise.size()}) > client::kTxnPartsMax)
+        return kKnowsLargeTransactions;
     if (std::ranges::any_of(conditions, &TransactionCondition::extended) ||
         std::ranges::any_of(then, &TransactionStep::extended) ||
         std::ranges::any_of(otherwise, &TransactionStep::extended))
