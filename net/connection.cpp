@@ -12,8 +12,8 @@ constexpr int kBuffersPerTurn = 4;
 
 }  // namespace
 
-Connection::Connection(int socket, SSL_CTX* tls, OpenSession open, Moment now)
-    : stream_(socket, tls), open_(std::move(open)), progress_at_(now) {}
+Connection::Connection(int socket, SSL_CTX* tls, OpenSession open, Moment now, std::size_t listener)
+    : stream_(socket, tls, listener), open_(std::move(open)), progress_at_(now) {}
 
 bool Connection::read() {
     std::array<char, Stream::kBufferBytes> buffer;

@@ -23,7 +23,7 @@ public:
         std::function<std::unique_ptr<Session>(const Stream&, std::string_view greeting)>;
 
     // Takes a non-blocking socket. `tls` is null for a port without TLS.
-    Connection(int socket, SSL_CTX* tls, OpenSession open, Moment now);
+    Connection(int socket, SSL_CTX* tls, OpenSession open, Moment now, std::size_t listener = 0);
     Connection(Connection&&) = delete;
 
     // These three methods return false if the connection is to be destroyed.

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "net/server.hpp"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include "net/sockets.hpp"
 #include "os/clock.hpp"
 #include "os/thread.hpp"
 
@@ -23,10 +23,6 @@ using namespace std::chrono_literals;
 constexpr std::uint64_t kListenerTag = UINT64_MAX, kServiceTag = UINT64_MAX - 1,
                         kStopTag = UINT64_MAX - 2;
 constexpr Duration kCheckEvery = 1s, kComplainEvery = 10s;
-
-void set_option(int socket, int level, int name, int value) {
-    ::setsockopt(socket, level, name, &value, sizeof value);
-}
 
 }  // namespace
 
@@ -43,8 +39,15 @@ Server::~Server() {
     if (epoll_ >= 0) ::close(epoll_);
 }
 
+Status Server::listen(const Endpoint& address, bool plain) {
+    addresses_.emplace_back().plain = plain;
+    return addresses_.back().listener.listen(address);
+}
+
 void Server::start() {
-    for (const int socket : listener_.sockets()) poll(EPOLL_CTL_ADD, socket, kListenerTag, EPOLLIN);
+    for (const Address& address : addresses_)
+        for (const int socket : address.listener.sockets())
+            poll(EPOLL_CTL_ADD, socket, kListenerTag, EPOLLIN);
     poll(EPOLL_CTL_ADD, service_.wake_descriptor(), kServiceTag, EPOLLIN);
     poll(EPOLL_CTL_ADD, stop_.fd(), kStopTag, EPOLLIN);
     thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
@@ -59,8 +62,9 @@ void Server::poll(int operation, int descriptor, std::uint64_t tag, std::uint32_
 // A listener stays readable while its connections cannot be accepted.
 void Server::set_accepting(bool accepting) {
     if (std::exchange(accepting_, accepting) == accepting) return;
-    for (const int socket : listener_.sockets())
-        poll(EPOLL_CTL_MOD, socket, kListenerTag, accepting ? std::uint32_t{EPOLLIN} : 0);
+    for (const Address& address : addresses_)
+        for (const int socket : address.listener.sockets())
+            poll(EPOLL_CTL_MOD, socket, kListenerTag, accepting ? std::uint32_t{EPOLLIN} : 0);
 }
 
 void Server::run(const std::stop_token& stop) {
@@ -95,7 +99,9 @@ void Server::serve_once(int timeout_ms) {
 
 void Server::on_event(std::uint64_t tag, std::uint32_t events) {
     if (tag == kListenerTag) {
-        for (const int socket : listener_.sockets()) accept_all(socket);
+        for (std::size_t address = 0; address < addresses_.size(); ++address)
+            for (const int socket : addresses_[address].listener.sockets())
+                accept_all(socket, address);
     } else if (tag == kServiceTag) {
         service_.on_woken();
     } else if (const auto client = clients_.find(tag); client != clients_.end()) {
@@ -107,7 +113,7 @@ void Server::on_event(std::uint64_t tag, std::uint32_t events) {
     }
 }
 
-void Server::accept_all(int listener) {
+void Server::accept_all(int listener, std::size_t address) {
     // A connection must get a turn to send its request before newer ones can evict it.
     const bool evicts = options_.at_limit == ServerOptions::AtLimit::evict_oldest;
     const int at_once = evicts ? 1 : 64;
@@ -123,7 +129,7 @@ void Server::accept_all(int listener) {
         if (socket < 0) return;
         if (replaces) close(evicted);
         if (clients_.size() < options_.connections_max) {
-            admit(socket);
+            admit(socket, address);
         } else {
             ::close(socket);
             complain("refused a connection, because " + std::to_string(clients_.size()) +
@@ -137,20 +143,16 @@ Server::Clients::iterator Server::oldest_uncommitted() {
         clients_, [](const auto& client) { return !client.second.connection->committed(); });
 }
 
-void Server::admit(int socket) {
-    constexpr int kIdleSeconds = 30, kProbeSeconds = 10, kProbes = 3;
-    set_option(socket, IPPROTO_TCP, TCP_NODELAY, 1);
-    set_option(socket, SOL_SOCKET, SO_KEEPALIVE, 1);
-    set_option(socket, IPPROTO_TCP, TCP_KEEPIDLE, kIdleSeconds);
-    set_option(socket, IPPROTO_TCP, TCP_KEEPINTVL, kProbeSeconds);
-    set_option(socket, IPPROTO_TCP, TCP_KEEPCNT, kProbes);
+void Server::admit(int socket, std::size_t address) {
+    tune_connection(socket, 30s, 10s);
     const std::uint64_t number = ++last_client_;
     const auto open = [this, number](const Stream& stream, std::string_view greeting) {
         return service_.open_session(stream, greeting,
                                      [this, number] { with_output_.insert(number); });
     };
-    SSL_CTX* const tls = options_.tls != nullptr ? options_.tls->get() : nullptr;
-    clients_[number] = {std::make_unique<Connection>(socket, tls, open, now_), EPOLLIN};
+    SSL_CTX* const tls =
+        options_.tls != nullptr && !addresses_[address].plain ? options_.tls->get() : nullptr;
+    clients_[number] = {std::make_unique<Connection>(socket, tls, open, now_, address), EPOLLIN};
     poll(EPOLL_CTL_ADD, socket, number, EPOLLIN);
 }
 

@@ -5,6 +5,7 @@
 // protocol.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -67,11 +68,13 @@ public:
     // Sends the output that is ready, and closes all connections.
     ~Server();
 
-    // Call these two methods once, in this order. The error gives only the reason.
-    Status listen(const Endpoint& address) { return listener_.listen(address); }
+    // Call listen() for each address, and then start(). The addresses are numbered from 0, and a
+    // `plain` one has no TLS even if the server has. The error gives only the reason.
+    Status listen(const Endpoint& address, bool plain = false);
     void start();
 
-    std::uint16_t port() const { return listener_.port(); }
+    // Returns the port of the first address.
+    std::uint16_t port() const { return addresses_.front().listener.port(); }
     // Passes the text to the service, unless there was a recent complaint. Only for the server's
     // thread.
     void complain(const std::string& text);
@@ -81,15 +84,19 @@ private:
         std::unique_ptr<Connection> connection;
         std::uint32_t events = 0;  // epoll reports these events.
     };
+    struct Address {
+        Listener listener;
+        bool plain = false;
+    };
     using Clients = std::map<std::uint64_t, Client>;  // The keys grow with each connection.
 
     void run(const std::stop_token& stop);
     int timeout_ms() const;
     void serve_once(int timeout_ms);
     void on_event(std::uint64_t tag, std::uint32_t events);
-    void accept_all(int listener);
+    void accept_all(int listener, std::size_t address);
     Clients::iterator oldest_uncommitted();
-    void admit(int socket);
+    void admit(int socket, std::size_t address);
     void flush();
     void close(Clients::iterator client);
     void check_all();
@@ -99,7 +106,7 @@ private:
     Service& service_;
     const ServerOptions options_;
     const int epoll_;
-    Listener listener_;
+    std::deque<Address> addresses_;
     Wakeup stop_{[] {}};
     bool accepting_ = true;                // It is false while a further connection would not fit.
     std::set<std::uint64_t> with_output_;  // These clients are flushed at the end of the turn.

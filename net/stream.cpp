@@ -31,12 +31,38 @@ std::string address_of_peer(int socket) {
 
 }  // namespace
 
-Stream::Stream(int socket, SSL_CTX* tls) : socket_(socket), tls_(tls ? SSL_new(tls) : nullptr) {
+Stream::Stream(int socket, SSL_CTX* tls, std::size_t listener)
+    : socket_(socket), tls_(tls ? SSL_new(tls) : nullptr), listener_(listener) {
     if (!tls) return;
     if (!tls_ || SSL_set_fd(tls_, socket) != 1) throw std::bad_alloc();
     SSL_set_accept_state(tls_);
     address_ = address_of_peer(socket);
     record_peer_subject(*tls_, subject_);
+}
+
+void Stream::act_as_client(const std::string& host, const std::string& protocol) {
+    SSL_set_connect_state(tls_);
+    expect_host(*tls_, host);
+    if (protocol.empty()) return;
+    const std::string list = static_cast<char>(protocol.size()) + protocol;
+    SSL_set_alpn_protos(tls_, reinterpret_cast<const unsigned char*>(list.data()),
+                        static_cast<unsigned>(list.size()));
+}
+
+std::ptrdiff_t Stream::shake_hands() {
+    ERR_clear_error();
+    return after_tls_call(SSL_do_handshake(tls_));
+}
+
+std::string_view Stream::protocol() const {
+    const unsigned char* name = nullptr;
+    unsigned size = 0;
+    if (tls_) SSL_get0_alpn_selected(tls_, &name, &size);
+    return {reinterpret_cast<const char*>(name), size};
+}
+
+bool Stream::has_read_ahead() const {
+    return tls_ != nullptr && SSL_has_pending(tls_) == 1;
 }
 
 std::string Stream::peer() const {
@@ -52,10 +78,9 @@ Stream::~Stream() {
 std::ptrdiff_t Stream::after_tls_call(int result) {
     const int error = SSL_get_error(tls_, result);
     awaits_writable_ = error == SSL_ERROR_WANT_WRITE;
-    has_transferred_ |= result > 0;
     if (result > 0) return result;
     if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) return 0;
-    if (error == SSL_ERROR_SSL && !has_transferred_) {
+    if (error == SSL_ERROR_SSL && !has_received_) {
         is_plain_http_ = ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST;
         const long verified = SSL_get_verify_result(tls_);
         handshake_error_ =
@@ -68,7 +93,9 @@ std::ptrdiff_t Stream::after_tls_call(int result) {
 std::ptrdiff_t Stream::receive(std::span<char> buffer) {
     if (tls_) {
         ERR_clear_error();
-        return after_tls_call(SSL_read(tls_, buffer.data(), static_cast<int>(buffer.size())));
+        const int size = SSL_read(tls_, buffer.data(), static_cast<int>(buffer.size()));
+        has_received_ |= size > 0;
+        return after_tls_call(size);
     }
     awaits_writable_ = false;
     const ssize_t size = ::recv(socket_, buffer.data(), buffer.size(), 0);

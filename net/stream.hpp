@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// stream: an accepted, non-blocking socket, with or without TLS.
+// stream: a non-blocking socket, with or without TLS.
 //
 // Owns: the socket and the TLS handshake. Must not know: what the bytes mean.
 #pragma once
@@ -19,9 +19,16 @@ public:
     static constexpr std::size_t kBufferBytes = 64 << 10;
 
     // Takes the socket. `tls` is null for a port without TLS.
-    Stream(int socket, SSL_CTX* tls);
+    // `listener` is the number of the address that has accepted the socket.
+    Stream(int socket, SSL_CTX* tls, std::size_t listener = 0);
     Stream(Stream&&) = delete;
     ~Stream();
+
+    // Makes this side the TLS client, which offers `protocol` unless that is empty.
+    void act_as_client(const std::string& host, const std::string& protocol);
+    // Returns 1 once the handshake is complete, and otherwise the same as receive(). Without this
+    // call, the first transfers perform the handshake.
+    std::ptrdiff_t shake_hands();
 
     // These two methods return the number of bytes, 0 if the socket would block, or -1 at its end.
     std::ptrdiff_t receive(std::span<char> buffer);
@@ -37,6 +44,11 @@ public:
     const std::string& handshake_error() const { return handshake_error_; }
     // With TLS, returns the peer's address and the subject of its certificate, for the log.
     std::string peer() const;
+    // Returns the protocol that the handshake has selected, or the empty string.
+    std::string_view protocol() const;
+    // True if TLS has read bytes ahead, which a poll of the socket does not report.
+    bool has_read_ahead() const;
+    std::size_t listener() const { return listener_; }
     int socket() const { return socket_; }
     // Returns null without TLS.
     const SSL* tls() const { return tls_; }
@@ -46,9 +58,10 @@ private:
 
     const int socket_;
     SSL* const tls_;
+    const std::size_t listener_;
     bool awaits_writable_ = false;
-    bool has_transferred_ = false;  // The stream has carried bytes of the application.
-    bool is_plain_http_ = false;    // The peer has sent an HTTP request instead of a handshake.
+    bool has_received_ = false;   // The stream has received bytes of the application.
+    bool is_plain_http_ = false;  // The peer has sent an HTTP request instead of a handshake.
     std::string handshake_error_;
     std::string address_, subject_;  // They describe the peer of a TLS connection.
 };

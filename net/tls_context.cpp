@@ -12,6 +12,8 @@
 #include <fstream>
 #include <utility>
 
+#include "messages/endpoint.hpp"
+
 namespace raftbus::net {
 namespace {
 
@@ -33,6 +35,71 @@ int select_protocol(SSL*, const unsigned char** chosen, unsigned char* size,
     const int result = SSL_select_next_proto(const_cast<unsigned char**>(chosen), size, kProtocols,
                                              sizeof kProtocols - 1, offered, offered_size);
     return result == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
+}
+
+// The relay decides after the handshake whether it serves the protocol.
+int select_first_protocol(SSL*, const unsigned char** chosen, unsigned char* size,
+                          const unsigned char* offered, unsigned offered_size, void*) {
+    if (offered_size == 0 || offered[0] >= offered_size) return SSL_TLSEXT_ERR_NOACK;
+    *size = offered[0];
+    *chosen = offered + 1;
+    return SSL_TLSEXT_ERR_OK;
+}
+
+// Returns the empty string if the host is a name.
+std::string numeric_address_of(const std::string& host) {
+    const auto kind = host_kind(host);
+    if (!kind || *kind == HostKind::name) return {};
+    return host.starts_with('[') ? host.substr(1, host.find_first_of("%]") - 1) : host;
+}
+
+bool is_valid_for(X509* certificate, const std::string& host) {
+    const std::string address = numeric_address_of(host);
+    return (address.empty() ? X509_check_host(certificate, host.data(), host.size(), 0, nullptr)
+                            : X509_check_ip_asc(certificate, address.c_str(), 0)) == 1;
+}
+
+std::string common_name_in(const X509* certificate) {
+    const X509_NAME* subject = X509_get_subject_name(certificate);
+    const int position = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    if (position < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, position) >= 0)
+        return {};
+    unsigned char* text = nullptr;
+    const int size = ASN1_STRING_to_UTF8(
+        &text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, position)));
+    std::string name;
+    if (size > 0) name.assign(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size));
+    OPENSSL_free(text);
+    return name;
+}
+
+bool is_allowed(X509* certificate, const TlsPolicy& policy) {
+    const auto names_it = [&](const std::string& host) { return is_valid_for(certificate, host); };
+    return (policy.common_names.empty() ||
+            std::ranges::count(policy.common_names, common_name_in(certificate)) > 0) &&
+           (policy.hosts.empty() || std::ranges::any_of(policy.hosts, names_it));
+}
+
+// Names of TLS 1.3 are accepted and have no effect, as in etcd.
+Status restrict_ciphers(SSL_CTX* context, const TlsPolicy& policy) {
+    std::string list;
+    for (std::string name : policy.cipher_suites) {
+        if (name.ends_with("_POLY1305")) name += "_SHA256";  // Go also has these shorter names.
+        const std::string_view own_name = OPENSSL_cipher_name(name.c_str());
+        if (own_name == "(NONE)")
+            return Error{"the cipher suite " + name + " is unknown: remove it from the list"};
+        if (!own_name.starts_with("TLS_")) list.append(own_name) += ':';
+    }
+    if (policy.cipher_suites.empty()) return Done{};
+    if (list.empty() && policy.newest == TlsPolicy::Version::v1_3)
+        SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
+    else if (list.empty() || SSL_CTX_set_cipher_list(context, list.c_str()) != 1)
+        return Error{"OpenSSL offers none of the listed cipher suites for TLS 1.2: add another"};
+    return Done{};
+}
+
+int protocol_number(TlsPolicy::Version version) {
+    return version == TlsPolicy::Version::v1_2 ? TLS1_2_VERSION : TLS1_3_VERSION;
 }
 
 std::int64_t expiry_of(const X509* certificate) {
@@ -62,7 +129,7 @@ std::int64_t expiry_of_authorities(SSL_CTX* context) {
 }
 
 // OpenSSL discards a certificate that it refuses, so the subject is noted during the check.
-int note_subject(int verified, X509_STORE_CTX* check) {
+int check_peer(int verified, X509_STORE_CTX* check) {
     const auto* connection = static_cast<const SSL*>(
         X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
     if (auto* subject = static_cast<std::string*>(SSL_get_app_data(connection))) {
@@ -71,7 +138,11 @@ int note_subject(int verified, X509_STORE_CTX* check) {
                           text.size());
         *subject = text.data();
     }
-    return verified;
+    const auto* policy =
+        static_cast<const TlsPolicy*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(connection)));
+    if (verified == 0 || is_allowed(X509_STORE_CTX_get0_cert(check), *policy)) return verified;
+    X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REJECTED);
+    return 0;
 }
 
 Error unusable(const std::string& path, const std::string& expected) {
@@ -92,44 +163,67 @@ Result<bool> TlsContext::reload() {
     if (!missing.empty())
         return Error{missing + " is missing, empty or unreadable: it must be a PEM file"};
     ERR_clear_error();
-    const std::shared_ptr<SSL_CTX> fresh(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
-    SSL_CTX* const context = fresh.get();
-    if (!context) return Error{"TLS cannot be initialized: " + tls_error_text()};
+    const SSL_METHOD* method =
+        role_ == TlsRole::relay_client ? TLS_client_method() : TLS_server_method();
+    const std::shared_ptr<SSL_CTX> fresh(SSL_CTX_new(method), SSL_CTX_free);
+    if (!fresh) return Error{"TLS cannot be initialized: " + tls_error_text()};
+    if (const Status loaded = load_files(fresh.get()); !loaded) return loaded.error();
+    if (const Status configured = configure(fresh.get()); !configured) return configured.error();
+    context_ = fresh;
+    expires_ = expiry_of_chain(fresh.get());
+    authority_expires_ = expiry_of_authorities(fresh.get());
+    return true;
+}
+
+Status TlsContext::load_files(SSL_CTX* context) const {
     // OpenSSL would otherwise ask the terminal for the password of an encrypted key.
     SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });
     if (SSL_CTX_use_certificate_chain_file(context, files_.certificate.c_str()) != 1)
         return unusable(files_.certificate, "this node's certificate in PEM format");
-    if (X509_check_purpose(SSL_CTX_get0_certificate(context), X509_PURPOSE_SSL_SERVER, 0) != 1)
+    X509* const own = SSL_CTX_get0_certificate(context);
+    if (role_ == TlsRole::relay_client && X509_check_purpose(own, X509_PURPOSE_SSL_CLIENT, 0) != 1)
+        return Error{files_.certificate +
+                     " cannot authenticate this node to its peers: issue it with the extended key "
+                     "usage clientAuth"};
+    if (role_ != TlsRole::relay_client && X509_check_purpose(own, X509_PURPOSE_SSL_SERVER, 0) != 1)
         return Error{
             files_.certificate +
             " is not a server's certificate: create one with raftbus keys certificate --host"};
     // At the start there is no better certificate, and the node's other ports must still open.
-    if (context_ &&
-        X509_cmp_current_time(X509_get0_notAfter(SSL_CTX_get0_certificate(context))) < 0)
+    if (context_ && X509_cmp_current_time(X509_get0_notAfter(own)) < 0)
         return Error{files_.certificate + " has expired"};
     if (SSL_CTX_use_PrivateKey_file(context, files_.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
         SSL_CTX_check_private_key(context) != 1)
         return unusable(files_.key, "the unencrypted private key of " + files_.certificate);
-    if (!files_.authority.empty()) {
-        if (SSL_CTX_load_verify_file(context, files_.authority.c_str()) != 1)
-            return unusable(files_.authority,
-                            "the authorities of client certificates in PEM format");
-        SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
-                           note_subject);
-        X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
-    }
-    SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
-    SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_RELEASE_BUFFERS);
+    if (files_.authority.empty()) return Done{};
+    if (SSL_CTX_load_verify_file(context, files_.authority.c_str()) != 1)
+        return unusable(files_.authority, "the authorities of client certificates in PEM format");
+    SSL_CTX_set_app_data(context, const_cast<TlsPolicy*>(&files_.policy));
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, check_peer);
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
+    return Done{};
+}
+
+Status TlsContext::configure(SSL_CTX* context) const {
+    SSL_CTX_set_min_proto_version(context, protocol_number(files_.policy.oldest));
+    SSL_CTX_set_max_proto_version(context, protocol_number(files_.policy.newest));
+    SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE);
     // A resumed session would skip the check of the certificate.
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(context, 0);
     SSL_CTX_set_options(context,
                         SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
-    SSL_CTX_set_alpn_select_cb(context, select_protocol, nullptr);
-    context_ = fresh;
-    expires_ = expiry_of_chain(context);
-    authority_expires_ = expiry_of_authorities(context);
-    return true;
+    if (role_ == TlsRole::http_server) {
+        SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
+        SSL_CTX_set_alpn_select_cb(context, select_protocol, nullptr);
+    } else {
+        // A relay has few busy connections, so it reads several records with one system call.
+        constexpr std::size_t kReadAheadBytes = 64 << 10;
+        SSL_CTX_set_read_ahead(context, 1);
+        SSL_CTX_set_default_read_buffer_len(context, kReadAheadBytes);
+        SSL_CTX_set_alpn_select_cb(context, select_first_protocol, nullptr);
+    }
+    return restrict_ciphers(context, files_.policy);
 }
 
 void record_peer_subject(SSL& connection, std::string& subject) {
@@ -138,18 +232,21 @@ void record_peer_subject(SSL& connection, std::string& subject) {
 
 std::string common_name_of_peer(const SSL& connection) {
     const X509* certificate = SSL_get0_peer_certificate(&connection);
-    if (!certificate) return {};
-    const X509_NAME* subject = X509_get_subject_name(certificate);
-    const int position = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-    if (position < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, position) >= 0)
-        return {};
-    unsigned char* text = nullptr;
-    const int size = ASN1_STRING_to_UTF8(
-        &text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, position)));
-    std::string name;
-    if (size > 0) name.assign(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size));
-    OPENSSL_free(text);
-    return name;
+    return certificate ? common_name_in(certificate) : std::string();
+}
+
+bool peer_is_valid_for(const SSL& connection, const std::string& host) {
+    X509* const certificate = SSL_get0_peer_certificate(&connection);
+    return certificate != nullptr && is_valid_for(certificate, host);
+}
+
+void expect_host(SSL& connection, const std::string& host) {
+    const std::string address = numeric_address_of(host);
+    X509_VERIFY_PARAM* const check = SSL_get0_param(&connection);
+    const int stored = address.empty() ? X509_VERIFY_PARAM_set1_host(check, host.c_str(), 0)
+                                       : X509_VERIFY_PARAM_set1_ip_asc(check, address.c_str());
+    if (stored != 1) throw std::bad_alloc();
+    if (address.empty()) SSL_set_tlsext_host_name(&connection, host.c_str());
 }
 
 std::string tls_error_text() {

@@ -8,21 +8,37 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "messages/result.hpp"
 
 namespace raftbus::net {
+
+// Restrictions on connections. An empty field restricts nothing.
+struct TlsPolicy {
+    enum class Version : std::uint8_t { v1_2, v1_3 };
+
+    Version oldest = Version::v1_2, newest = Version::v1_3;
+    std::vector<std::string> cipher_suites = {};  // IANA names; they apply only to TLS 1.2.
+    // The other side's certificate must have one of these common names, and must be valid for one
+    // of these hosts.
+    std::vector<std::string> common_names = {}, hosts = {};
+};
+
+enum class TlsRole : std::uint8_t { http_server, relay_server, relay_client };
 
 struct TlsFiles {
     std::string certificate, key;
     // If it is set, every client must present a certificate that one of these authorities has
     // signed. An intermediate authority is trusted without its root.
     std::string authority = {};
+    TlsPolicy policy = {};
 };
 
 class TlsContext {
 public:
-    explicit TlsContext(TlsFiles files) : files_(std::move(files)) {}
+    explicit TlsContext(TlsFiles files, TlsRole role = TlsRole::http_server)
+        : files_(std::move(files)), role_(role) {}
 
     // Loads the files if their content has changed since the last call, and returns true if it has.
     // After an error, the earlier certificates stay in use.
@@ -35,7 +51,11 @@ public:
     std::int64_t authority_expires() const { return authority_expires_; }
 
 private:
+    Status load_files(SSL_CTX* context) const;
+    Status configure(SSL_CTX* context) const;
+
     const TlsFiles files_;
+    const TlsRole role_;
     std::optional<std::string> content_;  // What the files held at the last call.
     std::shared_ptr<SSL_CTX> context_;
     std::atomic<std::int64_t> expires_{0}, authority_expires_{0};
@@ -46,6 +66,10 @@ private:
 void record_peer_subject(SSL& connection, std::string& subject);
 // Returns the empty string unless the peer's certificate has exactly one common name.
 std::string common_name_of_peer(const SSL& connection);
+// `host` is a name or a numeric address, as in an endpoint.
+bool peer_is_valid_for(const SSL& connection, const std::string& host);
+// Makes the handshake of a client fail unless the server's certificate is valid for `host`.
+void expect_host(SSL& connection, const std::string& host);
 // Returns the reason of this thread's oldest OpenSSL error, and forgets all of them.
 std::string tls_error_text();
 

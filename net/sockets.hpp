@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: MPL-2.0
+// sockets: creates and tunes non-blocking sockets. The caller owns each returned descriptor, and an
+// error gives only the reason.
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "messages/endpoint.hpp"
+
+namespace raftbus::net {
+
+// Disables Nagle's algorithm, and lets the kernel end a TCP connection after three unanswered
+// probes.
+void tune_connection(int socket, std::chrono::seconds idle, std::chrono::seconds between_probes);
+
+// Begins to connect to a numeric address. The socket becomes writable when the attempt has ended.
+Result<int> connect_tcp(const Endpoint& address);
+// Returns why that attempt has failed, or the empty string.
+std::string connect_error(int socket);
+
+Result<int> connect_unix(const std::string& path);
+// The file must not exist.
+Result<int> listen_unix(const std::string& path);
+
+}  // namespace raftbus::net
