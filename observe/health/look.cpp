@@ -88,7 +88,7 @@ void Looker::ask_the_silent(Look& look, Duration patience) try {
         if (node.status) known_[node.node] = static_cast<const NodeView&>(node);
         for (const Value& member : node["members"].list())
             if (const std::string client = reachable(member["client"].text(), node.client);
-                parse_reachable(client))
+                is_connectable(client))
                 known_.try_emplace(
                     member["node"].number(),
                     NodeView{.node = member["node"].number(), .client = client, .status = member});

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/trace/source.hpp"
 
+#include "clients/cpp/core/endpoints.hpp"
 #include "messages/endpoint.hpp"
 #include "os/curve.hpp"
 #include "os/monitor.hpp"
@@ -39,7 +40,7 @@ TraceSource::TraceSource(const Client& like, TraceQuery query)
 }
 
 void TraceSource::connect(const std::string& endpoint) {
-    if (!parse_reachable(endpoint) || !endpoints_.insert(endpoint).second) return;
+    if (!is_connectable(endpoint) || !endpoints_.insert(endpoint).second) return;
     subscriber_.set(zmq::sockopt::ipv6, connects_over_ipv6(endpoint));
     subscriber_.connect(endpoint);
 }

@@ -49,7 +49,7 @@ std::vector<std::string> unasked_members(const Answers& answers) {
             const bool known =
                 answers.contains(told) ||
                 std::find(endpoints.begin(), endpoints.end(), told) != endpoints.end();
-            if (parse_reachable(told).ok() && !known) endpoints.push_back(told);
+            if (is_connectable(told) && !known) endpoints.push_back(told);
         }
     }
     return endpoints;
@@ -95,9 +95,11 @@ std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience)
         view.kind = member["kind"].text();
         view.peer = member["peer"].text();
         view.client = member["client"].text();
+        if (is_ipc(view.client)) view.client = reachable(view.client, client.endpoints().front());
         view.reason =
             view.client.empty() ? "the node's client address is not yet known" : "no answer";
-        if (const auto fine = parse_reachable(view.client); !fine && !view.client.empty())
+        if (const auto fine = parse_reachable(view.client);
+            !fine && !view.client.empty() && !is_ipc(view.client))
             view.reason = fine.error().message;  // an older release accepted it
         const auto asked = answers.find(view.client);
         if (asked != answers.end() && !asked->second.reply) {

@@ -50,6 +50,35 @@ Result<std::string> without_scheme(const std::string& item) {
     return address;
 }
 
+bool names_directory(const std::string& item) {
+    std::error_code error;
+    return item.find('/') != std::string::npos && item.find("://") == std::string::npos &&
+           std::filesystem::is_directory(item, error);
+}
+
+Result<std::string> socket_of_directory(const std::string& data) {
+    std::error_code error;
+    std::filesystem::path sockets =
+        std::filesystem::canonical(std::filesystem::path(data) / kSocketDirectory / ".", error);
+    if (error)
+        return Error{'"' + data + "\" has no sockets that this user can open: " + error.message() +
+                     "; name the data directory of raftbus etcd, and run the command as its owner"};
+    if (auto shorter = std::filesystem::read_symlink(sockets / kShortPathLink, error); !error)
+        sockets = std::move(shorter);
+    std::string endpoint = "ipc://" + (sockets / kClientSocketLink).string();
+    if (endpoint.size() > kIpcBytesMax)
+        return Error{"no node runs in \"" + data + "\"; start raftbus etcd first"};
+    return endpoint;
+}
+
+std::string socket_beside(std::string_view endpoint, std::string_view seen_at) {
+    const std::string sibling = std::string(seen_at.substr(0, seen_at.rfind('/')))
+                                    .append(endpoint.substr(endpoint.rfind('/')));
+    std::error_code error;
+    const bool exists = std::filesystem::is_socket(sibling.substr(sibling.find("//") + 2), error);
+    return exists ? sibling : std::string(endpoint);
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> parse_endpoints(std::string_view text) {
@@ -60,6 +89,11 @@ Result<std::vector<std::string>> parse_endpoints(std::string_view text) {
         if (item.empty()) continue;
         item.erase(0, item.find_first_not_of(' '));
         item.erase(item.find_last_not_of(' ') + 1);
+        if (names_directory(item)) {
+            const Result<std::string> socket = socket_of_directory(item);
+            if (!socket) return socket.error();
+            item = *socket;
+        }
         if (!is_ipc(item) && item.find_first_of("; \t\n") != std::string::npos)
             return Error{'"' + item + "\" is not host:port: separate endpoints with commas"};
         if (is_ipc(item)) {
@@ -94,6 +128,7 @@ Result<std::vector<std::string>> parse_endpoints(std::string_view text) {
 }
 
 std::string reachable(std::string_view endpoint, std::string_view seen_at) {
+    if (is_ipc(endpoint) && is_ipc(seen_at)) return socket_beside(endpoint, seen_at);
     const auto bound = parse_endpoint(endpoint);
     const auto seen = parse_endpoint(seen_at);
     if (!bound || !seen || bound->kind != HostKind::any) return std::string(endpoint);
@@ -111,6 +146,10 @@ std::string advice_when_unreachable() {
 std::string short_form(std::string_view endpoint) {
     if (endpoint.starts_with(kScheme)) endpoint.remove_prefix(kScheme.size());
     return std::string(endpoint);
+}
+
+bool is_connectable(std::string_view endpoint) {
+    return is_ipc(endpoint) ? endpoint.size() <= kIpcBytesMax : parse_reachable(endpoint).ok();
 }
 
 bool is_ipc(std::string_view endpoint) {
